@@ -42,9 +42,12 @@ enable_testing()
 # One target per layer; docs/design/architecture.md draws the layers.
 # The globs follow the folders, so a new file needs no edit here.
 function(gfs_layer name)
-  cmake_parse_arguments(LAYER "" "FOLDER" "LINK;EXCLUDE" ${ARGN})
+  cmake_parse_arguments(LAYER "" "FOLDER;ONLY" "LINK;EXCLUDE" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${LAYER_FOLDER}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
+  if(LAYER_ONLY)
+    list(FILTER sources INCLUDE REGEX "${LAYER_ONLY}")
+  endif()
   foreach(pattern IN LISTS LAYER_EXCLUDE)
     list(FILTER sources EXCLUDE REGEX "${pattern}")
   endforeach()
@@ -59,7 +62,7 @@ function(gfs_layer name)
   gfs_precompile(${name})
 endfunction()
 
-gfs_layer(gfs_base FOLDER base EXCLUDE /base/monitoring/ LINK gfs_lib_base)
+gfs_layer(gfs_base FOLDER base EXCLUDE /http_server.cc LINK gfs_lib_base gfs_lib_json)
 gfs_layer(gfs_bus FOLDER bus EXCLUDE /bus/monitoring/ LINK gfs_base gfs_lib_bus)
 if(GFS_LIBRARY_ONLY)
   gfs_layer(gfs_client FOLDER client_cli/client LINK gfs_bus gfs_lib_json)
@@ -67,7 +70,7 @@ if(GFS_LIBRARY_ONLY)
   return()
 endif()
 # Apart, as clients need no HTTP server.
-gfs_layer(gfs_http FOLDER base/monitoring LINK gfs_base gfs_lib_http)
+gfs_layer(gfs_http FOLDER base/monitoring ONLY /http_server.cc LINK gfs_base gfs_lib_http)
 gfs_layer(gfs_monitoring FOLDER bus/monitoring LINK gfs_bus gfs_http gfs_lib_json)
 gfs_layer(gfs_gossip FOLDER gossip LINK gfs_bus)
 gfs_layer(gfs_master FOLDER master LINK gfs_gossip gfs_monitoring)
@@ -75,6 +78,11 @@ gfs_layer(gfs_chunkserver FOLDER chunkserver LINK gfs_gossip gfs_monitoring)
 gfs_layer(gfs_client FOLDER client_cli/client LINK gfs_bus gfs_lib_json)
 gfs_layer(gfs_embedded FOLDER client_cli/embedded LINK gfs_client gfs_master gfs_chunkserver)
 gfs_layer(gfs_cli_commands FOLDER client_cli/cli LINK gfs_embedded gfs_lib_cli)
+
+add_custom_command(OUTPUT page.cc DEPENDS master/web/page.html cmake/embed_page.cmake
+  COMMAND ${CMAKE_COMMAND} -DPAGE=${PROJECT_SOURCE_DIR}/master/web/page.html -DSOURCE=page.cc
+    -P ${PROJECT_SOURCE_DIR}/cmake/embed_page.cmake)
+target_sources(gfs_master PRIVATE ${PROJECT_BINARY_DIR}/page.cc)
 
 include(cmake/programs.cmake)
 include(cmake/install.cmake)

@@ -5,7 +5,6 @@
 #include <set>
 
 #define TOML_EXCEPTIONS 0
-#define TOML_ENABLE_FORMATTERS 0
 #include <toml++/impl/preprocessor.h>
 // Text that is no TOML gets to places where the library expects nobody. It would end the process in one build, and let
 // the compiler leave out its own checks in another. Those checks follow, and give an error.
@@ -233,6 +232,16 @@ void Config::get_duration(std::string_view key, Duration& value) {
   } else {
     parts_->complain(*node, key, duration.error().message);
   }
+}
+
+std::string Config::text(std::span<const std::string_view> secrets) const {
+  toml::table shown = parts_->root;
+  for (const std::string_view key : secrets) {
+    if (shown.contains(key)) shown.insert_or_assign(key, "(hidden)");
+  }
+  std::ostringstream out;
+  out << shown << '\n';
+  return std::move(out).str();
 }
 
 Result<> Config::finish() {

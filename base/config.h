@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,9 @@ class Config {
   void get_duration(std::string_view key, Duration& value);
 
   Result<> finish();
+
+  // What the file sets, as TOML without its comments. The values of `secrets` are left out.
+  std::string text(std::span<const std::string_view> secrets) const;
 
  private:
   struct Parts;

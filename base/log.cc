@@ -6,13 +6,16 @@
 #include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
 
 #include "base/log_file.h"
+#include "base/trace/span.h"
 
 namespace gfs::log {
 
@@ -24,22 +27,6 @@ constexpr std::size_t kValueMax = 4096;
 constexpr std::size_t kLimitedEventsMax = 4096;
 
 std::atomic<Level> current_level{Level::info};
-
-std::string_view name_of(Level level) {
-  switch (level) {
-    case Level::debug:
-      return "debug";
-    case Level::info:
-      return "info";
-    case Level::warn:
-      return "warn";
-    case Level::error:
-      return "error";
-    case Level::off:
-      return "off";
-  }
-  return "unknown";
-}
 
 spdlog::level::level_enum spdlog_level(Level level) {
   switch (level) {
@@ -58,6 +45,7 @@ spdlog::level::level_enum spdlog_level(Level level) {
 }
 
 constexpr std::size_t kFileMax = 1 << 20;
+constexpr std::size_t kRecentBytes = 256 << 10;
 
 // stderr, or the file that write_to() named.
 class Sink final : public spdlog::sinks::base_sink<std::mutex> {
@@ -68,8 +56,24 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
     file_.reset();
   }
 
+  void keep_recent() {
+    std::lock_guard guard(mutex_);
+    keeps_ = true;
+  }
+  std::string recent() {
+    std::lock_guard guard(mutex_);
+    return {recent_.begin(), recent_.end()};
+  }
+
  private:
+  void remember(const spdlog::details::log_msg& line) {
+    spdlog::memory_buf_t text;
+    formatter_->format(line, text);
+    recent_.insert(recent_.end(), text.begin(), text.end());
+    while (recent_.size() > kRecentBytes) recent_.erase(recent_.begin(), std::ranges::find(recent_, '\n') + 1);
+  }
   void sink_it_(const spdlog::details::log_msg& line) override {
+    if (keeps_) remember(line);
     if (path_.empty()) return error_.log(line);
     try {
       if (!file_) {
@@ -90,6 +94,8 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
 
   spdlog::sinks::stderr_sink_st error_;
   std::string path_;
+  bool keeps_ = false;
+  std::deque<char> recent_;  // whole lines
   std::unique_ptr<spdlog::sinks::rotating_file_sink_st> file_;
 };
 
@@ -161,10 +167,38 @@ void write_line(Level level, std::string_view event, std::initializer_list<Field
     append_value(line, field.value);
   }
   if (left_out > 0) line += fmt::format(" left_out={}", left_out);
+  if (const std::string id = trace::id_of(trace::current); !id.empty()) line += " trace=" + id;
   logger().log(spdlog_level(level), spdlog::string_view_t(line.data(), line.size()));
 }
 
 }  // namespace
+
+std::string_view name_of(Level level) {
+  switch (level) {
+    case Level::debug:
+      return "debug";
+    case Level::info:
+      return "info";
+    case Level::warn:
+      return "warn";
+    case Level::error:
+      return "error";
+    case Level::off:
+      return "off";
+  }
+  return "unknown";
+}
+
+Result<Level> parse_level(std::string_view name) {
+  for (const Level one : {Level::debug, Level::info, Level::warn, Level::error}) {
+    if (name_of(one) == name) return one;
+  }
+  return fail(Code::invalid_argument, "'{}' is none of debug, info, warn and error", name.substr(0, 64));
+}
+
+void keep_recent() { sink()->keep_recent(); }
+
+std::string recent() { return sink()->recent(); }
 
 void set_level(Level level) { current_level.store(level, std::memory_order_relaxed); }
 

@@ -2,7 +2,7 @@
 // prints  2026-11-24T02:00:00.123Z info event=repair_ordered chunk=... source=...   (values with spaces are quoted)
 //
 // info: what the cluster did. warn: unusual, but handled. error: an operator should look. Everything goes to stderr.
-// Safe on every thread.
+// A line of work that belongs to a trace ends with trace=ID. Safe on every thread.
 #pragma once
 
 #include <fmt/format.h>
@@ -10,6 +10,8 @@
 #include <initializer_list>
 #include <string>
 #include <string_view>
+
+#include "base/result.h"
 
 namespace gfs::log {
 
@@ -25,6 +27,10 @@ struct Field {
 // Default: info. Tests and the simulator, which has a trace of its own, use "off".
 void set_level(Level level);
 Level level();
+
+std::string_view name_of(Level level);
+// One that an operator may choose: any but "off". invalid_argument.
+Result<Level> parse_level(std::string_view name);
 
 void write(Level level, std::string_view event, std::initializer_list<Field> fields);
 

@@ -82,7 +82,8 @@ struct BusLimits {
   std::size_t queue_max = 10000;    // control messages waiting per peer
   std::size_t data_queue_max = 16;  // fragments waiting per downstream
   std::size_t event_queue_max = 65536;
-  Duration unused = 10min;  // a dialled connection without use for this long is closed
+  Duration unused = 10min;             // a dialled connection without use for this long is closed
+  std::size_t connections_max = 2048;  // dialled ones for control, and as many for data
 };
 
 struct BusCounters {
@@ -90,6 +91,16 @@ struct BusCounters {
   std::uint64_t refused = 0;        // received messages over a limit or with a wrong frame count
   std::uint64_t undeliverable = 0;  // sends that found no peer or a full queue
   std::uint64_t connections = 0;    // dialled connections made since the start
+};
+
+// The connections that a node has dialled and that are open now.
+struct ConnectionPool {
+  struct Part {
+    std::size_t open = 0;
+    std::size_t waiting = 0;  // messages that their sockets have not taken yet
+  };
+  Part control, data;
+  std::size_t open_max = 0;  // of each
 };
 
 class Bus {
@@ -147,6 +158,7 @@ class Bus {
   virtual bool crowded(const Peer&) { return false; }
 
   virtual BusCounters counters() const = 0;
+  virtual ConnectionPool pool() const { return {}; }
 
   // The machines at both ends of the connection to an address that this node dials: "10.0.0.5", "fd00::5". Empty: there
   // is no connection now, or it is not over tcp.

@@ -34,31 +34,6 @@ constexpr std::size_t kBusyMax = 4096;
 // Payloads from this size on wait for room on their connection.
 constexpr std::size_t kLargeAnswer = 64 << 10;
 
-// Nothing is wrong with the node that answers so.
-bool is_refusal(Code code) {
-  switch (code) {
-    case Code::unreachable:
-    case Code::lost_link:
-    case Code::deadline:
-    case Code::expired:
-    case Code::overloaded:
-    case Code::no_space:
-    case Code::read_only:
-    case Code::io_error:
-    case Code::corrupt:
-    case Code::cancelled:
-    case Code::not_enough_servers:
-    case Code::unavailable:
-    case Code::shutting_down:
-    case Code::internal:
-    case Code::replica_failed:
-    case Code::suspect:
-      return false;
-    default:
-      return true;
-  }
-}
-
 // Not in the middle of a UTF-8 character.
 std::string cut(std::string text, std::size_t size = kTextMax) {
   if (text.size() <= size) return text;
@@ -85,6 +60,13 @@ std::vector<Reason> unpacked(std::vector<std::string> why) {
   return out;
 }
 
+// The receiver of this envelope continues the span.
+void carry(trace::Span& span, const Address& to, const Bytes& payload, Envelope& header) {
+  if (!span) return;
+  span.describe(to, payload.size());
+  header.trace = span.context();
+}
+
 }  // namespace
 
 struct Endpoint::Pending {
@@ -98,6 +80,45 @@ struct Endpoint::Pending {
   Deadlines::Mark deadline;
   std::shared_ptr<std::uint64_t> index;
   std::shared_ptr<std::int64_t> behind_ms;
+  trace::Span span;
+
+  void end(Result<Frames> result) {
+    span.end(result);
+    promise.set(std::move(result));
+  }
+};
+
+// Measures one request. If its handler is cancelled, by its deadline or with the leadership, it has failed.
+class Endpoint::Serving {
+ public:
+  Serving(Executor& executor, const Method& method, const Envelope& header, detail::Frame& handler)
+      : executor_(executor), served_(method.served), begun_(executor.now()) {
+    const bool of_client = !method.waits && (header.role & kAnyClient) != 0;
+    if (of_client && method.senders != kEverybody) served_->of_clients = true;
+    if (!header.trace.empty()) span_ = trace::Span::continued(header.trace, header.kind, trace::Kind::server);
+    if (!span_ && of_client) span_ = trace::Span::operation(header.kind, trace::Kind::server);
+    handler.span = span_.ref();
+    handler.activity = {method.name};
+  }
+  Serving(Serving&& other) noexcept
+      : executor_(other.executor_),
+        served_(std::exchange(other.served_, nullptr)),
+        begun_(other.begun_),
+        span_(std::move(other.span_)) {}
+  ~Serving() { end(Code::cancelled); }
+
+  void end(const Result<Answer>& result) { end(result ? Code::ok : result.error().code); }
+
+ private:
+  void end(Code code) {
+    if (served_ != nullptr) std::exchange(served_, nullptr)->add(code, executor_.now() - begun_);
+    span_.end(code);
+  }
+
+  Executor& executor_;
+  Served* served_;
+  Instant begun_;
+  trace::Span span_;
 };
 
 Endpoint::Endpoint(Executor& executor, Random& random, Bus& bus, Options options)
@@ -153,7 +174,8 @@ Result<> Endpoint::check_limit(std::string_view kind, const std::optional<Places
   return limit_(caller, *places);
 }
 
-Envelope Endpoint::envelope(MessageType type, std::string_view kind, ServerId receiver) const {
+Envelope Endpoint::envelope(MessageType type, std::string_view kind, ServerId receiver) {
+  ++counters_.sent[std::to_underlying(type)];
   Envelope envelope;
   envelope.cluster = cluster_;
   envelope.type = type;
@@ -189,8 +211,11 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
   header.request = options.request;
   header.ticket = std::move(options.ticket);
   header.deadline_ms = static_cast<std::uint32_t>(std::max<std::int64_t>(to_ms(waits), 1));
+  trace::Span span = out.waits ? trace::Span() : trace::Span::child(out.kind, trace::Kind::client);
+  carry(span, to.address, out.payload, header);
   Result<> sent = bus_.send(to, Frames{encode(header), std::move(out.body), std::move(out.payload)});
   if (!sent) {
+    span.end(sent);
     promise.set(fail(std::move(sent)));
     return future;
   }
@@ -208,7 +233,8 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
                                {},
                                deadline,
                                std::move(options.index),
-                               std::move(options.behind_ms)});
+                               std::move(options.behind_ms),
+                               std::move(span)});
   return future;
 }
 
@@ -219,8 +245,8 @@ void Endpoint::on_call_deadline(std::uint64_t id) {
   pending_.erase(found);
   ++counters_.deadlines;
   if (pending.longest > Duration::zero()) give_up(pending.peer.address, {id});
-  pending.promise.set(fail(Code::deadline, "{} to {}: no answer within {} ms", pending.kind, pending.peer.text(),
-                           to_ms(pending.waits)));
+  pending.end(fail(Code::deadline, "{} to {}: no answer within {} ms", pending.kind, pending.peer.text(),
+                   to_ms(pending.waits)));
 }
 
 bool Endpoint::goes_on(std::uint64_t id, Pending& call) {
@@ -277,8 +303,13 @@ Result<> Endpoint::send_cast(const Peer& to, Outgoing out) {
 }
 
 Result<> Endpoint::send_push(const Address& to, Outgoing out) {
-  return bus_.push(to, Frames{encode(envelope(MessageType::data, out.kind, out.receiver)), std::move(out.body),
-                              std::move(out.payload)});
+  Envelope header = envelope(MessageType::data, out.kind, out.receiver);
+  trace::Span span = trace::Span::child(out.kind, trace::Kind::producer);
+  carry(span, to, out.payload, header);
+  Result<> sent = bus_.push(to, Frames{encode(header), std::move(out.body), std::move(out.payload)});
+  // A full queue only tells the sender to wait.
+  span.end(sent ? Code::ok : sent.error().code == Code::overloaded ? Code::cancelled : sent.error().code);
+  return sent;
 }
 
 Result<> Endpoint::send_event(std::string topic, Outgoing out) {
@@ -318,9 +349,11 @@ void Endpoint::on_message(const Peer& from, Frames frames) {
   if (!header) return refuse(from.text(), "?", header.error());
   switch (header->type) {
     case MessageType::reply:
+      ++counters_.received[std::to_underlying(header->type)];
       return on_reply(from, std::move(*header), std::move(frames));
     case MessageType::request:
     case MessageType::cast:
+      ++counters_.received[std::to_underlying(header->type)];
       return on_request(from, std::move(*header), std::move(frames));
     case MessageType::data:
     case MessageType::event:
@@ -351,12 +384,12 @@ void Endpoint::on_reply(const Peer& from, Envelope header, Frames frames) {
   if (pending.index && header.index != 0) *pending.index = header.index;
   if (pending.behind_ms) *pending.behind_ms = header.behind_ms;
   if (header.v != kProtocolVersion) {
-    pending.promise.set(fail(Code::wrong_version, "{} answered in protocol version {}", pending.peer.text(), header.v));
+    pending.end(fail(Code::wrong_version, "{} answered in protocol version {}", pending.peer.text(), header.v));
   } else if (header.code != 0) {
-    pending.promise.set(
+    pending.end(
         fail(Error{static_cast<Code>(header.code), cut(std::move(header.text)), unpacked(std::move(header.why))}));
   } else {
-    pending.promise.set(std::move(frames));
+    pending.end(std::move(frames));
   }
 }
 
@@ -418,17 +451,13 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
     return;
   }
   ++counters_.served;
-  const auto count = [this, served = found->served, begun = executor_.now()](const Result<Answer>& result) {
-    if (served == nullptr) return;
-    Latencies& these = result ? served->ok : is_refusal(result.error().code) ? served->refused : served->failed;
-    these.add(executor_.now() - begun);
-  };
+  Serving serving(executor_, *found, header, *work->frame());
   // The handler may end before spawn() returns.
   const std::uint64_t task = handlers_.next_id();
   if (!wants_answer) {
     if (led) led_[task] = {from, 0, {}};
-    handlers_.spawn(std::move(*work), [this, task, busy, count](Result<Answer> result) {
-      count(result);
+    handlers_.spawn(std::move(*work), [this, task, busy, serving = std::move(serving)](Result<Answer> result) mutable {
+      serving.end(result);
       led_.erase(task);
     });
     return;
@@ -437,8 +466,8 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
   Deadlines::Mark deadline = handler_deadlines_.set(caller.deadline, task);
   if (led) led_[task] = {from, header.id, deadline};
   handlers_.spawn(std::move(*work), [this, from, id = header.id, deadline, task, index = caller.index, busy,
-                                     count](Result<Answer> result) {
-    count(result);
+                                     serving = std::move(serving)](Result<Answer> result) mutable {
+    serving.end(result);
     handler_deadlines_.remove(deadline);
     const std::uint64_t at = index ? *index : 0;
     if (led_.erase(task) > 0) return answer_led(from, id, at, std::move(result));
@@ -494,6 +523,7 @@ void Endpoint::on_data(Frames frames) {
   if (stopped_) return;
   Result<Envelope> header = decode<Envelope>(frames.envelope);
   if (!header) return refuse("data", "?", header.error());
+  ++counters_.received[std::to_underlying(MessageType::data)];
   if (frames.sender) header->role = frames.sender->role;
   auto found = data_methods_.find(header->kind);
   Result<> admitted =
@@ -501,7 +531,12 @@ void Endpoint::on_data(Frames frames) {
   if (admitted && (found == data_methods_.end() || header->type != MessageType::data)) {
     admitted = fail(Code::unknown_kind, "no pipeline takes {}", header->kind.substr(0, 64));
   }
-  if (admitted) admitted = found->second.run(frames);
+  if (admitted) {
+    trace::Span span = trace::Span::continued(header->trace, header->kind, trace::Kind::consumer);
+    const trace::Scope scope(span.ref());
+    admitted = found->second.run(frames);
+    span.end(admitted);
+  }
   if (!admitted) refuse("data", header->kind.substr(0, 64), admitted.error());
 }
 
@@ -509,6 +544,7 @@ void Endpoint::on_event(const Address& publisher, std::string topic, Frames fram
   if (stopped_) return;
   Result<Envelope> header = decode<Envelope>(frames.envelope);
   if (!header) return refuse(publisher, "?", header.error());
+  ++counters_.received[std::to_underlying(MessageType::event)];
   Result<> admitted = admit(*header, 0, frames.sender != nullptr);
   auto found = event_handlers_.find(header->kind);
   if (admitted && found == event_handlers_.end()) return;
@@ -536,7 +572,7 @@ void Endpoint::end_calls(const Peer& peer, Code code, std::string_view why) {
     Pending pending = std::move(found->second);
     pending_.erase(found);
     call_deadlines_.remove(pending.deadline);
-    pending.promise.set(fail(code, "{} to {}: {}", pending.kind, peer.text(), why));
+    pending.end(fail(code, "{} to {}: {}", pending.kind, peer.text(), why));
   }
 }
 

@@ -15,12 +15,14 @@
 //   not send the kind, a body that does not decode, expired work, a message for another server.
 // * Dropped, counted and logged: messages whose envelope does not decode, and replies from a peer that was not asked.
 // * Limits: calls in flight and running handlers (Options). Beyond them: overloaded.
+// * Both ends of a call or push are spans of the trace that the sender works for, unless it waits for news.
 // * A message with a member `Bytes payload` carries it in a frame of its own.
 //
 // Owned by a composition root; lives on its executor's thread. Services outlive it, or stop() is called before they
 // end.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -37,6 +39,7 @@
 #include "base/runtime/executor.h"
 #include "base/runtime/task.h"
 #include "base/runtime/task_group.h"
+#include "base/trace/span.h"
 #include "bus/bus.h"
 #include "bus/codec/codec.h"
 #include "bus/deadlines.h"
@@ -83,14 +86,15 @@ struct Caller {
 
 struct EndpointCounters {
   std::uint64_t calls = 0, served = 0, late_replies = 0, deadlines = 0;
-  std::uint64_t refused = 0;    // refused and dropped messages, as listed above
-  std::uint64_t withdrawn = 0;  // answers that were not sent, as nobody waited for them any more
+  std::uint64_t refused = 0;                        // refused and dropped messages, as listed above
+  std::uint64_t withdrawn = 0;                      // answers that were not sent, as nobody waited for them any more
+  std::array<std::uint64_t, 6> sent{}, received{};  // messages, by MessageType
 };
 
 // The requests of one kind that a node was asked, by their end. Refused: there was nothing wrong with this node. Those
 // that wait for news (`wait_ms`) are not counted.
-struct Served {
-  Latencies ok, refused, failed;
+struct Served : LatenciesByEnd {
+  bool of_clients = false;  // a client has sent it, and not everybody does
 };
 
 template <class M>
@@ -136,11 +140,13 @@ class Endpoint final : public Bus::Receiver {
   Executor& executor() { return executor_; }
   Random& random() { return random_; }
   Bus& bus() { return bus_; }
+  const std::string& program() const { return options_.program; }
 
   template <class M>
   Task<typename M::Reply> call(Peer to, M ask, CallOptions options = {}) {
     Outgoing out{M::kind, encode(ask), {}};
     if constexpr (CarriesPayload<M>) out.payload = std::move(ask.payload);
+    if constexpr (WaitsForNews<M>) out.waits = ask.wait_ms > 0;
     Frames frames = co_await start_call(std::move(to), std::move(out), options);
     typename M::Reply reply = co_await decode<typename M::Reply>(frames.body);
     if constexpr (CarriesPayload<typename M::Reply>) reply.payload = std::move(frames.payload);
@@ -247,7 +253,8 @@ class Endpoint final : public Bus::Receiver {
     Bytes body;
     Bytes payload;
     ServerId receiver = {};
-    Role role = {};  // 0: this node's
+    Role role = {};      // 0: this node's
+    bool waits = false;  // for news
   };
   struct Answer {
     Bytes body;
@@ -259,12 +266,14 @@ class Endpoint final : public Bus::Receiver {
     std::function<Result<Task<Answer>>(Frames, Caller)> run;
     bool waits = false;  // for news
     Served* served = nullptr;
+    const char* name = "";  // its kind
   };
   struct DataMethod {
     Roles senders = 0;
     std::function<Result<>(const Frames&)> run;
   };
   struct Pending;
+  class Serving;
   // A request that this node serves as the leader.
   struct Led {
     Peer from;
@@ -282,7 +291,7 @@ class Endpoint final : public Bus::Receiver {
   Result<> send_push(const Address& to, Outgoing out);
   Result<> send_event(std::string topic, Outgoing out);
 
-  Envelope envelope(MessageType type, std::string_view kind, ServerId receiver = {}) const;
+  Envelope envelope(MessageType type, std::string_view kind, ServerId receiver = {});
   // Whether a message with this envelope is accepted.
   // `known`: its sender's key was let in, so it belongs to this cluster.
   Result<> admit(const Envelope& header, Roles senders, bool known) const;
@@ -312,7 +321,7 @@ class Endpoint final : public Bus::Receiver {
       if constexpr (CarriesPayload<M>) ask->payload = std::move(frames.payload);
       return run_method<S, M>(service, method, std::move(*ask), std::move(caller));
     };
-    add_method(M::kind, Method{M::senders, senders_with_keys<M>(), run, WaitsForNews<M>});
+    add_method(M::kind, Method{M::senders, senders_with_keys<M>(), run, WaitsForNews<M>, nullptr, M::kind.data()});
   }
   template <class S, class M>
   static Task<Answer> run_method(S& service, Task<typename M::Reply> (S::*method)(M, Caller), M ask, Caller caller) {

@@ -26,7 +26,7 @@ struct Envelope {
   std::uint16_t code = 0;         // replies: 0 is ok, else the code of an Error
   std::string text;               // replies: the sentence of the Error, cut to 1 KiB
   std::vector<std::string> why;   // replies: its failed steps as server, reason, server, reason ...; at most eight
-  std::string trace;              // trace context, passed on unread
+  std::string trace;              // requests and data: the sender's span (base/trace/span.h); empty: none
   std::uint64_t index = 0;        // replies of a master: the log index of the state that the answer shows
   // Replies of a shadow: the highest age of its data. Below 0: the sender is no shadow, and the field is left out.
   std::int64_t behind_ms = -1;

@@ -8,6 +8,7 @@
 #include "base/runtime/wait_list.h"
 #include "bus/endpoint.h"
 #include "bus/monitoring/node_metrics.h"
+#include "bus/monitoring/node_service.h"
 #include "bus/monitoring/status_json.h"
 #include "bus/security/key_watch.h"
 #include "bus/security/ticket.h"
@@ -18,7 +19,7 @@
 #include "chunkserver/heartbeat/new_server.h"
 #include "chunkserver/heartbeat/probe_service.h"
 #include "chunkserver/heartbeat/session.h"
-#include "chunkserver/monitoring/disk_metrics.h"
+#include "chunkserver/monitoring/counters.h"
 #include "chunkserver/primary/append_service.h"
 #include "chunkserver/primary/configure_service.h"
 #include "chunkserver/primary/primary_order.h"
@@ -36,6 +37,7 @@
 #include "chunkserver/replica/read_service.h"
 #include "chunkserver/replica/replica.h"
 #include "chunkserver/replica/staging.h"
+#include "gossip/gossip_metrics.h"
 #include "gossip/gossip_service.h"
 
 namespace gfs::chunkserver {
@@ -71,6 +73,7 @@ struct ChunkServer::Parts {
     QuarantineService quarantine;
     Scrubber scrubber;
     BlockRepairer repairer;
+    bus::NodeService node;
   };
 
   Parts(Executor& executor_of, Random& random_of, bus::Bus& bus_of, std::vector<DataDisk> disks, Settings settings_of,
@@ -174,7 +177,8 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       quarantine(parts.executor, parts.store, heartbeats, parts.quarantine_settings()),
       scrubber(parts.endpoint, parts.disk, parts.store, heartbeats, pace, identity.server,
                {parts.settings.scrub_pass, parts.settings.scrub_rate}),
-      repairer(parts.endpoint, parts.store, heartbeats, identity.server) {}
+      repairer(parts.endpoint, parts.store, heartbeats, identity.server),
+      node(parts.endpoint, parts.settings.report, add_bytes) {}
 
 Task<> ChunkServer::Parts::start() {
   if (settings.masters.empty()) co_await fail(Code::invalid_argument, "no master was given");
@@ -286,12 +290,14 @@ void ChunkServer::Parts::serve(ServerId self) {
   };
   to.quarantine.on_collected = [this, &to, self](ChunkHandle handle, Version version, Garbage why,
                                                  std::uint64_t index) {
+    ++(why == Garbage::orphan ? counted.orphans_collected : counted.stale_collected);
     to.order.end_below(handle, version.next());
     if (why == Garbage::orphan) to.order.release(handle, version);
     to.growth.changed(handle);
     if (settings.on_collected) settings.on_collected(self, handle, version, why == Garbage::orphan, index);
   };
   to.quarantine.serve(endpoint);
+  to.node.serve();
   endpoint.serve<&Scrubber::status>(to.scrubber);
   endpoint.serve<&Scrubber::control>(to.scrubber);
   endpoint.serve<&WriteService::write>(to.writes);
@@ -388,7 +394,13 @@ ChunkServer::~ChunkServer() = default;
 Task<> ChunkServer::observe(Sheet& sheet) {
   bus::add_endpoint(sheet, parts_->endpoint);
   sheet.gauge("gfs_chunkserver_registered", "1 while a master has this server's report.", registered() ? 1 : 0);
-  add_disks(sheet, parts_->store.disks());
+  parts_->store.observe(sheet);
+  add_counters(sheet);
+  gossip::add_gossip(sheet, parts_->members ? parts_->members->swim() : nullptr);
+  sheet.gauge("gfs_push_buffer_bytes", "Pushed bytes that wait for their order.", parts_->staging.bytes());
+  sheet.gauge("gfs_push_buffer_limit_bytes", "The setting staging.", parts_->settings.staging_max);
+  sheet.gauge("gfs_scrub_oldest_unverified_seconds", "Since the last whole pass.",
+              parts_->services ? parts_->services->scrubber.unverified_for() : Duration::zero());
   co_return;
 }
 
@@ -400,7 +412,7 @@ Task<std::string> ChunkServer::status() {
                                     {"name", parts_->settings.name},
                                     {"registered", registered()},
                                     {"disks", bus::json_of(parts_->store.disks())}};
-  co_return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  co_return bus::json_line(json);
 }
 
 Result<> ChunkServer::is_ready() const {

@@ -68,6 +68,7 @@ struct Settings {
   std::function<void(ServerId, ChunkHandle, Version, Serial, RequestId)> on_acknowledged;
   // Called for each replica that goes into quarantine. `index`: the entry of the master's log that decided it.
   std::function<void(ServerId, ChunkHandle, Version, bool orphan, std::uint64_t index)> on_collected;
+  std::function<Task<std::string>(std::string part)> report;  // of the process (bus::Monitor); empty: it has none
 };
 
 class ChunkServer {

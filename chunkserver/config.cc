@@ -64,6 +64,11 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get_size("yield_rate", settings.yield_rate);
   config->get("disk_errors_max", settings.disk_errors_max);
   config->get_duration("disk_probe", settings.disk_probe);
+  config->get("log_level", options.monitor.log_level);
+  config->get("trace", options.monitor.trace.to);
+  config->get("trace_one_in", options.monitor.trace.one_in);
+  config->get_duration("trace_slow", options.monitor.trace.slow);
+  options.monitor.shown += config->text(bus::kSecretSettings);
   Result<> finished = config->finish();
   if (!finished) return finished;
   if (options.data.empty()) options.data = file.data;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/config.h"
+#include "bus/monitoring/monitor_settings.h"
 #include "chunkserver/chunkserver.h"
 
 namespace gfs::chunkserver {
@@ -24,6 +25,7 @@ struct Options {
   bool keyed = false;  // this server has a key, or is about to get one
   std::vector<std::string> forget_disks;
   bool format = false;
+  bus::MonitorSettings monitor;
 };
 
 // Fills in what the flags left empty, and the settings that exist only in the file. Errors name file, line and key.

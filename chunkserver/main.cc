@@ -7,8 +7,7 @@
 #include "base/runtime/daemon.h"
 #include "base/runtime/hangup.h"
 #include "base/runtime/program.h"
-#include "bus/monitoring/http_service.h"
-#include "bus/monitoring/node_metrics.h"
+#include "bus/monitoring/monitor.h"
 #include "bus/names/resolve_listen.h"
 #include "bus/zmq/keys/node_bus.h"
 #include "bus/zmq/keys/node_key.h"
@@ -62,6 +61,9 @@ Task<Error> serve(ChunkServer& server) {
 int run(const Options& options, Settings settings) {
   EventLoop loop;
   stop_on_signals(loop);
+  bus::Monitor monitor(loop, "chunkserver", options.advertise.empty() ? options.listen : options.advertise,
+                       options.monitor);
+  settings.report = monitor.reporter();
   Random random(Random::seed_from_machine());
   const std::string& first = options.data.front();
   const DirectoryUse use = look_at_directory(first);
@@ -98,14 +100,12 @@ int run(const Options& options, Settings settings) {
                          "mount its disk; or add --format, for this start only, if a new server is to take its place");
   if (!started) return complain("cannot start in " + first, started.error());
   log::info("listening", {{"control", server.listening().control}, {"data", server.listening().data}});
-  const auto observe = [&server, &loop, since = loop.wall_now()](Sheet& sheet) {
-    bus::add_process(sheet, "chunkserver", since, loop);
-    return server.observe(sheet);
-  };
-  bus::HttpService http(loop, own.keys(),
-                        {observe, [&server] { return server.status(); }, [&server] { return server.is_ready(); }});
-  Result<> watched = http.start({options.http, server.listening().control, first + "/http.pem"});
-  if (!watched) return complain("cannot serve HTTP", watched.error());
+  for (const std::unique_ptr<PosixDisk>& disk : opened) monitor.add_pool(disk->buffers());
+  const auto http = monitor.show({.observe = [&server](Sheet& sheet) { return server.observe(sheet); },
+                                  .status = [&server] { return server.status(); },
+                                  .ready = [&server] { return server.is_ready(); }},
+                                 own.keys(), {options.http, server.listening().control, first + "/http.pem"});
+  if (!http) return complain("cannot serve HTTP", http.error());
 
   Result<Error> fatal = loop.run(serve(server));
   const bool died = fatal.has_value();
@@ -157,7 +157,9 @@ int parse_and_run(int argc, char** argv) {
   }
   Settings settings;
   Result<> ready;
+  options.monitor.shown = bus::shown_command({argv, argv + argc});
   if (!file.empty()) ready = read_file(file, options, settings);
+  if (ready) ready = bus::check_settings(options.monitor);
   if (ready) ready = bus::resolve_listen(options.listen);
   std::error_code unknown;
   options.keyed = !options.join.empty() ||

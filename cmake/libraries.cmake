@@ -37,6 +37,10 @@ find_path(TOML_INCLUDE toml++/toml.h)
 gfs_need(libtomlplusplus-dev TOML_INCLUDE)
 find_path(JSON_INCLUDE nlohmann/json.hpp)
 gfs_need(nlohmann-json3-dev JSON_INCLUDE)
+find_library(PROMETHEUS prometheus-cpp-core)
+gfs_need(prometheus-cpp-dev PROMETHEUS)
+find_path(CURL_INCLUDE curl/curl.h)  # the library is loaded when it is needed
+gfs_need(libcurl4-openssl-dev CURL_INCLUDE)
 if(NOT GFS_LIBRARY_ONLY)
   find_package(GTest QUIET)
   gfs_need("libgtest-dev;libgmock-dev" GTest_FOUND)
@@ -46,10 +50,8 @@ if(NOT GFS_LIBRARY_ONLY)
   gfs_need(libedit-dev EDIT)
   find_library(MICROHTTPD microhttpd)
   gfs_need(libmicrohttpd-dev MICROHTTPD)
-  find_library(PROMETHEUS prometheus-cpp-core)
-  gfs_need(prometheus-cpp-dev PROMETHEUS)
-  find_library(CRYPTO crypto)
-  gfs_need(libssl-dev CRYPTO)
+  find_library(GNUTLS gnutls)
+  gfs_need(libgnutls28-dev GNUTLS)
   find_path(CLI11_INCLUDE CLI/CLI.hpp)
   gfs_need(libcli11-dev CLI11_INCLUDE)
   if(NOT GFS_SANITIZE)  # they have an allocator of their own
@@ -64,8 +66,8 @@ endif()
 
 add_library(gfs_lib_base INTERFACE)
 target_link_libraries(gfs_lib_base INTERFACE spdlog::spdlog fmt::fmt Boost::filesystem ${ISAL} ${LZ4} ${XXHASH}
-                                             Threads::Threads)
-target_include_directories(gfs_lib_base SYSTEM INTERFACE ${TOML_INCLUDE})
+                                             ${PROMETHEUS} ${CMAKE_DL_LIBS} Threads::Threads)
+target_include_directories(gfs_lib_base SYSTEM INTERFACE ${TOML_INCLUDE} ${CURL_INCLUDE})
 
 add_library(gfs_lib_bus INTERFACE)
 target_link_libraries(gfs_lib_bus INTERFACE ${ZMQ} ${SODIUM})
@@ -83,7 +85,7 @@ target_link_libraries(gfs_lib_cli INTERFACE ${EDIT})
 target_include_directories(gfs_lib_cli SYSTEM INTERFACE ${CLI11_INCLUDE})
 
 add_library(gfs_lib_http INTERFACE)
-target_link_libraries(gfs_lib_http INTERFACE ${MICROHTTPD} ${PROMETHEUS} ${CRYPTO})
+target_link_libraries(gfs_lib_http INTERFACE ${MICROHTTPD} ${GNUTLS})
 
 # The allocator of the daemons and of the simulator. Messages are made in one thread and freed in another, where glibc's
 # waits for locks: a master does a fifth more with this one.

@@ -142,7 +142,7 @@ void Swim::begin_probe() {
   next_probe_ = now_ + scaled(settings_.suspicion.period);
   const std::optional<NodeId> target = order_.next();
   if (!target) return;
-  probe_ = Probe{*target, ++last_sequence_, now_ + scaled(settings_.answer), next_probe_};
+  probe_ = Probe{*target, ++last_sequence_, now_ + scaled(settings_.answer), next_probe_, now_};
   ++counters_.pings;
   send_ping(bus::Peer::at(table_.find(*target)->record.address), *target, probe_->sequence);
 }

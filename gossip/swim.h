@@ -29,6 +29,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/monitoring/latencies.h"
 #include "base/random.h"
 #include "bus/bus.h"
 #include "gossip/member_table.h"
@@ -79,6 +80,7 @@ class Swim {
     std::uint64_t stalls = 0;                       // of this process
     std::uint64_t conflicts = 0;                    // messages of another member with this one's id
     std::uint64_t refused = 0;                      // invalid messages and records
+    Latencies round_trips;                          // of own probes
   };
 
   // `self`: node, role, address, rack, program. Its incarnation starts at 1.
@@ -117,6 +119,7 @@ class Swim {
     std::uint64_t sequence = 0;
     Instant patience{};  // then helpers are asked
     Instant end{};
+    Instant begun{};
     std::set<NodeId> helpers;  // asked about it
     unsigned nacks = 0;
     bool helped = false;

@@ -152,6 +152,7 @@ void Swim::on(const bus::Ack& ack, const bus::Peer&) {
                      (probe_->target == ack.from.node || probe_->helpers.contains(ack.from.node));
   if (asked) {
     ++counters_.acks;
+    counters_.round_trips.add(now_ - probe_->begun);
     improve();
     probe_.reset();
   }

@@ -8,6 +8,7 @@
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/security/token.h"
+#include "master/alerts/alert_sender.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {
@@ -62,8 +63,20 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get("shadows_max", settings.shadows_max);
   config->get_size("events_kept", settings.events_kept);
   config->get_size("events_kept_for_cursors", settings.events_kept_for_cursors);
+  config->get("alert", options.alert);
+  config->get_duration("alert_after", settings.alert_after);
+  config->get_duration("alert_repeat", settings.alert_repeat);
+  config->get("log_level", options.monitor.log_level);
+  config->get("trace", options.monitor.trace.to);
+  config->get("trace_one_in", options.monitor.trace.one_in);
+  config->get_duration("trace_slow", options.monitor.trace.slow);
+  options.monitor.shown += config->text(bus::kSecretSettings);
   Result<> finished = config->finish();
   if (!finished) return finished;
+  // Here, so that a shadow hears of it long before it becomes the master.
+  if (const Result<> target = check_alert_target(options.alert); !target)
+    return fail(Code::invalid_argument, "alert: {}", target.error().message);
+  if (settings.alert_after > 24h) return fail(Code::invalid_argument, "alert_after is more than a day");
   if (options.data.empty()) options.data = file.data;
   if (options.listen.empty()) options.listen = file.listen;
   if (options.advertise.empty()) options.advertise = file.advertise;

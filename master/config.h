@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "bus/monitoring/monitor_settings.h"
 #include "master/master.h"
 #include "master/shadow/shadow.h"
 
@@ -27,6 +28,8 @@ struct Options {
   bool new_admin = false;
   bool keys = false;   // with `format`: a cluster with keys, also on a loopback address
   bool keyed = false;  // this master has a key, or is about to get one
+  bus::MonitorSettings monitor;
+  std::string alert;  // the address of a webhook, or a command; empty: none
 };
 
 // Sets the options that the flags left empty, and the settings that only the file has. Errors name file, line and key.

@@ -4,7 +4,7 @@
 #include "base/mutant.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
-#include "master/monitoring/cluster_metrics.h"
+#include "gossip/gossip_metrics.h"
 
 namespace gfs::master {
 
@@ -48,6 +48,10 @@ gossip::NodeId node_of(ClusterId cluster, MasterId master) {
 }
 
 }  // namespace
+
+AlertService::Settings alert_settings(const Settings& settings) {
+  return {{settings.alert_after, settings.alert_repeat}, 2 * settings.lost_after, settings.send_alert};
+}
 
 Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Error)> fatal)
     : replica_(replica),
@@ -95,13 +99,20 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       orphans_(state_, servers_, settings_.orphans_kept),
       masters_(state_, journal_, replica.checkpointer, *replica.group,
                [&replica](std::uint64_t checkpoint) { return replica.leave_alone(checkpoint); }),
+      alerts_(executor_, state_, journal_, admin_, alert_settings(settings_)),
+      overview_(endpoint_, {state_, census_, collector_, admin_, operations_, masters_, replica.node},
+                settings_.heartbeat),
       presences_(executor_, state_, journal_, servers_,
                  [this](bus::Event event) { events_.notice(std::move(event)); }) {
   journal_.use_reserve(replica.reserve);
   journal_.keep_in(replica.recent);
   if (settings_.keys != nullptr)
     journal_.name_clients([&replica](ClientId client) { return replica.keys.name_of(client); });
-  journal_.on_applied([this] { events_.note(replica_.events.follow()); });
+  journal_.on_applied([this] {
+    const std::vector<bus::Event> events = replica_.events.follow();
+    events_.note(events);
+    overview_.note(events);
+  });
   guard();
   registrar_.on_host([this](const std::string& host) { note_host(host); });
   registrar_.name_masters([&replica] { return addresses_of(replica.state, *replica.group); });
@@ -180,6 +191,8 @@ void Leadership::serve() {
   collector_.serve();
   backups_.serve(endpoint_);
   orphans_.serve(endpoint_);
+  alerts_.serve(endpoint_);
+  overview_.serve();
 }
 
 void Leadership::start(Addresses addresses) {
@@ -204,6 +217,9 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(masters_.run());
   if (settings_.keys != nullptr) group_.spawn(keys_.run());
   group_.spawn(presences_.run());
+  group_.spawn(alerts_.run());
+  group_.spawn(alerts_.end_mutes());
+  if (settings_.history) group_.spawn(overview_.run());
   if (losses_) group_.spawn(losses_->run());
   if (broadcast_) group_.spawn(broadcast_->run());
 }
@@ -252,10 +268,8 @@ void Leadership::join_gossip(Addresses addresses) {
 }
 
 Task<> Leadership::observe(Sheet& sheet) {
-  add_status(sheet, co_await admin_.status({}, {}));
-  bus::ListRepairs ask{.limit = 1};
-  add_repairs(sheet, co_await operations_.list_repairs(std::move(ask), {}));
-  add_servers(sheet, co_await admin_.list_servers({}, {}));
+  gossip::add_gossip(sheet, members_ ? members_->swim() : nullptr);
+  return overview_.observe(sheet);
 }
 
 Task<> Leadership::tick() {

@@ -9,6 +9,7 @@
 
 #include "base/monitoring/sheet.h"
 #include "gossip/gossip_service.h"
+#include "master/alerts/alert_service.h"
 #include "master/events/event_service.h"
 #include "master/events/group_service.h"
 #include "master/group/masters_service.h"
@@ -38,8 +39,11 @@
 #include "master/services/trash_service.h"
 #include "master/services/tree_service.h"
 #include "master/services/written_service.h"
+#include "master/web/overview_service.h"
 
 namespace gfs::master {
+
+AlertService::Settings alert_settings(const Settings& settings);
 
 class Leadership {
  public:
@@ -62,6 +66,7 @@ class Leadership {
   // For monitoring: the cluster as this master sees it.
   Task<> observe(Sheet& sheet);
   Task<bus::ClusterStatus::Reply> status() { return admin_.status({}, {}); }
+  Task<bus::AskOverview::Reply> overview(bus::AskOverview ask) { return overview_.overview(ask, {}); }
 
  private:
   void serve();
@@ -112,6 +117,8 @@ class Leadership {
   BackupService backups_;
   OrphanService orphans_;
   MastersService masters_;
+  AlertService alerts_;
+  OverviewService overview_;
   std::optional<gossip::GossipService> members_;
   std::optional<LossLoop> losses_;
   std::optional<DecisionBroadcast> broadcast_;

@@ -17,17 +17,18 @@
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
-#include "bus/monitoring/http_service.h"
-#include "bus/monitoring/node_metrics.h"
+#include "bus/monitoring/monitor.h"
 #include "bus/names/resolve_listen.h"
 #include "bus/security/roles.h"
 #include "bus/zmq/keys/node_bus.h"
 #include "bus/zmq/keys/node_key.h"
 #include "bus/zmq/zmq_context.h"
 #include "gossip/gossip_service.h"
+#include "master/alerts/alert_sender.h"
 #include "master/config.h"
 #include "master/recovery/identity.h"
 #include "master/recovery/restore.h"
+#include "master/web/page.h"
 
 namespace gfs::master {
 
@@ -99,6 +100,8 @@ int run_shadow(const Options& options, ShadowSettings settings) {
   EventLoop loop;
   stop_on_signals(loop);
   Random random(Random::seed_from_machine());
+  bus::Monitor monitor(loop, "shadow", options.advertise.empty() ? options.listen : options.advertise, options.monitor);
+  settings.report = monitor.reporter();
   std::unique_ptr<PosixDisk> disk;
   if (!options.data.empty()) {
     Result<std::unique_ptr<PosixDisk>> opened = PosixDisk::open(options.data, loop);
@@ -111,6 +114,7 @@ int run_shadow(const Options& options, ShadowSettings settings) {
     if (!opened) return complain("cannot keep its copy in " + options.data, opened.error());
     disk = std::move(*opened);
     settings.disk = disk.get();
+    monitor.add_pool(disk->buffers());
   }
   std::optional<bus::Keyring> keys;  // outlives the bus
   if (options.keyed) {
@@ -132,6 +136,14 @@ int run_shadow(const Options& options, ShadowSettings settings) {
   Result<> started = loop.run(shadow.start());
   if (!started && stop_signals() > 0) return 0;
   if (!started) return complain("cannot follow " + follow, started.error());
+  bus::Keyring no_keys({});
+  const std::string certificate = options.data.empty() ? options.key + ".http.pem" : options.data + "/http.pem";
+  const auto http = monitor.show({.observe = [&shadow](Sheet& sheet) { return shadow.observe(sheet); },
+                                  .status = [&shadow] { return shadow.status(); },
+                                  .ready = [&shadow] { return shadow.ready(); }},
+                                 keys ? *keys : no_keys, {options.http, shadow.listening(), certificate});
+  // It may have the settings of a master on the same machine.
+  if (!http) log::warn("no_http", {{"why", http.error().message}, {"set", "http"}});
   notify_service_manager("READY=1");
   if (stop_signals() == 0) loop.run();
   shadow.stop();
@@ -249,6 +261,8 @@ Result<std::optional<bus::KeyFile>> find_key(const Options& options, Settings& s
 int run(const Options& options, Settings settings) {
   EventLoop loop;
   stop_on_signals(loop);
+  bus::Monitor monitor(loop, "master", options.advertise.empty() ? options.listen : options.advertise, options.monitor);
+  settings.report = monitor.reporter();
   Random random(Random::seed_from_machine());
   PosixDisk::Options for_disk;
   for_disk.create = settings.format || settings.restore || !options.join.empty();
@@ -272,18 +286,22 @@ int run(const Options& options, Settings settings) {
   bus::NodeBus gossip(loop, random, own.keys(), gossip::bus_limits());
   Promise<Error> died;
   settings.fatal = [&died](const Error& error) { died.set(error); };
+  AlertSender alerts(loop, options.alert);
+  if (!options.alert.empty())
+    settings.send_alert = [&alerts](AlertMessage message) { return alerts.send(std::move(message)); };
+  settings.history = true;
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);
   Result<> started = loop.run(master.start());
   if (!started && stop_signals() > 0) return 0;
   if (!started) return complain("cannot start in " + options.data, started.error());
-  const auto observe = [&master, &loop, since = loop.wall_now()](Sheet& sheet) {
-    bus::add_process(sheet, "master", since, loop);
-    return master.observe(sheet);
-  };
-  bus::HttpService http(loop, own.keys(),
-                        {observe, [&master] { return master.status(); }, [&master] { return master.ready(); }});
-  Result<> watched = http.start({options.http, master.listening().control, options.data + "/http.pem"});
-  if (!watched) return complain("cannot serve HTTP", watched.error());
+  monitor.add_pool((*disk)->buffers());
+  const auto http = monitor.show({.observe = [&master](Sheet& sheet) { return master.observe(sheet); },
+                                  .status = [&master] { return master.status(); },
+                                  .ready = [&master] { return master.ready(); },
+                                  .page = page_html(),
+                                  .overview = [&master](bool history) { return master.overview(history); }},
+                                 own.keys(), {options.http, master.listening().control, options.data + "/http.pem"});
+  if (!http) return complain("cannot serve HTTP", http.error());
   notify_service_manager("READY=1");
 
   auto wait = [](Promise<Error>& promise) -> Task<Error> { co_return co_await promise.future(); };
@@ -329,8 +347,9 @@ int parse_and_run(int argc, char** argv) {
                "only say what is wrong with the settings and flags; exit code 0: nothing, 2: something");
   app.add_option("--advertise", options.advertise, "control address that others use (default: the bound address)")
       ->type_name("ADDR");
-  app.add_option("--http", options.http,
-                 "address of /metrics, /status, /healthz and /readyz, or off (default: control + 4, if it is free)")
+  app.add_option(
+         "--http", options.http,
+         "address of the page, /metrics, /status, /healthz and /readyz, or off (default: control + 4, if it is free)")
       ->type_name("HOST:PORT");
   app.add_flag("--insecure", options.insecure, "allow addresses beyond loopback, without keys");
   app.add_flag("--keys", options.keys,
@@ -371,7 +390,9 @@ int parse_and_run(int argc, char** argv) {
   options.adopt_new_epoch = adopt->count() > 0;
   Settings settings;
   Result<> ready;
+  options.monitor.shown = bus::shown_command({argv, argv + argc});
   if (!file.empty()) ready = read_file(file, options, settings);
+  if (ready) ready = bus::check_settings(options.monitor);
   if (ready) ready = bus::resolve_listen(options.listen);
   if (ready) ready = check_follow(options);
   if (ready && !options.restore.empty()) {

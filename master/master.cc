@@ -5,11 +5,11 @@
 
 #include "base/log.h"
 #include "bus/host_address.h"
-#include "bus/monitoring/node_metrics.h"
 #include "bus/monitoring/status_json.h"
 #include "master/group/follower_service.h"
 #include "master/leadership.h"
 #include "master/replica.h"
+#include "master/replica_metrics.h"
 
 namespace gfs::master {
 
@@ -17,6 +17,7 @@ namespace {
 
 constexpr Duration kHandOver = 300ms;  // at a clean stop
 constexpr Duration kReopen = 2s;
+constexpr Duration kAskLeader = 2s;
 
 }  // namespace
 
@@ -39,6 +40,9 @@ struct Master::Parts {
   bus::Address known_address() const;
   void lead(bool leads);
   void die(Error error);
+  bool knows_leader() const {
+    return leadership || (replica && replica->group && replica->group->raft().leader().value != 0);
+  }
 
   // The environment.
   Executor& executor;
@@ -111,6 +115,13 @@ Task<> Master::Parts::start() {
   co_await listen();
   replica->start(known_address());
   if (leadership) leadership->start({listening.control, gossiping});
+  if (settings.send_alert) {
+    const auto look = [this, cluster = replica->identity.cluster] {
+      return AlertMessage{
+          {std::string(kNoLeaderAlert), !knows_leader() && !reopening}, cluster, address({}), executor.wall_now()};
+    };
+    group.spawn(watch_for_leader(executor, alert_settings(settings), look));
+  }
   log::info("ready", {{"listen", listening.control},
                       {"cluster", replica->identity.cluster},
                       {"epoch", replica->identity.epoch},
@@ -199,16 +210,9 @@ Master::~Master() {
 Task<> Master::observe(Sheet& sheet) {
   Parts& parts = *parts_;
   if (!parts.replica || !parts.replica->group) co_return;  // it takes over another master's checkpoint
-  Replica& replica = *parts.replica;
-  const auto flag = [](bool value) { return value ? 1.0 : 0.0; };
-  const auto number = [](std::uint64_t value) { return static_cast<double>(value); };
-  bus::add_endpoint(sheet, replica.endpoint);
-  sheet.gauge("gfs_master_is_leader", "1 if this master leads.", flag(leads()));
-  sheet.gauge("gfs_master_has_leader", "1 if it knows who leads.", flag(ready().has_value()));
-  sheet.gauge("gfs_master_term", "Of the leader that it knows.", number(replica.group->raft().term()));
-  sheet.gauge("gfs_master_commit_index", "The last log entry that is applied.", number(replica.state.index()));
-  sheet.gauge("gfs_master_apply_lag_entries", "Entries in its log that are not applied.",
-              number(replica.log.last_index() - std::min(replica.log.last_index(), replica.state.index())));
+  add_replica(sheet, *parts.replica);
+  sheet.gauge("gfs_master_is_leader", "1 if this master leads.", leads());
+  sheet.gauge("gfs_master_has_leader", "1 if it knows who leads.", parts.knows_leader());
   if (parts.leadership) co_await parts.leadership->observe(sheet);
 }
 
@@ -224,12 +228,25 @@ Task<std::string> Master::status() {
     json["cluster"] = parts.replica->identity.cluster.text();
     json["leader"] = group.masters.empty() || group.term == 0 ? "" : group.masters.front();
   }
-  co_return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  co_return bus::json_line(json);
+}
+
+Task<std::string> Master::overview(bool history) {
+  Parts& parts = *parts_;
+  co_await ready();
+  const bus::AskOverview ask{history};
+  Task<bus::AskOverview::Reply> answer =
+      parts.leadership
+          ? parts.leadership->overview(ask)
+          : parts.replica->endpoint.call(bus::Peer::at(parts.replica->group->leader()), ask, {.deadline = kAskLeader});
+  Result<bus::AskOverview::Reply> reply = co_await std::move(answer).outcome();
+  if (!reply && reply.error().code == Code::unknown_kind)
+    co_await fail(Code::unavailable, "the master that leads runs an older program, which has no page");
+  co_return (co_await std::move(reply)).payload.str();
 }
 
 Result<> Master::ready() const {
-  const bool follows = parts_->replica && parts_->replica->group && parts_->replica->group->raft().leader().value != 0;
-  if (leads() || follows) return {};
+  if (parts_->knows_leader()) return {};
   return fail(Code::unavailable, "no master leads, as far as this one knows");
 }
 

@@ -22,7 +22,8 @@
 
 namespace gfs::master {
 
-struct Backup;  // master/recovery/backup_file.h
+struct AlertMessage;  // master/alerts/alert_queue.h
+struct Backup;        // master/recovery/backup_file.h
 
 struct Settings {
   bus::ListenAt listen;    // control and events; data is unused
@@ -79,6 +80,11 @@ struct Settings {
   std::function<void(ServerId, std::string_view state, unsigned rounds)> on_server_state;
   // For tests: called when this master begins to lead a group in this term.
   std::function<void(std::uint64_t term)> on_lead;
+  std::function<Task<>(AlertMessage)> send_alert;  // empty: nobody is told
+  Duration alert_after = 10s;   // a health code has come or gone for this long: a server that restarts calls nobody
+  Duration alert_repeat = 12h;  // while it holds; 0: never
+  bool history = false;         // the leader measures load and trends, for the page
+  std::function<Task<std::string>(std::string part)> report;  // of the process (bus::Monitor); empty: it has none
 };
 
 class Master {
@@ -100,6 +106,8 @@ class Master {
   Task<> observe(Sheet& sheet);
   // JSON, as `gfs-cli --json status` shows it; of a master that follows, who leads.
   Task<std::string> status();
+  // JSON for the page, from the master that leads: the present, or the last hour.
+  Task<std::string> overview(bool history);
   // unavailable: nobody leads, as far as it knows.
   Result<> ready() const;
 

@@ -237,6 +237,7 @@ void Replica::start(bus::Address address) {
   log_service->serve(endpoint);
   following->serve(endpoint);
   group->serve();
+  node.serve();
   if (settings.keys != nullptr) {
     keys.serve(endpoint);
     limit_keys(endpoint, [this] { return &state.names(); });

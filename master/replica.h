@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "bus/endpoint.h"
+#include "bus/monitoring/node_service.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/events/event_log.h"
 #include "master/events/event_shipping.h"
@@ -75,6 +76,7 @@ struct Replica {
 
   // Who may ask for it.
   bus::Endpoint endpoint;
+  bus::NodeService node{endpoint, settings.report};
   std::unique_ptr<LogEntries> entries, entries_for_people;  // apart, so that tools do not use up the shadows' reads
   std::unique_ptr<RaftDriver> group;
   KeyDirectory keys;

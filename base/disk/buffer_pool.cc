@@ -1,5 +1,6 @@
 #include "base/disk/buffer_pool.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <new>
 
@@ -41,6 +42,9 @@ std::shared_ptr<std::uint8_t> BufferPool::take(std::size_t size) {
       list.pop_back();
       kept_ -= kClasses[size_class];
     }
+    fewest_[size_class] = std::min(fewest_[size_class], list.size());
+    used_ += kClasses[size_class];
+    ++(memory == nullptr ? allocated_ : reused_);
   }
   if (memory == nullptr) memory = allocate(kClasses[size_class]);
   return {memory, [pool = shared_from_this(), size_class](std::uint8_t* used) { pool->give_back(used, size_class); }};
@@ -49,6 +53,7 @@ std::shared_ptr<std::uint8_t> BufferPool::take(std::size_t size) {
 void BufferPool::give_back(std::uint8_t* memory, std::size_t size_class) {
   {
     std::lock_guard guard(mutex_);
+    used_ -= kClasses[size_class];
     if (kept_ + kClasses[size_class] <= kept_max_) {
       idle_[size_class].push_back(memory);
       kept_ += kClasses[size_class];
@@ -61,6 +66,24 @@ void BufferPool::give_back(std::uint8_t* memory, std::size_t size_class) {
 std::size_t BufferPool::kept() const {
   std::lock_guard guard(mutex_);
   return kept_;
+}
+
+void BufferPool::shrink() {
+  std::lock_guard guard(mutex_);
+  for (std::size_t size_class = kClasses.size(); size_class-- > 0;) {
+    std::vector<std::uint8_t*>& list = idle_[size_class];
+    for (std::size_t spare = fewest_[size_class]; spare > 0 && kept_ > kKeptMin; --spare) {
+      std::free(list.back());
+      list.pop_back();
+      kept_ -= kClasses[size_class];
+    }
+    fewest_[size_class] = list.size();
+  }
+}
+
+BufferPool::Figures BufferPool::figures() const {
+  std::lock_guard guard(mutex_);
+  return {used_, kept_, kept_max_, reused_, allocated_};
 }
 
 }  // namespace gfs

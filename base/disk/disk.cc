@@ -13,4 +13,9 @@ Task<> remove_if_there(Disk& disk, std::string path) {
   if (!removed && removed.error().code != Code::not_found) co_await std::move(removed);
 }
 
+Task<> File::allocate(std::uint64_t size) {
+  const Bytes zeros = Bytes::of(std::string(std::min<std::uint64_t>(size, 1 << 20), '\0'));
+  for (std::uint64_t at = 0; at < size; at += zeros.size()) co_await write(at, zeros.slice(0, size - at));
+}
+
 }  // namespace gfs

@@ -45,6 +45,8 @@ class File {
   // write(), then sync(): one step for a disk that can. An error of the sync is io_error, whatever its reason, as the
   // bytes may be durable. The file must live until it ends.
   virtual Task<> write_durably(std::uint64_t offset, Bytes bytes);
+  // Gives an empty file this many zeros, without holes: they take their space on the disk.
+  virtual Task<> allocate(std::uint64_t size);
   virtual Future<void> truncate(std::uint64_t size) = 0;
   virtual Future<std::uint64_t> size() = 0;
   // Starts writing to the disk, so that the next sync has less to do. Promises nothing.

@@ -156,6 +156,8 @@ PosixDisk::PosixDisk(std::string root, std::string boot_id, std::unique_ptr<Part
 
 PosixDisk::~PosixDisk() { parts_->workers->stop(); }
 
+std::shared_ptr<BufferPool> PosixDisk::buffers() const { return parts_->buffers; }
+
 std::string PosixDisk::full(const std::string& path) const {
   std::string inside = disk_path(path);
   return inside.empty() ? root_ : root_ + "/" + inside;

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "base/disk/buffer_pool.h"
 #include "base/disk/disk.h"
 #include "base/runtime/executor.h"
 
@@ -44,6 +45,7 @@ class PosixDisk final : public Disk {
   std::string boot_id() const override { return boot_id_; }
 
   const std::string& root() const { return root_; }
+  std::shared_ptr<BufferPool> buffers() const;
 
  private:
   struct Parts;

@@ -236,6 +236,13 @@ Task<> PosixFile::write_durably(std::uint64_t offset, Bytes bytes) {
   });
 }
 
+// If the file system cannot, for whatever reason, writing does it or gives the error.
+Task<> PosixFile::allocate(std::uint64_t size) {
+  auto work = [file = descriptor_, size] { return ::fallocate(file->number(), 0, 0, static_cast<off_t>(size)) == 0; };
+  const bool allocated = co_await workers_->run<bool>(std::move(work));
+  if (!allocated) co_await File::allocate(size);
+}
+
 Future<void> PosixFile::truncate(std::uint64_t size) {
   return workers_->run<void>([file = descriptor_, writable = writable_, size]() -> Result<> {
     if (!writable) return fail(Code::read_only, "{} was opened for reading", file->path());

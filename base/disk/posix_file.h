@@ -48,6 +48,7 @@ class PosixFile final : public File {
   Future<void> write(std::uint64_t offset, Bytes bytes) override;
   Future<void> sync() override;
   Task<> write_durably(std::uint64_t offset, Bytes bytes) override;
+  Task<> allocate(std::uint64_t size) override;
   Future<void> truncate(std::uint64_t size) override;
   Future<std::uint64_t> size() override;
   Future<void> write_back() override;

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -13,11 +14,21 @@ namespace gfs {
 class Sheet {
  public:
   using Labels = std::vector<std::pair<std::string, std::string>>;
-  enum class Kind : std::uint8_t { counter, gauge, latencies };
+  // few_latencies: with six of the classes, for names that have many series.
+  enum class Kind : std::uint8_t { counter, gauge, latencies, few_latencies, mean };
+  // Any number, a truth as 0 or 1, a duration in seconds.
+  struct Value {
+    template <class T>
+      requires std::is_arithmetic_v<T>
+    Value(T given) : number(static_cast<double>(given)) {}
+    Value(Duration given) : number(to_seconds(given)) {}
+    double number;
+  };
   struct Sample {
     Labels labels;
     double value = 0;
     Latencies latencies;
+    std::uint64_t count = 0;  // of a mean
   };
   struct Family {
     std::string name, help;
@@ -25,25 +36,23 @@ class Sheet {
     std::vector<Sample> samples;
   };
 
-  // Samples of one name come one after the other. `help` is that of the first.
-  void counter(std::string_view name, std::string_view help, double value, Labels labels = {}) {
-    add(name, help, Kind::counter, {std::move(labels), value, {}});
-  }
-  void gauge(std::string_view name, std::string_view help, double value, Labels labels = {}) {
-    add(name, help, Kind::gauge, {std::move(labels), value, {}});
-  }
+  // `help` is that of the first sample of a name.
+  void counter(std::string_view name, std::string_view help, Value value, Labels labels = {});
+  void gauge(std::string_view name, std::string_view help, Value value, Labels labels = {});
+  // One series for each value of a label.
+  using ByLabel = std::initializer_list<std::pair<std::string_view, Value>>;
+  void counters(std::string_view name, std::string_view help, std::string_view label, ByLabel values);
+  void gauges(std::string_view name, std::string_view help, std::string_view label, ByLabel values);
   // In seconds.
-  void latencies(std::string_view name, std::string_view help, const Latencies& value, Labels labels = {}) {
-    add(name, help, Kind::latencies, {std::move(labels), 0, value});
-  }
+  void latencies(std::string_view name, std::string_view help, const Latencies& value, Labels labels = {});
+  // With the labels `op` and `code`.
+  void requests(std::string_view name, std::string_view help, const LatenciesByEnd& value, std::string_view op);
+  void mean(std::string_view name, std::string_view help, Value sum, std::uint64_t count);
+
   const std::vector<Family>& families() const { return families_; }
 
  private:
-  void add(std::string_view name, std::string_view help, Kind kind, Sample sample) {
-    if (families_.empty() || families_.back().name != name)
-      families_.push_back({std::string(name), std::string(help), kind, {}});
-    families_.back().samples.push_back(std::move(sample));
-  }
+  void add(std::string_view name, std::string_view help, Kind kind, Sample sample);
 
   std::vector<Family> families_;
 };

@@ -3,6 +3,7 @@
 #include <prometheus/text_serializer.h>
 
 #include <limits>
+#include <nlohmann/json.hpp>
 
 namespace gfs {
 
@@ -12,11 +13,14 @@ using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-ClientMetric::Histogram histogram_of(const Latencies& latencies) {
+constexpr std::array<Duration, 6> kFewBounds{1ms, 10ms, 100ms, 500ms, 1s, 10s};
+
+ClientMetric::Histogram histogram_of(const Latencies& latencies, bool few) {
   ClientMetric::Histogram out;
   for (std::size_t i = 0; i < latencies.counts().size(); ++i) {
     out.sample_count += latencies.counts()[i];
     const bool last = i == Latencies::kBounds.size();
+    if (few && !last && !std::ranges::binary_search(kFewBounds, Latencies::kBounds[i])) continue;
     out.bucket.push_back(
         {out.sample_count, last ? std::numeric_limits<double>::infinity() : to_seconds(Latencies::kBounds[i])});
   }
@@ -24,11 +28,19 @@ ClientMetric::Histogram histogram_of(const Latencies& latencies) {
   return out;
 }
 
+// Names of disks and cursors are any bytes, and one that is not UTF-8 would cost Prometheus the whole sheet.
+std::string as_utf8(const std::string& text) {
+  if (std::ranges::all_of(text, [](unsigned char one) { return one < 0x80; })) return text;
+  return nlohmann::json::parse(nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
 ClientMetric metric_of(const Sheet::Sample& sample, Sheet::Kind kind) {
   ClientMetric out;
-  for (const auto& [name, value] : sample.labels) out.label.push_back({name, value});
-  out.counter.value = out.gauge.value = sample.value;
-  if (kind == Sheet::Kind::latencies) out.histogram = histogram_of(sample.latencies);
+  for (const auto& [name, value] : sample.labels) out.label.push_back({name, as_utf8(value)});
+  out.counter.value = out.gauge.value = out.summary.sample_sum = sample.value;
+  out.summary.sample_count = sample.count;
+  const bool few = kind == Sheet::Kind::few_latencies;
+  if (few || kind == Sheet::Kind::latencies) out.histogram = histogram_of(sample.latencies, few);
   return out;
 }
 
@@ -38,6 +50,9 @@ MetricType type_of(Sheet::Kind kind) {
       return MetricType::Counter;
     case Sheet::Kind::gauge:
       return MetricType::Gauge;
+    case Sheet::Kind::mean:
+      return MetricType::Summary;
+    case Sheet::Kind::few_latencies:
     case Sheet::Kind::latencies:
       return MetricType::Histogram;
   }

@@ -23,6 +23,8 @@ namespace {
 // The timers use CLOCK_BOOTTIME, epoll's timeout does not. This is how late a timer can be after a suspend.
 constexpr Duration kLongestSleep = 1s;
 
+constexpr Duration kNamedStall = 50ms;
+
 // Cancelled timers stay in the heap until there are this many, and more than live ones.
 constexpr std::size_t kCancelledKept = 64;
 
@@ -222,10 +224,14 @@ struct EventLoop::Parts {
     return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(sleep).count());
   }
 
-  void note_stall(Duration stall) {
+  // `asleep`: the loop woke up so much later than it had asked for.
+  void note_stall(Duration stall, bool asleep) {
     longest_stall = std::max(longest_stall, stall);
-    if (stall > 50ms) ++stalls.over_50ms;
+    if (!asleep || stall > kNamedStall) stalls.turns.add(stall);
+    if (stall <= kNamedStall) return;
+    ++stalls.over_50ms;
     if (stall > 1s) ++stalls.over_1s;
+    if (stall_observer) stall_observer(stall, asleep ? "the process did not run" : longest_activity());
   }
 
   Descriptor epoll;
@@ -240,6 +246,7 @@ struct EventLoop::Parts {
   std::uint64_t last_id = 0;
   Duration longest_stall{};
   Stalls stalls;
+  std::function<void(Duration, const std::string&)> stall_observer;
 
   std::mutex foreign_mutex;
   std::vector<Callback> foreign;  // guarded by foreign_mutex
@@ -266,6 +273,16 @@ Instant EventLoop::now() const { return Instant(read_clock(CLOCK_BOOTTIME)); }
 
 WallMs EventLoop::wall_now() const { return to_ms(read_clock(CLOCK_REALTIME)); }
 
+// A pause between the two readings makes the difference too large, so the least of several is right.
+Duration EventLoop::wall_ahead() const {
+  Duration ahead = Duration::max();
+  for (int i = 0; i < 3; ++i) {
+    const Duration own = read_clock(CLOCK_BOOTTIME);
+    ahead = std::min(ahead, read_clock(CLOCK_REALTIME) - own);
+  }
+  return ahead;
+}
+
 void EventLoop::post(Callback callback) { parts_->posted.push_back(std::move(callback)); }
 
 TimerId EventLoop::at(Instant when, Callback callback) {
@@ -287,19 +304,23 @@ void EventLoop::post_from_any_thread(Callback callback) {
 
 void EventLoop::run() {
   Instant looked = now();
+  forget_activities();
   std::array<epoll_event, 128> events;
   while (!parts_->stopping()) {
+    switch_activity({"timers and callbacks"});
     parts_->run_posted();
     parts_->run_timers(looked);
     if (parts_->stopping()) break;
+    switch_activity({"sockets"});
     bool busy = parts_->run_hooks();
     Instant before = now();
-    parts_->note_stall(before - looked);
+    parts_->note_stall(before - looked, false);
     int timeout = parts_->timeout_ms(busy, before);
     int count = epoll_wait(parts_->epoll.number(), events.data(), static_cast<int>(events.size()), timeout);
     CHECK(count >= 0 || errno == EINTR, "epoll_wait only fails by interruption");
     looked = now();
-    if (timeout >= 0) parts_->note_stall(looked - before - std::chrono::milliseconds(timeout));
+    forget_activities();
+    if (timeout >= 0) parts_->note_stall(looked - before - std::chrono::milliseconds(timeout), true);
     for (int i = 0; i < count; ++i) {  // all of them, even when stopping: an edge comes only once
       WatchId id = events[static_cast<std::size_t>(i)].data.u64;
       if (id == 0) {
@@ -349,5 +370,10 @@ void EventLoop::remove_hook(HookId hook) { parts_->hooks.erase(hook); }
 
 Duration EventLoop::take_longest_stall() { return std::exchange(parts_->longest_stall, {}); }
 EventLoop::Stalls EventLoop::stalls() const { return parts_->stalls; }
+
+void EventLoop::on_stall(std::function<void(Duration, const std::string&)> observer) {
+  sample_activities();
+  parts_->stall_observer = std::move(observer);
+}
 
 }  // namespace gfs

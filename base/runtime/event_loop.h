@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/monitoring/latencies.h"
 #include "base/runtime/executor.h"
 #include "base/runtime/task_group.h"
 
@@ -23,6 +24,7 @@ class EventLoop final : public Executor {
 
   Instant now() const override;  // CLOCK_BOOTTIME
   WallMs wall_now() const override;
+  Duration wall_ahead() const override;
   void post(Callback callback) override;
   TimerId at(Instant when, Callback callback) override;
   void cancel(TimerId timer) override;
@@ -48,8 +50,11 @@ class EventLoop final : public Executor {
   // How often that was longer than this, since the start.
   struct Stalls {
     std::uint64_t over_50ms = 0, over_1s = 0;
+    Latencies turns;  // all of them
   };
   Stalls stalls() const;
+  // Called after each stall of more than 50 ms, with what took most of that time. On the loop's thread.
+  void on_stall(std::function<void(Duration, const std::string& what)> observer);
 
   // Spawns the task and runs the loop until it has a result; cancelled if the loop is stopped first. For tests and
   // main().

@@ -26,6 +26,8 @@ class Executor {
 
   virtual Instant now() const = 0;
   virtual WallMs wall_now() const = 0;
+  // What to add to an Instant for the time since 1970.
+  virtual Duration wall_ahead() const { return std::chrono::milliseconds(wall_now()) - now().time_since_epoch(); }
 
   // Runs the callback soon, after those posted before, never inside this call.
   virtual void post(Callback callback) = 0;

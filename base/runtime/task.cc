@@ -40,11 +40,15 @@ void schedule(Frame* frame) {
   queue.frames.push_back(frame);
   if (queue.running) return;
   queue.running = true;
+  const trace::Scope outer({});
+  const Activity before = switch_activity(frame->activity);
   while (!queue.frames.empty()) {
     Frame* next = queue.frames.front();
     queue.frames.pop_front();
     if (next == nullptr) continue;
     next->queued = false;
+    trace::current = next->span;
+    switch_activity(next->activity);
     if (next->finished) {
       std::move_only_function<void()> done = std::move(next->on_finished);
       done();  // usually destroys the frame
@@ -52,7 +56,13 @@ void schedule(Frame* frame) {
       next->handle.resume();
     }
   }
+  switch_activity(before);
   queue.running = false;
+}
+
+void start(Frame* frame) {
+  const trace::Scope scope(frame->span);
+  frame->handle.resume();
 }
 
 void forget(Frame* frame) {

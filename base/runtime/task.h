@@ -37,6 +37,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/runtime/activity.h"
 
 namespace gfs {
 
@@ -60,6 +61,8 @@ class Frame {
   virtual Error take_error() = 0;
 
   std::coroutine_handle<> handle;
+  trace::Ref span = trace::current;
+  Activity activity;
   Frame* waiter = nullptr;  // the frame that awaits this one, and is suspended for it if `armed`
   bool armed = false;       // the waiter is suspended, and must be resumed
   bool propagates = false;  // an error of this frame also ends the waiter
@@ -73,6 +76,8 @@ class Frame {
 
 // Runs the frame (or its on_finished, if it has finished) when no other coroutine of this thread runs.
 void schedule(Frame* frame);
+// Runs a frame now, within the coroutine that awaits it.
+void start(Frame* frame);
 // Removes a frame from the ready queue before it is destroyed.
 void forget(Frame* frame);
 // Called when the frame has its result: resumes the waiter.
@@ -118,7 +123,12 @@ class PromiseBase : public Frame {
   bool failed() const override { return result.has_value() && !result->has_value(); }
   Error take_error() override { return std::move(*result).error(); }
 
-  std::suspend_always initial_suspend() noexcept { return {}; }
+  // The defaults name the coroutine.
+  std::suspend_always initial_suspend(const char* name = __builtin_FUNCTION(),
+                                      const char* file = __builtin_FILE_NAME()) noexcept {
+    activity = {name, file};
+    return {};
+  }
   FinalAwaiter final_suspend() noexcept { return {}; }
   void unhandled_exception() noexcept { fail_with(exception_error()); }
 
@@ -174,7 +184,7 @@ struct TaskAwaiter {
     Frame* child = task.frame();
     child->waiter = parent;
     child->propagates = kPropagates;
-    child->handle.resume();
+    start(child);
     if (!child->finished) {
       child->armed = true;
       return true;

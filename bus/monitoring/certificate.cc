@@ -1,17 +1,17 @@
 #include "bus/monitoring/certificate.h"
 
 #include <fcntl.h>
-#include <openssl/bio.h>
-#include <openssl/evp.h>
-#include <openssl/pem.h>
-#include <openssl/x509v3.h>
+#include <gnutls/x509.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <fstream>
 #include <iterator>
-#include <memory>
+
+#include "base/random.h"
 
 namespace gfs::bus {
 
@@ -19,46 +19,38 @@ namespace {
 
 constexpr long kValidSeconds = 100L * 365 * 24 * 3600;  // whoever trusts it trusts this file
 
-template <auto free>
-struct Free {
-  template <class T>
-  void operator()(T* one) const {
-    free(one);
-  }
-};
-using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Free<X509_free>>;
-using Output = std::unique_ptr<BIO, Free<BIO_free_all>>;
-using Extension = std::unique_ptr<X509_EXTENSION, Free<X509_EXTENSION_free>>;
+constexpr long kLateClock = 24L * 3600;
 
-Certificate sign(EVP_PKEY* key) {
-  Certificate made(X509_new());
-  if (!made) return nullptr;
-  X509* one = made.get();
-  X509_set_version(one, X509_VERSION_3);
-  ASN1_INTEGER_set(X509_get_serialNumber(one), 1);
-  X509_gmtime_adj(X509_getm_notBefore(one), -24L * 3600);  // for clocks that are a little late
-  X509_gmtime_adj(X509_getm_notAfter(one), kValidSeconds);
-  X509_set_pubkey(one, key);
-  X509_NAME* name = X509_get_subject_name(one);
-  X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, reinterpret_cast<const unsigned char*>("gfs"), -1, -1, 0);
-  X509_set_issuer_name(one, name);
-  const Extension names(X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_alt_name, "DNS:gfs"));
-  const bool signed_now = names && X509_add_ext(one, names.get(), -1) == 1 && X509_sign(one, key, EVP_sha256()) > 0;
-  return signed_now ? std::move(made) : nullptr;
+bool sign(gnutls_x509_crt_t made, gnutls_x509_privkey_t key) {
+  const std::time_t now = std::time(nullptr);
+  // Firefox refuses two certificates with one name and one number.
+  const std::uint64_t serial = (Random::seed_from_machine() & 0x7fffffffffffff7f) | 0x0100000000000001;
+  return gnutls_x509_crt_set_version(made, 3) == 0 && gnutls_x509_crt_set_serial(made, &serial, sizeof serial) == 0 &&
+         gnutls_x509_crt_set_activation_time(made, std::max(now - kLateClock, 0L)) == 0 &&
+         gnutls_x509_crt_set_expiration_time(made, now + kValidSeconds) == 0 &&
+         gnutls_x509_crt_set_key(made, key) == 0 && gnutls_x509_crt_set_dn(made, "CN=gfs", nullptr) == 0 &&
+         gnutls_x509_crt_set_subject_alt_name(made, GNUTLS_SAN_DNSNAME, "gfs", 3, GNUTLS_FSAN_SET) == 0 &&
+         gnutls_x509_crt_sign2(made, made, key, GNUTLS_DIG_SHA256, 0) == 0;
 }
 
-// Empty: OpenSSL could not.
+// With GnuTLS, which libmicrohttpd brings. Empty: it could not.
 std::string make_text() {
-  const Key key(EVP_EC_gen("P-256"));
-  const Certificate certificate = key ? sign(key.get()) : nullptr;
-  const Output out(BIO_new(BIO_s_mem()));
-  if (!certificate || !out) return {};
-  if (PEM_write_bio_X509(out.get(), certificate.get()) != 1) return {};
-  if (PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1) return {};
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(out.get(), &data);
-  return {data, static_cast<std::size_t>(size)};
+  gnutls_x509_privkey_t key = nullptr;
+  gnutls_x509_crt_t certificate = nullptr;
+  gnutls_datum_t certificate_pem{}, key_pem{};
+  const bool made =
+      gnutls_x509_privkey_init(&key) == 0 && gnutls_x509_crt_init(&certificate) == 0 &&
+      gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA, GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0) == 0 &&
+      sign(certificate, key) && gnutls_x509_crt_export2(certificate, GNUTLS_X509_FMT_PEM, &certificate_pem) == 0 &&
+      gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, nullptr, GNUTLS_PKCS_PLAIN, &key_pem) == 0;
+  std::string text;
+  for (const gnutls_datum_t& part : {certificate_pem, key_pem}) {
+    if (made) text.append(part.data, part.data + part.size);
+    gnutls_free(part.data);
+  }
+  gnutls_x509_crt_deinit(certificate);
+  gnutls_x509_privkey_deinit(key);
+  return text;
 }
 
 }  // namespace
@@ -66,10 +58,11 @@ std::string make_text() {
 Result<std::string> certificate_in(const std::string& path) {
   if (std::ifstream file(path); file) return std::string(std::istreambuf_iterator<char>(file), {});
   std::string text = make_text();
-  if (text.empty()) return fail(Code::internal, "{}: OpenSSL makes no certificate", path);
+  if (text.empty()) return fail(Code::internal, "{}: GnuTLS makes no certificate", path);
   const std::string half = path + ".tmp";
   const int file = ::open(half.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  const bool written = file >= 0 && ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
+  const bool written =
+      file >= 0 && ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(file) == 0;
   const bool closed = file >= 0 && ::close(file) == 0;
   if (written && closed && ::rename(half.c_str(), path.c_str()) == 0) return text;
   return fail(Code::io_error, "{} cannot be written: {}", path, std::strerror(errno));

@@ -65,7 +65,7 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_DISKS_BAD",
                "disks of servers are gone or take no writes (server info names them and the reason): replace them"},
     HealthCode{"GFS_DISKS_SLOW", "disks are much slower than they used to be: new chunks go elsewhere (server info)"},
-    HealthCode{"GFS_FEW_SERVERS", "fewer servers are up than a file has replicas"},
+    HealthCode{"GFS_FEW_SERVERS", "fewer servers are up than a file has replicas: start or add chunkservers"},
     HealthCode{"GFS_REPAIR_PAUSED", "an operator paused repair: repair resume continues it"},
     HealthCode{"GFS_REPAIR_HELD_BACK",
                "very many servers were lost together: copies wait 5 minutes, except of chunks with one replica left"},
@@ -84,5 +84,12 @@ constexpr std::string_view meaning_of(std::string_view code) {
   }
   return {};
 }
+
+// These make the health ERROR; the others WARN.
+constexpr bool is_critical(std::string_view code) {
+  return code == "GFS_CHUNKS_LOST" || code == "GFS_OTHER_MASTER" || code == "GFS_MASTER_BEHIND" ||
+         code == "GFS_CLUSTER_FULL";
+}
+constexpr std::string_view severity_of(std::string_view code) { return is_critical(code) ? "critical" : "warning"; }
 
 }  // namespace gfs::bus

@@ -86,11 +86,20 @@ Task<HttpServer::Answer> HttpService::serve(HttpServer::Request request) {
     // Whoever asks needs no key, so they get no details.
     co_return HttpServer::Answer{.status = 503, .body = "not ready: " + name_of(ready.error().code) + "\n"};
   }
-  if (request.path != "/metrics" && request.path != "/status")
+  if (request.path == "/" && !node_.page.empty()) {
+    const int refused = refusal(request.token);
+    co_return HttpServer::Answer{refused == 0 ? 200 : refused, "text/html; charset=utf-8", std::string(node_.page)};
+  }
+  const bool for_page = node_.overview && (request.path == "/overview" || request.path == "/history");
+  if (!for_page && request.path != "/metrics" && request.path != "/status")
     co_return HttpServer::Answer{.status = 404, .body = "there are /metrics, /status, /healthz and /readyz\n"};
   if (const int status = refusal(request.token); status != 0)
     co_return HttpServer::Answer{
         .status = status, .body = "this needs the token of `gfs-cli key invite --role metrics` as the bearer's\n"};
+  if (for_page) {
+    std::string json = co_await node_.overview(request.path == "/history");
+    co_return HttpServer::Answer{.type = "application/json", .body = std::move(json)};
+  }
   if (request.path == "/status")
     co_return HttpServer::Answer{.type = "application/json", .body = co_await node_.status() + "\n"};
   Sheet sheet;

@@ -4,8 +4,10 @@
 //   /readyz    it serves its cluster; 503 if not, with the reason
 //   /metrics   in Prometheus' format
 //   /status    JSON
+//   /          of masters: the page, which asks for /overview and /history
 //
-// In a cluster with keys the last two need the token of a key for `metrics` as the bearer's, and beyond loopback TLS.
+// In a cluster with keys all but the first two need the token of a key for `metrics` as the bearer's, and beyond loopback TLS.
+// A browser cannot send that by itself: it gets the empty page with the refusal, and the page asks for the token.
 //
 // Owned by the composition root; the loop's thread.
 #pragma once
@@ -26,6 +28,8 @@ class HttpService {
     std::function<Task<>(Sheet&)> observe;
     std::function<Task<std::string>()> status;  // JSON
     std::function<Result<>()> ready;
+    std::string_view page = {};                                    // HTML; empty: it has none
+    std::function<Task<std::string>(bool history)> overview = {};  // JSON for the page
   };
   struct Settings {
     std::string http;         // "HOST:PORT", "off", or empty: four ports after `control`, if that is free

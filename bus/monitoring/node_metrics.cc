@@ -14,8 +14,6 @@ double seconds_of(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
-double count(std::uint64_t value) { return static_cast<double>(value); }
-
 // 0 if /proc is not there.
 double resident_bytes() {
   std::ifstream file("/proc/self/statm");
@@ -33,6 +31,36 @@ double open_files() {
   return count;
 }
 
+// Each kind costs 27 series, so those of monitoring itself share theirs.
+void add_requests(Sheet& sheet, const Endpoint& endpoint) {
+  std::map<std::string_view, LatenciesByEnd> by_op;
+  for (const auto& [kind, served] : endpoint.served()) {
+    LatenciesByEnd& sum = by_op[kind.starts_with("node.") ? "node" : std::string_view(kind)];
+    sum.ok += served.ok;
+    sum.refused += served.refused;
+    sum.failed += served.failed;
+  }
+  for (const auto& [op, times] : by_op) {
+    sheet.requests("gfs_rpc_server_duration_seconds",
+                   "How long requests took, by kind. refused: the fault is the sender's; failed: this node's.", times,
+                   op);
+  }
+}
+
+void add_frames(Sheet& sheet, const EndpointCounters& counters) {
+  using enum MessageType;
+  for (const auto& [type, name, socket] : {std::tuple{request, "request", "control"},
+                                           {reply, "reply", "control"},
+                                           {cast, "cast", "control"},
+                                           {data, "data", "data"},
+                                           {event, "event", "events"}}) {
+    for (const auto& [dir, counts] : {std::pair{"in", &counters.received}, {"out", &counters.sent}}) {
+      sheet.counter("gfs_bus_frames_total", "Messages by their type.", counts->at(std::to_underlying(type)),
+                    {{"dir", dir}, {"socket", socket}, {"type", name}});
+    }
+  }
+}
+
 }  // namespace
 
 void add_process(Sheet& sheet, std::string_view role, WallMs since, const EventLoop& loop) {
@@ -45,43 +73,64 @@ void add_process(Sheet& sheet, std::string_view role, WallMs since, const EventL
   sheet.gauge("process_open_fds", "Open file descriptors.", open_files());
   rlimit files{};
   (void)::getrlimit(RLIMIT_NOFILE, &files);
-  sheet.gauge("process_max_fds", "The most file descriptors that it may open.", count(files.rlim_cur));
+  sheet.gauge("process_max_fds", "The most file descriptors that it may open.", files.rlim_cur);
   sheet.gauge("process_start_time_seconds", "When the process started, since 1970.",
               static_cast<double>(since) / 1000.0);
+  sheet.gauge("gfs_up_since_timestamp_seconds", "When the daemon started, since 1970.", since / 1000);
   const EventLoop::Stalls stalls = loop.stalls();
+  sheet.latencies("gfs_event_loop_stall_seconds", "How long each turn of the loop kept other work waiting.",
+                  stalls.turns);
   constexpr std::string_view kStalls = "gfs_event_loop_stalls_total";
-  sheet.counter(kStalls, "How often one piece of work kept all others waiting for longer than this.",
-                count(stalls.over_50ms), {{"over", "50ms"}});
-  sheet.counter(kStalls, {}, count(stalls.over_1s), {{"over", "1s"}});
+  sheet.counter(kStalls, "How often one piece of work kept all others waiting for longer than this.", stalls.over_50ms,
+                {{"over", "50ms"}});
+  sheet.counter(kStalls, {}, stalls.over_1s, {{"over", "1s"}});
 }
 
 void add_endpoint(Sheet& sheet, Endpoint& endpoint) {
   const BusCounters bus = endpoint.bus().counters();
   constexpr std::string_view kMessages = "gfs_bus_messages_total", kBytes = "gfs_bus_bytes_total";
-  sheet.counter(kMessages, "Messages on the bus.", count(bus.sent), {{"dir", "out"}});
-  sheet.counter(kMessages, {}, count(bus.received), {{"dir", "in"}});
-  sheet.counter(kBytes, "Bytes of these messages.", count(bus.bytes_sent), {{"dir", "out"}});
-  sheet.counter(kBytes, {}, count(bus.bytes_received), {{"dir", "in"}});
-  sheet.counter("gfs_bus_send_dropped_total", "Messages that found no peer, or a full queue.",
-                count(bus.undeliverable));
-  sheet.counter("gfs_bus_decode_errors_total", "Received messages that were too large or malformed.",
-                count(bus.refused));
+  sheet.counter(kMessages, "Messages on the bus.", bus.sent, {{"dir", "out"}});
+  sheet.counter(kMessages, {}, bus.received, {{"dir", "in"}});
+  sheet.counter(kBytes, "Bytes of these messages.", bus.bytes_sent, {{"dir", "out"}});
+  sheet.counter(kBytes, {}, bus.bytes_received, {{"dir", "in"}});
+  sheet.counter("gfs_bus_send_dropped_total", "Messages that found no peer, or a full queue.", bus.undeliverable);
+  sheet.counter("gfs_bus_decode_errors_total", "Received messages that were too large or malformed.", bus.refused);
   const EndpointCounters calls = endpoint.counters();
   sheet.counter("gfs_rpc_refused_total", "Requests of senders that may not send them, or that came too late.",
-                count(calls.refused));
+                calls.refused);
   sheet.counter("gfs_rpc_deadline_exceeded_total", "Requests of this node that got no answer in time.",
-                count(calls.deadlines));
-  sheet.gauge("gfs_rpc_inflight", "Requests that are being served.", count(endpoint.running()));
-  for (const auto& [kind, served] : endpoint.served()) {
-    const auto add = [&](const Latencies& latencies, const char* code) {
-      sheet.latencies("gfs_rpc_server_duration_seconds",
-                      "How long requests took, by kind. refused: the fault is the sender's; failed: this node's.",
-                      latencies, {{"op", kind}, {"code", code}});
-    };
-    add(served.ok, "ok");
-    add(served.refused, "refused");
-    add(served.failed, "failed");
+                calls.deadlines);
+  sheet.gauge("gfs_rpc_inflight", "Requests that are being served.", endpoint.running());
+  add_requests(sheet, endpoint);
+  add_frames(sheet, calls);
+  const ConnectionPool pool = endpoint.bus().pool();
+  sheet.gauges("gfs_bus_connections", "Open ones that this node has dialled.", "socket",
+               {{"control", pool.control.open}, {"data", pool.data.open}});
+  sheet.gauge("gfs_bus_connections_limit", "For each kind of socket.", pool.open_max);
+  sheet.counter("gfs_bus_connections_opened_total", "Connections that it has made.", bus.connections);
+  sheet.gauges("gfs_bus_queue_depth", "Messages that wait for room on these connections.", "socket",
+               {{"control", pool.control.waiting}, {"data", pool.data.waiting}});
+}
+
+void add_buffers(Sheet& sheet, const std::vector<std::shared_ptr<BufferPool>>& pools) {
+  BufferPool::Figures all;
+  for (const std::shared_ptr<BufferPool>& pool : pools) {
+    const BufferPool::Figures one = pool->figures();
+    all = {all.used + one.used, all.idle + one.idle, all.idle_max + one.idle_max, all.reused + one.reused,
+           all.allocated + one.allocated};
   }
+  sheet.gauges("gfs_buffer_pool_bytes", "Buffers for reads from disks.", "kind",
+               {{"used", all.used}, {"idle", all.idle}});
+  sheet.gauges("gfs_buffer_pool_limit_bytes", "Idle ones: never freed below min, never kept above max.", "kind",
+               {{"min", pools.size() * BufferPool::kKeptMin}, {"max", all.idle_max}});
+  sheet.counters("gfs_buffer_pool_takes_total", "Buffers that were asked for.", "result",
+                 {{"reused", all.reused}, {"allocated", all.allocated}});
+}
+
+void add_duplicates(Sheet& sheet, const std::string& op, Duplicates duplicates) {
+  constexpr std::string_view kName = "gfs_rpc_duplicates_total";
+  sheet.counter(kName, "Repeated requests.", duplicates.replayed, {{"op", op}, {"outcome", "replayed"}});
+  sheet.counter(kName, {}, duplicates.rejected, {{"op", op}, {"outcome", "rejected"}});
 }
 
 }  // namespace gfs::bus

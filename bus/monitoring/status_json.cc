@@ -61,4 +61,8 @@ nlohmann::ordered_json json_of(const std::vector<DiskInfo>& all) {
   return disks;
 }
 
+std::string json_line(const nlohmann::ordered_json& json) {
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
 }  // namespace gfs::bus

@@ -15,4 +15,7 @@ nlohmann::ordered_json json_of(const std::vector<DiskInfo>& disks);
 // "ok", "full", "slow", "read-only", "failed"
 std::string state_of(const DiskInfo& disk);
 
+// Bytes that are not UTF-8 become U+FFFD.
+std::string json_line(const nlohmann::ordered_json& json);
+
 }  // namespace gfs::bus

@@ -225,6 +225,8 @@ Result<> ZmqBus::send_on_link(ZmqLink::Kind kind, const Address& to, Frames fram
   if (found != links(kind).end()) return found->second->send(std::move(frames));
   Result<Transport> transport = check_dial_address(to);
   if (!transport) return fail(std::move(transport));
+  if (links(kind).size() >= limits_.connections_max)
+    return fail(Code::overloaded, "{}: {} connections are open already", to, links(kind).size());
   ZmqLink::Owner& owner = *this;
   auto link = std::make_shared<ZmqLink>(poller_, hosts_, owner, kind, to, limits_, keys_);
   auto resting = resting_.find(to);
@@ -252,6 +254,15 @@ Bus::Ends ZmqBus::ends(const Address& to) const {
 }
 
 // ---- connections
+
+ConnectionPool ZmqBus::pool() const {
+  const auto part_of = [](const Links& links) {
+    ConnectionPool::Part part{.open = links.size()};
+    for (const auto& [address, link] : links) part.waiting += link->queued();
+    return part;
+  };
+  return {part_of(controls_), part_of(pushes_), limits_.connections_max};
+}
 
 void ZmqBus::on_link_up(ZmqLink& link) {
   resting_.erase(link.address());

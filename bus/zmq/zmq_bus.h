@@ -62,6 +62,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Traffic traffic(const Address& to) const override;
   bool crowded(const Peer& to) override;
   BusCounters counters() const override { return counters_; }
+  ConnectionPool pool() const override;
   Ends ends(const Address& to) const override;
 
   // Whether the owner of a known key is connected there, at its control or data address. If not, this node begins to

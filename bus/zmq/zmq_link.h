@@ -57,6 +57,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Kind kind() const { return kind_; }
   const Address& address() const { return address_; }
   bool waiting() const { return !queue_.empty(); }
+  std::size_t queued() const { return queue_.size(); }
   bool is_connected() const { return state_ == State::connected; }
   Instant last_used() const { return last_used_; }
   // Whether anything was sent on it.

@@ -16,6 +16,9 @@ constexpr double kPastWeight = 1.0 / 256, kLatelyWeight = 1.0 / 4;
 }  // namespace
 
 void DiskHealth::note(Action action, const Error* error, Duration took, Instant now) {
+  if (action == Action::read) times_.reads.add(took);
+  if (action == Action::write) times_.writes.add(took);
+  if (action == Action::sync) times_.syncs.add(took);
   if (error == nullptr) {
     if (action == Action::sync) note_sync(took);
     return;

@@ -22,6 +22,7 @@
 #include "base/disk/disk.h"
 #include "base/time.h"
 #include "bus/messages/types.h"
+#include "chunkserver/monitoring/disk_metrics.h"
 
 namespace gfs::chunkserver {
 
@@ -55,6 +56,7 @@ class DiskHealth {
   // Why the disk is not ok, or is full; empty if neither.
   std::string reason(Instant now) const;
   std::uint64_t errors() const { return errors_; }
+  const DiskTimes& times() const { return times_; }
 
  private:
   static constexpr int kAbsentMax = 2;
@@ -71,6 +73,7 @@ class DiskHealth {
   std::uint64_t syncs_before_ = 0;  // the last probe
   double past_ = 0, lately_ = 0;    // seconds per sync
   bool slow_ = false;
+  DiskTimes times_;
 };
 
 }  // namespace gfs::chunkserver

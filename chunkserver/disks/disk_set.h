@@ -91,6 +91,7 @@ class DiskSet {
   bool compared(ChunkHandle handle) const;
 
   std::vector<bus::DiskInfo> disks() const;
+  void observe(Sheet& sheet) const;
   struct Totals {
     std::uint64_t capacity = 0, used = 0;
     std::uint64_t free = 0;  // on disks that take new chunks

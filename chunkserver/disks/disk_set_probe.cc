@@ -167,4 +167,11 @@ Task<> DiskSet::measure_space() {
   first().health.note_space(space);
 }
 
+void DiskSet::observe(Sheet& sheet) const {
+  add_disks(sheet, disks());
+  for (const Slot& slot : slots_)
+    add_disk_times(sheet, slot.given.name, slot.stack ? slot.stack->health.times() : DiskTimes());
+  sheet.gauge("gfs_gc_pending_bytes", "In quarantine.", quarantined().bytes());
+}
+
 }  // namespace gfs::chunkserver

@@ -31,6 +31,11 @@ class WatchedFile final : public File {
 
 }  // namespace
 
+trace::Span WatchedDisk::span_of(Action action) {
+  static constexpr std::array kNames{"disk.other", "disk.read", "disk.write", "disk.sync"};
+  return trace::Span::child(kNames.at(std::to_underlying(action)));
+}
+
 Future<std::shared_ptr<File>> WatchedDisk::open(std::string path, Mode mode) {
   auto wrap = [](WatchedDisk& disk, Future<std::shared_ptr<File>> opening) -> Task<std::shared_ptr<File>> {
     std::shared_ptr<File> file = co_await std::move(opening);

@@ -1,4 +1,4 @@
-// WatchedDisk: a disk that reports the result and duration of each operation to a DiskHealth.
+// WatchedDisk: a disk that reports the result and duration of each operation to a DiskHealth, and as a span.
 //
 // Otherwise behaves like the disk that it wraps. Owned by DiskSet; that disk and the health outlive it, its files do
 // not. Lives on the executor's thread.
@@ -7,6 +7,7 @@
 #include "base/disk/disk.h"
 #include "base/runtime/executor.h"
 #include "base/runtime/task_group.h"
+#include "base/trace/span.h"
 #include "chunkserver/disks/disk_health.h"
 
 namespace gfs::chunkserver {
@@ -38,6 +39,8 @@ class WatchedDisk final : public Disk {
   Future<T> watch(Action action, Future<T> begun);
 
  private:
+  static trace::Span span_of(Action action);
+
   Executor& executor_;
   Disk& disk_;
   DiskHealth& health_;
@@ -56,7 +59,7 @@ Future<T> WatchedDisk::watch(Action action, Future<T> begun) {
       co_return co_await std::move(operation);
     }
   };
-  tasks_.spawn(wait(std::move(begun)),
+  tasks_.spawn(trace::within(span_of(action), wait(std::move(begun))),
                [this, action, since = executor_.now(), promise = std::move(promise)](Result<T> result) mutable {
                  const Instant now = executor_.now();
                  health_.note(action, result ? nullptr : &result.error(), now - since, now);

@@ -4,6 +4,7 @@
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
 #include "base/probe.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -102,6 +103,7 @@ Result<> MasterMemory::check(ServerId self, const bus::LogPosition& said) const 
   const bool same = said.epoch == seen_.epoch && said.term == seen_.term && said.index == seen_.index;
   const bool differs = same && said.check != 0 && seen_.check != 0 && said.check != seen_.check;
   if (!said.behind(seen_) && !differs) return {};
+  ++counted.stale_masters;
   PROBE("a chunkserver refused a master that is behind");
   return fail(Code::refused, "{}", bus::refusal_of(said, self, seen_, differs));
 }

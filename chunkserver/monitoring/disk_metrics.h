@@ -8,6 +8,11 @@
 
 namespace gfs::chunkserver {
 
+struct DiskTimes {
+  Latencies reads, writes, syncs;
+};
+
 void add_disks(Sheet& sheet, const std::vector<bus::DiskInfo>& disks);
+void add_disk_times(Sheet& sheet, const std::string& disk, const DiskTimes& times);
 
 }  // namespace gfs::chunkserver

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "chunkserver/format/block_checksums.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -62,6 +63,19 @@ Task<AppendService::Batch> AppendService::gather(bus::AppendChunk ask, RequestId
 }
 
 Task<bus::AppendChunk::Reply> AppendService::append(bus::AppendChunk ask, bus::Caller caller) {
+  const std::size_t records = ask.sizes.size();
+  Result<bus::AppendChunk::Reply> reply = co_await append_once(std::move(ask), std::move(caller)).outcome();
+  if (reply) {
+    (reply->repeat ? counted.repeated : counted.appended) += records;
+    if (reply->repeat) ++counted.replayed_appends;
+  } else {
+    (reply.error().code == Code::sealed ? counted.next_chunk : counted.not_appended) += records;
+    if (reply.error().code == Code::record_expired) ++counted.expired_appends;
+  }
+  co_return std::move(reply);
+}
+
+Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, bus::Caller caller) {
   const RequestId id = caller.request;
   if (id.client.nil() || id.sequence == 0)
     co_await fail(Code::invalid_argument, "chunk {}: an append without a request id", ask.handle);
@@ -252,6 +266,7 @@ Task<> AppendService::seal_now(PrimaryOrder::Chunk chunk) {
     if (!MUTANT("seal_locally_only")) co_await sync(chunk);
     co_await master_.report_sealed(chunk->handle, chunk->version, chunk->end);
     chunk->seal_logged = true;
+    counted.gap_bytes += order_.settings().chunk_size - chunk->end;
   }
   PROBE("a chunk was sealed");
 }

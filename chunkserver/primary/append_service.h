@@ -37,6 +37,7 @@ class AppendService {
     std::vector<std::uint32_t> wire;  // one checksum per piece, as sent
   };
 
+  Task<bus::AppendChunk::Reply> append_once(bus::AppendChunk ask, bus::Caller caller);
   static Result<std::uint64_t> size_of(const bus::AppendChunk& ask);
   Task<Batch> gather(bus::AppendChunk ask, RequestId id, std::uint64_t size, Instant until);
   // Waits until another batch has been ordered, at most until `until`.

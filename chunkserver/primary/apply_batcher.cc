@@ -28,9 +28,10 @@ void ApplyBatcher::flush() {
       std::uint64_t bytes = first->ask.payload.size();
       auto end = std::next(first);
       while (end != orders.end() && end - first < static_cast<std::ptrdiff_t>(kOrdersMax) &&
-             bytes + end->ask.payload.size() <= kBytesMax) {
+             bytes + end->ask.payload.size() <= kBytesMax && !trace::is_sampled(end->span)) {
         bytes += (end++)->ask.payload.size();
       }
+      const trace::Scope scope(first->span);
       std::vector<Order> batch(std::make_move_iterator(first), std::make_move_iterator(end));
       tasks_.spawn(send(to, std::move(batch)));
       first = end;

@@ -1,5 +1,6 @@
 // ApplyBatcher: sends a primary's mutations to the other members. Mutations for the same member that are ordered in one
-// turn of the loop share one message. Each has its own result.
+// turn of the loop share one message. Each has its own result. A message belongs to the trace of its first mutation, so
+// one whose trace is sampled begins a new message.
 //
 // Owned by PrimaryOrder; lives on its executor's thread.
 #pragma once
@@ -34,6 +35,7 @@ class ApplyBatcher {
   struct Order {
     bus::ApplyWrite ask;
     Promise<bus::ApplyWrite::Reply> reply;
+    trace::Ref span = trace::current;
   };
 
   void flush();

@@ -8,6 +8,7 @@
 #include "base/probe.h"
 #include "bus/departure.h"
 #include "chunkserver/format/block_checksums.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -215,6 +216,7 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
     const Instant ordered = endpoint_.executor().now();
     Result<bus::ApplyWrite::Reply> reply =
         co_await batcher_.apply({other.control, other.server}, std::move(ask)).outcome();
+    counted.hops.add(endpoint_.executor().now() - ordered);
     if (reply || reply.error().code == Code::deadline) note_latency(other.server, ordered);
     if (reply) {
       confirmed(chunk, write, member);

@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "chunkserver/format/block_checksums.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -27,6 +28,7 @@ Result<std::optional<bus::WriteChunk::Reply>> recorded(const PrimaryChunk& chunk
   const WriteRecord& record = found->second;
   Result<> fits = same(chunk.handle, ask, record.offset, record.size, record.digest);
   if (!fits) return fail(std::move(fits));
+  ++counted.replayed_writes;
   return record.reply;
 }
 
@@ -46,6 +48,7 @@ void WriteService::raise_floor(PrimaryChunk& chunk, ClientId client, std::uint64
 Result<> WriteService::may_begin(const bus::WriteChunk& ask, const PrimaryChunk& chunk, const RequestId& id) const {
   auto floor = chunk.floors.find(id.client);
   if (floor != chunk.floors.end() && id.sequence < floor->second) {
+    ++counted.expired_writes;
     PROBE("a write that its client had given up was refused");
     return fail(Code::expired, "chunk {}: its client has given up request {}", ask.handle, id);
   }

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "chunkserver/format/block_checksums.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -235,10 +236,12 @@ Task<> Resync::fetch(Fetching* fetching, Run run) {
     }
     Result<> done;
     if (got) done = verify_wire(begin, got->payload, got->crcs);
+    if (!done) ++counted.bad_clones;
     if (got && done)
       done = co_await store_.copy_blocks(handle, run.first, std::move(got->payload), std::move(got->crcs)).outcome();
     if (got && done) {
       fetching->copied += size;
+      counted.cloned_bytes += size;
       co_return;
     }
     Error error = got ? std::move(done).error() : std::move(got).error();

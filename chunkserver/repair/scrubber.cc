@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "chunkserver/format/block_checksums.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -81,6 +82,11 @@ Task<> Scrubber::measure() {
   bytes_held_ = bytes;
 }
 
+Duration Scrubber::unverified_for() const {
+  const WallMs since = cursor_.ended != 0 ? cursor_.ended : cursor_.begun;
+  return std::chrono::milliseconds(since == 0 || store_.count() == 0 ? 0 : std::max<WallMs>(wall() - since, 0));
+}
+
 void Scrubber::begin_pass() {
   cursor_.at = {};
   cursor_.begun = std::max<WallMs>(wall(), 1);
@@ -149,6 +155,9 @@ Task<> Scrubber::read_all(ChunkHandle handle) {
     }
     if (cursor_.begun != pass || cursor_.paused) co_return;
     cursor_.bytes += part->bytes;
+    const std::uint64_t blocks = (part->bytes + kBlockSize - 1) / kBlockSize;
+    counted.scrubbed_blocks += blocks - std::min<std::uint64_t>(blocks, part->bad.size());
+    counted.bad_blocks += part->bad.size();
     const bool bad = !part->bad.empty();
     if (bad) {
       PROBE("the scrubber found a bad block");

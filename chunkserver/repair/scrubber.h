@@ -56,6 +56,8 @@ class Scrubber {
 
   Task<bus::ScrubStatus::Reply> status(bus::ScrubStatus ask, bus::Caller caller);
   Task<bus::Done> control(bus::ControlScrub ask, bus::Caller caller);
+  // Since the last pass ended, or the first one began.
+  Duration unverified_for() const;
 
  private:
   WallMs wall() const { return endpoint_.executor().wall_now(); }

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/format/chunk_format.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -40,6 +41,7 @@ Result<> check_bounds(const bus::PushFragment& fragment) {
 }  // namespace
 
 void PushService::push(bus::PushFragment fragment) {
+  const Instant begun = endpoint_.executor().now();
   Result<> accepted = check_bounds(fragment);
   if (accepted && !fragment.chain.empty()) {
     bus::PushFragment next;
@@ -62,7 +64,10 @@ void PushService::push(bus::PushFragment fragment) {
           {{"chunk", fragment.handle}, {"next", fragment.chain.front()}, {"reason", forwarded.error().text()}});
     }
   }
-  if (accepted) accepted = verify_wire(fragment.offset, fragment.payload, fragment.crcs);
+  if (accepted) {
+    accepted = verify_wire(fragment.offset, fragment.payload, fragment.crcs);
+    if (!accepted) ++counted.bad_pushes;
+  }
   if (accepted) {
     StagedFragment staged;
     staged.handle = fragment.handle;
@@ -72,6 +77,7 @@ void PushService::push(bus::PushFragment fragment) {
     staged.bytes = std::move(fragment.payload);
     accepted = staging_.put(fragment.id, fragment.part, std::move(staged));
   }
+  counted.forwards.add(endpoint_.executor().now() - begun);
   if (!accepted) {
     log::write_limited(log::Level::warn, "fragment_refused",
                        {{"chunk", fragment.handle}, {"request", fragment.id}, {"reason", accepted.error().text()}});

@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -27,10 +28,12 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   const std::uint64_t size = ask.offset >= length ? 0 : std::min(ask.size, length - ask.offset);
   Result<ReadBytes> got = co_await store_.read(ask.handle, ask.offset, size).outcome();
   if (!got) {
+    if (got.error().code == Code::corrupt) ++counted.bad_reads;
     Error error = std::move(got).error();
     error.message = fmt::format("server {}: {}", self_, error.message);
     co_await fail(std::move(error));
   }
+  counted.read_bytes += got->bytes.size();
   bus::ReadChunk::Reply reply;
   reply.crcs = std::move(got->checksums);
   reply.length = length;

@@ -5,6 +5,7 @@
 #include "base/encoding/crc32c.h"
 #include "base/mutant.h"
 #include "base/runtime/task_group.h"
+#include "chunkserver/monitoring/counters.h"
 #include "chunkserver/replica/reconcile.h"
 
 namespace gfs::chunkserver {
@@ -260,8 +261,11 @@ Task<std::uint64_t> Replica::apply(Mutation mutation, Instant until, StagedFor s
     std::vector<std::shared_ptr<Waiter>> woken = take_woken(orders);
     const RequestId id = mutation.id;
     if (staged_for == StagedFor::secondary) staging_.pin(id);
-    tasks_.spawn(store_.write(std::move(mutation)),
-                 [this, handle, version, serial, id, staged_for](Result<std::uint64_t> done) {
+    const std::size_t size = mutation.bytes.size();
+    tasks_.spawn(trace::within(trace::Span::child("store.write"), store_.write(std::move(mutation))),
+                 [this, handle, version, serial, id, staged_for, size](Result<std::uint64_t> done) {
+                   if (done)
+                     (staged_for == StagedFor::primary ? counted.primary_bytes : counted.secondary_bytes) += size;
                    finished(handle, version, serial, id, staged_for, std::move(done));
                  });
     for (std::shared_ptr<Waiter>& waiter : woken) waiter->woken.set({});

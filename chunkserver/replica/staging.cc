@@ -4,6 +4,7 @@
 #include <string>
 
 #include "chunkserver/format/chunk_format.h"
+#include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
 
@@ -48,6 +49,7 @@ Result<> Staging::put(RequestId id, std::uint32_t part, StagedFragment fragment)
 
 // Otherwise appends that wait for an earlier one could keep its bytes out. Theirs are pushed again.
 bool Staging::make_room(const Key& key, std::uint64_t size) {
+  const std::size_t before = entries_.size();
   auto next = entries_.upper_bound({RequestId{key.first.client, ~std::uint64_t{0}}, ~std::uint32_t{0}});
   while (size > bytes_max_ - bytes_ && next != entries_.begin()) {
     const auto last = std::prev(next);
@@ -63,6 +65,7 @@ bool Staging::make_room(const Key& key, std::uint64_t size) {
     const auto entry = entries_.find((oldest++)->second);
     if (!entry->second.pinned) erase(entry);
   }
+  counted.evictions += before - entries_.size();
   return size <= bytes_max_ - bytes_;
 }
 
@@ -152,6 +155,7 @@ void Staging::sweep() {
       found->second.since = now;
       by_age_.emplace(now, key);
     } else {
+      ++counted.evictions;
       erase(found);
     }
   }

@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "base/log.h"
+#include "base/trace/span.h"
 #include "bus/address.h"
 #include "bus/zmq/zmq_context.h"
 #include "client_cli/c/calls.h"
@@ -51,6 +52,9 @@ Result<client::Settings> settings_of(const char* masters, const gfs_options* giv
   settings.stale_ok = !settings.shadows.empty();
   if (options.timeout_ms > 0) settings.deadline = std::chrono::milliseconds(options.timeout_ms);
   settings.call_deadline = std::min(settings.call_deadline, settings.deadline);
+  Result<trace::Settings> traces = trace::settings_from_environment();
+  if (!traces) return fail(std::move(traces));
+  settings.trace = std::move(*traces);
   return settings;
 }
 
@@ -126,6 +130,16 @@ gfs_client* gfs_connect(const char* masters, const gfs_options* options) {
 }
 
 void gfs_disconnect(gfs_client* client) { delete client; }
+
+std::int64_t gfs_metrics(gfs_client* client, char* into, std::size_t size) {
+  return c::guarded([&]() -> std::int64_t {
+    Result<std::string> text = client->core->run<std::string>(
+        [](Filesystem& filesystem) -> Task<std::string> { co_return filesystem.metrics(); });
+    if (!text) return note(std::move(text).error());
+    if (into != nullptr && size > 0) into[text->copy(into, size - 1)] = '\0';
+    return std::ssize(*text);
+  });
+}
 
 int gfs_stat(gfs_client* client, const char* path, gfs_info* info) {
   return c::guarded([&]() -> int {
@@ -207,8 +221,8 @@ int gfs_truncate(gfs_client* client, const char* path, std::uint64_t size) {
 
 namespace {
 
-Task<> put(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path, std::size_t size,
-           c::Part part) {
+Task<> store_whole(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path, std::size_t size,
+                   c::Part part) {
   const c::Place place = co_await c::place_of(filesystem, std::move(path));
   if (size <= Filesystem::kSmallFile) {
     Filesystem::SmallFile small{place.path, part(0, size), place.how};
@@ -227,6 +241,13 @@ Task<> put(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::strin
   }
   if (!stored) (void)co_await filesystem.drop_file(file).outcome();
   co_await std::move(stored);
+}
+
+// One trace for all its steps.
+Task<> put(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path, std::size_t size,
+           c::Part part) {
+  return trace::within(trace::Span::operation("put"),
+                       store_whole(filesystem, std::move(shared), std::move(path), size, std::move(part)));
 }
 
 Task<std::uint64_t> append(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path,

@@ -107,6 +107,9 @@ typedef struct gfs_options {
 GFS_API gfs_client* gfs_connect(const char* masters, const gfs_options* options);
 /* No call may be running with the client itself. Its files and streams go on. */
 GFS_API void gfs_disconnect(gfs_client* client);
+/* The client's own metrics in Prometheus' text format. As snprintf(): writes at most `size` bytes with a NUL at their
+ * end, and returns the length of the whole text. Asks no server. */
+GFS_API int64_t gfs_metrics(gfs_client* client, char* into, size_t size);
 /* "0.1.0" */
 GFS_API const char* gfs_version(void);
 

@@ -166,6 +166,15 @@ class Client {
   explicit Client(const std::string& masters = {}, const gfs_options* options = nullptr)
       : client_(check(gfs_connect(masters.empty() ? nullptr : masters.c_str(), options))) {}
 
+  // Its own, in Prometheus' text format.
+  std::string metrics() {
+    for (std::string text;;) {  // other threads may make it longer meanwhile
+      const std::size_t room = text.size();
+      text.resize(static_cast<std::size_t>(check(gfs_metrics(get(), text.data(), room + 1))));
+      if (text.size() <= room) return text;
+    }
+  }
+
   Info stat(const std::string& path) {
     Info info{};
     check(gfs_stat(get(), path.c_str(), &info));

@@ -21,7 +21,7 @@ const std::vector<Option> kGlobal{{0, "master", "ADDR", ""},     {0, "local", "D
                                   {'c', "command", "VERBS", ""}, {0, "json", "", ""},       {0, "quiet", "", ""},
                                   {0, "no-color", "", ""},       {0, "keep-going", "", ""}, {'h', "help", "", ""},
                                   {0, "version", "", ""},        {0, "stale-ok", "", ""},   {0, "shadow", "ADDR", ""},
-                                  {0, "key", "FILE", ""}};
+                                  {0, "key", "FILE", ""},        {0, "trace", "", ""}};
 
 // Where the verb begins, after the global options.
 std::size_t first_verb(const Words& words) {
@@ -77,6 +77,7 @@ Result<GlobalOptions> global_options(const Arguments& given) {
   if (!shadows) return fail(std::move(shadows));
   options.key = given.value("key", environment("GFS_KEY"));
   options.json = given.has("json");
+  options.trace = given.has("trace");
   options.quiet = given.has("quiet");
   options.color = !given.has("no-color") && environment("NO_COLOR").empty();
   options.keep_going = given.has("keep-going");

@@ -150,7 +150,10 @@ Offer offer_option(const std::string& word, const Command& command, const Direct
 Offer offer(const Typing& typing, const Directories& directories) {
   if (typing.local) return offer_path(typing.word, directories.local);
   Found found = find_command(typing.before);
-  if (typing.before.empty() || (found.command == nullptr && typing.before.size() == 1)) {
+  // `health` is a verb, and the first word of others.
+  const bool family =
+      typing.before.size() == 1 && !typing.word.starts_with('-') && !next_words_of_verbs(typing.before).empty();
+  if (typing.before.empty() || family) {
     return fitting("", typing.word, next_words_of_verbs(typing.before));
   }
   if (found.command == nullptr) return {};

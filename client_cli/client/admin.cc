@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/monitoring/sheet_text.h"
+#include "base/trace/tracer.h"
 #include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
@@ -224,6 +226,35 @@ Task<bus::RevokeKeys::Reply> Admin::revoke_keys(std::string name) {
 
 Task<> Admin::renew_key(bus::PublicKey next) {
   (void)co_await parts_->context.master.change(bus::RenewKey{next}, "renew the key", parts_->context.deadline());
+}
+
+std::string Admin::metrics() const {
+  const Context& context = parts_->context;
+  Sheet sheet;
+  context.meter.observe(sheet);
+  sheet.counter("gfs_client_location_cache_hits_total", "Layouts of chunks that it knew.", context.layouts.hits());
+  sheet.counter("gfs_client_location_cache_misses_total", "Those that it did not.", context.layouts.misses());
+  const trace::Counts spans = trace::Tracer::here() != nullptr ? trace::Tracer::here()->counts() : trace::Counts();
+  sheet.counters("gfs_client_trace_spans_total", "Spans that were to be exported.", "result",
+                 {{"exported", spans.exported}, {"dropped", spans.dropped}});
+  return text_of(sheet);
+}
+
+Task<> Admin::mute(std::string code, Duration time) {
+  bus::MuteAlert ask{code, static_cast<std::uint64_t>(to_ms(time))};
+  (void)co_await parts_->context.master.change(std::move(ask), "mute " + code, parts_->context.deadline());
+}
+
+Task<std::vector<bus::ListMutes::Mute>> Admin::mutes() {
+  co_return (co_await parts_->context.master.ask(bus::ListMutes(), "list mutes", parts_->context.deadline())).mutes;
+}
+
+Task<> Admin::test_alert() {
+  Context& context = parts_->context;
+  const bus::TestAlert::Reply reply =
+      co_await context.master.ask(bus::TestAlert(), "send an alert", context.deadline(),
+                                  MasterClient::AnswerFrom::master, context.settings.deadline);
+  if (!reply.failure.empty()) co_await fail(Code::io_error, "the alert was not delivered: {}", reply.failure);
 }
 
 }  // namespace gfs::client

@@ -21,6 +21,7 @@
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/gossip.h"
 #include "bus/messages/keys.h"
+#include "bus/messages/monitoring.h"
 
 namespace gfs::client {
 
@@ -34,6 +35,15 @@ class Admin {
 
   Task<bus::ClusterStatus::Reply> status();
   Task<std::vector<bus::ServerInfo>> servers();
+
+  // This client's own, in Prometheus' text format.
+  std::string metrics() const;
+
+  // Alerts. A time of 0 ends a mute.
+  Task<> mute(std::string code, Duration time);
+  Task<std::vector<bus::ListMutes::Mute>> mutes();
+  // conflict: the leader has nowhere to send it. io_error: it was not delivered.
+  Task<> test_alert();
 
   // Chunks and leases.
   Task<std::vector<bus::ListChunks::Chunk>> chunks(std::string path);

@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "base/runtime/event_loop.h"
+#include "base/trace/exporter.h"
 #include "bus/zmq/zmq_bus.h"
 
 namespace gfs::client {
@@ -45,6 +46,8 @@ struct Blocking::Parts {
 
   void live(Settings settings, std::promise<void>& ready) {
     keep_exceptions();
+    const trace::Origin origin{"gfs-client"};
+    trace::Tracer tracer(loop, random.next(), origin, settings.trace, trace::make_exporter(settings.trace.to, origin));
     keys = settings.keys;
     bus.emplace(loop, random);
     if (keys) bus->use_keys(*keys);

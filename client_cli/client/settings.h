@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/trace/settings.h"
 #include "bus/bus.h"
 #include "bus/security/keyring.h"
 
@@ -23,7 +24,8 @@ struct Settings {
   std::uint64_t window = 8ull << 20;  // bytes in flight per file
   std::uint64_t fragment = 1ull << 20;
   std::uint64_t read_ahead = 4ull << 20;
-  Duration layout_age = 30s;  // a cached layout is used this long
+  Duration layout_age = 30s;   // a cached layout is used this long
+  trace::Settings trace = {};  // for Blocking. A program with a loop of its own makes a trace::Tracer on that thread
 };
 
 // From a key file, as `gfs-cli join` writes it. The errors are those of bus::KeyFile::load().

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/runtime/task_group.h"
+#include "base/trace/tracer.h"
 
 namespace gfs::embedded {
 
@@ -20,6 +21,7 @@ NodeThread::~NodeThread() {
 
 void NodeThread::live(Make make, std::promise<Result<>> started) {
   Random random(Random::seed_from_machine());
+  trace::Tracer tracer(loop_, random.next(), {"gfs-" + name_});
   Result<std::unique_ptr<Node>> node = make(loop_, random);
   Result<> serves = node ? loop_.run((*node)->start()) : Result<>(fail(Error(node.error())));
   if (!serves) serves.error().message = name_ + ": " + serves.error().message;

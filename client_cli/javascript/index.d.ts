@@ -61,6 +61,8 @@ export class Client implements AsyncDisposable {
   /** Does not wait for the masters: the first call does. Default: `$GFS_MASTER`, or the masters of the key. */
   constructor(masters?: Addresses | null, options?: ClientOptions);
   readonly closed: boolean;
+  /** This client's own metrics, in Prometheus' text format. */
+  metrics(): string;
   /** Ends the loops over its streams, and resolves when what is under way is over. Open files go on. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "master/monitoring/counters.h"
 #include "master/state/group_members.h"
 
 namespace gfs::master {
@@ -99,7 +100,7 @@ Task<std::uint64_t> Checkpointer::load_newest(std::vector<std::uint64_t> indices
 
 void Checkpointer::tick() {
   if (running_ || executor_.now() < not_before_ || gets_another()) return;
-  if (log_.bytes_read_and_written() - bytes_at_last_ < settings_.after_bytes) return;
+  if (bytes_since() < settings_.after_bytes) return;
   begin();
 }
 
@@ -160,6 +161,8 @@ Task<Checkpointer::Written> Checkpointer::write() {
   written.bytes = *size;
   written.took = executor_.now() - began;
   bytes_at_last_ = bytes_before;
+  counted.checkpoints.add(written.took);
+  counted.checkpoint_written = executor_.wall_now();
   log::info("checkpoint", {{"index", written.index}, {"bytes", written.bytes}, {"ms", to_ms(written.took)}});
   const std::uint64_t before = last_.index;
   last_ = written;

@@ -17,6 +17,7 @@ FrozenState::FrozenState(const MasterState& state)
       cursors_(state.cursors_.freeze()),
       retention_(state.namespace_.retention().freeze()),
       keys_(state.keys_.freeze()),
+      alerts_(state.alerts_.freeze()),
       groups_(state.groups_.freeze()),
       attributes_(state.namespace_.freeze_attributes()),
       links_(state.namespace_.freeze_links()),
@@ -122,6 +123,9 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::names:
       piece = std::exchange(names_, {});
       return !piece.empty();
+    case PieceKind::alerts:
+      piece = std::exchange(alerts_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -194,6 +198,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.keys_.load(piece);
     case PieceKind::names:
       return add_names(piece);
+    case PieceKind::alerts:
+      return state_.alerts_.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }

@@ -39,9 +39,10 @@ enum class PieceKind : std::uint8_t {
   retention = 19,
   masters = 20,
   keys = 21,
-  names = 22
+  names = 22,
+  alerts = 23
 };
-inline constexpr PieceKind kLastPiece = PieceKind::names;
+inline constexpr PieceKind kLastPiece = PieceKind::alerts;
 
 class FrozenState {
  public:
@@ -62,7 +63,8 @@ class FrozenState {
   ChunkTable::Frozen chunks_;
   ClientSessions::Frozen sessions_;
   EntryMap::Frozen trash_;
-  std::string policies_, snapshots_, directives_, cursors_, absent_, disks_, retention_, masters_, keys_, names_;
+  std::string policies_, snapshots_, directives_, cursors_, absent_, disks_, retention_, masters_, keys_, names_,
+      alerts_;
   std::vector<std::string> groups_;  // in any order
   InodeTable::FrozenAttributes attributes_;
   EntryMap::Frozen links_, unfinished_, packs_;

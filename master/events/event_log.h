@@ -70,6 +70,7 @@ class EventLog {
   const bus::EventPosition& oldest() const { return oldest_; }
   const bus::EventPosition& last() const { return last_; }
   std::uint64_t bytes() const { return bytes_; }
+  std::size_t memory() const { return memory_; }  // bytes
 
   // The block with the events after `after`, a position from oldest() on and before last(). Use it before the next
   // co_await: the last block grows. events_lapsed (the block could not be read, or was dropped meanwhile); overloaded.

@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "bus/codec/codec.h"
 #include "master/events/event_filter.h"
+#include "master/monitoring/counters.h"
 
 namespace gfs::master {
 
@@ -184,6 +185,7 @@ Task<> EventService::wait(const bus::EventFilter& filter, bus::EventPosition& at
 
 Result<> EventService::check_kept(const bus::EventPosition& at) const {
   if (at < events_.oldest()) {
+    ++counted.lapsed_reads;
     return fail(Code::events_lapsed, "events after {} are not kept any more: the oldest are after {}", at.text(),
                 events_.oldest().text());
   }
@@ -282,6 +284,7 @@ Task<bus::ReadEvents::Reply> EventService::read_all(bus::ReadEvents ask, bus::Ca
   const bus::EventFilter filter = co_await normal(std::move(ask.filter));
   Found found;
   found.at = co_await begin_of(ask.from, ask.after, ask.name);
+  if (found.at < shown_) ++counted.backfills;
   bus::EventPosition begin;  // `found` has the first matching events after this
   for (std::size_t blocks = 0; blocks < kBlocksAtOnce && !found.full;) {
     co_await check_kept(found.at);  // it may have been dropped meanwhile

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/group/group_message.h"
+#include "master/monitoring/counters.h"
 #include "master/state/group_members.h"
 
 namespace gfs::master {
@@ -124,6 +125,10 @@ void RaftDriver::tick() {
 }
 
 void RaftDriver::look_at_lead() {
+  if (raft_.leader().value != 0 && raft_.leader() != last_leader_) {
+    if (last_leader_.value != 0) ++counted.leader_changes;
+    last_leader_ = raft_.leader();
+  }
   const bool leads = raft_.leads() && (phase_ != Phase::leading || raft_.term() == lead_term_);
   if (phase_ == Phase::leading && !leads) {
     phase_ = Phase::ending;

@@ -127,6 +127,7 @@ class RaftDriver final : public OpLog {
   void note_written(std::uint64_t count);
   Task<> write(raft::Raft::Write write, std::vector<Batch> batches);
   Task<> write_batch(Batch batch);
+  Task<std::uint64_t> sync_to_log(const std::vector<std::string>* ops);
   Task<> apply_committed();
   bool may_apply() const;
   Task<> fetch(raft::Raft::Checkpoint wanted);
@@ -143,6 +144,7 @@ class RaftDriver final : public OpLog {
   std::map<MasterId, bus::Address> addresses_;  // as their messages say
   Phase phase_ = Phase::following;
   std::uint64_t lead_term_ = 0;
+  MasterId last_leader_;
   std::optional<Appending> appending_;
   bool writing_ = false, applying_ = false, fetching_ = false, installing_ = false, stopped_ = false;
   bool disk_full_ = false;

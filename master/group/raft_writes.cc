@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "master/events/event_shipping.h"
 #include "master/group/raft_driver.h"
+#include "master/monitoring/counters.h"
 #include "master/state/group_members.h"
 
 namespace gfs::master {
@@ -27,7 +28,7 @@ Task<std::uint64_t> RaftDriver::append(std::vector<std::string> ops) {
   while (setter < ops.size() && !members) members = co_await members_set_by(ops[setter++]);
   if (raft_.alone() && !members) {
     const std::size_t count = ops.size();
-    const std::uint64_t last = co_await parts_.log.append(std::move(ops));
+    const std::uint64_t last = co_await sync_to_log(&ops);
     note_written(count);
     co_return last;
   }
@@ -109,7 +110,7 @@ Task<> RaftDriver::write(raft::Raft::Write write, std::vector<Batch> batches) {
 Task<> RaftDriver::write_batch(Batch batch) {
   parts_.log.set_term(batch.term);
   while (!stopped_) {
-    const Result<std::uint64_t> done = co_await parts_.log.append(&batch.ops).outcome();
+    const Result<std::uint64_t> done = co_await sync_to_log(&batch.ops).outcome();
     if (!done && done.error().code != Code::no_space) co_await fail(Error(done.error()));
     disk_full_ = !done;
     if (done) co_return;
@@ -123,6 +124,14 @@ Task<> RaftDriver::write_batch(Batch batch) {
     co_await executor().sleep(kFullPause);
   }
   co_await fail(Code::shutting_down, "the master is stopping");
+}
+
+Task<std::uint64_t> RaftDriver::sync_to_log(const std::vector<std::string>* ops) {
+  const Instant begun = now();
+  const std::uint64_t last = co_await trace::within(trace::Span::child("disk.sync"), parts_.log.append(ops));
+  counted.log_syncs.add(now() - begun);
+  counted.log_entries += ops->size();
+  co_return last;
 }
 
 void RaftDriver::watch_disk() {

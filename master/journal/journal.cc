@@ -5,7 +5,9 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/trace/span.h"
 #include "master/journal/log_format.h"
+#include "master/monitoring/counters.h"
 
 namespace gfs::master {
 
@@ -48,6 +50,8 @@ Task<Decision> Journal::commit(OpBody body, RequestId request, std::uint32_t dig
   std::string text = encode_op(op);
   if (std::optional<Decision> settled = state_.check(op)) {
     if (index) *index = settled->index;
+    if (settled->code == Code::record_expired) ++counted.rejected;
+    if (settled->index != 0) ++counted.replayed;
     if (!settled->ok()) co_await fail(settled->error());
     co_return *std::move(settled);
   }
@@ -64,11 +68,15 @@ Task<Decision> Journal::commit(OpBody body, RequestId request, std::uint32_t dig
     co_await fail(Code::overloaded, "{} changes wait for the log already", waiting_.size());
   Waiting& waiting = waiting_.emplace_back(Waiting{std::move(op), std::move(text), std::move(index), {}});
   Future<Decision> decided = waiting.promise.future();
+  trace::Span span = trace::Span::child("log.commit");
   if (!writing_) {
     writing_ = true;
+    const trace::Scope scope(span.ref());
     group_.spawn(write_batches());
   }
-  co_return co_await std::move(decided);
+  Result<Decision> decision = co_await std::move(decided).outcome();
+  span.end(decision);
+  co_return std::move(decision);
 }
 
 std::vector<Journal::Waiting> Journal::take_batch() {
@@ -100,6 +108,8 @@ Task<> Journal::write_batches() {
         continue;
       }
       Decision decision = state_.apply(one.op, ++index);
+      Counters::Ops& ops = counted.ops[one.op.body.index()];
+      ++(decision.ok() ? ops.ok : ops.refused);
       if (recent_ != nullptr) recent_->add(index, std::move(one.text));
       if (one.index) *one.index = decision.index;
       if (decision.ok()) {

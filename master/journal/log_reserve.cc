@@ -9,8 +9,6 @@ namespace gfs::master {
 
 namespace {
 
-constexpr std::uint64_t kPiece = 1 << 20;
-
 const std::string kPath = "reserve";
 
 }  // namespace
@@ -54,13 +52,9 @@ Task<> LogReserve::restore() {
   if (made.error().code != Code::no_space) co_await std::move(made);
 }
 
-// Writes zeros: a file with a hole would reserve nothing.
 Task<> LogReserve::make() {
   std::shared_ptr<File> file = co_await disk_.open(kPath, Disk::Mode::write);
-  for (std::uint64_t at = 0; at < size_; at += kPiece) {
-    const std::string zeros(std::min(kPiece, size_ - at), '\0');
-    co_await file->write(at, Bytes::of(zeros));
-  }
+  co_await file->allocate(size_);
   co_await file->sync();
   co_await disk_.sync_directory("");
 }

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/monitoring/counters.h"
 #include "master/servers/path_limit.h"
 
 namespace gfs::master {
@@ -175,6 +176,7 @@ Task<bus::RevokeLease::Reply> LayoutService::revoke_lease(bus::RevokeLease ask, 
       group_.spawn(layout_.activator.activate(ask.handle));
       found = state_.chunks().find(ask.handle);
       if (!found || found->configuration.version == before) continue;
+      ++counted.leases_revoked;
     } else {
       *index = decided->index;
     }

@@ -188,8 +188,8 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
 
 Task<> MemberFailures::blame(ServerId member, ChunkHandle handle, Chunk chunk, bool heard) {
   const ServerId primary = chunk.configuration.primary;
-  const bool counted = health_.counts(member, handle, chunk.configuration);
-  if (reports_.weigh({handle, chunk.configuration.version, primary, member, !counted, heard}, now()) ==
+  const bool counts = health_.counts(member, handle, chunk.configuration);
+  if (reports_.weigh({handle, chunk.configuration.version, primary, member, !counts, heard}, now()) ==
       FailureReports::Action::remove)
     co_return;
   PROBE("a primary that cannot reach a member is replaced");

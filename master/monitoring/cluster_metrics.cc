@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::size_t kServersMax = 60;  // with series of their own
 
-double number(std::uint64_t value) { return static_cast<double>(value); }
-
 }  // namespace
 
 void add_status(Sheet& sheet, const bus::ClusterStatus::Reply& status) {
@@ -30,31 +28,29 @@ void add_status(Sheet& sheet, const bus::ClusterStatus::Reply& status) {
   sheet.gauge(kServers, {}, status.maint, {{"state", "maint"}});
   sheet.gauge(kServers, {}, status.drain, {{"state", "drain"}});
   constexpr std::string_view kObjects = "gfs_namespace_objects";
-  sheet.gauge(kObjects, "Names by kind.", number(status.files), {{"type", "file"}});
-  sheet.gauge(kObjects, {}, number(status.directories), {{"type", "dir"}});
-  sheet.gauge(kObjects, {}, number(status.trash_files), {{"type", "trash"}});
+  sheet.gauge(kObjects, "Names by kind.", status.files, {{"type", "file"}});
+  sheet.gauge(kObjects, {}, status.directories, {{"type", "dir"}});
+  sheet.gauge(kObjects, {}, status.trash_files, {{"type", "trash"}});
   for (std::size_t i = 0; i < status.by_sound.size(); ++i) {
     const std::string replicas = i + 1 == status.by_sound.size() ? "3_or_more" : std::to_string(i);
-    sheet.gauge("gfs_chunks", "Chunks by their sound replicas.", number(status.by_sound[i]), {{"replicas", replicas}});
+    sheet.gauge("gfs_chunks", "Chunks by their sound replicas.", status.by_sound[i], {{"replicas", replicas}});
   }
   sheet.gauge("gfs_chunks_goal_missing", "Chunks with fewer replicas than they should have.",
-              number(status.chunks_under + status.chunks_lost));
-  sheet.gauge("gfs_chunks_corrupt", "Chunks with a bad replica.", number(status.chunks_corrupt));
-  sheet.gauge("gfs_chunks_quarantined", "Replicas that were put away and are not unlinked yet.",
-              number(status.quarantined));
-  sheet.gauge("gfs_cluster_capacity_bytes", "Of the disks of servers that are up.", number(status.capacity));
-  sheet.gauge("gfs_cluster_free_bytes", "Of that, not used.",
-              number(status.capacity - std::min(status.capacity, status.used)));
+              status.chunks_under + status.chunks_lost);
+  sheet.gauge("gfs_chunks_corrupt", "Chunks with a bad replica.", status.chunks_corrupt);
+  sheet.gauge("gfs_chunks_quarantined", "Replicas that were put away and are not unlinked yet.", status.quarantined);
+  sheet.gauge("gfs_cluster_capacity_bytes", "Of the disks of servers that are up.", status.capacity);
+  sheet.gauge("gfs_cluster_free_bytes", "Of that, not used.", status.capacity - std::min(status.capacity, status.used));
 }
 
 void add_repairs(Sheet& sheet, const bus::ListRepairs::Reply& repairs) {
   for (std::size_t i = 0; i < repairs.by_sound.size(); ++i)
-    sheet.gauge("gfs_repair_queue_chunks", "Chunks that need repair, by their sound replicas.",
-                number(repairs.by_sound[i]), {{"replicas", std::to_string(i)}});
-  sheet.gauge("gfs_repair_inflight", "Copies that run.", number(repairs.running));
-  sheet.counter("gfs_repair_chunks_total", "Replicas that were copied.", number(repairs.copied_chunks));
-  sheet.counter("gfs_repair_bytes_total", "Bytes that were copied.", number(repairs.copied_bytes));
-  sheet.counter("gfs_repair_failures_total", "Copies that failed.", number(repairs.failed));
+    sheet.gauge("gfs_repair_queue_chunks", "Chunks that need repair, by their sound replicas.", repairs.by_sound[i],
+                {{"replicas", std::to_string(i)}});
+  sheet.gauge("gfs_repair_inflight", "Copies that run.", repairs.running);
+  sheet.counter("gfs_repair_chunks_total", "Replicas that were copied.", repairs.copied_chunks);
+  sheet.counter("gfs_repair_bytes_total", "Bytes that were copied.", repairs.copied_bytes);
+  sheet.counter("gfs_repair_failures_total", "Copies that failed.", repairs.failed);
 }
 
 void add_servers(Sheet& sheet, const bus::ListServers::Reply& reply) {
@@ -67,9 +63,8 @@ void add_servers(Sheet& sheet, const bus::ListServers::Reply& reply) {
   };
   each("gfs_server_up", "1 if the master hears the server.",
        [](const bus::ServerInfo& one) { return one.state == "up" || one.state == "drain" ? 1.0 : 0.0; });
-  each("gfs_server_used_bytes", "Of its disks.", [](const bus::ServerInfo& one) { return number(one.used); });
-  each("gfs_server_free_bytes", "On disks that take new chunks.",
-       [](const bus::ServerInfo& one) { return number(one.free); });
+  each("gfs_server_used_bytes", "Of its disks.", [](const bus::ServerInfo& one) { return one.used; });
+  each("gfs_server_free_bytes", "On disks that take new chunks.", [](const bus::ServerInfo& one) { return one.free; });
 }
 
 }  // namespace gfs::master

@@ -1,6 +1,7 @@
 #include "master/repair/chunk_census.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace gfs::master {
@@ -14,9 +15,12 @@ ChunkCensus::Replicas ChunkCensus::look(ChunkHandle handle, const Chunk& chunk) 
     const Held* held = servers_.held(server, handle);
     bool counts =
         !chunk.configuration.joins(server) || (held != nullptr && held->version == chunk.configuration.version);
-    const bool here = std::ranges::binary_search(here_, server);
-    if (here && counts && (replica == ServerTable::Replica::ok || replica == ServerTable::Replica::unknown))
+    const auto place = std::ranges::lower_bound(here_, server);
+    const bool here = place != here_.end() && *place == server;
+    if (here && counts && (replica == ServerTable::Replica::ok || replica == ServerTable::Replica::unknown)) {
       ++replicas.sound;
+      replicas.racks |= rack_of_[static_cast<std::size_t>(place - here_.begin())];
+    }
   }
   // With fewer servers than the goal, one replica on each server is enough. An unwritten chunk has nothing to
   // replicate: its first writer gets the members that it needs.
@@ -38,6 +42,13 @@ void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   ++(replicas.enough ? walking_.full : sound == 0 ? walking_.lost : walking_.under);
   if (replicas.damaged) ++walking_.corrupt;
   if (replicas.in_doubt) ++walking_.suspect;
+  if (std::ranges::binary_search(here_, chunk.configuration.primary)) ++walking_.leased;
+  if (!chunk.configuration.unwritten) {
+    const int racks = std::popcount(replicas.racks);
+    if (racks == 1 && replicas.sound > 1 && racks_ > 1) ++walking_.in_one_rack;
+    walking_.fewest_servers = std::min(walking_.fewest_servers, static_cast<std::int64_t>(replicas.sound));
+    walking_.fewest_racks = std::min<std::int64_t>(walking_.fewest_racks, racks);
+  }
   if (replicas.enough) return;
   ++walking_.lacking_by_sound[sound];
   if (walking_.lacking.size() < kLackingMax) walking_.lacking.push_back(handle);
@@ -48,6 +59,18 @@ void ChunkCensus::advance(Instant now) {
   for (const auto& [id, server] : servers_.all()) {
     const std::string_view state = servers_.state(id, now);
     if (state == "up" || (state == "suspect" && !server.seen_dead)) here_.push_back(id);
+  }
+  std::map<std::string_view, std::size_t> racks;
+  rack_of_.clear();
+  for (const ServerId id : here_) {
+    const auto known = state_.servers().find(id);
+    const std::string_view rack = known == state_.servers().end() ? std::string_view() : known->second.rack;
+    rack_of_.push_back(std::uint64_t{1} << racks.try_emplace(rack, racks.size()).first->second % 64);
+  }
+  racks_ = racks.size();
+  if (walking_.total == 0) {
+    walking_.fewest_servers = std::ssize(here_);
+    walking_.fewest_racks = std::ssize(racks);
   }
   std::size_t left = kPiece;
   state_.chunks().walk(at_, [&](ChunkHandle handle, const Chunk& chunk) {

@@ -27,6 +27,10 @@ struct ChunkCounts {
   // The chunks that lack replicas: under + lost.
   std::array<std::uint64_t, 4> lacking_by_sound{};
   std::vector<ChunkHandle> lacking;  // the first ones, at most kLackingMax
+  std::uint64_t leased = 0;          // their primary is there
+  std::uint64_t in_one_rack = 0;     // with several sound replicas, though servers are in several racks
+  // That any written chunk has sound replicas on; without such a chunk, all that are there.
+  std::int64_t fewest_servers = 0, fewest_racks = 0;
 };
 
 class ChunkCensus {
@@ -46,6 +50,7 @@ class ChunkCensus {
  private:
   struct Replicas {
     std::size_t sound = 0;
+    std::uint64_t racks = 0;                 // of the sound ones, a bit for each
     bool damaged = false, in_doubt = false;  // at least one
     bool enough = false;
   };
@@ -56,6 +61,8 @@ class ChunkCensus {
   const ServerTable& servers_;
   ChunkHandle at_;              // walked up to here
   std::vector<ServerId> here_;  // servers that are up, or suspect without a sign that their process is gone; sorted
+  std::vector<std::uint64_t> rack_of_;  // of each of these, as a bit; beyond 64 racks some share one
+  std::size_t racks_ = 0;
   ChunkCounts walking_;
   ChunkCounts complete_;
 };

@@ -126,7 +126,7 @@ Task<bus::CloneChunk::Reply> CopyOrders::clone(ChunkHandle handle, ServerId sour
   }
   log::info("copy_ordered", {{"chunk", handle}, {"source", source}, {"target", target}, {"rate", ask.rate}});
   decisions_.note(Decided::ordered, handle, target, fmt::format("from server {}", source));
-  Counted counted(*this, handle, {source, target});
+  Counted under_way(*this, handle, {source, target});
   bus::Peer peer = bus::Peer::on(server->route);
   Result<bus::CloneChunk::Reply> reply = co_await endpoint_.call(std::move(peer), std::move(ask), options).outcome();
   if (!reply && reply.error().code != Code::no_space && reply.error().code != Code::read_only) {

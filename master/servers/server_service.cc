@@ -9,6 +9,7 @@
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/messages/client/master.h"
+#include "master/monitoring/counters.h"
 #include "master/servers/probes/lead_check.h"
 
 namespace gfs::master {
@@ -230,6 +231,7 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
   bus::Heartbeat::Reply reply;
   const Instant now = endpoint_->executor().now();
   reply.known = servers_.heartbeat(ask, caller.peer.route, now);
+  if (reply.known) ++counted.leases_extended;
   if (ask.wall_ms > 0) servers_.note_clock(ask.server, ask.wall_ms - endpoint_->executor().wall_now());
   if (reply.known) (void)co_await disks_.note(ask.server, ask.progress, now).outcome();
   fill_position(reply);

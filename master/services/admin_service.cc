@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "bus/monitoring/health_codes.h"
 #include "master/group/follower_service.h"
 #include "master/servers/program_versions.h"
 
@@ -179,7 +180,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (garbage.deleted > 0) reply.codes.emplace_back("GFS_COLLECTION_REFUSED");
   if (garbage.unknown > 0) reply.codes.emplace_back("GFS_UNKNOWN_CHUNKS");
   if (reply.up < settings_.replicas) reply.codes.emplace_back("GFS_FEW_SERVERS");
-  const bool error = chunks.lost > 0 || second || servers_.any_ahead(now()) || space.no_chunk_fits;
+  const bool error = std::ranges::any_of(reply.codes, bus::is_critical);
   reply.health = error ? "ERROR" : reply.codes.empty() ? "OK" : "WARN";
   co_return reply;
 }

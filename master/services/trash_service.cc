@@ -59,10 +59,11 @@ Task<> TrashService::run() {
 }
 
 // The master's time goes on from the last op after a restart. Without other ops it is logged from time to time, or a
-// quiet master that restarts each day would keep its trash, and old records, for ever.
+// quiet master that restarts each day would keep its trash, old records and mutes for ever.
 Task<> TrashService::note_time() {
   const Namespace& names = state_.names();
-  const bool ages = names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty();
+  const bool ages = names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty() ||
+                    !state_.alerts().all().empty();
   if (!ages || journal_.now() - state_.last_time() < kNoteAfter) co_return;
   ExpireOp nothing;
   (void)co_await journal_.commit(std::move(nothing));

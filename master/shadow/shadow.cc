@@ -7,6 +7,9 @@
 #include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/backup.h"
+#include "bus/monitoring/node_metrics.h"
+#include "bus/monitoring/node_service.h"
+#include "bus/monitoring/status_json.h"
 #include "bus/security/key_watch.h"
 #include "master/servers/probes/takeover_check.h"
 #include "master/shadow/shadow_service.h"
@@ -47,6 +50,7 @@ struct Shadow::Parts {
   const std::unique_ptr<KeptCopy> kept;  // null: it keeps nothing
   Follower follower;
   ShadowService service;
+  bus::NodeService node{endpoint, settings.report};
   std::optional<bus::KeyWatch> key_watch;
   bus::Address listening;
   TaskGroup group, promotion;
@@ -61,6 +65,7 @@ Task<> Shadow::start() {
   Parts& parts = *parts_;
   parts.watch_keys();
   parts.service.serve(parts.endpoint);
+  parts.node.serve();
   parts.endpoint.serve<&Parts::promote>(parts);
   co_await parts.follower.open();
   parts.endpoint.set_index([&parts] { return parts.follower.index(); });
@@ -166,5 +171,23 @@ void Shadow::stop() {
 
 bus::Address Shadow::listening() const { return parts_->listening; }
 const Follower& Shadow::follower() const { return parts_->follower; }
+
+Task<> Shadow::observe(Sheet& sheet) {
+  bus::add_endpoint(sheet, parts_->endpoint);
+  sheet.gauge("gfs_shadow_index", "The last log entry that it has applied.", follower().index());
+  sheet.gauge("gfs_shadow_behind_seconds", "The highest age of its data.", follower().behind());
+  co_return;
+}
+
+Task<std::string> Shadow::status() {
+  nlohmann::ordered_json json{{"v", 1}};
+  json.update(bus::json_of(co_await parts_->service.status({}, {})));
+  co_return bus::json_line(json);
+}
+
+Result<> Shadow::ready() const {
+  if (follower().state() != nullptr) return {};
+  return fail(Code::unavailable, "the copy of the master's state is not complete yet");
+}
 
 }  // namespace gfs::master

@@ -14,6 +14,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/monitoring/sheet.h"
 #include "base/random.h"
 #include "base/runtime/executor.h"
 #include "bus/bus.h"
@@ -32,6 +33,7 @@ struct ShadowSettings {
   KeptCopy::Settings kept = {};
   // The directory is a master's now, and this shadow does nothing any more. Or `error`: its disk cannot be trusted.
   std::function<void(std::optional<Error> error)> ended = {};
+  std::function<Task<std::string>(std::string part)> report = {};  // of the process (bus::Monitor)
   Follower::Settings follower() const {
     Follower::Settings settings;
     settings.master = follow;
@@ -51,6 +53,13 @@ class Shadow {
 
   bus::Address listening() const;  // after start()
   const Follower& follower() const;
+
+  // For monitoring.
+  Task<> observe(Sheet& sheet);
+  // JSON, as `gfs-cli --json status` shows it.
+  Task<std::string> status();
+  // unavailable: it has no copy of the state yet.
+  Result<> ready() const;
 
  private:
   struct Parts;

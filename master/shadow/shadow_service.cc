@@ -9,6 +9,7 @@
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/shadow_master.h"
 #include "bus/messages/keys.h"
+#include "bus/messages/monitoring.h"
 #include "master/servers/path_limit.h"
 #include "master/services/answers/name_answers.h"
 #include "master/services/answers/snapshot_answers.h"
@@ -66,7 +67,7 @@ void ShadowService::serve(bus::Endpoint& endpoint) {
   refuse_all<bus::AllowCollection, bus::RestoreChunk, bus::PurgeQuarantine, bus::ListQuarantine, bus::CollectionStatus>(
       endpoint);
   refuse_all<bus::MarkServer, bus::ForgetServer, bus::AskStop, bus::SetRepair, bus::ListRepairs, bus::ShowBalance,
-             bus::Explain>(endpoint);
+             bus::Explain, bus::MuteAlert, bus::ListMutes, bus::TestAlert>(endpoint);
   refuse_all<bus::InviteKey, bus::JoinCluster, bus::ListKeys, bus::RevokeKeys, bus::RenewKey>(endpoint);
   refuse_all<bus::RegisterServer, bus::Heartbeat, bus::ReportChunks, bus::ReportDamage, bus::AccuseMember,
              bus::ChunkSealed>(endpoint);

@@ -63,6 +63,7 @@ class ClientSessions {
   void close(ClientId client);
   bool knows(ClientId client) const { return clients_.contains(client); }
   std::size_t clients() const { return clients_.size(); }
+  std::size_t records() const { return records_; }
   std::string dump() const;
 
  private:

@@ -54,6 +54,7 @@ GFS_CODEC(gfs::master::SetMastersOp);
 GFS_CODEC(gfs::master::ChangeKeysOp);
 GFS_CODEC(gfs::master::ChangeLimitedKeysOp);
 GFS_CODEC(gfs::master::SetLevelOp);
+GFS_CODEC(gfs::master::NoteAlertOp);
 
 namespace gfs::master {
 
@@ -100,7 +101,7 @@ std::string encode_op(Op& op) {
   return text;
 }
 
-std::string_view name_of(const OpBody& body) {
+std::string_view name_of_op(std::size_t kind) {
   static constexpr auto kNames = std::to_array<std::string_view>(
       {"create",        "mkdir",       "rename",        "remove",         "set_size",        "allocate_chunk",
        "reconfigure",   "activate",    "add_server",    "seal",           "set_policy",      "truncate",
@@ -109,9 +110,9 @@ std::string_view name_of(const OpBody& body) {
        "replace_chunk", "claim_chunk", "mark_server",   "forget_server",  "set_repair",      "set_cursor",
        "remove_cursor", "note_server", "take_records",  "remove_group",   "note_disks",      "begin_file",
        "finish_file",   "drop_file",   "make_link",     "set_attributes", "finish_pack",     "set_retention",
-       "let_go",        "set_masters", "change_keys",   "change_keys",    "set_level"});
+       "let_go",        "set_masters", "change_keys",   "change_keys",    "set_level",       "note_alert"});
   static_assert(kNames.size() == std::variant_size_v<OpBody>);
-  return kNames[body.index()];
+  return kNames[kind];
 }
 
 Bytes body_bytes(const Bytes& bytes) {

@@ -407,6 +407,13 @@ struct SetLevelOp {
   GFS_FIELDS(level);
 };
 
+// Notes that an operator was told of a health code, or has muted it. Both are the master's time; 0: not any more.
+struct NoteAlertOp {
+  std::string code;
+  WallMs told = -1, muted_until = -1;  // -1: as before
+  GFS_FIELDS(code, told, muted_until);
+};
+
 struct OpHeader {
   RequestId request;         // the client request that this op executes; nil: an op of the master itself
   std::uint32_t digest = 0;  // of the request's content: a repeat must have the same
@@ -437,7 +444,7 @@ using OpBody =
                  RemoveSnapshotOp, ReserveHandleOp, ReplaceChunkOp, ClaimChunkOp, MarkServerOp, ForgetServerOp,
                  SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
                  BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
-                 LetGoOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp>;
+                 LetGoOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp>;
 
 struct Op {
   OpHeader header;
@@ -446,11 +453,11 @@ struct Op {
 
 // The level of a log says how new a program must be to read it and its checkpoints. After an update a master writes only
 // what the log's level has, so that the program before can go on with it. `upgrade finalize` ends that.
-inline constexpr std::uint32_t kLevel = 3;
+inline constexpr std::uint32_t kLevel = 4;
 constexpr std::uint32_t level_of(const OpBody& body) {
   const auto* records = std::get_if<TakeRecordsOp>(&body);
   const bool jobs = records != nullptr && (!records->settled.empty() || records->tries > 1);
-  return body.index() <= 33 && !jobs ? 1 : body.index() <= 45 ? 2 : 3;
+  return body.index() <= 33 && !jobs ? 1 : body.index() <= 45 ? 2 : body.index() <= 46 ? 3 : 4;
 }
 
 // Never 0.
@@ -461,7 +468,8 @@ std::string encode_op(Op& op);
 Result<Op> decode_op(const Bytes& bytes);
 
 // "create", "reconfigure", ...
-std::string_view name_of(const OpBody& body);
+std::string_view name_of_op(std::size_t kind);
+inline std::string_view name_of(const OpBody& body) { return name_of_op(body.index()); }
 // The op's body as it is in the log: a msgpack map. The bytes must be valid for decode_op().
 Bytes body_bytes(const Bytes& bytes);
 

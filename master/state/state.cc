@@ -282,6 +282,11 @@ Decision MasterState::run(const SetRepairOp& op, WallMs) {
   return {};
 }
 
+Decision MasterState::run(const NoteAlertOp& op, WallMs now) {
+  Result<> noted = alerts_.note(op, now);
+  return noted ? Decision() : refusal(std::move(noted).error());
+}
+
 Decision MasterState::run(const SetMastersOp& op, WallMs) {
   for (const bus::MasterInfo& one : masters_) {
     if (std::ranges::find(op.masters, one.id, &bus::MasterInfo::id) == op.masters.end())
@@ -320,7 +325,7 @@ std::string MasterState::dump() const {
   for (const bus::MasterInfo& one : masters_)
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
   if (level_ >= 3) text += fmt::format("level {}\n", level_);
-  return text + keys_.dump() + directives_.dump() + cursors_.dump() + groups_.dump();
+  return text + keys_.dump() + directives_.dump() + cursors_.dump() + groups_.dump() + alerts_.dump();
 }
 
 }  // namespace gfs::master

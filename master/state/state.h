@@ -26,6 +26,7 @@
 #include "master/state/consumer_groups.h"
 #include "master/state/cursors.h"
 #include "master/state/directives.h"
+#include "master/state/health/alerts.h"
 #include "master/state/key_table.h"
 #include "master/state/op.h"
 
@@ -74,6 +75,7 @@ class MasterState {
   const std::map<ServerId, KnownServer>& servers() const { return servers_; }
   // Operators' settings for servers and for repair.
   const Directives& directives() const { return directives_; }
+  const Alerts& alerts() const { return alerts_; }
   // Positions of event consumers.
   const Cursors& cursors() const { return cursors_; }
   const ConsumerGroups& groups() const { return groups_; }
@@ -218,6 +220,7 @@ class MasterState {
   Decision run(const ChangeKeysOp& op, WallMs now);
   Decision run(const ChangeLimitedKeysOp& op, WallMs now);
   Decision run(const SetLevelOp& op, WallMs now);
+  Decision run(const NoteAlertOp& op, WallMs now);
   Result<> name_packed(const FinishPackOp& op, const bus::FinishPack::File& file, WallMs now);
   // Drops a pack when no file has a part of it any more.
   void release_pack(ChunkHandle handle);
@@ -246,6 +249,7 @@ class MasterState {
   ClientSessions sessions_;
   std::map<ServerId, KnownServer> servers_;
   Directives directives_;
+  Alerts alerts_;
   Cursors cursors_;
   ConsumerGroups groups_;
   std::map<ServerId, Presence> absent_;  // lost or left

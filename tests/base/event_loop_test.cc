@@ -257,6 +257,19 @@ TEST_F(LoopTest, ReportsItsLongestStall) {
   EXPECT_LT(loop_.take_longest_stall(), 30ms);
 }
 
+Task<> keep_busy(EventLoop& loop, Duration time) {
+  co_await loop.sleep(1ms);
+  for (const Instant until = loop.now() + time; loop.now() < until;) continue;
+  co_await loop.sleep(1ms);
+}
+
+TEST_F(LoopTest, AStallNamesTheCoroutineThatRan) {
+  std::string named;
+  loop_.on_stall([&named](Duration, const std::string& what) { named += what + "\n"; });
+  ASSERT_TRUE(loop_.run(keep_busy(loop_, 200ms)));
+  EXPECT_TRUE(named.contains("event_loop_test.cc:keep_busy\n")) << named;
+}
+
 TEST(EventLoop, DestroysCallbacksThatNeverRan) {
   auto kept = std::make_shared<int>(0);
   {

@@ -302,6 +302,16 @@ TEST_F(EndpointTest, ACallLastsWhileItsAnswerOrThoseBeforeItCome) {
   EXPECT_EQ(hurried.error().code, Code::deadline);
 }
 
+TEST_F(EndpointTest, ARequestThatItsDeadlineEndsCountsAsFailed) {
+  auto serving = server();
+  auto client = node("client");
+  EXPECT_FALSE(world_.run(client->endpoint.call(kServer, Stat{"/stuck"}, CallOptions{2s})));
+  world_.run_for(1s);
+  const Latencies& failed = serving->endpoint.served().at("master.stat").failed;
+  EXPECT_EQ(failed.count(), 1u);
+  EXPECT_EQ(failed.sum(), 2s);
+}
+
 TEST_F(EndpointTest, ASilentOrOvertakenCallEndsAtItsDeadline) {
   auto serving = server();
   auto client = node("client");

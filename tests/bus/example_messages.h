@@ -30,6 +30,7 @@
 #include "bus/messages/events.h"
 #include "bus/messages/given_up.h"
 #include "bus/messages/keys.h"
+#include "bus/messages/monitoring.h"
 
 namespace gfs::bus {
 
@@ -574,6 +575,22 @@ void each_example_message(Visit&& visit) {
   visit("key.watch", WatchKeys{77, 20000});
   visit("key.watch.reply", WatchKeys::Reply{78, {known}});
   visit("master.finish_upgrade", FinishUpgrade{});
+
+  visit("node.counts", AskCounts{});
+  visit("node.counts.reply", AskCounts::Reply{7, 60000, {{"chunk.read", true, 1, {5, 0, 2}}}, 4096, 70000});
+  visit("node.spans", TakeSpans{"00f1e2d3c4b5a697"});
+  visit("node.spans.reply", TakeSpans::Reply{true, Bytes::of("[]")});
+  visit("node.report", AskReport{"log"});
+  visit("node.report.reply", AskReport::Reply{"gfs-master 0.1.0", Bytes::of("text")});
+  visit("node.log_level", SetLogLevel{"debug"});
+  visit("node.log_level.reply", SetLogLevel::Reply{"debug"});
+  visit("master.mute_alert", MuteAlert{"GFS_SERVERS_LOST", 3600000});
+  visit("master.list_mutes", ListMutes{});
+  visit("master.list_mutes.reply", ListMutes::Reply{{{"GFS_SERVERS_LOST", 60000}}});
+  visit("master.test_alert", TestAlert{});
+  visit("master.test_alert.reply", TestAlert::Reply{"no answer"});
+  visit("master.overview", AskOverview{true});
+  visit("master.overview.reply", AskOverview::Reply{{}, Bytes::of("{}")});
 }
 
 }  // namespace gfs::bus

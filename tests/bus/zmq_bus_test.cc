@@ -203,6 +203,18 @@ TEST_F(ZmqBusTest, E16AThousandCallsToOnePeerMakeOneConnection) {
   EXPECT_EQ(server.bus.counters().received, 1000u);
 }
 
+TEST_F(ZmqBusTest, NoConnectionIsDialledBeyondTheLimit) {
+  Node first(loop_), second(loop_);
+  Node client(loop_, {.connections_max = 1});
+  const Peer known = Peer::at(listen(first));
+  ASSERT_TRUE(client.bus.send(known, frames_of("e", "one")));
+  const Result<> refused = client.bus.send(Peer::at(listen(second)), frames_of("e", "two"));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Code::overloaded);
+  EXPECT_TRUE(client.bus.send(known, frames_of("e", "three")));
+  EXPECT_EQ(client.bus.pool().control.open, 1u);
+}
+
 TEST_F(ZmqBusTest, AConnectionOverTcpTellsTheMachinesAtItsEnds) {
   Node server(loop_), client(loop_);
   server.echoes = true;

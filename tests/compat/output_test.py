@@ -18,7 +18,8 @@ COMMANDS = """
 repair pause | status | health | df | version | server ls | server info SERVER | server ok-to-stop SERVER | gossip
 ls / | tree / | find /tree | stat /tree | du /tree | checksum /big | getpolicy /tree/a | test -e /big
 chunk ls /big | chunk info HANDLE | chunk verify /big | lease ls | why chunk HANDLE | why server SERVER
-upgrade finalize
+upgrade finalize | health mute GFS_FEW_SERVERS 1h | health | health unmute GFS_FEW_SERVERS
+top --every 2s | log level | support -f FILE
 mkdir /made | put FILE /made/file | get -f /made/file FILE | cp /made/file /made/copy | mv /made/copy /made/moved
 append /made/file | rappend /made/log | records /made/log | consume /made/log -n 1 | group ls
 group rm /made/log default
@@ -37,10 +38,10 @@ checkpoint now | log stat | log dump | master ls | backup -f FILE
 lease revoke HANDLE | server maint SERVER | server replace SERVER OTHER | server undrain SERVER | server drain SERVER
 """
 # They print bytes or text, or belong to the shell; gc restore, log repair and server forget need something broken, and
-# others a second master, a restored one, or a cluster with keys.
+# others a second master, a restored one, a webhook, or a cluster with keys.
 OTHERS = {"cat", "head", "tail", "help", "completion", "cd", "pwd", "lcd", "lpwd", "clear", "history", "quit", "exit",
           "gc restore", "log repair", "server forget", "master add", "master remove", "master transfer",
-          "master promote", "orphan ls", "orphan get", "orphan rm",
+          "health test", "master promote", "orphan ls", "orphan get", "orphan rm",
           "key init", "key require", "key invite", "key ls", "key revoke", "key renew", "join", "setup"}
 # Which records they print depends on the moment: only the fields that all of them have count.
 VARIED = {"log dump", "events tail", "watch"}

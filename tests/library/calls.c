@@ -317,6 +317,8 @@ int main(int argc, char **argv) {
   CHECK(gfs);
   names(gfs);
   bytes(gfs);
+  char cut[7];
+  CHECK(gfs_metrics(gfs, NULL, 0) > 1000 && gfs_metrics(gfs, cut, sizeof cut) > 1000 && strcmp(cut, "# HELP") == 0);
 
   const pid_t child = fork();
   if (child == 0) {

@@ -110,7 +110,7 @@ class JavaScript(unittest.TestCase):
     def test_missing_library_says_what_to_install(self) -> None:
         program = 'import { Client } from "gfs"; new Client("tcp://127.0.0.1:1")'
         errors = self.run_program("--input-type=module", "-e", program, code=1, GFS_LIBRARY="/none/libgfs.so.0")[1]
-        self.assertRegex(errors, r"/none/libgfs\.so\.0.*Install the package libgfs-dev")
+        self.assertRegex(errors, r"/none/libgfs\.so\.0.*Install the Debian package gfs")
 
     def test_types(self) -> None:
         self.install("typescript@5", "@types/node@20")

@@ -83,7 +83,7 @@ class Installed(unittest.TestCase):
             run("mypy", "--strict", "--python-executable", python, program)
 
     def test_missing_library_is_named(self):
-        self.assertIn("Install the package libgfs-dev", run(python, "-c", "import gfs; gfs.Client()", check=False))
+        self.assertIn("Install the Debian package gfs", run(python, "-c", "import gfs; gfs.Client()", check=False))
 
     def test_exit_is_silent_whatever_is_open(self):
         program = """if True:
@@ -156,6 +156,11 @@ class Calls(unittest.TestCase):
         with self.assertRaises(KeyboardInterrupt):
             call()
         return time.monotonic() - begin
+
+    def test_metrics_count_its_own_work(self):
+        with gfs.Client() as own:
+            own.append(f"{self.folder}/log", b"one")
+            self.assertIn('gfs_client_op_duration_seconds_count{op="append",code="ok"} 1\n', own.metrics())
 
     def test_names(self):
         client.mkdir(f"{self.folder}/a/b")

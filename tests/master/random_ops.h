@@ -95,7 +95,7 @@ class RandomOps {
   ChunkHandle chunk(const MasterState& state) { return ChunkHandle{random_.between(1, state.last_handle().value + 1)}; }
 
   OpBody body(const MasterState& state) {
-    switch (random_.below(50)) {
+    switch (random_.below(51)) {
       case 0:
       case 1:
       case 2:
@@ -266,6 +266,9 @@ class RandomOps {
         const std::uint64_t seen = state.keys().revision();
         return ChangeKeysOp{random_.chance(0.9) ? seen : seen + 1, {key}, {bus::PublicKey{{3}}}};
       }
+      case 50:
+        return NoteAlertOp{snapshot(), static_cast<WallMs>(random_.below(4)) - 1,
+                           static_cast<WallMs>(random_.below(2) << 50) - 1};
       case 46:
         return LetGoOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                        static_cast<std::uint32_t>(random_.below(4))};

@@ -193,6 +193,15 @@ BusCounters NodeBus::counters() const {
   return all;
 }
 
+ConnectionPool NodeBus::pool() const {
+  ConnectionPool all = open_ ? open_->pool() : ConnectionPool();
+  const ConnectionPool more = keyed_ ? keyed_->pool() : ConnectionPool();
+  all.control = {all.control.open + more.control.open, all.control.waiting + more.control.waiting};
+  all.data = {all.data.open + more.data.open, all.data.waiting + more.data.waiting};
+  all.open_max += more.open_max;
+  return all;
+}
+
 // ---- events
 
 Result<> NodeBus::publish(std::string topic, Frames frames) {

@@ -37,6 +37,7 @@ class NodeBus final : public Bus {
   Traffic traffic(const Address& to) const override;
   bool crowded(const Peer& to) override;
   BusCounters counters() const override;
+  ConnectionPool pool() const override;
   Ends ends(const Address& to) const override;
 
  private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client_cli/cli/commands/meant_verb.h"
+#include "client_cli/cli/commands/monitoring/traced.h"
 #include "client_cli/cli/commands/operands.h"
 #include "client_cli/cli/output/wrap.h"
 #include "client_cli/cli/session/exit_code.h"
@@ -53,7 +54,8 @@ Result<int> run_command(Session& session, const Command& command, Arguments& arg
   if (expanded && command.arguments_max < kManyArguments) expanded = check_count(command, arguments);
   if (!expanded) return fail(std::move(expanded));
   if (arguments.count() < command.arguments_min) return kOk;  // nothing fits a pattern, and that is fine
-  return command.run(session, arguments);
+  if (!session.options().trace || session.traces()) return command.run(session, arguments);
+  return run_traced(session, command.name, [&] { return command.run(session, arguments); });
 }
 
 }  // namespace
@@ -164,6 +166,12 @@ const std::vector<const Command*>& commands() {
                                                &kBenchWrite,
                                                &kBenchAppend,
                                                &kBenchMeta,
+                                               &kTop,
+                                               &kHealthMute,
+                                               &kHealthUnmute,
+                                               &kHealthTest,
+                                               &kLogLevel,
+                                               &kSupport,
                                                &kHelp,
                                                &kVersion,
                                                &kCompletion,
@@ -181,11 +189,12 @@ const std::vector<const Command*>& commands() {
 Found find_command(const Words& words) {
   if (words.empty()) return {};
   std::string two = words.size() > 1 ? words[0] + " " + words[1] : words[0];
+  Found found;
   for (const Command* command : commands()) {
-    if (command->name == words[0]) return {command, 1};
+    if (command->name == words[0]) found = {command, 1};
     if (words.size() > 1 && command->name == two) return {command, 2};
   }
-  return {};
+  return found;
 }
 
 Error unknown_verb(const Words& words) {

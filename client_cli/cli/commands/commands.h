@@ -17,6 +17,7 @@ extern const Command kServerReplace, kServerForget, kMasterLs, kMasterAdd, kMast
     kMasterPromote, kServerOkToStop, kRepairStatus, kRepairLs, kRepairPause, kRepairResume, kRepairLimit,
     kRebalanceStatus, kRebalanceStart, kRebalanceStop;
 extern const Command kUpgradeFinalize;
+extern const Command kTop, kHealthMute, kHealthUnmute, kHealthTest, kLogLevel, kSupport;
 extern const Command kScrubStatus, kScrubStart, kScrubPause, kScrubResume;
 extern const Command kGossip, kChunkLs, kChunkInfo, kChunkVerify, kLeaseLs, kLeaseRevoke;
 extern const Command kBackup, kOrphanLs, kOrphanGet, kOrphanRm;

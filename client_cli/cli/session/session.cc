@@ -43,6 +43,8 @@ Session::~Session() = default;
 
 Result<> Session::connect() {
   if (blocking_) return {};
+  Result<trace::Settings> traces = trace::settings_from_environment();
+  if (!traces) return fail(std::move(traces));
   InterruptsBlocked blocked;
   bus::Address address = options_.master;
   if (!options_.local.empty()) {
@@ -66,12 +68,18 @@ Result<> Session::connect() {
   if (settings.master.empty())
     return fail(Code::invalid_argument,
                 "no cluster was given: --master ADDR, --local DIR, GFS_MASTER, or a key (join)");
+  settings.trace = std::move(*traces);
   settings.shadows = options_.shadows;
   settings.stale_ok = options_.stale_ok;
   settings.deadline = options_.timeout;
   settings.call_deadline = std::min<Duration>(settings.call_deadline, options_.timeout);
   blocking_ = std::make_unique<client::Blocking>(std::move(settings));
   return {};
+}
+
+trace::Ref Session::root() {
+  if (traces() && !root_) root_ = trace::Span::inspected(traced_verb_);
+  return root_.ref();
 }
 
 std::string Session::own_key_path() { return client::own_key_path(); }

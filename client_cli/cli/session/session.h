@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/trace/span.h"
 #include "client_cli/cli/output/interrupt.h"
 #include "client_cli/cli/output/output.h"
 #include "client_cli/client/blocking.h"
@@ -37,6 +38,7 @@ struct GlobalOptions {
   bool color = true;
   bool keep_going = false;
   Duration timeout = 30s;
+  bool trace = false;
 };
 
 struct ScriptLine {
@@ -104,13 +106,21 @@ class Session {
   // half a second.
   void leave();
 
+  // From now on all work belongs to one inspected trace, whose root begins with the first work.
+  void begin_trace(std::string_view verb) { traced_verb_ = verb; }
+  bool traces() const { return !traced_verb_.empty(); }
+  // Ends that. The root, which is empty if there was no work, must end on the client's thread.
+  trace::Span take_trace() {
+    traced_verb_ = {};
+    return std::move(root_);
+  }
+
  private:
+  trace::Ref root();  // on the client's thread
   template <class T>
   static Task<T> until_interrupted(Session& session, std::function<Task<T>(Filesystem&)> work, Filesystem& filesystem);
   // Ends with the reason to stop: Ctrl-C, or nobody reads the output. Says meanwhile if the master does not answer.
   static Task<> interruption(Session& session, Filesystem& filesystem);
-
-  // The key for these masters, and, if none are given, where the key says that they are.
 
   const GlobalOptions options_;
   std::string key_path_;
@@ -126,6 +136,8 @@ class Session {
   bool ends_when_unread_ = false;
   bool told_silence_ = false;  // that the master does not answer
   ScriptLine script_;
+  std::string_view traced_verb_;
+  trace::Span root_;
   std::vector<std::string> history_;
   bool stale_ = false;  // the last command showed stale data
   std::optional<RequestId> request_before_;
@@ -137,7 +149,10 @@ template <class T>
 Result<T> Session::run_to_end(std::function<Task<T>(Filesystem&)> work) {
   Result<> connected = connect();
   if (!connected) return fail(std::move(connected));
-  return blocking_->run<T>(std::move(work));
+  return blocking_->run<T>([this, &work](Filesystem& filesystem) {
+    const trace::Scope scope(root());
+    return work(filesystem);
+  });
 }
 
 template <class T>
@@ -145,8 +160,10 @@ Result<T> Session::run(std::function<Task<T>(Filesystem&)> work) {
   Result<> connected = connect();
   if (!connected) return fail(std::move(connected));
   if (interrupted()) return fail(Code::cancelled, "interrupted");
-  return blocking_->run<T>(
-      [this, work = std::move(work)](Filesystem& filesystem) { return until_interrupted<T>(*this, work, filesystem); });
+  return blocking_->run<T>([this, work = std::move(work)](Filesystem& filesystem) {
+    const trace::Scope scope(root());
+    return until_interrupted<T>(*this, work, filesystem);
+  });
 }
 
 template <class T>

@@ -1,5 +1,6 @@
 #include "client_cli/client/append/append_queue.h"
 
+#include "base/trace/span.h"
 #include "client_cli/client/cluster/fragments.h"
 
 namespace gfs::client {
@@ -48,6 +49,7 @@ AppendBatch AppendQueue::take() {
   if (count > 1) together.reserve(bytes);
   for (std::size_t i = 0; i < count; ++i) {
     Waiting& one = waiting_.front();
+    if (i == 0 || trace::is_sampled(one.span)) batch.span = one.span;
     batch.sizes.push_back(static_cast<std::uint32_t>(one.record.size()));
     batch.promises.push_back(std::move(one.promise));
     if (count > 1) {

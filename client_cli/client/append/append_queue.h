@@ -28,6 +28,7 @@ struct AppendBatch {
   std::uint32_t digest = 0;
   Instant deadline;  // the latest of its records, so that no record has less time than it should
   std::vector<Promise<Appended>> promises;
+  trace::Ref span;  // that of a sampled record, else of the first
 };
 
 class AppendQueue {
@@ -56,6 +57,7 @@ class AppendQueue {
     Instant deadline;
     bool alone;
     Promise<Appended> promise;
+    trace::Ref span = trace::current;
   };
   // The number of records in the next batch, and their bytes.
   std::pair<std::size_t, std::uint64_t> next() const;

@@ -106,6 +106,7 @@ void FileAppender::pump() {
     taken_ += flight->batch.sizes.size();
     bytes_in_flight_ += flight->batch.bytes.size();
     flights_.push_back(flight);
+    const trace::Scope scope(flight->batch.span);
     group_.spawn(fly(std::move(flight)));
   }
 }
@@ -121,7 +122,7 @@ void FileAppender::wait_a_little(Instant until) {
 }
 
 Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
-  Result<Landed> landed = co_await tries(flight).outcome();
+  Result<Landed> landed = co_await context_.meter.measure(Meter::Op::append, tries(flight)).outcome();
   land(*flight, std::move(landed));
 }
 

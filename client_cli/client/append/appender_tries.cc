@@ -268,6 +268,7 @@ Task<> FileAppender::recover(std::shared_ptr<Flight> flight, Error error, Server
   if (!again || context_.executor.now() + wait >= flight->batch.deadline) {
     co_await fail(flight->attempts.give_up(error));
   }
+  context_.meter.note_retry(Meter::Op::append, error.code);
   if (wait > Duration::zero()) co_await context_.executor.sleep(wait);
   if (rule.change != Change::predecessor) co_return;
   // Whatever the outcome of the earlier one is, this one may be sent after it.

@@ -62,6 +62,7 @@ struct Context {
   bus::Endpoint endpoint;
   std::optional<bus::KeyWatch> key_watch;  // in a cluster with keys
   MasterClient master;
+  Meter& meter = master.meter();
   LayoutCache layouts;
   ReplicaChoice replicas;
   HedgeClock hedges;

@@ -3,6 +3,7 @@
 namespace gfs::client {
 
 std::optional<bus::ChunkLayout> LayoutCache::find(InodeId inode, std::uint32_t index, Use use, Instant now) {
+  ++lookups_;
   auto found = entries_.find({inode, index});
   if (found == entries_.end()) return std::nullopt;
   Entry& entry = found->second;
@@ -12,6 +13,7 @@ std::optional<bus::ChunkLayout> LayoutCache::find(InodeId inode, std::uint32_t i
   }
   if (use == Use::write && entry.use != Use::write) return std::nullopt;
   recent_.splice(recent_.end(), recent_, entry.recent);
+  ++hits_;
   return entry.layout;
 }
 

@@ -58,6 +58,9 @@ class LayoutCache {
   }
   std::size_t size() const { return entries_.size(); }
 
+  std::uint64_t hits() const { return hits_; }
+  std::uint64_t misses() const { return lookups_ - hits_; }
+
  private:
   using Key = std::pair<InodeId, std::uint32_t>;
   struct Entry {
@@ -81,6 +84,7 @@ class LayoutCache {
   std::uint64_t drops_ = 0;
   std::map<InodeId, std::uint64_t> dropped_;  // by file: the number of its latest drop
   std::uint64_t forgotten_ = 0;               // up to this number it is not known which files the drops were of
+  std::uint64_t lookups_ = 0, hits_ = 0;
 };
 
 }  // namespace gfs::client

@@ -26,6 +26,7 @@
 #include "client_cli/client/cluster/leader_watch.h"
 #include "client_cli/client/cluster/master_choice.h"
 #include "client_cli/client/cluster/master_group.h"
+#include "client_cli/client/cluster/meter.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/settings.h"
 
@@ -43,6 +44,10 @@ class MasterClient {
 
   // The master that leads, as far as known.
   const bus::Address& address() const { return masters_.leader(); }
+
+  // All that it knows of.
+  std::vector<bus::Address> addresses() const { return masters_.all(); }
+  Meter& meter() { return meter_; }
 
   // A fresh id; all tries of one mutation use the same.
   RequestId next_request() { return last_request_ = fresh_request(); }
@@ -109,8 +114,12 @@ class MasterClient {
   template <class M>
   Task<typename M::Reply> repeat(M message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
                                  Duration patience = {}) {
-    if (chunk_size_ == 0) return after_hello<M>(std::move(message), std::move(what), deadline, request, from, patience);
-    return tries<M>(std::move(message), std::move(what), deadline, request, from, patience);
+    bool waits = false;  // for news: that is no latency
+    if constexpr (bus::WaitsForNews<M>) waits = message.wait_ms > 0;
+    auto task = chunk_size_ == 0
+                    ? after_hello<M>(std::move(message), std::move(what), deadline, request, from, patience)
+                    : tries<M>(std::move(message), std::move(what), deadline, request, from, patience);
+    return waits ? std::move(task) : meter_.measure(Meter::Op::metadata, std::move(task));
   }
 
   template <class M>
@@ -174,12 +183,14 @@ class MasterClient {
         pause = backoff.before_next(rule.pause, endpoint_.random(), deadline - executor.now());
       bool again = in_a_row.again(reply.error().code, rule) && executor.now() + pause < deadline;
       if (!again) co_await fail(attempts.give_up(reply.error()));
+      meter_.note_retry(Meter::Op::metadata, code);
       co_await executor.sleep(pause);
     }
   }
 
   bus::Endpoint& endpoint_;
   const Settings& settings_;
+  Meter meter_{endpoint_.executor()};
   const ClientId client_;
   std::uint64_t last_sequence_ = 0;
   RequestId last_request_;

@@ -66,6 +66,7 @@ class MasterGroup {
     answered_ = false;
   }
   void note_answer(const bus::Address& from) { answered_ = answered_ || from == leader(); }
+  const std::vector<bus::Address>& all() const { return all_; }
 
  private:
   void add(bus::Address address) {

@@ -42,8 +42,8 @@ Task<Bytes> ChunkReader::read(ChunkAt at, std::uint64_t offset, std::uint64_t si
   co_return extended(std::move(got.bytes), size);
 }
 
-Task<ChunkReader::Committed> ChunkReader::read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size,
-                                                         Instant deadline) {
+Task<ChunkReader::Committed> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size,
+                                                   Instant deadline) {
   Result<Committed> whole = co_await read_whole(at, offset, size, deadline).outcome();
   const bool one_block = size <= kBlockSize - offset % kBlockSize;
   const bool in_time = context_.executor.now() < deadline;
@@ -114,6 +114,7 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
           bool again = in_a_row.again(last.code, rule);
           if (rule.change != Change::give_up && !again) co_await fail(attempts.give_up(last));
         }
+        if (!members.empty()) context_.meter.note_retry(Meter::Op::read, last.code);
         unsure = unsure || last.code == Code::unavailable;
         only_old_layout = only_old_layout || last.code == Code::stale_version || last.code == Code::not_found;
       }
@@ -139,6 +140,7 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
     bool all_damaged = !may_recover && !first_round;  // the layout was asked for again, and named no other replica
     bool hopeless = !may_recover && damaged.empty();
     if (all_damaged || hopeless || context_.executor.now() + wait >= deadline) co_await fail(attempts.give_up(last));
+    context_.meter.note_retry(Meter::Op::read, last.code);
     if (pause) co_await context_.executor.sleep(wait);
     Instant soon = std::min(deadline, context_.executor.now() + context_.settings.call_deadline);
     if (unsure) (void)co_await make_active(at, attempts, soon).outcome();
@@ -201,6 +203,7 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
   }
   co_await Race<Committed>::wait(&race);
   const bool overtaken = !race.first && race.second && *race.second;
+  if (race.both) context_.meter.note_hedge(overtaken);
   if (overtaken) context_.replicas.slow(first.server, context_.executor.now());
   if (race.second && *race.second) {
     tried.push_back({std::move(*second), std::move(*race.second)});

@@ -42,7 +42,9 @@ class ChunkReader {
     ChunkHandle handle;   // 0: there was no chunk
     Version version;      // of the replica that answered
   };
-  Task<Committed> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
+  Task<Committed> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
+    return context_.meter.measure(Meter::Op::read, try_read(std::move(at), offset, size, deadline));
+  }
   // Waits until more than `known` bytes of the chunk are committed, or it is sealed, or its version has changed: then
   // true. False after `wait`. Asks the primary or, if it is down, another member, which learns of commits a moment
   // later.
@@ -72,6 +74,7 @@ class ChunkReader {
                                    Instant deadline);
 
  private:
+  Task<Committed> try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // The whole range from one replica. corrupt: some replicas are damaged, and no other one has the whole range now; for
   // a single block, only when no replica is left to ask.
   Task<Committed> read_whole(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);

@@ -22,6 +22,7 @@ struct ChunkWriter::Operation {
   ChunkAt at;
   Instant deadline;
   Attempts attempts;
+  Meter::Op op = Meter::Op::write;
   Backoff backoff;
   InARow in_a_row;
   bus::ChunkLayout layout;  // of the latest try
@@ -39,7 +40,7 @@ Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
               layout.version, layout.members.size());
 }
 
-Task<ChunkHandle> ChunkWriter::write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline) {
+Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline) {
   RequestId id = context_.master.next_request();
   WriteFloors::Wanted wanted(context_.floors, {at.inode, at.index}, id.sequence);
   if (wanted.must_wait()) {
@@ -102,8 +103,9 @@ Task<ChunkHandle> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wante
   }
 }
 
-Task<std::optional<std::uint64_t>> ChunkWriter::sync(ChunkAt at, ChunkHandle written, Instant deadline) {
+Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle written, Instant deadline) {
   Operation operation{at, deadline, Attempts(fmt::format("sync of {}", at.text()))};
+  operation.op = Meter::Op::sync;
   while (true) {
     operation.failed = std::max(operation.failed, ChunkVersion{written, {}});
     std::optional<bus::ChunkLayout> known =
@@ -196,6 +198,7 @@ Task<> ChunkWriter::recover(Operation& operation, Error error, ServerId server) 
     context_.layouts.drop(operation.at.inode, operation.at.index, operation.failed);
   Duration wait = operation.backoff.before_next(rule.pause, context_.random);
   if (!again || context_.executor.now() + wait >= operation.deadline) co_await fail(operation.attempts.give_up(error));
+  context_.meter.note_retry(operation.op, error.code);
   if (wait > Duration::zero()) co_await context_.executor.sleep(wait);
 }
 

@@ -36,10 +36,14 @@ class ChunkWriter {
   explicit ChunkWriter(Context& context) : context_(context) {}
 
   // At most 1 MiB that ends within the chunk. Done when every member has applied it. Gives the chunk's handle.
-  Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline);
+  Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline) {
+    return context_.meter.measure(Meter::Op::write, try_write(std::move(at), offset, std::move(bytes), deadline));
+  }
   // Done when everything acknowledged so far is on every member's disk: of chunk `written` or, if a copy has replaced
   // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away.
-  Task<std::optional<std::uint64_t>> sync(ChunkAt at, ChunkHandle written, Instant deadline);
+  Task<std::optional<std::uint64_t>> sync(ChunkAt at, ChunkHandle written, Instant deadline) {
+    return context_.meter.measure(Meter::Op::sync, try_sync(std::move(at), written, deadline));
+  }
   // The chunk as the master sees it now, perhaps not active; nothing if the file has none there. Never creates one.
   Task<std::optional<bus::ChunkLayout>> look(ChunkAt at, Instant deadline);
   // A layout with an active version of a chunk that is not shared: from the cache, unless that is no newer than
@@ -49,6 +53,8 @@ class ChunkWriter {
  private:
   struct Operation;
 
+  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline);
+  Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline);
   Task<ChunkHandle> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
                              Instant deadline);
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.

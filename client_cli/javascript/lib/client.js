@@ -55,6 +55,17 @@ export class Client {
     return this.#closing !== undefined;
   }
 
+  // Its own, in Prometheus' text format.
+  metrics() {
+    if (this.closed) throw new Error("this client is closed");
+    for (let text = Buffer.alloc(1); ; ) {
+      const size = Number(gfs().metrics(this.#handle, text, text.length));
+      if (size < 0) throw lastError();
+      if (size < text.length) return text.toString("utf8", 0, size);
+      text = Buffer.alloc(2 * size);
+    }
+  }
+
   // Ends the loops over its streams, and waits for what is under way. Open files go on.
   close() {
     return (this.#closing ??= this.#close());

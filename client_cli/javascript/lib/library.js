@@ -98,6 +98,7 @@ function load() {
       lastError: gfs.func("gfs_last_error", pointer, []),
       connect: gfs.func("gfs_connect", pointer, ["const char *", koffi.pointer(options)]),
       disconnect: gfs.func("gfs_disconnect", "void", [pointer]),
+      metrics: gfs.func("gfs_metrics", "int64_t", [pointer, pointer, "size_t"]),
       callsOpen: gfs.func("gfs_calls_open", pointer, []),
       callsStart: gfs.func("gfs_calls_start", "int", [pointer, koffi.pointer(call)]),
       callsNext: gfs.func("gfs_calls_next", "int", [pointer, pointer]),
@@ -107,7 +108,7 @@ function load() {
     };
   } catch (cause) {
     throw new Error(
-      `the library of gfs, ${name}, cannot be used: ${cause.message}. Install the package libgfs-dev, ` +
+      `the library of gfs, ${name}, cannot be used: ${cause.message}. Install the Debian package gfs, ` +
         `or name the file in GFS_LIBRARY (${NAME} in build/*/lib of a source tree)`,
       { cause },
     );

@@ -88,6 +88,13 @@ class Client:
     def __reduce__(self) -> tuple[Any, ...]:
         return connect, self._settings
 
+    def metrics(self) -> str:
+        """This client's own, in Prometheus' text format."""
+        text = ctypes.create_string_buffer(1)
+        while (size := call("metrics", self._use(), text, len(text))) >= len(text):
+            text = ctypes.create_string_buffer(2 * size)
+        return text.value.decode()
+
     # ---- Names
 
     def stat(self, path: Path) -> Info:

@@ -41,6 +41,7 @@ FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "version": (c_char_p, []),
     "connect": (c_void_p, [c_char_p, POINTER(COptions)]),
     "disconnect": (None, [c_void_p]),
+    "metrics": (c_int64, [c_void_p, c_void_p, c_size_t]),
     "stat": (c_int, [c_void_p, c_char_p, POINTER(CInfo)]),
     "list": (c_int, [c_void_p, c_char_p, EachEntry, c_void_p]),
     "mkdir": (c_int, [c_void_p, c_char_p]),
@@ -83,5 +84,5 @@ def functions() -> dict[str, Callable[..., Any]]:
             found[function].argtypes = arguments
         return found
     except (OSError, AttributeError) as why:
-        raise ImportError(f"the library of gfs cannot be used: {why}. Install the package libgfs-dev, "
+        raise ImportError(f"the library of gfs cannot be used: {why}. Install the Debian package gfs, "
                           f"or name the file in GFS_LIBRARY (build/*/lib/libgfs.so.0 of a source tree)") from None

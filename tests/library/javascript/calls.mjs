@@ -23,6 +23,7 @@ assert.equal((await gfs.stat("/")).type, "dir");
 await failsWith("not_empty", gfs.remove("/c/names"));
 await gfs.remove("/c/names/a");
 await gfs.removeTree("/c/names");
+assert.match(gfs.metrics(), /_count\{op="metadata",code="ok"\} [1-9].*\n$/s);
 
 // What went wrong is told in full.
 const error = await gfs.get("/c/none").catch((thrown) => thrown);

@@ -113,7 +113,9 @@ TEST(FrozenState, M14InvalidPiecesAreRefusedOrLoadToAState) {
     Result<MasterState> loaded = load(mangled);
     if (!loaded) {
       ++refused;
-      EXPECT_TRUE(loaded.error().code == Code::malformed || loaded.error().code == Code::conflict);
+      const Code code = loaded.error().code;
+      const bool higher_level = code == Code::wrong_version && loaded.error().message.contains("it has level");
+      EXPECT_TRUE(code == Code::malformed || code == Code::conflict || higher_level) << loaded.error().text();
       EXPECT_FALSE(loaded.error().message.empty());
     } else {
       (void)loaded->dump();

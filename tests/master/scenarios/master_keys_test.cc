@@ -85,7 +85,8 @@ TEST_F(KeysTest, EachRoleMaySendWhatIsDeclared) {
 // Whatever there is, now or later: it is kept from a key that is limited to another directory.
 TEST_F(KeysTest, AKeyWithAPathReachesNothingElse) {
   begin();
-  const std::set<std::string_view> harmless{"hello", "master.status", "master.close_client", "key.renew", "key.watch"};
+  const std::set<std::string_view> harmless{"hello",     "master.status",     "master.close_client", "key.renew",
+                                            "key.watch", "master.list_mutes", "node.spans"};
   ASSERT_TRUE(call(bus::MakeDirectory{"/elsewhere"}, request(1)));
   int kept_out = 0;
   for (bus::Role role : {bus::kClient, bus::kReader}) {

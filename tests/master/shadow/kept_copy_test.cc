@@ -93,7 +93,8 @@ TEST_P(KeptCopySeeds, HasEverythingWithoutItsMasterAndCanTakeItsPlace) {
 
 TEST_F(KeptCopyTest, WhatAnotherLogReplacesIsKept) {
   start(true);
-  change(50);
+  // A random change could name more masters, whose word the shadow would wait for.
+  for (int i = 0; i < 50; ++i) create("/file" + std::to_string(i));
   keep();
   expect_level();
   const std::uint64_t index = keeper->follower.index();

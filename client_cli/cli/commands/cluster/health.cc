@@ -1,3 +1,4 @@
+#include "base/units.h"
 #include "bus/monitoring/health_codes.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
@@ -11,16 +12,22 @@ using Status = bus::ClusterStatus::Reply;
 Result<int> run_health(Session& session, const Arguments& arguments) {
   const bool detail = arguments.count() > 0;
   if (detail && arguments[0] != "detail")
-    return fail(Code::invalid_argument, "health {}: the only possible argument is detail",
+    return fail(Code::invalid_argument, "health {}: there is detail, mute, unmute and test",
                 escape_for_terminal(arguments[0]));
   Result<Status> status = session.run<Status>([](Filesystem& filesystem) { return filesystem.status(); });
   if (!status) return fail(std::move(status));
   Output& out = session.out();
   const int code = arguments.has("check") && status->health != "OK" ? kFailed : kOk;
+  // An older master and a shadow know of none.
+  using Mutes = std::vector<bus::ListMutes::Mute>;
+  const auto ask = [](Filesystem& filesystem) { return filesystem.mutes(); };
+  const Mutes mutes = status->follows.empty() ? session.run<Mutes>(ask).value_or(Mutes()) : Mutes();
   if (out.json()) {
+    Json muted = Json::array();
+    for (const bus::ListMutes::Mute& one : mutes) muted.push_back({{"code", one.code}, {"muted_ms", one.left_ms}});
     Json codes = Json::array();
     for (const std::string& one : status->codes) codes.push_back({{"code", one}, {"meaning", bus::meaning_of(one)}});
-    out.object({{"health", status->health}, {"codes", codes}});
+    out.object({{"health", status->health}, {"codes", codes}, {"muted", muted}});
     return code;
   }
   const Output::Color color = status->health == "OK"     ? Output::Color::good
@@ -30,6 +37,11 @@ Result<int> run_health(Session& session, const Arguments& arguments) {
   for (const std::string& one : status->codes) {
     out.line(out.name(one));
     if (detail && !bus::meaning_of(one).empty()) out.line(fmt::format("  {}", bus::meaning_of(one)));
+  }
+  if (Result<> flushed = out.flush(); !flushed) return fail(std::move(flushed));
+  for (const bus::ListMutes::Mute& one : mutes) {
+    out.note(fmt::format("{} is muted for {}", escape_for_terminal(one.code),
+                         format_duration(std::chrono::milliseconds(one.left_ms))));
   }
   return code;
 }

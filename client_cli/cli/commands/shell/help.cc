@@ -27,10 +27,11 @@ Result<int> run_help(Session& session, const Arguments& arguments) {
     if (!session.in_shell()) {
       session.out().data(
           "gfs-cli [--master HOST[:PORT] | --local DIR] [--json] [--timeout SECONDS]\n"
-          "        [--key FILE] [--quiet] [--no-color] [VERB ... | SCRIPT]\n"
+          "        [--key FILE] [--quiet] [--no-color] [--trace] [VERB ... | SCRIPT]\n"
           "--stale-ok [--shadow HOST[:PORT],...]: shadows may answer reads while the master\n"
           "does not. Without a verb: a shell, or a script from standard input. -c 'VERB;\n"
-          "VERB' runs several verbs; --keep-going continues after failures.\n\n");
+          "VERB' runs several verbs; --keep-going continues after failures. --trace shows\n"
+          "the steps of a verb on all nodes, with their times.\n\n");
     }
     session.out().data(overview(session));
     return kOk;

@@ -1,0 +1,84 @@
+#include "base/monitoring/http_post.h"
+
+#include <curl/curl.h>
+#include <dlfcn.h>
+
+#include <algorithm>
+#include <memory>
+
+namespace gfs {
+
+namespace {
+
+constexpr const char* kCurlFile = "libcurl.so.4";
+
+struct Curl {
+  template <class Function>
+  Function* symbol(const char* name) const {
+    return library == nullptr ? nullptr : reinterpret_cast<Function*>(::dlsym(library, name));
+  }
+
+  void* library = ::dlopen(kCurlFile, RTLD_NOW | RTLD_LOCAL);
+  decltype(&curl_easy_init) init = symbol<decltype(curl_easy_init)>("curl_easy_init");
+  decltype(&curl_easy_cleanup) cleanup = symbol<decltype(curl_easy_cleanup)>("curl_easy_cleanup");
+  decltype(&curl_easy_setopt) set = symbol<decltype(curl_easy_setopt)>("curl_easy_setopt");
+  decltype(&curl_easy_getinfo) get = symbol<decltype(curl_easy_getinfo)>("curl_easy_getinfo");
+  decltype(&curl_easy_perform) perform = symbol<decltype(curl_easy_perform)>("curl_easy_perform");
+  decltype(&curl_easy_strerror) explain = symbol<decltype(curl_easy_strerror)>("curl_easy_strerror");
+};
+
+const Curl& loaded_curl() {
+  static const Curl curl;
+  return curl;
+}
+
+std::size_t ignore_answer(char*, std::size_t size, std::size_t count, void*) { return size * count; }
+
+int is_stopped(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return *static_cast<const std::atomic<bool>*>(stop) ? 1 : 0;
+}
+
+}  // namespace
+
+Result<> check_http_address(std::string_view address) {
+  const std::string_view rest = address.substr(address.find("//") + 2);
+  if (rest.empty() || rest.front() == '/') return fail(Code::invalid_argument, "the address has no host");
+  if (std::ranges::any_of(rest, [](unsigned char one) { return one <= ' '; }))
+    return fail(Code::invalid_argument, "the address has a space or a control character in it");
+  return {};
+}
+
+void prepare_posts() {
+  const Curl& curl = loaded_curl();
+  if (curl.library != nullptr) curl.cleanup(curl.init());
+}
+
+Result<> post_json(const std::string& address, const std::string& json, Duration patience,
+                   const std::atomic<bool>& stop) {
+  const Curl& curl = loaded_curl();
+  if (curl.library == nullptr) return fail(Code::unavailable, "{} is missing: install the package libcurl4", kCurlFile);
+  const std::unique_ptr<CURL, decltype(curl.cleanup)> request(curl.init(), curl.cleanup);
+  if (!request) return fail(Code::unavailable, "libcurl cannot start");
+  std::string type = "Content-Type: application/json";
+  const curl_slist headers{type.data(), nullptr};
+  const auto set = [&](CURLoption option, auto value) { curl.set(request.get(), option, value); };
+  set(CURLOPT_URL, address.c_str());
+  set(CURLOPT_USERAGENT, "gfs/" GFS_VERSION);
+  set(CURLOPT_HTTPHEADER, &headers);
+  set(CURLOPT_POSTFIELDS, json.c_str());
+  set(CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(patience)));
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_QUICK_EXIT, 1L);  // does not wait for a silent name server
+  set(CURLOPT_WRITEFUNCTION, &ignore_answer);
+  set(CURLOPT_XFERINFOFUNCTION, &is_stopped);
+  set(CURLOPT_XFERINFODATA, &stop);
+  set(CURLOPT_NOPROGRESS, 0L);
+  if (const CURLcode code = curl.perform(request.get()); code != CURLE_OK)
+    return fail(Code::unavailable, "{}", curl.explain(code));
+  long status = 0;
+  curl.get(request.get(), CURLINFO_RESPONSE_CODE, &status);
+  if (status / 100 != 2) return fail(Code::unavailable, "the answer has the HTTP status {}", status);
+  return {};
+}
+
+}  // namespace gfs

@@ -1,0 +1,30 @@
+// Sends JSON to a webhook or a collector, with libcurl. Blocks: for worker threads.
+//
+// libcurl is loaded at the first use. It brings thirty libraries, which most processes never need.
+#pragma once
+
+#include <atomic>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "base/time.h"
+
+namespace gfs {
+
+inline bool is_http_address(std::string_view text) {
+  return text.starts_with("http://") || text.starts_with("https://");
+}
+
+// invalid_argument: no host, or a space in it. Errors here never repeat the address: its path is often a secret.
+Result<> check_http_address(std::string_view address);
+
+// Loads libcurl now. A fork() while another thread does that would leave the child waiting for ever.
+void prepare_posts();
+
+// Done: the answer was 2xx. Certificates are checked, redirections are not followed. Ends within a second after `stop`
+// is set. unavailable.
+Result<> post_json(const std::string& address, const std::string& json, Duration patience,
+                   const std::atomic<bool>& stop);
+
+}  // namespace gfs

@@ -1,0 +1,27 @@
+// The settings that all daemons have for their log and their traces, and what they show of their settings. Pure.
+#pragma once
+
+#include <array>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/trace/settings.h"
+
+namespace gfs::bus {
+
+// Tokens, and addresses that may have a password in them.
+inline constexpr std::array<std::string_view, 3> kSecretSettings{"join", "alert", "trace"};
+
+struct MonitorSettings {
+  std::string log_level = "info";
+  trace::Settings trace;
+  std::string shown;  // for a report: the command line and the settings file, without secrets
+};
+
+// invalid_argument names the setting.
+Result<> check_settings(const MonitorSettings& settings);
+// One line, as a comment of TOML, without the values of secret flags.
+std::string shown_command(std::span<const char* const> words);
+
+}  // namespace gfs::bus

@@ -1,0 +1,35 @@
+// NodeService: what every node says of itself on the bus: counts for `gfs-cli top` and the master's page, spans for
+// `--trace`, texts for `support`, and its log level.
+//
+// Owned by the owner of the endpoint; lives on its loop.
+#pragma once
+
+#include <functional>
+
+#include "bus/endpoint.h"
+#include "bus/messages/monitoring.h"
+
+namespace gfs::bus {
+
+class NodeService {
+ public:
+  using Report = std::function<Task<std::string>(std::string part)>;  // Monitor::report
+  using AddBytes = std::function<void(AskCounts::Reply&)>;
+
+  // `report`: empty if the node is no process of its own.
+  NodeService(Endpoint& endpoint, Report report, AddBytes add_bytes = {});
+  void serve();
+
+  Task<AskCounts::Reply> counts(AskCounts ask, Caller caller);
+  Task<TakeSpans::Reply> spans(TakeSpans ask, Caller caller);
+  Task<AskReport::Reply> report(AskReport ask, Caller caller);
+  Task<SetLogLevel::Reply> log_level(SetLogLevel ask, Caller caller);
+
+ private:
+  Endpoint& endpoint_;
+  const Report report_;
+  const AddBytes add_bytes_;
+  const Instant begun_;
+};
+
+}  // namespace gfs::bus

@@ -1,0 +1,82 @@
+#include "base/units.h"
+#include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/request_option.h"
+
+namespace gfs::cli {
+
+namespace {
+
+Result<int> set_mute(Session& session, const Arguments& arguments, Duration time) {
+  std::string code = arguments[0];
+  for (char& one : code) one = static_cast<char>(std::toupper(static_cast<unsigned char>(one)));
+  if (!code.starts_with("GFS_")) code.insert(0, "GFS_");
+  Result<> done =
+      mutate<void>(session, arguments, 1, [&](Filesystem& filesystem) { return filesystem.mute(code, time); });
+  if (!done) return fail(std::move(done));
+  print_mutation(session, arguments, {{"code", code}, {"muted_ms", to_ms(time)}});
+  return kOk;
+}
+
+Result<int> run_mute(Session& session, const Arguments& arguments) {
+  Result<Duration> time = parse_duration(arguments[1]);
+  if (!time) return fail(std::move(time));
+  return set_mute(session, arguments, *time);
+}
+
+Result<int> run_unmute(Session& session, const Arguments& arguments) { return set_mute(session, arguments, {}); }
+
+Result<int> run_test_alert(Session& session, const Arguments&) {
+  Result<> sent = session.run<void>([](Filesystem& filesystem) { return filesystem.test_alert(); });
+  if (!sent && (sent.error().code == Code::conflict || sent.error().code == Code::io_error))
+    return session.report("health test", sent.error(),
+                          "check `alert` in the master's settings; it reads them at its start");
+  if (!sent) return fail(std::move(sent));
+  if (!session.out().json()) session.out().note("the alert GFS_TEST was delivered");
+  return kOk;
+}
+
+}  // namespace
+
+const Command kHealthMute{
+    .name = "health mute",
+    .group = "Monitoring",
+    .usage = "CODE TIME",
+    .summary = "stops the alerts of a health code for a time",
+    .help =
+        "`health` still shows the code. When the time is over, an alert says what has\n"
+        "changed meanwhile. All masters know of it, also after a restart.\n"
+        "Example: health mute GFS_SERVERS_LOST 4h",
+    .options = with_request_options(),
+    .arguments_min = 2,
+    .arguments_max = 2,
+    .run = run_mute,
+    .takes = {Takes::text, Takes::text},
+};
+
+const Command kHealthUnmute{
+    .name = "health unmute",
+    .group = "Monitoring",
+    .usage = "CODE",
+    .summary = "ends that time now",
+    .help = "Example: health unmute GFS_SERVERS_LOST",
+    .options = with_request_options(),
+    .arguments_min = 1,
+    .arguments_max = 1,
+    .run = run_unmute,
+    .takes = {Takes::text},
+};
+
+const Command kHealthTest{
+    .name = "health test",
+    .group = "Monitoring",
+    .usage = "",
+    .summary = "sends an alert, to see whether alerts arrive",
+    .help =
+        "The master that leads gives the code GFS_TEST to the webhook or command of its\n"
+        "setting `alert`, once. If that fails, the error says why.\n"
+        "Example: health test",
+    .run = run_test_alert,
+};
+
+}  // namespace gfs::cli

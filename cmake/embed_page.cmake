@@ -1,0 +1,7 @@
+# cmake -DPAGE=page.html -DSOURCE=page.cc -P embed_page.cmake: the master's page as a function of C++.
+file(READ ${PAGE} html)
+file(WRITE ${SOURCE} "#include <master/web/page.h>
+namespace gfs::master {
+std::string_view page_html() { return R\"page(${html})page\"; }
+}
+")

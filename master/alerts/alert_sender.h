@@ -1,0 +1,32 @@
+// AlertSender: gives an alert to a webhook or a command, on a thread of its own. docs/operations/alerts.md has the forms.
+//
+// Owned by main(); used on the loop's thread. Its destructor ends a delivery that is under way.
+#pragma once
+
+#include <atomic>
+
+#include "base/disk/disk_workers.h"
+#include "master/alerts/alert_queue.h"
+
+namespace gfs::master {
+
+class AlertSender {
+ public:
+  // `to`: the setting `alert`.
+  AlertSender(Executor& executor, std::string to) : executor_(executor), to_(std::move(to)) {}
+  ~AlertSender();
+
+  // Within 20 s.
+  Task<> send(AlertMessage message);
+
+ private:
+  Executor& executor_;
+  const std::string to_;
+  std::atomic<bool> stop_ = false;
+  std::shared_ptr<DiskWorkers> worker_;  // from the first alert on
+};
+
+// invalid_argument: it looks like an address, and is none of HTTP.
+Result<> check_alert_target(std::string_view to);
+
+}  // namespace gfs::master

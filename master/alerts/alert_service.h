@@ -1,0 +1,56 @@
+// AlertService: the leader tells an operator of each change of a health code, and takes the operator's mutes.
+//
+// An alert is noted in the log after it has arrived. If the log takes nothing (a full disk, an update that is not
+// finalized), alerts go out all the same, and the next leader tells them again.
+//
+// Owned by Leadership; lives on its loop.
+#pragma once
+
+#include "bus/messages/monitoring.h"
+#include "master/alerts/alert_queue.h"
+#include "master/journal/journal.h"
+#include "master/services/admin_service.h"
+
+namespace gfs::master {
+
+class AlertService {
+ public:
+  struct Settings {
+    AlertPlanner::Settings planner;
+    Duration settling;  // a new leader knows the cluster's health after this long
+    SendAlert send;     // empty: there are only mutes
+  };
+
+  AlertService(Executor& executor, const MasterState& state, Journal& journal, AdminService& admin, Settings settings);
+
+  void serve(bus::Endpoint& endpoint);
+  // Both run for ever.
+  Task<> run();
+  Task<> end_mutes();
+
+  Task<bus::Done> mute(bus::MuteAlert ask, bus::Caller caller);
+  Task<bus::ListMutes::Reply> list_mutes(bus::ListMutes ask, bus::Caller caller);
+  Task<bus::TestAlert::Reply> test(bus::TestAlert ask, bus::Caller caller);
+
+ private:
+  Task<AlertMessage> message_of(Alert alert);
+  Task<> note_told();
+
+  // Set once.
+  Executor& executor_;
+  const MasterState& state_;
+  Journal& journal_;
+  AdminService& admin_;
+  const Settings settings_;
+
+  // State.
+  std::map<std::string, WallMs> unnoted_;  // as NoteAlertOp::told
+  AlertQueue queue_;
+  TaskGroup noting_;
+};
+
+// For every master of a group: it calls by itself if it knows no leader for long. `look` gives the message of
+// kNoLeaderAlert as it would be now. Runs until it is cancelled.
+Task<> watch_for_leader(Executor& executor, AlertService::Settings settings, std::function<AlertMessage()> look);
+
+}  // namespace gfs::master

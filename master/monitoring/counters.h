@@ -1,0 +1,30 @@
+// What a master counts for its metrics, over all its terms. No decision depends on it.
+//
+// A master is one thread, so each thread has its own, without a lock. Simulated masters share theirs.
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+#include "base/monitoring/latencies.h"
+
+namespace gfs::master {
+
+struct Counters {
+  std::uint64_t leader_changes = 0;
+  Latencies log_syncs, checkpoints;
+  std::uint64_t log_entries = 0;  // in these syncs
+  WallMs checkpoint_written = 0;
+  struct Ops {
+    std::uint64_t ok = 0, refused = 0;
+  };
+  std::array<Ops, 64> ops{};                 // by their place in OpBody
+  std::uint64_t replayed = 0, rejected = 0;  // repeated requests
+  std::uint64_t leases_extended = 0, leases_revoked = 0;
+  std::uint64_t backfills = 0, lapsed_reads = 0;  // of events
+  std::uint64_t alerts_sent = 0, alerts_failed = 0, alerts_dropped = 0;
+};
+
+inline constinit thread_local Counters counted;
+
+}  // namespace gfs::master
