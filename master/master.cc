@@ -110,6 +110,7 @@ Task<> Master::Parts::start() {
   if (replica->alone()) {
     leadership = std::make_unique<Leadership>(*replica, gossip_bus, [this](Error error) { die(std::move(error)); });
     replica->endpoint.set_cluster(replica->identity.cluster);
+    if (settings.keys != nullptr) replica->keys.refresh();  // without their keys no server can be asked
     if (listening.control.empty()) co_await leadership->check();
   }
   co_await listen();

@@ -7,6 +7,7 @@ The strangers here are ZeroMQ sockets of this test, at daemons that it has start
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -98,6 +99,20 @@ class Sockets(unittest.TestCase):
         master.start(["--format", "--keys"]).wait_ready()
         self.assertEqual(master.kill(signal.SIGTERM), 0)
         master.start().wait_ready()
+
+    def test_an_old_copy_of_the_master_asks_its_servers_before_it_serves(self):
+        cluster = Keyed(self)
+        master = cluster.daemon("master", "gfs-master", "--listen", f"tcp://127.0.0.1:{free_ports(5)}")
+        master.start(["--format", "--keys"]).wait_ready()
+        server = cluster.daemon("server", "gfs-chunkserver", "--listen", f"tcp://127.0.0.1:{free_ports(5)}")
+        server.start(["--join", cluster.invite("chunkserver", "server")]).wait_ready()
+        master.kill(signal.SIGTERM)
+        shutil.copytree(f"{cluster.root}/master", f"{cluster.root}/copy")
+        master.start().wait_ready()
+        wait_for("the server", lambda: cluster.servers_up() == 1)
+        copy = cluster.daemon("copy", "gfs-master", "--listen", f"tcp://127.0.0.1:{free_ports(5)}")
+        copy.start().wait_ready()
+        self.assertRegex(copy.log(), "(?s)event=master_may_not_lead.*event=ready")
 
     def test_who_gets_in_where(self):
         cluster = Keyed(self)
