@@ -4,6 +4,7 @@
 * An include that goes up or sideways between layers or between the folders of one, or is not written from the root.
 * A pure folder that knows of sockets, disks or coroutines.
 * A folder that has grown past what one takes in at a glance.
+* Two types of one name in one namespace: the linker would silently use the code of one for both.
 * A clock, machine randomness or sleeping in node code, which gets them from its constructor.
 * A walk over an unordered container where decisions are made: the order would differ from run to run.
 
@@ -32,7 +33,7 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # The same inside a folder: a part includes only parts to its left. "." are the files that stand in the folder itself.
 PARTS = {
     "master": "containers monitoring < namespace chunks raft < state < journal < events servers < checkpoint layout"
-    " < repair recovery < group < services < shadow < .",
+    " < repair recovery < group < services < alerts shadow web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .",
     "client_cli/cli": "output < session < transfer commands/commands.h < commands < .",
@@ -61,6 +62,8 @@ CLOCKS = re.compile(
 ORDER_FOLDERS = ("master/", "chunkserver/")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]', re.M)
 FORWARDER = re.compile(r'(\s*(#pragma once|#include "[^"]+"|namespace [\w:]+ \{|using [^;]+;|\}))+\s*')
+SCOPE_OR_TYPE = re.compile(r"^namespace ([\w:]*) ?\{|^(\})  // namespace|^(?:struct|class|enum class) (\w+) [^;(]*?\{",
+                           re.M)
 UNORDERED = re.compile(r"\bunordered_(?:multi)?(?:map|set)\s*<")
 WALK = re.compile(r"\bfor\s*\((?:[^;()]|\([^()]*\))*?[^:]:\s*(?!:)\*?([A-Za-z_][\w.\->]*)\s*\)")
 
@@ -173,6 +176,18 @@ def check_order(path: str, code: str, header_code: str) -> Problems:
             yield number, f"walks the unordered {name}: its order differs from run to run"
 
 
+def types_of(text: str) -> Iterator[str]:
+    """The full names of those that it defines for the whole program."""
+    scopes: list[str] = []
+    for scope, end, name in SCOPE_OR_TYPE.findall(text):
+        if end:
+            del scopes[-1:]
+        elif not name:
+            scopes.append(scope)
+        elif scopes and all(scopes):
+            yield "::".join([*scopes, name])
+
+
 def check_file(root: pathlib.Path, path: str, text: str) -> Iterator[str]:
     code = without_comments_and_strings(text)
     header = (root / path).with_suffix(".h")
@@ -190,10 +205,13 @@ def check_tree(root: pathlib.Path) -> list[str]:
     forwarders = {path for path, text in texts.items() if path.endswith(".h") and is_forwarder(text)}
     problems: list[str] = []
     sizes: dict[str, list[str]] = {}
+    homes: dict[str, str] = {}
     for path, text in texts.items():
         if layer_of(path) is None:
             continue
         problems += check_file(root, path, text)
+        problems += [f"{path}: {name} is a type of {homes[name]}, too"
+                     for name in types_of(text) if homes.setdefault(name, path) != path]
         if path in forwarders:
             continue
         sizes.setdefault(path.rpartition("/")[0], []).append(path)
