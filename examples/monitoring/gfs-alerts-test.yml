@@ -61,3 +61,80 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, over: "1s", severity: warning}
             exp_annotations: {summary: "a stood still: a slow disk, a busy machine, or a bug"}
+  - name: a muted code calls nobody until the mute ends
+    interval: 1m
+    input_series:
+      - {series: 'gfs_health_check{code="GFS_SERVERS_LOST"}', values: "1x20"}
+      - {series: 'gfs_health_muted{code="GFS_SERVERS_LOST"}', values: "1x10 0x10"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: GfsServersLost, exp_alerts: []}
+      - eval_time: 15m
+        alertname: GfsServersLost
+        exp_alerts:
+          - exp_labels: {code: GFS_SERVERS_LOST, severity: warning}
+            exp_annotations: {summary: "Servers do not answer"}
+  - name: a processor is busy for five minutes
+    interval: 10s
+    input_series:
+      - {series: 'process_cpu_seconds_total{instance="a", job="gfs"}', values: "0+9x60"}
+      - {series: 'process_cpu_seconds_total{instance="b", job="gfs"}', values: "0+8x60"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: GfsProcessorBusy, exp_alerts: []}
+      - eval_time: 7m
+        alertname: GfsProcessorBusy
+        exp_alerts:
+          - exp_labels: {instance: a, job: gfs, severity: warning}
+            exp_annotations: {summary: "a needs nearly a whole processor"}
+  - name: single figures go wrong after three minutes
+    interval: 1m
+    input_series:
+      - {series: 'gfs_checksum_errors_total{instance="a"}', values: "0x3 1x10"}
+      - {series: 'gfs_scrub_oldest_unverified_seconds{instance="a"}', values: "0x3 2000000x80"}
+      - {series: 'gfs_master_leader_changes_total{instance="a"}', values: "0x3 1+1x10"}
+      - {series: 'gfs_checkpoint_failures_total{instance="a"}', values: "0x3 1x10"}
+      - {series: 'gfs_shadow_behind_seconds{instance="a"}', values: "0x3 100x10"}
+      - {series: 'gfs_event_gap_unresolved{instance="a"}', values: "0x3 1x10"}
+      - {series: 'gfs_chunks_rack_violations{instance="a"}', values: "0x3 1x80"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: GfsChecksumErrors, exp_alerts: []}
+      - eval_time: 6m
+        alertname: GfsChecksumErrors
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a found bytes that do not match their checksum"}
+      - {eval_time: 3m, alertname: GfsScrubBehind, exp_alerts: []}
+      - eval_time: 70m
+        alertname: GfsScrubBehind
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a has not verified all its data for three weeks"}
+      - {eval_time: 3m, alertname: GfsLeaderFlapping, exp_alerts: []}
+      - eval_time: 10m
+        alertname: GfsLeaderFlapping
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a sees one leader after the other"}
+      - {eval_time: 3m, alertname: GfsCheckpointsFail, exp_alerts: []}
+      - eval_time: 6m
+        alertname: GfsCheckpointsFail
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a cannot write a checkpoint, so its log grows"}
+      - {eval_time: 3m, alertname: GfsShadowLag, exp_alerts: []}
+      - eval_time: 10m
+        alertname: GfsShadowLag
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "The shadow a is more than a minute behind"}
+      - {eval_time: 3m, alertname: GfsEventGapUnresolved, exp_alerts: []}
+      - eval_time: 6m
+        alertname: GfsEventGapUnresolved
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a has dropped events that a cursor needs (cursor ls)"}
+      - {eval_time: 3m, alertname: GfsRackViolation, exp_alerts: []}
+      - eval_time: 70m
+        alertname: GfsRackViolation
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "Some chunks have all their replicas in one rack"}

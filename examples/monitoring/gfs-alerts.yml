@@ -1,170 +1,171 @@
 # Alerts for gfs. A health code has one alert each, and its line in docs/operations/health_codes.md says what to do.
+# `gfs-cli health mute` silences these, too.
 # promtool test rules gfs-alerts-test.yml
 groups:
   - name: gfs-health
     rules:
       - alert: GfsMasterBehind
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_BEHIND"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_MASTER_BEHIND"}) == 1 unless on (code) gfs_health_muted == 1
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Chunkservers have seen more of the log than this master has: its directory is an old copy"}
       - alert: GfsOtherMaster
-        expr: max by (code) (gfs_health_check{code="GFS_OTHER_MASTER"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_OTHER_MASTER"}) == 1 unless on (code) gfs_health_muted == 1
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Chunkservers follow another master of this cluster, which answers them"}
       - alert: GfsMastersAway
-        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_AWAY"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_AWAY"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Masters of the group do not answer the leader"}
       - alert: GfsMastersNoSpare
-        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_NO_SPARE"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_NO_SPARE"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "If one more master fails, the cluster stops"}
       - alert: GfsMasterDiskFull
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_DISK_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_MASTER_DISK_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The master's disk is full"}
       - alert: GfsMasterDiskNearlyFull
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_DISK_NEARLY_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_MASTER_DISK_NEARLY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The master's disk has less room than its log needs until old parts of it go"}
       - alert: GfsClusterFull
-        expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Too few servers have room for a new chunk: new files cannot be written"}
       - alert: GfsClusterNearlyFull
-        expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_NEARLY_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_NEARLY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The same will soon be so, and what was deleted has given way already"}
       - alert: GfsServersFull
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers have no room for a new chunk, or one of their disks takes no more bytes"}
       - alert: GfsServersNearlyFull
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_NEARLY_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_NEARLY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers have less than 5 % of their disks free, or room for less than two chunks"}
       - alert: GfsChunksLost
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_LOST"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_LOST"}) == 1 unless on (code) gfs_health_muted == 1
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Some chunks have no replica that can be reached"}
       - alert: GfsChunksCorrupt
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_CORRUPT"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_CORRUPT"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Some replicas have bad blocks"}
       - alert: GfsChunksSuspect
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_SUSPECT"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_SUSPECT"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Some replicas may have lost bytes in a power cut, or their disk was put back from an older image"}
       - alert: GfsChunksUnderReplicated
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_UNDER_REPLICATED"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_UNDER_REPLICATED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 30m
         labels: {severity: warning}
         annotations: {summary: "Some chunks have fewer replicas than they should"}
       - alert: GfsServersLost
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_LOST"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_LOST"}) == 1 unless on (code) gfs_health_muted == 1
         for: 30s
         labels: {severity: warning}
         annotations: {summary: "Servers do not answer"}
       - alert: GfsServersUnreachable
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_UNREACHABLE"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_UNREACHABLE"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers send heartbeats, but no other server can reach them at the address that they advertise"}
       - alert: GfsServersRefused
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_REFUSED"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_REFUSED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers ask to register and may not"}
       - alert: GfsServersMaint
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_MAINT"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_MAINT"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "An operator put servers into maintenance: no repair for them"}
       - alert: GfsServersDrain
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_DRAIN"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_DRAIN"}) == 1 unless on (code) gfs_health_muted == 1
         for: 3d
         labels: {severity: warning}
         annotations: {summary: "An operator drains servers"}
       - alert: GfsServersSlow
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_SLOW"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_SLOW"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers are much slower than the others and get no new chunks for a while"}
       - alert: GfsServersFlapping
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_FLAPPING"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_FLAPPING"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers keep coming and going: lost and back twice within an hour, or five sessions that broke off"}
       - alert: GfsVersionsDiffer
-        expr: max by (code) (gfs_health_check{code="GFS_VERSIONS_DIFFER"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_VERSIONS_DIFFER"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "Nodes run programs of different versions"}
       - alert: GfsClocksDiffer
-        expr: max by (code) (gfs_health_check{code="GFS_CLOCKS_DIFFER"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_CLOCKS_DIFFER"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Clocks of boards are more than a minute away from most others'"}
       - alert: GfsKeysNotRequired
-        expr: max by (code) (gfs_health_check{code="GFS_KEYS_NOT_REQUIRED"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_KEYS_NOT_REQUIRED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "The cluster changes over to keys, and still lets in everybody"}
       - alert: GfsBalanceStopped
-        expr: max by (code) (gfs_health_check{code="GFS_BALANCE_STOPPED"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_BALANCE_STOPPED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "An operator stopped the balance"}
       - alert: GfsDisksBad
-        expr: max by (code) (gfs_health_check{code="GFS_DISKS_BAD"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_DISKS_BAD"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Disks of servers are gone, or take no writes any more"}
       - alert: GfsDisksSlow
-        expr: max by (code) (gfs_health_check{code="GFS_DISKS_SLOW"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_DISKS_SLOW"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Disks are much slower than they used to be"}
       - alert: GfsFewServers
-        expr: max by (code) (gfs_health_check{code="GFS_FEW_SERVERS"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_FEW_SERVERS"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Fewer servers are up than the master's setting replicas (3)"}
       - alert: GfsRepairPaused
-        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_PAUSED"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_PAUSED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "An operator paused repair"}
       - alert: GfsRepairHeldBack
-        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_HELD_BACK"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_HELD_BACK"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Very many servers were lost together, so copies wait 5 minutes, except of chunks that are down to one replica"}
       - alert: GfsTrashFull
-        expr: max by (code) (gfs_health_check{code="GFS_TRASH_FULL"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_TRASH_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The trash has trash_items items: the oldest go early"}
       - alert: GfsCollectionRefused
-        expr: max by (code) (gfs_health_check{code="GFS_COLLECTION_REFUSED"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_COLLECTION_REFUSED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers refuse to put away the replicas of so many deleted chunks at once"}
       - alert: GfsUnknownChunks
-        expr: max by (code) (gfs_health_check{code="GFS_UNKNOWN_CHUNKS"}) == 1
+        expr: max by (code) (gfs_health_check{code="GFS_UNKNOWN_CHUNKS"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers hold chunks that this master has never given out: its log may be older than what they have seen"}
@@ -185,13 +186,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} masters lead"}
+      # Without the requests that take long by design, such as a throttled copy.
       - alert: GfsSlowAnswers
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(gfs_rpc_server_duration_seconds_bucket[2m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(gfs_rpc_server_duration_seconds_bucket{op!~"server.clone_chunk|replica.make_equal|master.checkpoint|master.test_alert"}[2m]))) > 0.5
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "One of a hundred requests to {{ $labels.instance }} takes longer than half a second"}
       - alert: GfsSlowRequests
-        expr: 60 * (sum by (instance) (rate(gfs_rpc_server_duration_seconds_count[2m])) - sum by (instance) (rate(gfs_rpc_server_duration_seconds_bucket{le="1"}[2m]))) > 10
+        expr: 60 * (sum by (instance) (rate(gfs_rpc_server_duration_seconds_count{op!~"server.clone_chunk|replica.make_equal|master.checkpoint|master.test_alert"}[2m])) - sum by (instance) (rate(gfs_rpc_server_duration_seconds_bucket{le=~"1|1.0", op!~"server.clone_chunk|replica.make_equal|master.checkpoint|master.test_alert"}[2m]))) > 10
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "More than ten requests a minute to {{ $labels.instance }} take longer than a second"}
@@ -214,3 +216,35 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "At this rate the cluster is full within four days"}
+      - alert: GfsChecksumErrors
+        expr: increase(gfs_checksum_errors_total[15m]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} found bytes that do not match their checksum"}
+      - alert: GfsScrubBehind
+        expr: gfs_scrub_oldest_unverified_seconds > 21 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has not verified all its data for three weeks"}
+      - alert: GfsLeaderFlapping
+        expr: increase(gfs_master_leader_changes_total[15m]) > 3
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} sees one leader after the other"}
+      - alert: GfsCheckpointsFail
+        expr: increase(gfs_checkpoint_failures_total[1h]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} cannot write a checkpoint, so its log grows"}
+      - alert: GfsShadowLag
+        expr: gfs_shadow_behind_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The shadow {{ $labels.instance }} is more than a minute behind"}
+      - alert: GfsEventGapUnresolved
+        expr: gfs_event_gap_unresolved > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has dropped events that a cursor needs (cursor ls)"}
+      - alert: GfsRackViolation
+        expr: gfs_chunks_rack_violations > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Some chunks have all their replicas in one rack"}

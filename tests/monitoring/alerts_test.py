@@ -4,54 +4,45 @@ hears of it, and hears when it is over. Most rules wait a second here, not minut
 Needs Debian's prometheus and prometheus-alertmanager. scripts/campaign --only monitoring installs them.
 """
 
-import http.server
 import json
 import re
 import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 import unittest
+import urllib.parse
+import urllib.request
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[1] / "e2e"))
-import harness  # noqa: E402
+from watching import Receiver, add_master, address_of, harness, start_cluster, url_of
 
 EXAMPLES = Path(harness.SOURCE) / "examples/monitoring"
-
-
-class Webhook:
-    """Hears of alerts: their names, with firing or resolved."""
-
-    def __init__(self) -> None:
-        heard: list[tuple[str, str]] = []
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self) -> None:
-                told = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                heard.extend((one["labels"]["alertname"], one["status"]) for one in told["alerts"])
-                self.send_response(200)
-                self.end_headers()
-
-            def log_message(self, *_: object) -> None:
-                pass
-
-        self.heard = heard
-        self.server = http.server.HTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-        self.address = f"http://127.0.0.1:{self.server.server_port}/"
 
 
 class Alerts(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(tempfile.mkdtemp(prefix="gfs-alerts-"))
         self.addCleanup(shutil.rmtree, self.root)
-        self.cluster = harness.Cluster().format_and_start()
-        self.addCleanup(self.cluster.close)
-        self.webhook = Webhook()
-        self.addCleanup(self.webhook.server.shutdown)
+        self.cluster = start_cluster(self)
+        self.webhook = Receiver(self)
+
+    def heard(self) -> list[tuple[str, str]]:
+        return [(one["labels"]["alertname"], one["status"]) for body in self.webhook.bodies for one in body["alerts"]]
+
+    def check_queries(self, port: int) -> None:
+        """Each panel of the boards has data, and so has each metric in the rules."""
+        def answer(query: str) -> bool:
+            query = urllib.parse.quote(query.replace("$__rate_interval", "1m").replace("$instance", ".*"))
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/v1/query?query={query}", timeout=20) as found:
+                return bool(json.load(found)["data"]["result"])
+
+        queries = [target["expr"] for board in EXAMPLES.glob("grafana/*.json")
+                   for panel in json.loads(board.read_text())["panels"] for target in panel["targets"]]
+        print(f"{len(queries)} queries of the boards")
+        queries += re.findall(r"\bgfs_\w+", (EXAMPLES / "gfs-alerts.yml").read_text())
+        self.assertEqual([one for one in queries if not answer(one) and "gfs_client_" not in one], [])
 
     def start(self, *command: str) -> None:
         with open(self.root / f"{command[0]}.log", "wb") as log:
@@ -68,9 +59,10 @@ class Alerts(unittest.TestCase):
 
     def test_a_dead_server_calls(self) -> None:
         manager, prometheus = harness.free_ports(1), harness.free_ports(1)
-        nodes = [self.cluster.master, *self.cluster.chunkservers]
-        listen = [one.arguments[one.arguments.index("--listen") + 1].removeprefix("tcp://") for one in nodes]
-        targets = [f"{host}:{int(port) + 4}" for host, port in (one.split(":") for one in listen)]
+        nodes = [self.cluster.master, *self.cluster.chunkservers, add_master(self, self.cluster, "--follow")]
+        targets = [url_of(address_of(one)).removeprefix("http://") for one in nodes]
+        self.cluster.cli("cursor", "set", "indexer", "beginning")
+        self.cluster.cli("put", "-", "/file", stdin=bytes(1 << 20))
         self.example("gfs-alerts.yml", {r"for: \d+[sm]\b": "for: 1s"})
         self.example("alertmanager.yml", {r"http://127\.0\.0\.1:8080/": self.webhook.address, "group_wait: 10s":
                                           "group_wait: 1s\n  group_interval: 1s"})
@@ -82,15 +74,16 @@ class Alerts(unittest.TestCase):
         self.start("prometheus", "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{prometheus}",
                    "--storage.tsdb.path=prometheus")
         time.sleep(10)
-        self.assertEqual(self.webhook.heard, [], "nothing is wrong yet")
+        self.assertEqual(self.heard(), [], "nothing is wrong yet")
         began = time.monotonic()
         self.cluster.chunkservers[0].kill()
         for name in ("GfsNodeAway", "GfsServersLost"):
-            harness.wait_for(f"{name} to fire", lambda name=name: (name, "firing") in self.webhook.heard, 60)
+            harness.wait_for(f"{name} to fire", lambda name=name: (name, "firing") in self.heard(), 60)
             print(f"{name} after {time.monotonic() - began:.0f} s", flush=True)
+        self.check_queries(prometheus)
         self.cluster.chunkservers[0].start().wait_ready()
         for name in ("GfsNodeAway", "GfsServersLost"):
-            harness.wait_for(f"{name} to end", lambda name=name: (name, "resolved") in self.webhook.heard, 60)
+            harness.wait_for(f"{name} to end", lambda name=name: (name, "resolved") in self.heard(), 60)
 
 
 if __name__ == "__main__":

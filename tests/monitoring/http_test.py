@@ -5,36 +5,19 @@ import re
 import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
-import urllib.error
 import urllib.request
+import uuid
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[1] / "e2e"))
-import harness  # noqa: E402
+from watching import add_master, address_of, get, harness, metric, start_cluster, value
 
 SERIES_MAX = {"master": 3000, "chunkserver": 1500}
 
 
-def get(address: str, path: str, token: str = "") -> tuple[int, str]:
-    """The status and the body. `address`: of the node's control port."""
-    host, port = address.removeprefix("tcp://").rsplit(":", 1)
-    request = urllib.request.Request(f"http://{host}:{int(port) + 4}{path}")
-    if token:
-        request.add_header("Authorization", f"Bearer {token}")
-    try:
-        with urllib.request.urlopen(request, timeout=20) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-
-
-def value(metrics: str, series: str) -> float:
-    found = re.search(rf"^{re.escape(series)} (\S+)$", metrics, re.MULTILINE)
-    assert found is not None, f"{series} is not there"
-    return float(found[1])
+def series_of(daemon: harness.Daemon) -> set[str]:
+    return set(re.findall(r"^([^#].*) \S+$", get(address_of(daemon), "/metrics")[1], re.M))
 
 
 class Open(unittest.TestCase):
@@ -44,8 +27,7 @@ class Open(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.cluster = harness.Cluster().format_and_start()
         cls.addClassCleanup(cls.cluster.close)
-        cls.nodes = {daemon.name: daemon.arguments[daemon.arguments.index("--listen") + 1]
-                     for daemon in [cls.cluster.master, *cls.cluster.chunkservers]}
+        cls.nodes = {daemon.name: address_of(daemon) for daemon in [cls.cluster.master, *cls.cluster.chunkservers]}
 
     def test_healthy(self) -> None:
         for name, address in self.nodes.items():
@@ -85,6 +67,49 @@ class Open(unittest.TestCase):
         self.assertEqual([one["state"] for one in disks], ["ok"])
 
 
+class Figures(unittest.TestCase):
+    def test_counts_are_those_of_the_work_and_no_series_is_new(self) -> None:
+        cluster = start_cluster(self)
+        servers, size = cluster.chunkservers, 3 << 20
+        before = series_of(cluster.master) | series_of(servers[0])
+        cluster.cli("put", "-", "/file", stdin=bytes(size))
+        cluster.cli("rappend", "/log", stdin=b"one\ntwo\n")
+        size += cluster.json("stat", "/log")[0]["size"]
+        request = f"{uuid.uuid4()}:1"
+        cluster.cli("mkdir", "--req", request, "/twice")
+        self.assertEqual(cluster.cli("mkdir", "/twice", check=False).returncode, 4)
+        cluster.cli("mkdir", "--req", request, "/twice")
+        for series, expected in {'gfs_chunk_write_bytes_total{path="client"}': size,
+                                 'gfs_chunk_write_bytes_total{path="forward"}': 2 * size,
+                                 'gfs_append_records_total{result="ok"}': 2}.items():
+            self.assertEqual(sum(metric(one, series) for one in servers), expected, series)
+        for series, expected in {'gfs_namespace_ops_total{op="mkdir",code="refused"}': 1,
+                                 'gfs_rpc_duplicates_total{op="change",outcome="replayed"}': 1,
+                                 'gfs_durability_margin_failures{domain="rack"}': 2, "gfs_leases_active": 2}.items():
+            self.assertEqual(metric(cluster.master, series), expected, series)
+        disk = f"{cluster.root}/{servers[0].name}"
+        self.assertGreater(metric(servers[0], f'gfs_disk_io_duration_seconds_count{{disk="{disk}",op="fsync"}}'), 0)
+        new = (series_of(cluster.master) | series_of(servers[0])) - before
+        self.assertEqual([one for one in new if not one.startswith("gfs_swim_member_dead")], [])
+
+    def test_followers_and_shadows_answer_too(self) -> None:
+        cluster = start_cluster(self, chunkservers=1)
+        shadow, follower = add_master(self, cluster, "--follow"), add_master(self, cluster)
+        self.assertEqual(json.loads(get(address_of(shadow), "/status")[1])["role"], "shadow")
+        harness.wait_for("the shadow's log", lambda: metric(shadow, "gfs_shadow_index"))
+        self.assertIn("<title>gfs</title>", get(address_of(follower), "/")[1])
+        overview = json.loads(get(address_of(follower), "/overview")[1])
+        self.assertEqual((len(overview["masters"]), len(overview["servers"])), (2, 1))
+        self.assertIn("GFS_FEW_SERVERS", [one["code"] for one in overview["health"]])
+
+    def test_each_health_code_has_an_alert_and_an_entry(self) -> None:
+        cluster = start_cluster(self, chunkservers=0)
+        codes = set(re.findall(r"GFS_\w+", get(cluster.address, "/metrics")[1]))
+        for name in ("examples/monitoring/gfs-alerts.yml", "docs/operations/health_codes.md"):
+            text = Path(harness.SOURCE, name).read_text(encoding="utf-8")
+            self.assertEqual(set(re.findall(r"GFS_(?!SHADOW)\w+", text)), codes)
+
+
 class Keyed(unittest.TestCase):
     def test_only_for_a_token(self) -> None:
         root = tempfile.mkdtemp(prefix="gfs-http-")
@@ -101,7 +126,8 @@ class Keyed(unittest.TestCase):
 
         harness.wait_for("HTTP", lambda: "event=http" in master.log())
         self.assertEqual(get(address, "/healthz")[0], 200)
-        self.assertEqual(get(address, "/metrics")[0], 401)
+        for path in ("/metrics", "/status", "/", "/overview", "/history"):
+            self.assertEqual(get(address, path)[0], 401, path)
         self.assertEqual(get(address, "/metrics", "gfs1.nonsense")[0], 403)
         self.assertEqual(get(address, "/status", cli("key", "invite", "--role", "admin"))[0], 403)
         token = cli("key", "invite", "--role", "metrics", "--name", "prometheus")

@@ -1,0 +1,122 @@
+"""The master's page in headless Chromium: a healthy, a degraded and a full cluster, on a phone and on a desk.
+
+GFS_SCREENSHOTS names a folder for pictures of each. Needs Debian's chromium, chromium-driver and python3-selenium;
+scripts/campaign --only monitoring installs them. Its small disks are in a mount namespace of its own.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import time
+import unittest
+
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.keys import Keys
+
+from watching import add_master, address_of, harness, url_of
+
+
+class Page(unittest.TestCase):
+    def setUp(self) -> None:
+        options = webdriver.ChromeOptions()
+        for flag in ("headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking",
+                     "disable-component-update", "disable-sync",
+                     "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                     *["no-sandbox"][:os.geteuid() == 0]):
+            options.add_argument(f"--{flag}")
+        self.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.addCleanup(self.browser.quit)
+
+    def start(self, servers: int, disk: str, settings: str = "") -> harness.Cluster:
+        cluster = harness.Cluster(servers, master_settings=settings)
+        self.addCleanup(cluster.close)
+        for number, server in enumerate(cluster.chunkservers, 1):
+            folder = f"{cluster.root}/{server.name}"
+            os.mkdir(folder)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={disk}", "gfs", folder], check=True)
+            self.addCleanup(subprocess.run, ["umount", "--lazy", folder])
+            server.arguments += ["--name", f"pi{number}"]
+        return cluster.format_and_start()
+
+    def sees(self, selector: str, text: str, seconds: int = 30) -> None:
+        script = "const one = document.querySelector(arguments[0]); return one?.checkVisibility() ? one.innerText : ''"
+        harness.wait_for(f"'{text}' in {selector}", lambda: text in self.browser.execute_script(script, selector),
+                         seconds)
+
+    def type(self, *keys: str) -> None:
+        webdriver.ActionChains(self.browser).send_keys(*keys).perform()
+
+    def look(self, name: str) -> None:
+        def resize(width: int, height: int) -> None:
+            self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                         {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False})
+
+        for width in (390, 1440):
+            resize(width, 5000)
+            resize(width, self.browser.execute_script("return document.body.scrollHeight") + 2)
+            self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
+            if "GFS_SCREENSHOTS" in os.environ:
+                self.browser.save_screenshot(f"{os.environ['GFS_SCREENSHOTS']}/{name}-{width}.png")
+        self.assertNotRegex(self.browser.execute_script("return main.innerHTML"), "NaN|undefined|null|Infinity")
+
+    def test_a_follower_shows_how_a_server_dies(self) -> None:
+        cluster = self.start(4, "4g", 'repair_rate_cluster = "2MiB"\n')
+        follower, _ = add_master(self, cluster), add_master(self, cluster)
+        self.browser.get(url_of(address_of(follower)))
+        for number in range(24):
+            cluster.cli("put", "-", f"/camera-{number}.mp4", stdin=bytes(5 << 20))
+            cluster.cli("cat", f"/camera-{number // 2}.mp4")
+        cluster.cli("mkdir", "/<img src=x onerror=alert(1)>")
+        self.sees("#events", "/<img src=x")
+        self.sees("#plots", "MiB/s")
+        self.sees("#health", "OK")
+        self.look("healthy")
+
+        began = time.monotonic()
+        cluster.chunkservers[1].kill()
+        self.sees("#servers li:not([data-state=up])", "pi2", 3)
+        print(f"the page shows the killed server after {time.monotonic() - began:.1f} s")
+        self.sees("#health", "GFS_SERVERS_LOST")
+        self.sees("#repair", "Ends in about", 60)
+        self.type(Keys.TAB, Keys.TAB, Keys.SPACE)
+        self.sees(".dark #dark", "Dark")
+        self.look("degraded")
+        self.assertEqual(self.browser.get_log("browser"), [])
+        follower.kill()
+        self.sees("#trouble", "does not answer")
+
+    def test_a_full_cluster_says_what_to_do(self) -> None:
+        cluster = self.start(3, "150m")
+        self.browser.get(url_of(cluster.address))
+        for number in range(9):
+            cluster.cli("--timeout", "2s", "put", "-", f"/camera-{number}.mp4", stdin=bytes(20 << 20), check=False)
+        self.sees("#health", "trash purge")
+        self.sees("#capacity", "Full")
+        self.sees("#plots", "MiB/s")
+        self.look("full")
+
+    def test_with_keys_it_asks_for_a_token(self) -> None:
+        cluster = harness.Cluster(0)
+        self.addCleanup(cluster.close)
+        cluster.master.start(["--format", "--keys"]).wait_ready()
+        admin = ("--key", f"{cluster.root}/master/admin.key", "key")
+        token = cluster.cli(*admin, "invite", "--role", "metrics", "--name", "phone").stdout.decode().strip()
+        self.browser.get(url_of(cluster.address))
+        self.sees("#login", "token")
+        self.type("wrong", Keys.ENTER)
+        self.sees("#trouble", "revoked")
+        self.look("token")
+        self.type(token, Keys.ENTER)
+        self.sees("#health", "GFS_FEW_SERVERS")
+        self.look("empty")
+        cluster.cli(*admin, "revoke", "phone")
+        self.sees("#login", "token")
+
+
+if __name__ == "__main__":
+    if "GFS_OWN_MOUNTS" not in os.environ:
+        os.environ["GFS_OWN_MOUNTS"] = "1"
+        os.execvp("unshare", ["unshare", "-m" if os.geteuid() == 0 else "-rm", sys.executable, "-u", *sys.argv])
+    harness.main()

@@ -1,0 +1,74 @@
+"""Real masters call a webhook or run a command when a health code changes, without Prometheus."""
+
+import json
+import ssl
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from watching import Receiver, add_master, address_of, harness, metric, start_cluster
+
+QUICK = 'heartbeat = "200ms"\nsuspect_after = "1s"\nlost_after = "2s"\nalert_after = "2s"\n'
+
+
+def states(receiver: Receiver, code: str) -> list[str]:
+    return [one["state"] for one in receiver.bodies if one["code"] == code]
+
+
+class Webhook(unittest.TestCase):
+    def test_each_change_arrives_once_whoever_leads(self) -> None:
+        hook = Receiver(self)
+        cluster = start_cluster(self, master_settings=f'{QUICK}alert = "{hook.address}s3cret"\n')
+        others = [add_master(self, cluster) for _ in range(2)]
+        cluster.cli("health", "mute", "few_servers", "4h")
+        self.assertEqual([one["code"] for one in cluster.json("health")[0]["muted"]], ["GFS_FEW_SERVERS"])
+        few = states(hook, "GFS_FEW_SERVERS")  # a slow start may have had that
+        cluster.chunkservers[0].kill()
+        harness.wait_for("the alert", lambda: b"GFS_SERVERS_LOST" in cluster.cli("log", "dump").stdout)
+        self.assertIn(": lost", next(one["text"] for one in hook.bodies if one["code"] == "GFS_SERVERS_LOST"))
+
+        cluster.master.kill()
+        cluster.address = ",".join(map(address_of, others))
+        harness.wait_for("the next leader's alert", lambda: states(hook, "GFS_MASTERS_AWAY"))
+        cluster.chunkservers[0].start(["--master", cluster.address]).wait_ready()
+        harness.wait_for("its end", lambda: "resolved" in states(hook, "GFS_SERVERS_LOST"))
+        self.assertEqual(states(hook, "GFS_SERVERS_LOST"), ["firing", "resolved"])
+        self.assertEqual(states(hook, "GFS_FEW_SERVERS"), few)
+
+        hook.status = 503
+        self.assertIn(b"503", cluster.cli("health", "test", check=False).stderr)
+        others[0].kill()
+        harness.wait_for("a failed try", lambda: metric(others[1], 'gfs_alerts_total{result="failed"}'))
+        hook.status = 202
+        harness.wait_for("the last master's call", lambda: states(hook, "GFS_NO_LEADER"))
+        self.assertNotIn("s3cret", others[1].log())
+
+    def test_a_command_gets_variables_and_json(self) -> None:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "told")
+        command = f"(echo $GFS_ALERT_CODE $GFS_ALERT_STATE; cat) >{file}"
+        start_cluster(self, master_settings=f'alert = "{command}"\n').cli("health", "test")
+        variables, body = file.read_text().splitlines()
+        self.assertEqual((variables, json.loads(body)["code"]), ("GFS_TEST firing", "GFS_TEST"))
+
+    def test_an_unknown_certificate_gets_nothing(self) -> None:
+        file = self.enterContext(tempfile.TemporaryDirectory()) + "/hook.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=127.0.0.1", "-keyout",
+                        file, "-out", file], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(file)
+        hook = Receiver(self, tls)
+        cluster = start_cluster(self, chunkservers=0, master_settings=f'alert = "{hook.address}"\n')
+        self.assertIn(b"certificate", cluster.cli("health", "test", check=False).stderr)
+        self.assertEqual(hook.bodies, [])
+
+    def test_wrong_settings_are_named(self) -> None:
+        for line in ('alert = "htps://a"', 'alert = "https://"', 'log_level = "loud"', 'trace = "udp://a"'):
+            done = subprocess.run([harness.program("gfs-master"), "--check-config", "--config", "/dev/stdin", "--data",
+                                   "none", "--listen", "tcp://127.0.0.1:1"], input=line, capture_output=True, text=True)
+            self.assertEqual(done.returncode, 2, line)
+            self.assertIn(line.split()[0] + ": ", done.stderr)
+
+
+if __name__ == "__main__":
+    harness.main()
