@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/runtime/daemon.h"
 #include "base/runtime/hangup.h"
+#include "base/runtime/memory.h"
 #include "base/runtime/program.h"
 #include "bus/monitoring/monitor.h"
 #include "bus/names/resolve_listen.h"
@@ -173,6 +174,7 @@ int parse_and_run(int argc, char** argv) {
 }
 
 const Program program(kProgram, [](int argc, char** argv) {
+  release_zero_pages();
   reopen_log_on_hangup();
   bus::tune_memory();
   bus::raise_descriptor_limit();

@@ -13,6 +13,7 @@
 #include "base/runtime/daemon.h"
 #include "base/runtime/event_loop.h"
 #include "base/runtime/hangup.h"
+#include "base/runtime/memory.h"
 #include "base/runtime/program.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
@@ -424,6 +425,7 @@ int parse_and_run(int argc, char** argv) {
 
 const Program program("gfs-master", [](int argc, char** argv) {
   given_arguments = argv;
+  release_zero_pages();
   reopen_log_on_hangup();
   bus::tune_memory();
   bus::raise_descriptor_limit();

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -39,6 +40,41 @@ std::vector<Mapping> unchanged_mappings() {
   return found;
 }
 
+// The heap, and what is mapped without a file. Empty if there is another thread, which could write there.
+std::vector<Mapping> heaps_of_one_thread() {
+  std::ifstream status("/proc/self/status");
+  std::string line;
+  while (std::getline(status, line) && !line.starts_with("Threads:")) continue;
+  if (line != "Threads:\t1") return {};
+  std::vector<Mapping> found;
+  for (std::ifstream file("/proc/self/maps"); std::getline(file, line);) {
+    Mapping mapping;
+    char dash = 0;
+    std::string rights, unused, name;
+    std::istringstream(line) >> std::hex >> mapping.begin >> dash >> mapping.end >> rights >> unused >> unused >>
+        unused >> name;
+    if (rights == "rw-p" && (name.empty() || name == "[heap]")) found.push_back(mapping);
+  }
+  return found;
+}
+
+void advise(Mapping pages, int advice) {
+  (void)::madvise(std::bit_cast<void*>(pages.begin), pages.end - pages.begin, advice);
+}
+
+void release_zeros_of(Mapping mapping) {
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  const auto is_zero = [page](std::uintptr_t at) {
+    const char* bytes = std::bit_cast<const char*>(at);
+    return bytes[0] == 0 && std::memcmp(bytes, bytes + 1, page - 1) == 0;
+  };
+  for (std::uintptr_t at = mapping.begin; at < mapping.end; at += page) {
+    const std::uintptr_t first = at;
+    while (at < mapping.end && is_zero(at)) at += page;
+    if (at > first) advise({first, at}, MADV_DONTNEED);
+  }
+}
+
 }  // namespace
 
 std::uint64_t memory_limit() {
@@ -63,9 +99,18 @@ void release_free_memory() {
   ::malloc_trim(0);
 }
 
+void release_zero_pages() {
+  constexpr std::size_t kLookedAtMax = std::size_t{16} << 20;  // a larger mapping is somebody else's
+  if (::dlsym(RTLD_DEFAULT, "MallocExtension_ReleaseToSystem") == nullptr) return;
+  for (const Mapping mapping : heaps_of_one_thread()) {
+    if (mapping.end - mapping.begin > kLookedAtMax) continue;
+    advise(mapping, MADV_NOHUGEPAGE);  // or the kernel fills the holes again
+    release_zeros_of(mapping);
+  }
+}
+
 void release_start_pages() {
-  for (const auto [begin, end] : unchanged_mappings())
-    (void)::madvise(std::bit_cast<void*>(begin), end - begin, MADV_DONTNEED);
+  for (const Mapping mapping : unchanged_mappings()) advise(mapping, MADV_DONTNEED);
 }
 
 }  // namespace gfs

@@ -1,9 +1,10 @@
 """The memory of idle daemons, and the time from their start to their first answer. Prints a table; asserts nothing.
 
-  GFS_BIN=build/package/bin python3 tests/bench/idle_bench.py [--idle 45]
+  GFS_BIN=/usr/bin python3 tests/bench/idle_bench.py [--idle 45]
 
 The daemons have keys and the environment of the package's services. An answer is 200 for /readyz: a master leads, a
-chunkserver is registered.
+chunkserver is registered. Measure the programs of the package, installed or unpacked: the kernel maps a file that the
+linker has just written in larger pieces.
 """
 
 import argparse
