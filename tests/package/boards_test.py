@@ -1,11 +1,13 @@
 """Three boards become a cluster, by the lines of docs/operations/install.md: each board is a fresh Debian 12 with its
-own systemd, and they share a network that reaches nothing else. Prints how long each step takes.
+own systemd, and they share a network that reaches nothing else. Prints how long each step takes. Then the master is
+lost, and another board takes its place from a backup.
 
 scripts/package makes the package first.
 """
 
 import contextlib
 import json
+import shutil
 import time
 import unittest
 
@@ -19,8 +21,8 @@ BOARDS = ("pi1", "pi2", "pi3")
 class Manual:
     """Runs lines of the page, in which only what is in capitals, or the name of a board, is replaced."""
 
-    def __init__(self) -> None:
-        page = (ROOT / "docs/operations/install.md").read_text(encoding="utf-8")
+    def __init__(self, name: str) -> None:
+        page = (ROOT / "docs/operations" / name).read_text(encoding="utf-8")
         self.lines = [line.split("  #")[0].strip() for block in page.split("```sh")[1:]
                       for line in block.split("```")[0].splitlines()]
 
@@ -34,7 +36,7 @@ class Manual:
 
 class Boards(unittest.TestCase):
     def test_from_nothing_to_three_replicas(self) -> None:
-        manual, began = Manual(), time.monotonic()
+        manual, began = Manual("install.md"), time.monotonic()
         with contextlib.ExitStack() as all_of_them:
             switch = all_of_them.enter_context(Switch())
             boards = [all_of_them.enter_context(Machine(ROOT / "build/debian12", name)) for name in BOARDS]
@@ -56,6 +58,21 @@ class Boards(unittest.TestCase):
             servers = [json.loads(line) for line in first.run("gfs-cli", "--json", "server", "ls").splitlines()]
             self.assertEqual(sorted(one["name"] for one in servers), list(BOARDS))
             self.assertLess(took, TIME_MAX)
+            self.restore_on_another_board(first, boards[1])
+
+    def restore_on_another_board(self, lost: Machine, spare: Machine) -> None:
+        manual, file = Manual("backup.md"), "mnt/usb/gfs.backup"
+        for board in (lost, spare):
+            board.run("mkdir", "/mnt/usb")
+        manual.follow(lost, "gfs-cli backup /mnt/usb/gfs.backup")
+        shutil.copy(lost.root / file, spare.root / file)
+        self.assertIn("is the directory of a master", lost.run("sh", "-c", f"! gfs-cli restore /{file} 2>&1"))
+        self.assertRegex(spare.run("sh", "-c", f"! gfs-cli restore /{file} 2>&1"), "the cluster has a master")
+        lost.run("systemctl", "stop", "gfs-master", "gfs-chunkserver")
+        manual.follow(spare, "sudo gfs-cli restore /mnt/usb/gfs.backup --master-is-off")
+        self.assertIn("bookworm", spare.run("gfs-cli", "cat", "/first"))
+        spare.run("gfs-cli", "put", "/etc/os-release", "/second")
+        self.assertEqual(spare.run("find", "/var/lib/gfs", "-name", "*.backup"), "")
 
 
 if __name__ == "__main__":

@@ -150,6 +150,7 @@ const std::vector<const Command*>& commands() {
                                                &kLeaseLs,
                                                &kLeaseRevoke,
                                                &kBackup,
+                                               &kRestore,
                                                &kOrphanLs,
                                                &kOrphanGet,
                                                &kOrphanRm,

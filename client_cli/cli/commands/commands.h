@@ -20,7 +20,7 @@ extern const Command kUpgradeFinalize;
 extern const Command kTop, kHealthMute, kHealthUnmute, kHealthTest, kLogLevel, kSupport;
 extern const Command kScrubStatus, kScrubStart, kScrubPause, kScrubResume;
 extern const Command kGossip, kChunkLs, kChunkInfo, kChunkVerify, kLeaseLs, kLeaseRevoke;
-extern const Command kBackup, kOrphanLs, kOrphanGet, kOrphanRm;
+extern const Command kBackup, kRestore, kOrphanLs, kOrphanGet, kOrphanRm;
 extern const Command kCheckpointNow, kLogStat, kLogDump, kLogRepair;
 extern const Command kConsume, kGroupLs, kGroupRm;
 extern const Command kWatch, kEventsTail, kCursorLs, kCursorSet, kCursorRm;

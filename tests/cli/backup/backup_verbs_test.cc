@@ -45,6 +45,8 @@ TEST_F(CliBackup, ABadFileIsNamed) {
   EXPECT_EQ(gfs({"backup", "--check", local("none")}).code, 3);
   EXPECT_EQ(gfs({"backup", local("none/gfs.backup")}).code, 3);
   EXPECT_EQ(gfs({"backup"}).code, 2);
+  EXPECT_THAT(plain({"restore", file}).err, HasSubstr("no backup"));
+  EXPECT_EQ(plain({"restore", local("none")}).code, 3);
 }
 
 TEST_F(CliBackup, WithoutARestoreThereAreNoOrphans) {

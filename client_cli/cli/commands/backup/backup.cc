@@ -175,7 +175,7 @@ const Command kBackup{
         "command is in it. The file appears when it is complete and on the disk. FILE may\n"
         "be - for standard output.\n"
         "In a cluster with keys it has the master's secret key: keep it where you keep\n"
-        "other secrets. gfs-master --restore FILE makes a master of it.\n"
+        "other secrets. restore FILE makes a master of it.\n"
         "Example: backup /mnt/usb/gfs.backup",
     .options = {{'f', "force", "", "replace FILE"},
                 {0, "check", "", "only read FILE, and say what it is and whether it is whole"}},

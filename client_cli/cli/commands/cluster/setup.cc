@@ -1,5 +1,5 @@
-// setup: makes a machine with the Debian package a master or a chunkserver. It writes the settings in /etc/gfs, and lets
-// systemd start the service, which counts as started when it serves.
+// setup and restore: make a machine with the Debian package a master or a chunkserver. They write the settings in
+// /etc/gfs, and let systemd start the service, which counts as started when it serves.
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -10,12 +10,14 @@
 #include "base/config.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
+#include "bus/listen_address.h"
 #include "bus/security/token.h"
 #include "client_cli/cli/commands/cluster/setting_text.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/records/shell_job.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/transfer/local/local_files.h"
+#include "master/recovery/restore.h"
 
 namespace gfs::cli {
 
@@ -25,6 +27,7 @@ using Changes = std::vector<std::pair<std::string_view, std::string>>;
 
 constexpr const char* kMasterFile = "/etc/gfs/master.toml";
 constexpr const char* kChunkserverFile = "/etc/gfs/chunkserver.toml";
+constexpr const char* kBackupCopy = "/var/lib/gfs/restoring.backup";  // where the user gfs can read it
 
 // The first key for people goes to whoever runs this, unless they have one (set -C).
 constexpr const char* kGiveKey =
@@ -115,40 +118,59 @@ Result<bus::Address> master_listens(Session& session, const Arguments& arguments
   return bus::master_address(given);
 }
 
-Result<int> become_master(Session& session, const Arguments& arguments) {
+struct MasterSettings {
+  std::string data, listen;
+  bool insecure = false;
+  bool formatted = false;
+};
+
+Result<MasterSettings> master_settings() {
   Result<Config> config = Config::load(kMasterFile);
   if (!config) return fail(std::move(config));
-  std::string data, listen;
-  config->get("data", data);
-  config->get("listen", listen);
+  MasterSettings master;
+  config->get("data", master.data);
+  config->get("listen", master.listen);
+  config->get("insecure", master.insecure);
   std::error_code unknown;
-  const bool formatted = std::filesystem::exists(data + "/identity", unknown);
-  if (!formatted || arguments.has("listen")) {
-    Result<bus::Address> chosen = master_listens(session, arguments);
-    if (!chosen) return fail(std::move(chosen));
-    listen = std::move(*chosen);
-    Result<> changed = change_settings(kMasterFile, {{"listen", listen}});
-    if (!changed) return fail(std::move(changed));
-  }
+  master.formatted = std::filesystem::exists(master.data + "/identity", unknown);
+  return master;
+}
+
+Result<> choose_listen(Session& session, const Arguments& arguments, MasterSettings& master) {
+  Result<bus::Address> chosen = master_listens(session, arguments);
+  if (!chosen) return fail(std::move(chosen));
+  master.listen = std::move(*chosen);
+  return change_settings(kMasterFile, {{"listen", master.listen}});
+}
+
+// Runs the master with flags that are for its first start only, until it serves.
+Result<> first_start(Session& session, const std::string& unit, const std::string& flags) {
+  Result<> done = start(session, unit,
+                        fmt::format("systemd-run --quiet --collect --unit={} --uid=gfs -p Type=notify "
+                                    "-p TimeoutStartSec=infinity -p UMask=0077 gfs-master --config {} {}",
+                                    unit, kMasterFile, flags));
+  return done ? run_command(session, "systemctl stop " + unit) : done;
+}
+
+void give_admin_key(Session& session, const MasterSettings& master) {
+  const std::string key = master.data + "/admin.key";
+  std::error_code unknown;
+  if (!std::filesystem::exists(key, unknown) || run_command(session, fmt::format(kGiveKey, key))) return;
+  session.warn(fmt::format("you have another key already: GFS_KEY with a copy of {} chooses this one", key));
+}
+
+Result<int> become_master(Session& session, const Arguments& arguments) {
+  Result<MasterSettings> master = master_settings();
+  if (!master) return fail(std::move(master));
   Result<> done;
-  if (!formatted) {
-    done = start(session, "gfs-format",
-                 fmt::format("systemd-run --quiet --collect --unit=gfs-format --uid=gfs -p Type=notify "
-                             "-p UMask=0077 gfs-master --config {} --format",
-                             kMasterFile));
-    if (done) done = run_command(session, "systemctl stop gfs-format");
-  }
+  if (!master->formatted || arguments.has("listen")) done = choose_listen(session, arguments, *master);
+  if (done && !master->formatted) done = first_start(session, "gfs-format", "--format");
   if (done) done = start_for_good(session, "gfs-master");
   if (!done) return fail(std::move(done));
-  const std::string key = data + "/admin.key";
-  if (!formatted && std::filesystem::exists(key, unknown)) {
-    const Result<> given = run_command(session, fmt::format(kGiveKey, key));
-    if (!given)
-      session.warn(fmt::format("you have another key already: GFS_KEY with a copy of {} chooses this one", key));
-  }
+  if (!master->formatted) give_admin_key(session, *master);
   Output& out = session.out();
-  out.note(
-      fmt::format("\nThe master serves at {}. Next, for each machine with disks, of which this may be one:", listen));
+  out.note(fmt::format("\nThe master serves at {}. Next, for each machine with disks, of which this may be one:",
+                       master->listen));
   out.note("  gfs-cli key invite --role chunkserver --name NAME");
   out.note("and there, with the token that this prints:");
   out.note("  sudo gfs-cli setup join TOKEN");
@@ -172,10 +194,18 @@ Result<int> become_chunkserver(Session& session, const Arguments& arguments, con
   return kOk;
 }
 
+// `otherwise`: ends the sentence for a machine without the package.
+Result<> check_machine(std::string_view verb, std::string_view otherwise = {}) {
+  if (::access(kMasterFile, F_OK) != 0) {
+    return fail(Code::not_found, "{} is not there: {} is for machines with the Debian package gfs{}", kMasterFile, verb,
+                otherwise);
+  }
+  if (::geteuid() != 0) return fail(Code::not_allowed, "{0} changes this machine: sudo gfs-cli {0}", verb);
+  return {};
+}
+
 Result<int> setup(Session& session, const Arguments& arguments) {
-  if (::access(kMasterFile, F_OK) != 0)
-    return fail(Code::not_found, "{} is not there: setup is for machines with the Debian package gfs", kMasterFile);
-  if (::geteuid() != 0) return fail(Code::not_allowed, "setup changes this machine: sudo gfs-cli setup");
+  if (Result<> may = check_machine("setup"); !may) return fail(std::move(may));
   const std::string what = arguments.count() > 0 ? arguments[0] : "";
   if (what == "master" && arguments.count() == 1) return become_master(session, arguments);
   if (what == "join" && arguments.count() == 2) return become_chunkserver(session, arguments, arguments[1]);
@@ -186,6 +216,54 @@ Result<int> setup(Session& session, const Arguments& arguments) {
                                   "say what this machine is to be: setup master, or: setup join TOKEN");
   if (!token) return fail(std::move(token));
   return token->empty() ? become_master(session, arguments) : become_chunkserver(session, arguments, *token);
+}
+
+std::string quoted_for_sh(std::string_view word) {
+  std::string quoted = "'";
+  for (const char one : word) quoted += one == '\'' ? std::string("'\\''") : std::string(1, one);
+  return quoted + "'";
+}
+
+// Whether the cluster of this backup has keys. The backup is whole.
+Result<bool> has_keys(const std::string& path) {
+  const Result<std::shared_ptr<const master::Backup>> backup = master::open_backup(path);
+  if (!backup) return fail(Error(backup.error()));
+  return !(*backup)->about.key.empty();
+}
+
+Result<int> restore_master(Session& session, const Arguments& arguments) {
+  const Result<bool> keyed = has_keys(arguments[0]);
+  if (!keyed) return fail(Error(keyed.error()));
+  if (Result<> may = check_machine("restore", "; elsewhere: gfs-master --restore FILE"); !may)
+    return fail(std::move(may));
+  Result<MasterSettings> master = master_settings();
+  if (!master) return fail(std::move(master));
+  if (master->formatted) {
+    return fail(Code::already_exists, "{} is the directory of a master: stop gfs-master, and move that directory away",
+                master->data);
+  }
+  if (!*keyed && !master->insecure && !bus::only_local(arguments.value("listen", "tcp://0.0.0.0:7500"))) {
+    return fail(Code::refused, "this cluster has no keys: on a network that you trust, set insecure = true in {}",
+                kMasterFile);
+  }
+  // The only key of an admin may have been on the lost machine.
+  const std::string flags = fmt::format("--restore {}{}{}", kBackupCopy, *keyed ? " --new-admin" : "",
+                                        arguments.has("master-is-off") ? " --master-is-off" : "");
+  Result<> done = choose_listen(session, arguments, *master);
+  if (done)
+    done =
+        run_command(session, fmt::format("install -m 600 -o gfs -- {} {}", quoted_for_sh(arguments[0]), kBackupCopy));
+  if (done) done = first_start(session, "gfs-restore", flags);
+  ::unlink(kBackupCopy);  // it has the master's secret key
+  if (done) done = start_for_good(session, "gfs-master");
+  if (!done) return fail(std::move(done));
+  give_admin_key(session, *master);
+  session.out().note(fmt::format(
+      "\nThe master serves at {}. Chunkservers that still run follow it within ten seconds: gfs-cli status.\n"
+      "gfs-cli orphan ls lists what was stored after the backup.",
+      master->listen));
+  if (*keyed) session.out().note("Keys that were revoked after the backup are let in again: gfs-cli key ls.");
+  return kOk;
 }
 
 }  // namespace
@@ -205,6 +283,25 @@ const Command kSetup{
     .arguments_max = 2,
     .run = setup,
     .takes = {Takes::text},
+};
+
+const Command kRestore{
+    .name = "restore",
+    .group = "Cluster",
+    .usage = "FILE [--listen ADDR] [--master-is-off]",
+    .summary = "makes this machine the master, from a backup",
+    .help =
+        "For machines with the Debian package, when the master is lost for good. Does\n"
+        "what setup master does, with the names and keys of the backup, and gives you a\n"
+        "new key of an admin. Without the package: gfs-master --restore FILE. For removed\n"
+        "files: trash restore.\n"
+        "Example: restore /mnt/usb/gfs.backup",
+    .options = {{0, "listen", "ADDR", "where this machine is reached (default: its address)"},
+                {0, "master-is-off", "", "you know that the lost master's machine is off"}},
+    .arguments_min = 1,
+    .arguments_max = 1,
+    .run = restore_master,
+    .takes = {Takes::local},
 };
 
 }  // namespace gfs::cli
