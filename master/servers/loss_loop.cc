@@ -69,7 +69,7 @@ void LossLoop::report_change(ServerId id, const Server& server, Instant now) {
   const auto search = searches_.find(id);
   const unsigned rounds = search == searches_.end() ? 0 : search->second.next;
   log::info("server_" + std::string(state),
-            {{"server", id}, {"silent_ms", to_ms(now - server.heard)}, {"rounds", rounds}});
+            {{"server", id}, {"silent_ms", to_ms(now - server.heard)}, {"rounds", rounds}, {"name", server.name}});
   if (on_state) on_state(id, state, rounds);
 }
 

@@ -213,8 +213,11 @@ Task<bus::RegisterServer::Reply> ServerService::enroll(bus::RegisterServer ask, 
   servers_.open_session(ask, caller.peer.route, endpoint_->executor().now());
   if (moved) servers_.note_reachable(ask.server, endpoint_->executor().now());
   if (fresh) {
-    log::info("server_registered",
-              {{"server", ask.server}, {"address", ask.control}, {"rack", ask.rack}, {"chunks", ask.chunks}});
+    log::info("server_registered", {{"server", ask.server},
+                                    {"address", ask.control},
+                                    {"rack", ask.rack},
+                                    {"chunks", ask.chunks},
+                                    {"name", ask.name}});
   }
   reply.cluster = endpoint_->cluster();
   reply.lease_ms = static_cast<std::uint64_t>(to_ms(settings_.lease));

@@ -25,7 +25,7 @@ function(gfs_e2e name script)
 endfunction()
 
 foreach(name append_chaos bad_input cluster collection disks events gossip kill_chunkserver kill_master masters
-        old_directory
+        names old_directory
         shadow slow_link stopped_primary trash)
   gfs_e2e(${name} ${name})
 endforeach()

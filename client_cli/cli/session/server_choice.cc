@@ -1,6 +1,22 @@
 #include "client_cli/cli/session/server_choice.h"
 
+#include <algorithm>
+#include <cctype>
+
 namespace gfs::cli {
+
+namespace {
+
+// Not where it only begins a longer one: port 751 is not port 7510.
+void replace_word(std::string& text, const std::string& word, const std::string& by) {
+  for (std::size_t at = text.find(word); at != std::string::npos; at = text.find(word, at)) {
+    const bool whole = std::isalnum(static_cast<unsigned char>(text[at + word.size()])) == 0;
+    if (whole) text.replace(at, word.size(), by);
+    at += whole ? by.size() : word.size();
+  }
+}
+
+}  // namespace
 
 Result<bus::ServerInfo> choose_server(const std::string& named, const std::vector<bus::ServerInfo>& servers) {
   for (const bus::ServerInfo& server : servers) {
@@ -40,13 +56,22 @@ ServerNames::ServerNames(Session& session) {
 ServerNames::ServerNames(const Output& out, const std::vector<bus::ServerInfo>& servers) {
   if (!out.to_terminal() || out.json()) return;
   for (const bus::ServerInfo& server : servers) {
-    if (!server.name.empty()) names_[server.server] = out.name(server.name);
+    const bool own = std::ranges::count(servers, server.address, &bus::ServerInfo::address) == 1;
+    if (!server.name.empty()) names_[server.server] = {out.name(server.name), own ? server.address : bus::Address()};
   }
 }
 
 std::string ServerNames::of(ServerId server) const {
   const auto found = names_.find(server);
-  return found == names_.end() ? server.text() : found->second;
+  return found == names_.end() ? server.text() : found->second.name;
+}
+
+std::string ServerNames::in(std::string text) const {
+  for (const auto& [server, named] : names_) {
+    replace_word(text, server.text(), named.name);
+    if (!named.address.empty()) replace_word(text, named.address, named.name);
+  }
+  return text;
 }
 
 }  // namespace gfs::cli

@@ -20,12 +20,20 @@ Result<ServerId> choose_servers(const std::string& named, const std::vector<bus:
 // On a terminal a server has its name; in a pipe, and without a name, its id.
 class ServerNames {
  public:
+  ServerNames() = default;
   explicit ServerNames(Session& session);
   ServerNames(const Output& out, const std::vector<bus::ServerInfo>& servers);
   std::string of(ServerId server) const;
+  // The text, with the name in place of each id and each address of a server.
+  std::string in(std::string text) const;
 
  private:
-  std::map<ServerId, std::string> names_;
+  struct Named {
+    std::string name;
+    bus::Address address;  // empty: several servers have had it
+  };
+
+  std::map<ServerId, Named> names_;
 };
 
 }  // namespace gfs::cli

@@ -3,6 +3,7 @@
 #include "client_cli/cli/session/chunk_handle.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
+#include "client_cli/cli/session/server_choice.h"
 
 namespace gfs::cli {
 
@@ -72,11 +73,12 @@ void print_json(Output& out, const Info& info) {
   out.object(std::move(json));
 }
 
-void print_text(Output& out, const Info& info) {
+void print_text(Output& out, const ServerNames& names, const Info& info) {
   const Found& found = info.found;
   auto yes = [](bool is) { return std::string(is ? "yes" : "no"); };
   std::vector<std::string> joining;
-  for (const ServerId& server : found.joining) joining.push_back(server.text());
+  joining.reserve(found.joining.size());
+  for (const ServerId& server : found.joining) joining.push_back(names.of(server));
   print_fields(out, {{"handle", hex(found.chunk.handle)},
                      {"inode", hex(found.inode)},
                      {"index", std::to_string(found.chunk.index)},
@@ -91,7 +93,7 @@ void print_text(Output& out, const Info& info) {
   Table table({"MEMBER (* PRIMARY)", "STATE", ">VERSION", ">SERIAL", ">LENGTH", "MARKS"});
   for (std::size_t i = 0; i < info.held.size(); ++i) {
     const bus::ListChunks::Holder& member = found.chunk.members[i];
-    std::string name = out.name(member.address) + (member.server == found.chunk.primary ? "*" : "");
+    std::string name = names.in(out.name(member.address)) + (member.server == found.chunk.primary ? "*" : "");
     const Result<Held>& held = info.held[i];
     if (held) {
       table.add({name, member.state, std::to_string(held->version.value), std::to_string(held->serial.value),
@@ -109,7 +111,7 @@ Result<int> run_chunk_info(Session& session, const Arguments& arguments) {
   Result<Info> info =
       session.run<Info>([handle = *handle](Filesystem& filesystem) { return look(filesystem, handle); });
   if (!info) return fail(std::move(info));
-  session.out().json() ? print_json(session.out(), *info) : print_text(session.out(), *info);
+  session.out().json() ? print_json(session.out(), *info) : print_text(session.out(), ServerNames(session), *info);
   return kOk;
 }
 

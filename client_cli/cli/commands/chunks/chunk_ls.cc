@@ -1,6 +1,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/server_choice.h"
 
 namespace gfs::cli {
 
@@ -35,6 +36,7 @@ Result<int> run_chunk_ls(Session& session, const Arguments& arguments) {
   auto ask = [path = *path](Filesystem& filesystem) { return filesystem.chunks(path); };
   Result<std::vector<Chunk>> chunks = session.run<std::vector<Chunk>>(ask);
   if (!chunks) return fail(std::move(chunks));
+  const ServerNames names(session);
   Table table({">INDEX", "HANDLE", ">VERSION", ">LENGTH", "SEALED", "MEMBERS (* PRIMARY)"});
   for (const Chunk& chunk : *chunks) {
     if (out.json()) {
@@ -43,7 +45,7 @@ Result<int> run_chunk_ls(Session& session, const Arguments& arguments) {
     }
     std::vector<std::string> members;
     for (const bus::ListChunks::Holder& holder : chunk.members) {
-      std::string member = out.name(holder.address) + (holder.server == chunk.primary ? "*" : "");
+      std::string member = names.in(out.name(holder.address)) + (holder.server == chunk.primary ? "*" : "");
       bool well = holder.state == "ok";
       members.push_back(well ? member
                              : out.colored(Output::Color::warning, fmt::format("{} ({})", member, holder.state)));

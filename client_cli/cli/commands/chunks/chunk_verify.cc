@@ -2,6 +2,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/chunk_handle.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/server_choice.h"
 
 namespace gfs::cli {
 
@@ -95,7 +96,8 @@ std::string_view state_of(const Looked& looked) {
   return looked.found.unanswered.empty() ? "ok" : "unanswered";
 }
 
-void print(Output& out, const Looked& looked) {
+void print(Session& session, const Looked& looked) {
+  Output& out = session.out();
   const Chunk& chunk = looked.chunk;
   if (out.json()) {
     out.object({{"index", chunk.index},
@@ -110,7 +112,7 @@ void print(Output& out, const Looked& looked) {
   std::string line = fmt::format("{}\t{}\t{}\t{}\t{}", chunk.index, hex(chunk.handle), looked.length,
                                  chunk.members.size(), state_of(looked));
   for (const std::string& problem : problems(looked)) line += "\t" + out.name(problem);
-  out.line(line);
+  out.line(problems(looked).empty() ? line : ServerNames(session).in(line));
 }
 
 Result<int> run_chunk_verify(Session& session, const Arguments& arguments) {
@@ -124,7 +126,7 @@ Result<int> run_chunk_verify(Session& session, const Arguments& arguments) {
     };
     Result<Looked> looked = session.run<Looked>(work);
     if (!looked) return fail(std::move(looked));
-    print(session.out(), *looked);
+    print(session, *looked);
     if (Result<> written = session.out().flush(); !written) return fail(std::move(written));
     std::string_view state = state_of(*looked);
     if (state == "ok") continue;

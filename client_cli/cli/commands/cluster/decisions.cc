@@ -22,14 +22,14 @@ void print_explanation(Session& session, const bus::Explain::Reply& reply, Json 
     return;
   }
   const ServerNames names(session);
-  for (const std::string& line : reply.now) out.line(out.name(line));
+  for (const std::string& line : reply.now) out.line(names.in(out.name(line)));
   for (const bus::Explain::Decision& one : reply.decisions) {
     const Duration ago = std::chrono::milliseconds(std::max<std::int64_t>(reply.now_ms - one.time_ms, 0));
     std::string about;
     if (one.handle.value != 0) about += fmt::format("  chunk {}", one.handle);
     if (!one.server.nil()) about += fmt::format("  server {}", names.of(one.server));
-    out.line(
-        fmt::format("{:>8} ago  {:<8}{}  {}", format_duration(ago), out.name(one.kind), about, out.name(one.text)));
+    out.line(fmt::format("{:>8} ago  {:<8}{}  {}", format_duration(ago), out.name(one.kind), about,
+                         names.in(out.name(one.text))));
   }
 }
 

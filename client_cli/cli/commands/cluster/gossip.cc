@@ -39,7 +39,8 @@ std::string_view name_of(bus::Verdict verdict) {
   return "unknown";
 }
 
-void show(Output& out, Table& table, const bus::ListMembers::Row& row, bool self, std::uint32_t health) {
+void show(Output& out, Table& table, const ServerNames& names, const bus::ListMembers::Row& row, bool self,
+          std::uint32_t health) {
   const bus::MemberRecord& member = row.member;
   const std::string_view role = member.role == bus::kMaster ? "master" : "chunkserver";
   if (out.json()) {
@@ -72,7 +73,7 @@ void show(Output& out, Table& table, const bus::ListMembers::Row& row, bool self
   auto size = [human](std::uint64_t bytes) { return human ? format_size(bytes) : std::to_string(bytes); };
   std::string fresh = std::to_string(row.fresh_ms);
   if (human) fresh = self ? "itself" : format_duration(std::chrono::milliseconds(row.fresh_ms)) + " ago";
-  table.add({member.node.text(), std::string(role), out.colored(color, name_of(member.status)),
+  table.add({names.in(member.node.text()), std::string(role), out.colored(color, name_of(member.status)),
              std::to_string(member.incarnation), fresh, std::to_string(member.load), size(member.used),
              size(member.free), std::string(name_of(member.verdict)), out.name(member.rack), out.name(member.address),
              out.name(member.program)});
@@ -94,12 +95,16 @@ Result<int> run_gossip(Session& session, const Arguments& arguments) {
   Table table({"NODE", "ROLE", "STATUS", ">INCARNATION", ">NEWS", ">LOAD", ">USED", ">FREE", "VERDICT", "RACK",
                "ADDRESS", "PROGRAM"});
   bus::ListMembers ask;
+  ServerNames names;
   for (bool first = true;; first = false) {
     auto list = [&](Filesystem& filesystem) { return filesystem.members(*of, ask); };
     Result<Page> page = session.run<Page>(list);
     if (!page) return fail(std::move(page));
-    if (first) show(out, table, {page->self, 0, 0, 0, 0}, true, page->health);
-    for (const bus::ListMembers::Row& row : page->rows) show(out, table, row, false, 0);
+    if (first) {
+      names = ServerNames(session);
+      show(out, table, names, {page->self, 0, 0, 0, 0}, true, page->health);
+    }
+    for (const bus::ListMembers::Row& row : page->rows) show(out, table, names, row, false, 0);
     if (!page->more || page->rows.empty()) break;
     ask.after = page->rows.back().member.node;
   }
@@ -116,7 +121,7 @@ const Command kGossip{
     .summary = "shows which nodes are alive",
     .help =
         "Shows the nodes as the master, or one chunkserver, hears of them. SERVER: its\n"
-        "id, four or more of its first digits, or its address; default: the master.\n"
+        "name, its address, or four digits of its id; default: the master.\n"
         "STATUS is what the members believe of one another, VERDICT the decision of the\n"
         "master. NEWS: the time since the member last said something new, to any node.\n"
         "LOAD: requests in the last second. In a pipe: tab-separated, bytes and\n"

@@ -4,6 +4,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/server_choice.h"
 
 namespace gfs::cli {
 
@@ -43,7 +44,8 @@ Result<int> run_status(Session& session, const Arguments&) {
     chunks += fmt::format("     with 0, 1, 2, 3 replicas: {}", fmt::join(s.by_sound, "  "));
   if (s.quarantined > 0) chunks += fmt::format("     quarantined {}", s.quarantined);
   std::string capacity = fmt::format("{} used / {}{}", format_size(s.used), format_size(s.capacity), share);
-  if (!s.fullest.empty()) capacity += fmt::format("   fullest {} {}%", out.name(s.fullest), s.fullest_percent);
+  if (!s.fullest.empty())
+    capacity += fmt::format("   fullest {} {}%", ServerNames(session).in(out.name(s.fullest)), s.fullest_percent);
   print_fields(out, {{"cluster", s.cluster.text()},
                      {"health", out.colored(color, s.health) + out.name(codes)},
                      {shadow ? "shadow" : "master", role},

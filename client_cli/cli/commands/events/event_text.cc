@@ -19,7 +19,7 @@ std::string clock_text(std::int64_t time_ms) {
 }
 
 // Everything about the event except kind and path.
-std::string details(const Output& out, const bus::Event& event) {
+std::string details(const Output& out, const ServerNames& names, const bus::Event& event) {
   std::string text;
   const auto say = [&text](const std::string& one) { text += (text.empty() ? "" : " ") + one; };
   if (!event.target.empty()) say("-> " + out.name(event.target));
@@ -28,7 +28,7 @@ std::string details(const Output& out, const bus::Event& event) {
   if (event.length != 0) say(fmt::format("length {}", event.length));
   if (event.size != 0) say(fmt::format("size {}", event.size));
   if (event.replicas != 0) say(fmt::format("replicas {}", event.replicas));
-  if (!event.server.nil()) say("server " + event.server.text());
+  if (!event.server.nil()) say("server " + names.of(event.server));
   if (!event.address.empty()) say(out.name(event.address));
   if (!event.by.empty()) say("by " + out.name(event.by));
   if (!event.reason.empty()) say("(" + out.name(event.reason) + ")");
@@ -37,15 +37,15 @@ std::string details(const Output& out, const bus::Event& event) {
 
 }  // namespace
 
-void print_event(Output& out, const bus::Event& event) {
+void print_event(Output& out, const ServerNames& names, const bus::Event& event) {
   if (out.json()) {
     out.object(client::event_json(event));
   } else if (out.to_terminal()) {
     out.line(fmt::format("{}  {:<20} {}  {}", out.colored(Output::Color::faint, clock_text(event.time_ms)), event.kind,
-                         out.name(event.path), out.colored(Output::Color::faint, details(out, event))));
+                         out.name(event.path), out.colored(Output::Color::faint, details(out, names, event))));
   } else {
     out.line(fmt::format("{}\t{}\t{}\t{}\t{}", event.position().text(), event.time_ms, event.kind, event.path,
-                         details(out, event)));
+                         details(out, names, event)));
   }
 }
 

@@ -44,7 +44,8 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!count) return fail(std::move(count));
   Result<std::deque<bus::Event>> events = last_events(session, *count);
   if (!events) return fail(std::move(events));
-  for (const bus::Event& event : *events) print_event(session.out(), event);
+  const ServerNames names = names_for(session, *events);
+  for (const bus::Event& event : *events) print_event(session.out(), names, event);
   return kOk;
 }
 

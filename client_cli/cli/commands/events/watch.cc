@@ -57,8 +57,9 @@ Result<> watch(Watching& watching, std::uint64_t count) {
     }
     if (std::exchange(away, false)) watching.session.warn("the master answers again");
     bus::EventPosition printed = watching.subscriber->at();
+    const ServerNames names = names_for(watching.session, *events);
     for (const bus::Event& event : *events) {
-      print_event(out, event);
+      print_event(out, names, event);
       if (--count > 0) continue;
       printed = event.position();
       break;

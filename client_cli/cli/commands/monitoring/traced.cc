@@ -3,6 +3,8 @@
 #include "base/trace/tracer.h"
 #include "client_cli/cli/commands/monitoring/nodes.h"
 #include "client_cli/cli/output/span_tree.h"
+#include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/server_choice.h"
 
 namespace gfs::cli {
 
@@ -63,6 +65,13 @@ Task<FetchedTrace> end_trace(Filesystem& filesystem, trace::Span root, Code code
   co_return fetched;
 }
 
+Json with_names(Json spans, const ServerNames& names) {
+  for (Json& span : spans) {
+    for (Json& tag : span["tags"]) tag = names.in(tag);
+  }
+  return spans;
+}
+
 }  // namespace
 
 Result<int> run_traced(Session& session, std::string_view verb, const std::function<Result<int>()>& command) {
@@ -80,7 +89,9 @@ Result<int> run_traced(Session& session, std::string_view verb, const std::funct
   if (out.json()) {
     out.error(json_text({{"v", 1}, {"trace", fetched->id}, {"spans", fetched->spans}}));
   } else {
-    out.raw_error(fmt::format("trace {}: {} spans\n{}", fetched->id, fetched->spans.size(), span_tree(fetched->spans)));
+    // After a failure the master may not answer.
+    const Json spans = with_names(fetched->spans, code == kOk ? ServerNames(session) : ServerNames());
+    out.raw_error(fmt::format("trace {}: {} spans\n{}", fetched->id, spans.size(), span_tree(spans)));
   }
   return code;
 }

@@ -69,7 +69,7 @@ Result<int> status(Session& session, const Arguments& arguments) {
     const bus::ServerInfo& server = (*servers)[i];
     if (!(*all)[i]) {
       partly = true;
-      out.note(fmt::format("server {}: {}", server.server, (*all)[i].error().message));
+      out.note(fmt::format("server {}: {}", names.of(server.server), (*all)[i].error().message));
       continue;
     }
     const Status& s = *(*all)[i];
@@ -90,6 +90,7 @@ Result<int> status(Session& session, const Arguments& arguments) {
 Result<int> order(Session& session, const Arguments& arguments, bus::ScrubOrder what) {
   Result<Servers> servers = chosen(session, arguments);
   if (!servers) return fail(std::move(servers));
+  const ServerNames names(session.out(), *servers);
   std::size_t done = 0;
   std::optional<Error> failed;
   for (const bus::ServerInfo& server : *servers) {
@@ -98,7 +99,7 @@ Result<int> order(Session& session, const Arguments& arguments, bus::ScrubOrder 
     if (one) {
       ++done;
     } else {
-      session.out().note(fmt::format("server {}: {}", server.server, one.error().message));
+      session.out().note(fmt::format("server {}: {}", names.of(server.server), one.error().message));
       failed = std::move(one).error();
     }
   }
