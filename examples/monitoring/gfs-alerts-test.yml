@@ -138,3 +138,39 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
             exp_annotations: {summary: "Some chunks have all their replicas in one rack"}
+  - name: a daemon is away for longer than a restart
+    interval: 10s
+    input_series:
+      - {series: 'up{job="gfs", instance="a"}', values: "1x6 0x3 1x6 0x12"}
+    alert_rule_test:
+      - {eval_time: 1m40s, alertname: GfsNodeAway, exp_alerts: []}
+      - eval_time: 4m30s
+        alertname: GfsNodeAway
+        exp_alerts:
+          - exp_labels: {job: gfs, instance: a, severity: warning}
+            exp_annotations: {summary: "a does not answer"}
+  - name: requests fail on one node, and are only refused on another
+    interval: 1m
+    input_series:
+      - {series: 'gfs_rpc_server_duration_seconds_count{instance="a", code="ok"}', values: "0+100x10"}
+      - {series: 'gfs_rpc_server_duration_seconds_count{instance="a", code="failed"}', values: "0+3x10"}
+      - {series: 'gfs_rpc_server_duration_seconds_count{instance="b", code="refused"}', values: "0+100x10"}
+      - {series: 'gfs_rpc_server_duration_seconds_count{instance="b", code="failed"}', values: "0+1x10"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: GfsRequestsFail
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "More than two of a hundred requests to a fail"}
+  - name: one cluster is full in two days, another in twenty
+    interval: 5m
+    input_series:
+      - {series: 'gfs_cluster_free_bytes{instance="a"}', values: "576-1x36"}
+      - {series: 'gfs_cluster_free_bytes{instance="b"}', values: "5760-1x36"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: GfsFullIn4Days, exp_alerts: []}
+      - eval_time: 2h
+        alertname: GfsFullIn4Days
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "At this rate the cluster is full within four days"}
