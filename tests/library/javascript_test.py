@@ -1,7 +1,6 @@
 """The JavaScript package as its users have it: installed by npm into a fresh folder, against a real cluster."""
 
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -10,13 +9,14 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from manual_programs import PRINTS, source_of
+
 sys.path.append(str(Path(__file__).parents[1] / "e2e"))
 from harness import BIN, SLOW, SOURCE, Cluster, main  # noqa: E402
 
 HERE = Path(__file__).parent / "javascript"
 PACKAGE = Path(SOURCE) / "client_cli/javascript"
 LIBRARY = Path(BIN).parent / "lib/libgfs.so.0"
-MANUAL = Path(SOURCE) / "docs/guide/programs.md"
 
 
 class JavaScript(unittest.TestCase):
@@ -75,13 +75,8 @@ class JavaScript(unittest.TestCase):
         self.run_program("subscriptions.mjs")
 
     def test_program_of_the_manual(self) -> None:
-        text = re.search(r'```js\n(import \{ Client \} from "gfs";\n.*?)```', MANUAL.read_text(encoding="utf-8"), re.S)
-        assert text
-        (self.folder / "app/manual.mjs").write_text(text[1], encoding="utf-8")
-        said = self.run_program("manual.mjs")[0].split("\n")
-        self.assertEqual(said[0], "brightness = 3")
-        self.assertEqual(said[-5:], ["working on picture one", "working on picture two", "working on picture three",
-                                     "not_found false", ""])
+        (self.folder / "app/manual.mjs").write_text(source_of("js"), encoding="utf-8")
+        self.assertEqual(self.run_program("manual.mjs")[0].splitlines(), PRINTS["js"])
 
     def test_process_ends_when_nothing_is_going_on(self) -> None:
         first = self.run_program("ends.mjs", "idle", seconds=20)[0]

@@ -9,6 +9,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from manual_programs import PRINTS, source_of
+
 sys.path.append(str(Path(__file__).parents[1] / "e2e"))
 from harness import BIN, SOURCE, Cluster, main  # noqa: E402
 
@@ -48,6 +50,16 @@ class Library(unittest.TestCase):
         run("gcc", "-std=gnu99", "-Wall", "-Wextra", "-Werror", HERE / "calls.c", "-o", program, *self.flags(),
             "-lpthread")
         self.assertEqual(run(program, self.cluster.address, **self.path), "all calls are right\n")
+
+    def test_programs_of_the_manual(self) -> None:
+        for language, compiler in (("c", ["gcc", "-std=c99"]), ("cpp", ["g++", "-std=c++17"])):
+            with self.subTest(language):
+                source, program = self.prefix / f"manual.{language}", self.prefix / "manual"
+                source.write_text(source_of(language))
+                run(*compiler, "-Wall", "-Wextra", "-Wpedantic", "-Werror", source, "-o", program, *self.flags())
+                self.assertEqual(run(program, GFS_MASTER=self.cluster.address, **self.path).splitlines(),
+                                 PRINTS[language])
+                self.cluster.cli("rm", "-r", "/cameras")
 
     def test_cplusplus_of_any_compiler(self) -> None:
         for compiler in ("g++", "clang++-14", "clang++-19"):

@@ -10,7 +10,6 @@ import json
 import multiprocessing
 import os
 import pickle
-import re
 import shutil
 import signal
 import site
@@ -23,6 +22,8 @@ import unittest
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path, PurePosixPath
+
+from manual_programs import PRINTS, source_of
 
 sys.path.append(str(Path(__file__).parents[1] / "e2e"))
 from harness import BIN, SOURCE, Cluster, main, wait_for  # noqa: E402
@@ -72,13 +73,9 @@ def setUpModule():
 class Installed(unittest.TestCase):
 
     def test_program_of_the_manual(self):
-        manual = (Path(SOURCE) / "docs/guide/programs.md").read_text()
         program = work / "program.py"
-        program.write_text(re.search(r"```python\n(.*?)```", manual, re.S)[1])
-        pictures = [f"picture {i}" for i in range(3)]
-        self.assertEqual(run(python, program, LD_LIBRARY_PATH=str(LIBRARY)).splitlines(),
-                         ["brightness 3", *pictures, *(f"work on {one}" for one in pictures),
-                          "open /cameras/none: /cameras/none does not exist"])
+        program.write_text(source_of("python"))
+        self.assertEqual(run(python, program, LD_LIBRARY_PATH=str(LIBRARY)).splitlines(), PRINTS["python"])
         if shutil.which("mypy"):
             run("mypy", "--strict", "--python-executable", python, program)
 

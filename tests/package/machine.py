@@ -69,11 +69,11 @@ class Machine:
         fresh_debian(kept, self.root)
         (self.root / "etc/hostname").write_text(name + "\n", encoding="ascii")
 
-    def install(self, packages: list[pathlib.Path]) -> None:
+    def install(self, packages: list[pathlib.Path], *of_debian: str) -> None:
         """With apt, before the machine boots: only then it reaches Debian's packages."""
         for package in packages:
             shutil.copy(package, self.root / "root")
-        names = " ".join(f"/root/{package.name}" for package in packages)
+        names = " ".join([*(f"/root/{package.name}" for package in packages), *of_debian])
         script = f"apt-get update && apt-get install --yes --no-install-recommends {names}"
         nspawn: list[str | pathlib.Path] = [*own_cgroup(self.folder.name), *NSPAWN, "--directory", self.root,
                                             "--resolv-conf=copy-host"]
