@@ -9,6 +9,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import time
 import unittest
 
 from machine import Machine, Switch
@@ -17,6 +18,7 @@ ROOT = pathlib.Path(__file__).parents[2]
 UNITS = ("gfs-master.service", "gfs-chunkserver.service")
 EXPOSURE_MAX = 2.0  # of 10, as systemd-analyze counts
 SIZE_MAX = 5 << 20
+IDLE_KIB_MAX = 12 << 10
 
 
 def invite(machine: Machine, name: str) -> str:
@@ -46,8 +48,10 @@ class Package(unittest.TestCase):
             machine.connect("10.77.0.1/24", switch)
             self.nothing_runs_yet(machine)
             self.the_library_has_what_it_needs(machine)
+            self.apt_keeps_our_headers(machine)
             self.units_are_confined(machine)
             self.a_file_goes_in_and_out(machine)
+            self.idle_daemons_are_small(machine)
             self.data_outlives_the_package(machine)
 
     def nothing_runs_yet(self, machine: Machine) -> None:
@@ -60,6 +64,10 @@ class Package(unittest.TestCase):
     def the_library_has_what_it_needs(self, machine: Machine) -> None:
         needs = machine.run("sh", "-c", "ldd /usr/lib/*/libgfs.so.0")
         self.assertNotIn("not found", needs)
+
+    def apt_keeps_our_headers(self, machine: Machine) -> None:
+        """Debian has a libgfs-dev of another project."""
+        self.assertNotIn("libgfs-dev", machine.run("apt-get", "--simulate", "dist-upgrade"))
 
     def units_are_confined(self, machine: Machine) -> None:
         for unit in UNITS:
@@ -82,6 +90,16 @@ class Package(unittest.TestCase):
         self.assertIn("bookworm", machine.run("gfs-cli", "cat", "/first"))
         machine.run("systemctl", "kill", "--signal=KILL", "gfs-master")
         machine.run("gfs-cli", "put", "/etc/os-release", "/second")  # systemd has started it again
+
+    def idle_daemons_are_small(self, machine: Machine) -> None:
+        """If they are not: docs/design/decisions/020-small-when-idle.md."""
+        machine.run("systemctl", "restart", *UNITS)
+        time.sleep(45)  # of being idle
+        for unit in UNITS:
+            process = machine.run("systemctl", "show", "--property=MainPID", "--value", unit).strip()
+            resident = int(machine.run("grep", "VmRSS", f"/proc/{process}/status").split()[1])
+            print(f"{unit}, idle: {resident / 1024:.1f} MiB resident")
+            self.assertLessEqual(resident, IDLE_KIB_MAX)
 
     def add_chunkserver(self, machine: Machine, number: int) -> None:
         """Another one on this machine, from the same unit and settings."""
