@@ -260,6 +260,7 @@ Result<int> restore_master(Session& session, const Arguments& arguments) {
   give_admin_key(session, *master);
   session.out().note(fmt::format(
       "\nThe master serves at {}. Chunkservers that still run follow it within ten seconds: gfs-cli status.\n"
+      "If one is missing, its files wait ten minutes for it (salvage_after).\n"
       "gfs-cli orphan ls lists what was stored after the backup.",
       master->listen));
   if (*keyed) session.out().note("Keys that were revoked after the backup are let in again: gfs-cli key ls.");
