@@ -32,7 +32,7 @@ class Programs(unittest.TestCase):
         with Switch() as switch, Machine(ROOT / "build/debian12") as machine:
             machine.install(packages(), *TOOLS)
             home = machine.root / "root"
-            subprocess.run(["git", "clone", "--quiet", "--depth=1", ROOT.as_uri(), home / "gfs"], check=True)
+            subprocess.run(["git", "clone", "--quiet", ROOT.as_uri(), home / "gfs"], check=True)
             shutil.copytree(ROOT / "client_cli/javascript", home / "javascript",
                             ignore=shutil.ignore_patterns("node_modules"))
             (home / "app").mkdir()
