@@ -224,8 +224,17 @@ bool gets_key(const Options& options, const Settings& settings) {
   return bus::Token::looks_like_one(options.join) || std::filesystem::exists(bus::node_key_path(options.data), unknown);
 }
 
+// After a restore that did not happen: they are secrets, and another backup must not start with them.
+void remove_restored_keys(const Options& options) {
+  std::error_code unknown;
+  if (std::filesystem::exists(options.data + "/identity", unknown) || unknown) return;
+  std::filesystem::remove(bus::node_key_path(options.data), unknown);
+  std::filesystem::remove(options.data + "/admin.key", unknown);
+}
+
 // Puts the key of the backup's master into the directory: the others know that one.
 Result<> restore_key(const Options& options, const Settings& settings) {
+  remove_restored_keys(options);
   const std::string& text = settings.restore->about.key;
   if (text.empty()) return {};
   Result<bus::KeyFile> key = bus::KeyFile::parse(text, "the backup's key");
@@ -293,6 +302,7 @@ int run(const Options& options, Settings settings) {
   settings.history = true;
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);
   Result<> started = loop.run(master.start());
+  if (!started && !options.restore.empty()) remove_restored_keys(options);
   if (!started && stop_signals() > 0) return 0;
   if (!started) return complain("cannot start in " + options.data, started.error());
   monitor.add_pool((*disk)->buffers());

@@ -178,10 +178,18 @@ class Backup(LostMaster):
             self.assertIn(bad.encode(), done.stderr)
         self.assertFalse(os.path.exists(f"{self.work}/x"))
 
-        # The master lives: there must not be two.
+        # The master lives: there must not be two. With the key that a try with another cluster's backup has left, it
+        # would not hear the servers say so.
+        other = Daemon("other", [program("gfs-master"), "--data", f"{self.work}/other", "--listen", self.next],
+                       self.work)
+        self.addCleanup(other.kill)
+        other.start(["--format", "--keys"]).wait_ready().kill()
+        os.mkdir(f"{self.work}/y")
+        shutil.copy(f"{self.work}/other/key", f"{self.work}/y")
         done = restore(f"{self.work}/y", file)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(self.cluster.address.encode(), done.stderr)
+        self.assertNotIn("key", os.listdir(f"{self.work}/y"))
         done = restore(f"{self.cluster.root}/master", file)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(b"formatted already", done.stderr)
