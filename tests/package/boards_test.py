@@ -68,6 +68,7 @@ class Boards(unittest.TestCase):
         shutil.copy(lost.root / file, spare.root / file)
         self.assertIn("is the directory of a master", lost.run("sh", "-c", f"! gfs-cli restore /{file} 2>&1"))
         self.assertRegex(spare.run("sh", "-c", f"! gfs-cli restore /{file} 2>&1"), "the cluster has a master")
+        self.assertEqual(spare.run("find", "/var/lib/gfs/master", "-name", "*key"), "")
         lost.run("systemctl", "stop", "gfs-master")
         manual.follow(spare, "sudo gfs-cli restore /mnt/usb/gfs.backup")
         self.assertIn("bookworm", spare.run("gfs-cli", "cat", "/first"))

@@ -96,8 +96,7 @@ std::string_view state_of(const Looked& looked) {
   return looked.found.unanswered.empty() ? "ok" : "unanswered";
 }
 
-void print(Session& session, const Looked& looked) {
-  Output& out = session.out();
+void print(Output& out, const ServerNames& names, const Looked& looked) {
   const Chunk& chunk = looked.chunk;
   if (out.json()) {
     out.object({{"index", chunk.index},
@@ -112,12 +111,13 @@ void print(Session& session, const Looked& looked) {
   std::string line = fmt::format("{}\t{}\t{}\t{}\t{}", chunk.index, hex(chunk.handle), looked.length,
                                  chunk.members.size(), state_of(looked));
   for (const std::string& problem : problems(looked)) line += "\t" + out.name(problem);
-  out.line(problems(looked).empty() ? line : ServerNames(session).in(line));
+  out.line(names.in(line));
 }
 
 Result<int> run_chunk_verify(Session& session, const Arguments& arguments) {
   Result<std::vector<Chunk>> chunks = chunks_of(session, arguments[0]);
   if (!chunks) return fail(std::move(chunks));
+  const ServerNames names(session);
   std::optional<Error> damaged, unclear;
   for (const Chunk& chunk : *chunks) {
     auto work = [&session, chunk](Filesystem& filesystem) {
@@ -126,12 +126,12 @@ Result<int> run_chunk_verify(Session& session, const Arguments& arguments) {
     };
     Result<Looked> looked = session.run<Looked>(work);
     if (!looked) return fail(std::move(looked));
-    print(session, *looked);
+    print(session.out(), names, *looked);
     if (Result<> written = session.out().flush(); !written) return fail(std::move(written));
     std::string_view state = state_of(*looked);
     if (state == "ok") continue;
     bool sure = state == "damaged" || state == "differs";
-    std::string text = fmt::format("chunk {}: {}", hex(chunk.handle), fmt::join(problems(*looked), "; "));
+    std::string text = names.in(fmt::format("chunk {}: {}", hex(chunk.handle), fmt::join(problems(*looked), "; ")));
     if (sure && !damaged) damaged = Error{Code::corrupt, text, {}};
     if (!sure && !unclear) unclear = Error{Code::unavailable, text, {}};
   }

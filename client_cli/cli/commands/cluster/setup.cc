@@ -11,6 +11,7 @@
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
+#include "bus/security/key_file.h"
 #include "bus/security/token.h"
 #include "client_cli/cli/commands/cluster/setting_text.h"
 #include "client_cli/cli/commands/commands.h"
@@ -119,7 +120,7 @@ Result<bus::Address> master_listens(Session& session, const Arguments& arguments
 }
 
 struct MasterSettings {
-  std::string data, listen;
+  std::string data, listen, follow, join;
   bool insecure = false;
   bool formatted = false;
 };
@@ -130,6 +131,8 @@ Result<MasterSettings> master_settings() {
   MasterSettings master;
   config->get("data", master.data);
   config->get("listen", master.listen);
+  config->get("follow", master.follow);
+  config->get("join", master.join);
   config->get("insecure", master.insecure);
   std::error_code unknown;
   master.formatted = std::filesystem::exists(master.data + "/identity", unknown);
@@ -143,12 +146,14 @@ Result<> choose_listen(Session& session, const Arguments& arguments, MasterSetti
   return change_settings(kMasterFile, {{"listen", master.listen}});
 }
 
-// Runs the master with flags that are for its first start only, until it serves.
+// Runs the master with flags that are for its first start only, until it serves. If this program is interrupted, the
+// unit still ends a minute later, and removes the copy of a backup.
 Result<> first_start(Session& session, const std::string& unit, const std::string& flags) {
   Result<> done = start(session, unit,
-                        fmt::format("systemd-run --quiet --collect --unit={} --uid=gfs -p Type=notify "
-                                    "-p TimeoutStartSec=infinity -p UMask=0077 gfs-master --config {} {}",
-                                    unit, kMasterFile, flags));
+                        fmt::format("systemd-run --quiet --collect --unit={} --uid=gfs -p Type=notify -p UMask=0077 "
+                                    "-p TimeoutStartSec=infinity -p RuntimeMaxSec=60 -p 'ExecStopPost=-rm -f {}' "
+                                    "gfs-master --config {} {}",
+                                    unit, kBackupCopy, kMasterFile, flags));
   return done ? run_command(session, "systemctl stop " + unit) : done;
 }
 
@@ -156,7 +161,10 @@ void give_admin_key(Session& session, const MasterSettings& master) {
   const std::string key = master.data + "/admin.key";
   std::error_code unknown;
   if (!std::filesystem::exists(key, unknown) || run_command(session, fmt::format(kGiveKey, key))) return;
-  session.warn(fmt::format("you have another key already: GFS_KEY with a copy of {} chooses this one", key));
+  session.warn(
+      fmt::format("~/.config/gfs/key is unchanged. If it is a key of this cluster, use it with --master {}; "
+                  "else set GFS_KEY to a copy of {}, which root can read",
+                  master.listen, key));
 }
 
 Result<int> become_master(Session& session, const Arguments& arguments) {
@@ -231,6 +239,43 @@ Result<bool> has_keys(const std::string& path) {
   return !(*backup)->about.key.empty();
 }
 
+Result<> check_unused(const MasterSettings& master) {
+  if (master.formatted) {
+    return fail(Code::already_exists,
+                "{} is the directory of a master, which setup master --listen ADDR starts. To restore another "
+                "backup, stop gfs-master, and move that directory away",
+                master.data);
+  }
+  if (master.follow.empty() && master.join.empty()) return {};
+  return fail(Code::conflict, "{} has follow or join: stop gfs-master, remove that setting, and empty {}", kMasterFile,
+              master.data);
+}
+
+// Makes the master's directory of the backup. The settings are not changed.
+Result<> restore_directory(Session& session, const Arguments& arguments, const std::string& listen, bool keyed) {
+  // The only key of an admin may have been on the lost machine.
+  const std::string flags =
+      fmt::format("--listen {} --restore {}{}{}", quoted_for_sh(listen), kBackupCopy, keyed ? " --new-admin" : "",
+                  arguments.has("master-is-off") ? " --master-is-off" : "");
+  Result<> done =
+      run_command(session, fmt::format("install -m 600 -o gfs -- {} {}", quoted_for_sh(arguments[0]), kBackupCopy));
+  if (done) done = first_start(session, "gfs-restore", flags);
+  ::unlink(kBackupCopy);  // it has the master's secret key
+  return done;
+}
+
+void say_what_follows_a_restore(Output& out, const MasterSettings& master) {
+  out.note(fmt::format("\nThe master serves at {}.", master.listen));
+  out.note("Chunkservers that still run follow it within ten seconds: gfs-cli status.");
+  out.note("If one is missing, its files wait ten minutes for it (salvage_after).");
+  out.note("gfs-cli orphan ls lists what was stored after the backup.");
+  const Result<bus::KeyFile> admin = bus::KeyFile::load(master.data + "/admin.key");
+  if (!admin) return;
+  out.note(fmt::format("The new key of an admin is {}.", admin->pair.key.text()));
+  out.note("All keys of the backup are let in (gfs-cli key ls). Revoke those of admins that");
+  out.note("were on the lost machine, and those that you have revoked since the backup.");
+}
+
 Result<int> restore_master(Session& session, const Arguments& arguments) {
   const Result<bool> keyed = has_keys(arguments[0]);
   if (!keyed) return fail(Error(keyed.error()));
@@ -238,32 +283,21 @@ Result<int> restore_master(Session& session, const Arguments& arguments) {
     return fail(std::move(may));
   Result<MasterSettings> master = master_settings();
   if (!master) return fail(std::move(master));
-  if (master->formatted) {
-    return fail(Code::already_exists, "{} is the directory of a master: stop gfs-master, and move that directory away",
-                master->data);
-  }
-  if (!*keyed && !master->insecure && !bus::only_local(arguments.value("listen", "tcp://0.0.0.0:7500"))) {
+  if (Result<> unused = check_unused(*master); !unused) return fail(std::move(unused));
+  Result<bus::Address> listen = master_listens(session, arguments);
+  if (!listen) return fail(std::move(listen));
+  master->listen = std::move(*listen);
+  if (!*keyed && !master->insecure && !bus::only_local(master->listen)) {
     return fail(Code::refused, "this cluster has no keys: on a network that you trust, set insecure = true in {}",
                 kMasterFile);
   }
-  // The only key of an admin may have been on the lost machine.
-  const std::string flags = fmt::format("--restore {}{}{}", kBackupCopy, *keyed ? " --new-admin" : "",
-                                        arguments.has("master-is-off") ? " --master-is-off" : "");
-  Result<> done = choose_listen(session, arguments, *master);
-  if (done)
-    done =
-        run_command(session, fmt::format("install -m 600 -o gfs -- {} {}", quoted_for_sh(arguments[0]), kBackupCopy));
-  if (done) done = first_start(session, "gfs-restore", flags);
-  ::unlink(kBackupCopy);  // it has the master's secret key
-  if (done) done = start_for_good(session, "gfs-master");
+  Result<> done = restore_directory(session, arguments, master->listen, *keyed);
+  if (done) done = change_settings(kMasterFile, {{"listen", master->listen}});
   if (!done) return fail(std::move(done));
   give_admin_key(session, *master);
-  session.out().note(fmt::format(
-      "\nThe master serves at {}. Chunkservers that still run follow it within ten seconds: gfs-cli status.\n"
-      "If one is missing, its files wait ten minutes for it (salvage_after).\n"
-      "gfs-cli orphan ls lists what was stored after the backup.",
-      master->listen));
-  if (*keyed) session.out().note("Keys that were revoked after the backup are let in again: gfs-cli key ls.");
+  done = start_for_good(session, "gfs-master");
+  if (!done) return fail(std::move(done));
+  say_what_follows_a_restore(session.out(), *master);
   return kOk;
 }
 
@@ -293,8 +327,8 @@ const Command kRestore{
     .summary = "makes this machine the master, from a backup",
     .help =
         "For machines with the Debian package, when the master is lost for good. Does\n"
-        "what setup master does, with the names and keys of the backup, and gives you a\n"
-        "new key of an admin. Without the package: gfs-master --restore FILE. For removed\n"
+        "what setup master does, with the names and keys of the backup, and makes a new\n"
+        "key of an admin. Without the package: gfs-master --restore FILE. For removed\n"
         "files: trash restore.\n"
         "Example: restore /mnt/usb/gfs.backup",
     .options = {{0, "listen", "ADDR", "where this machine is reached (default: its address)"},
