@@ -6,7 +6,7 @@ const gfs = new Client();
 await gfs.mkdir("/a");
 const records = Array.from({ length: 300 }, (_, i) => `record ${i}`);
 const offsets = await Promise.all(records.map((record) => gfs.append("/a/log", record)));
-assert.deepEqual(offsets, offsets.toSorted((a, b) => a - b));
+assert.deepEqual(offsets, [...offsets].sort((a, b) => a - b));
 
 const found = [];
 for await (const record of gfs.follow("/a/log")) {
