@@ -5,6 +5,9 @@
 #include <xxh_x86dispatch.h>  // XXH3_64bits uses what the processor has
 #endif
 
+// Programs that link the archives by names of their own need not know of it. lld looks for it by itself.
+#pragma comment(lib, "xxhash")
+
 namespace gfs {
 
 std::uint64_t hash64(const void* data, std::size_t size) { return XXH3_64bits(data, size); }

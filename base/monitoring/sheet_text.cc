@@ -5,6 +5,9 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
+// Programs that link the archives by names of their own need not know of it. lld looks for it by itself.
+#pragma comment(lib, "prometheus-cpp-core")
+
 namespace gfs {
 
 namespace {
