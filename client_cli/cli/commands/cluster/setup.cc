@@ -34,10 +34,15 @@ constexpr const char* kBackupCopy = "/var/lib/gfs/restoring.backup";  // where t
 constexpr const char* kGiveKey =
     "runuser -l \"${{SUDO_USER:-root}}\" -c 'umask 077; mkdir -p .config/gfs; set -C; cat >.config/gfs/key' <{}";
 
-Result<> change_settings(const std::string& path, const Changes& changes) {
+// Up to 1 MiB of it.
+Result<std::string> small_file(const std::string& path) {
   Result<LocalSource> source = LocalSource::open(path, true);
   if (!source) return fail(std::move(source));
-  Result<std::string> text = source->read();  // up to 1 MiB
+  return source->read();
+}
+
+Result<> change_settings(const std::string& path, const Changes& changes) {
+  Result<std::string> text = small_file(path);
   if (!text) return fail(std::move(text));
   for (const auto& [name, value] : changes) *text = with_setting(std::move(*text), name, value);
   Result<LocalTarget> target = LocalTarget::begin(path, {.replace = true, .through_link = true}, {});
@@ -241,13 +246,13 @@ Result<bool> has_keys(const std::string& path) {
 
 Result<> check_unused(const MasterSettings& master) {
   if (master.formatted) {
-    return fail(Code::already_exists,
+    return fail(Code::refused,
                 "{} is the directory of a master, which setup master --listen ADDR starts. To restore another "
                 "backup, stop gfs-master, and move that directory away",
                 master.data);
   }
   if (master.follow.empty() && master.join.empty()) return {};
-  return fail(Code::conflict, "{} has follow or join: stop gfs-master, remove that setting, and empty {}", kMasterFile,
+  return fail(Code::refused, "{} has follow or join: stop gfs-master, remove that setting, and empty {}", kMasterFile,
               master.data);
 }
 
@@ -264,14 +269,21 @@ Result<> restore_directory(Session& session, const Arguments& arguments, const s
   return done;
 }
 
-void say_what_follows_a_restore(Output& out, const MasterSettings& master) {
+// KeyFile::load() takes only the caller's own.
+Result<bus::KeyFile> key_of_another_user(const std::string& path) {
+  const Result<std::string> text = small_file(path);
+  if (!text) return fail(Error(text.error()));
+  return bus::KeyFile::parse(*text, path);
+}
+
+void say_what_follows_a_restore(Output& out, const MasterSettings& master, bool keyed) {
   out.note(fmt::format("\nThe master serves at {}.", master.listen));
   out.note("Chunkservers that still run follow it within ten seconds: gfs-cli status.");
   out.note("If one is missing, its files wait ten minutes for it (salvage_after).");
   out.note("gfs-cli orphan ls lists what was stored after the backup.");
-  const Result<bus::KeyFile> admin = bus::KeyFile::load(master.data + "/admin.key");
-  if (!admin) return;
-  out.note(fmt::format("The new key of an admin is {}.", admin->pair.key.text()));
+  if (!keyed) return;
+  if (const Result<bus::KeyFile> admin = key_of_another_user(master.data + "/admin.key"))
+    out.note(fmt::format("The new key of an admin is {}.", admin->pair.key.text()));
   out.note("All keys of the backup are let in (gfs-cli key ls). Revoke those of admins that");
   out.note("were on the lost machine, and those that you have revoked since the backup.");
 }
@@ -297,7 +309,7 @@ Result<int> restore_master(Session& session, const Arguments& arguments) {
   give_admin_key(session, *master);
   done = start_for_good(session, "gfs-master");
   if (!done) return fail(std::move(done));
-  say_what_follows_a_restore(session.out(), *master);
+  say_what_follows_a_restore(session.out(), *master, *keyed);
   return kOk;
 }
 
