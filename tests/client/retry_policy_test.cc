@@ -170,6 +170,18 @@ TEST(Attempts, StepsWithoutEffectDoNotChangeTheOutcome) {
   EXPECT_EQ(attempts.give_up(last).outcome(), Outcome::did_not_happen);
 }
 
+TEST(Attempts, ATryWithoutTimeDoesNotHideThatNobodyAnswers) {
+  const Error late{Code::expired, "no time left", {}};
+  Attempts attempts("stat /");
+  attempts.failed("master", {Code::unreachable, "connection refused", {}});
+  attempts.failed("master", late);
+  EXPECT_EQ(attempts.give_up(late).code, Code::unreachable);
+
+  Attempts only("stat /");
+  only.failed("master", late);
+  EXPECT_EQ(only.give_up(late).code, Code::expired);
+}
+
 TEST(Attempts, ListEachFailedStepOnceWithServerAndReason) {
   Attempts attempts("write of /a");
   Error refused{Code::unreachable, "connection refused", {}};

@@ -121,7 +121,10 @@ void Attempts::note(Reason reason) {
 
 Error Attempts::give_up(const Error& last) const {
   // Without a leader the masters do nothing for anybody.
-  const Code code = last.code == Code::not_leader ? Code::unavailable : last.code;
+  Code code = last.code == Code::not_leader ? Code::unavailable : last.code;
+  // On a busy machine the last pause can end after the deadline. The try that was then not made hides no cause.
+  const bool unreached = steps_.size() > 1 && steps_[steps_.size() - 2].reason.reason.starts_with("unreachable:");
+  if (code == Code::expired && unreached) code = Code::unreachable;
   Error error{code, what_ + ": " + last.message, {}};
   if (tries_ > 1) error.message += fmt::format(" (after {} tries)", tries_);
   if (unknown_ && error.outcome() == Outcome::did_not_happen) {
