@@ -1,9 +1,11 @@
 """What surface.py reads from sources, whatever their words and places; and what tests/tidy/catalogue.py finds."""
 
+import os
 import pathlib
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 import surface
 from sources import Sources
@@ -69,6 +71,18 @@ class Reader(unittest.TestCase):
             file.parent.mkdir(parents=True)
             file.write_text(text)
             return Sources(pathlib.Path(folder))
+
+    def test_folders_that_change_while_tests_run_are_not_entered(self):
+        with tempfile.TemporaryDirectory() as folder:
+            root = pathlib.Path(folder)
+            for path in ("a/b.h", "a/tests/c.cc", "a/node_modules/d.h", "build/e/f.h", ".git/g.h", "tests/h.cc"):
+                root.joinpath(path).parent.mkdir(parents=True, exist_ok=True)
+                root.joinpath(path).touch()
+            with mock.patch("os.scandir", wraps=os.scandir) as scandir:
+                files = Sources(root).files
+        self.assertEqual([one.path for one in files], [root / "a/b.h", root / "a/tests/c.cc"])
+        entered = {pathlib.Path(call.args[0]) for call in scandir.call_args_list}
+        self.assertEqual(entered, {root, root / "a", root / "a/tests"})
 
     def test_fields_of_messages_are_read_through_structs(self):
         wanted = {"message master.ask", "message master.ask way number", "message master.ask names list of text",

@@ -3,6 +3,7 @@
 A reader of declarations, not a compiler: it knows as much C++ as this project's headers have.
 """
 
+import os
 import pathlib
 import re
 from dataclasses import dataclass, field
@@ -86,15 +87,24 @@ def split(tokens: list[str], separator: str = ",") -> list[list[str]]:
     return [part for part in parts if part]
 
 
+def source_paths(root: pathlib.Path) -> list[pathlib.Path]:
+    """It does not enter what it leaves out: other tests make and remove folders there at the same time."""
+    def fail(error: OSError) -> None:
+        raise error
+
+    paths = []
+    for folder, folders, names in os.walk(root, onerror=fail):
+        left_out = ("tests", "examples", "build", "gfs-data") if pathlib.Path(folder) == root else ("node_modules",)
+        folders[:] = [one for one in folders if one not in left_out and not one.startswith((".", "__"))]
+        paths += [pathlib.Path(folder, name) for name in names if name.endswith((".h", ".cc"))]
+    return sorted(paths)
+
+
 class Sources:
     """All sources below `root` but tests and examples."""
 
     def __init__(self, root: pathlib.Path):
-        self.files: list[Source] = []
-        for path in sorted([*root.rglob("*.h"), *root.rglob("*.cc")]):
-            first = path.relative_to(root).parts[0]
-            if first not in ("tests", "examples", "build") and not first.startswith("."):
-                self.files.append(Source(path, without_comments(path.read_text(encoding="utf-8"))))
+        self.files = [Source(path, without_comments(path.read_text(encoding="utf-8"))) for path in source_paths(root)]
         self.structs: list[Struct] = []
         self.aliases: dict[str, list[str]] = {}
         self.enums: set[str] = set()
