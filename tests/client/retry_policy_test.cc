@@ -182,6 +182,21 @@ TEST(Attempts, ATryWithoutTimeDoesNotHideThatNobodyAnswers) {
   EXPECT_EQ(only.give_up(late).code, Code::expired);
 }
 
+TEST(Attempts, ATryWithoutTimeTakesOnlyACauseThatPassesAndChangedNothing) {
+  const auto after = [](std::initializer_list<Code> codes) {
+    Attempts attempts("stat /");
+    for (const Code code : codes) attempts.failed("master", {code, "", {}});
+    const Error late{Code::expired, "no time left", {}};
+    attempts.failed("master", late);
+    return attempts.give_up(late).code;
+  };
+  EXPECT_EQ(after({Code::overloaded}), Code::overloaded);
+  EXPECT_EQ(after({Code::not_leader}), Code::unavailable);
+  EXPECT_EQ(after({Code::unreachable, Code::overloaded, Code::unreachable}), Code::unreachable);
+  EXPECT_EQ(after({Code::unreachable, Code::not_found}), Code::expired);
+  EXPECT_EQ(after({Code::unreachable, Code::deadline}), Code::expired);
+}
+
 TEST(Attempts, ListEachFailedStepOnceWithServerAndReason) {
   Attempts attempts("write of /a");
   Error refused{Code::unreachable, "connection refused", {}};

@@ -99,6 +99,10 @@ Rule rule_of(Trying what, Code code) {
 
 void Attempts::failed(std::string_view server, const Error& error) {
   ++tries_;
+  if (error.code != Code::expired) {
+    const bool passing = master_may_recover(error.code) && error.outcome() == Outcome::did_not_happen;
+    waited_for_ = passing ? error.code : Code::expired;
+  }
   for (const Reason& reason : error.why) note(reason);
   if (error.why.empty()) note({std::string(server), name_of(error.code) + ": " + error.message});
 }
@@ -120,11 +124,10 @@ void Attempts::note(Reason reason) {
 }
 
 Error Attempts::give_up(const Error& last) const {
-  // Without a leader the masters do nothing for anybody.
-  Code code = last.code == Code::not_leader ? Code::unavailable : last.code;
   // On a busy machine the last pause can end after the deadline. The try that was then not made hides no cause.
-  const bool unreached = steps_.size() > 1 && steps_[steps_.size() - 2].reason.reason.starts_with("unreachable:");
-  if (code == Code::expired && unreached) code = Code::unreachable;
+  Code code = last.code == Code::expired ? waited_for_ : last.code;
+  // Without a leader the masters do nothing for anybody.
+  if (code == Code::not_leader) code = Code::unavailable;
   Error error{code, what_ + ": " + last.message, {}};
   if (tries_ > 1) error.message += fmt::format(" (after {} tries)", tries_);
   if (unknown_ && error.outcome() == Outcome::did_not_happen) {
