@@ -21,6 +21,33 @@ from watching import Receiver, add_master, address_of, harness, start_cluster, u
 EXAMPLES = Path(harness.SOURCE) / "examples/monitoring"
 
 
+class Rules(unittest.TestCase):
+    def test_each_health_code_fires_alone_ends_and_can_be_muted(self) -> None:
+        known = (Path(harness.SOURCE) / "bus/monitoring/health_codes.h").read_text(encoding="utf-8")
+        codes = re.findall(r'HealthCode\{\s*"(GFS_\w+)"', known)
+        self.assertGreater(len(codes), 30)
+        firing = 'count by (code) (ALERTS{alertstate="firing", code!=""})'
+
+        def case(code: str) -> dict[str, object]:
+            """All codes stand for three minutes, and all others are muted."""
+            series = {f'gfs_health_check{{code="{one}"}}': "1x3 0" for one in codes}
+            series |= {f'gfs_health_muted{{code="{one}"}}': f"{int(one != code)}x4" for one in codes}
+            expected = {"3m": [{"labels": f'{{code="{code}"}}', "value": 1}], "4m": []}
+            return {"name": code, "interval": "1m",
+                    "input_series": [{"series": name, "values": values} for name, values in series.items()],
+                    "promql_expr_test": [{"expr": firing, "eval_time": at, "exp_samples": samples}
+                                         for at, samples in expected.items()]}
+
+        rules = re.sub(r"for: \d+[smhd]\b", "for: 1m", (EXAMPLES / "gfs-alerts.yml").read_text(encoding="utf-8"))
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "rules.yml").write_text(rules, encoding="utf-8")
+            cases = {"rule_files": ["rules.yml"], "tests": [case(code) for code in codes]}
+            Path(folder, "cases.yml").write_text(json.dumps(cases), encoding="utf-8")
+            done = subprocess.run(["promtool", "test", "rules", "cases.yml"], capture_output=True, text=True,
+                                  cwd=folder)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+
 class Alerts(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(tempfile.mkdtemp(prefix="gfs-alerts-"))
