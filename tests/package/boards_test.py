@@ -59,6 +59,7 @@ class Boards(unittest.TestCase):
             self.assertEqual(sorted(one["name"] for one in servers), list(BOARDS))
             self.assertLess(took, TIME_MAX)
             self.restore_on_another_board(first, boards[1])
+            self.a_shadow_is_not_restored_over(boards[1], boards[2])
 
     def restore_on_another_board(self, lost: Machine, spare: Machine) -> None:
         manual, file = Manual("backup.md"), "mnt/usb/gfs.backup"
@@ -74,6 +75,17 @@ class Boards(unittest.TestCase):
         self.assertIn("bookworm", spare.run("gfs-cli", "cat", "/first"))
         spare.run("gfs-cli", "put", "/etc/os-release", "/second")
         self.assertEqual(spare.run("find", "/var/lib/gfs", "-name", "*.backup"), "")
+
+    def a_shadow_is_not_restored_over(self, master: Machine, shadow: Machine) -> None:
+        file = "var/lib/gfs/gfs.backup"
+        master.run("gfs-cli", "backup", f"/{file}")
+        shutil.copy(master.root / file, shadow.root / file)
+        shadow.run("chown", "gfs", f"/{file}")
+        address = json.loads(master.run("gfs-cli", "--json", "status"))["address"]
+        shadow.run("systemd-run", "--uid=gfs", "-p", "Type=notify", "gfs-master", "--config", "/etc/gfs/master.toml",
+                   "--follow", address, "--key", f"/{file}")
+        shadow.run("timeout", "30", "sh", "-c", "until [ -e /var/lib/gfs/master/shadow ]; do sleep 0.1; done")
+        self.assertIn("master promote", shadow.run("sh", "-c", f"! gfs-cli restore /{file} 2>&1"))
 
 
 if __name__ == "__main__":

@@ -251,9 +251,16 @@ Result<> check_unused(const MasterSettings& master) {
                 "backup, stop gfs-master, and move that directory away",
                 master.data);
   }
+  std::error_code unknown;
+  if (std::filesystem::exists(master.data + "/shadow", unknown)) {
+    return fail(Code::refused,
+                "{} is the directory of a shadow, and may be newer than the backup: master promote makes it the "
+                "master. To restore all the same, stop gfs-master, remove follow from {}, and move that directory away",
+                master.data, kMasterFile);
+  }
   if (master.follow.empty() && master.join.empty()) return {};
-  return fail(Code::refused, "{} has follow or join: stop gfs-master, remove that setting, and empty {}", kMasterFile,
-              master.data);
+  return fail(Code::refused, "{} has follow or join: stop gfs-master, remove that setting, and move {} away",
+              kMasterFile, master.data);
 }
 
 // Makes the master's directory of the backup. The settings are not changed.
