@@ -182,19 +182,17 @@ TEST(Attempts, ATryWithoutTimeDoesNotHideThatNobodyAnswers) {
   EXPECT_EQ(only.give_up(late).code, Code::expired);
 }
 
-TEST(Attempts, ATryWithoutTimeTakesOnlyACauseThatPassesAndChangedNothing) {
+TEST(Attempts, OnlyTheTryJustBeforeOneWithoutTimeCounts) {
   const auto after = [](std::initializer_list<Code> codes) {
     Attempts attempts("stat /");
-    for (const Code code : codes) attempts.failed("master", {code, "", {}});
+    for (const Code code : codes) attempts.failed_with_effect("master", {code, "", {}});
     const Error late{Code::expired, "no time left", {}};
     attempts.failed("master", late);
     return attempts.give_up(late).code;
   };
-  EXPECT_EQ(after({Code::overloaded}), Code::overloaded);
-  EXPECT_EQ(after({Code::not_leader}), Code::unavailable);
   EXPECT_EQ(after({Code::unreachable, Code::overloaded, Code::unreachable}), Code::unreachable);
-  EXPECT_EQ(after({Code::unreachable, Code::not_found}), Code::expired);
-  EXPECT_EQ(after({Code::unreachable, Code::deadline}), Code::expired);
+  EXPECT_EQ(after({Code::unreachable, Code::not_leader}), Code::expired);
+  EXPECT_EQ(after({Code::deadline, Code::unreachable}), Code::deadline) << "it may have happened";
 }
 
 TEST(Attempts, ListEachFailedStepOnceWithServerAndReason) {

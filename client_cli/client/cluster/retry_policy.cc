@@ -1,6 +1,7 @@
 #include "client_cli/client/cluster/retry_policy.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gfs::client {
 
@@ -99,10 +100,7 @@ Rule rule_of(Trying what, Code code) {
 
 void Attempts::failed(std::string_view server, const Error& error) {
   ++tries_;
-  if (error.code != Code::expired) {
-    const bool passing = master_may_recover(error.code) && error.outcome() == Outcome::did_not_happen;
-    waited_for_ = passing ? error.code : Code::expired;
-  }
+  before_latest_ = std::exchange(latest_, error.code);
   for (const Reason& reason : error.why) note(reason);
   if (error.why.empty()) note({std::string(server), name_of(error.code) + ": " + error.message});
 }
@@ -124,10 +122,11 @@ void Attempts::note(Reason reason) {
 }
 
 Error Attempts::give_up(const Error& last) const {
-  // On a busy machine the last pause can end after the deadline. The try that was then not made hides no cause.
-  Code code = last.code == Code::expired ? waited_for_ : last.code;
   // Without a leader the masters do nothing for anybody.
-  if (code == Code::not_leader) code = Code::unavailable;
+  Code code = last.code == Code::not_leader ? Code::unavailable : last.code;
+  // On a busy machine the last pause can end after the deadline. The try that was then not made does not hide that
+  // nobody answers. After any other failure a longer time may help, which is what `expired` says.
+  if (code == Code::expired && before_latest_ == Code::unreachable) code = Code::unreachable;
   Error error{code, what_ + ": " + last.message, {}};
   if (tries_ > 1) error.message += fmt::format(" (after {} tries)", tries_);
   if (unknown_ && error.outcome() == Outcome::did_not_happen) {

@@ -150,8 +150,8 @@ class Attempts {
   std::string what_;
   std::vector<Step> steps_;
   unsigned tries_ = 0;
-  std::optional<Code> unknown_;      // the error of a try that may have happened
-  Code waited_for_ = Code::expired;  // the latest failure, if it is one that passes and that changed nothing
+  std::optional<Code> unknown_;                 // the error of a try that may have happened
+  std::optional<Code> latest_, before_latest_;  // of the last two tries
 };
 
 }  // namespace gfs::client
