@@ -63,3 +63,6 @@ gfs_e2e(keys_limited keys Limited)
 gfs_e2e(keys_running keys Running)
 gfs_e2e(keys_machines keys Boards)
 set_tests_properties(e2e_keys_machines PROPERTIES SKIP_RETURN_CODE 77)
+
+# Both install the JavaScript example into one folder.
+set_property(TEST e2e_languages e2e_keys_sockets APPEND PROPERTY RESOURCE_LOCK javascript)

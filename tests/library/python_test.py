@@ -29,6 +29,7 @@ sys.path.append(str(Path(__file__).parents[1] / "e2e"))
 from harness import BIN, SOURCE, Cluster, main, wait_for  # noqa: E402
 
 LIBRARY = Path(BIN).parent.resolve() / "lib"
+NO_SOURCES = shutil.ignore_patterns("__pycache__", "build", "*.egg-info")  # other tests write there meanwhile
 work = python = None  # the folder of this test, and the interpreter that has the package
 
 
@@ -45,8 +46,7 @@ def run(*command, check=True, **more):
 def install():
     """From a repository of its own, which has what is not committed yet, too."""
     repository = work / "repository"
-    shutil.copytree(Path(SOURCE) / "client_cli/python", repository / "client_cli/python",
-                    ignore=shutil.ignore_patterns("__pycache__", "build", "*.egg-info"))
+    shutil.copytree(Path(SOURCE) / "client_cli/python", repository / "client_cli/python", ignore=NO_SOURCES)
     git = ["git", "-C", repository, "-c", "user.name=test", "-c", "user.email=test@example.org"]
     run("git", "init", "--quiet", repository)
     run(*git, "add", ".")
@@ -110,7 +110,7 @@ class Example(unittest.TestCase):
     """The small client in examples/python, which knows the protocol only."""
 
     def test_threads_share_a_client(self):
-        shutil.copytree(Path(SOURCE) / "examples/python", work / "source")
+        shutil.copytree(Path(SOURCE) / "examples/python", work / "source", ignore=NO_SOURCES)
         run(python, "-m", "pip", "install", "--no-build-isolation", "--no-deps", "--target", work / "example",
             work / "source")
         sys.path.append(str(work / "example"))
