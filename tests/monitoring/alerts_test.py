@@ -25,7 +25,7 @@ class Rules(unittest.TestCase):
     def test_each_health_code_fires_alone_ends_and_can_be_muted(self) -> None:
         known = (Path(harness.SOURCE) / "bus/monitoring/health_codes.h").read_text(encoding="utf-8")
         codes = re.findall(r'HealthCode\{\s*"(GFS_\w+)"', known)
-        self.assertGreater(len(codes), 30)
+        self.assertEqual(len(codes), known.count("HealthCode{"))
         firing = 'count by (code) (ALERTS{alertstate="firing", code!=""})'
 
         def case(code: str) -> dict[str, object]:
