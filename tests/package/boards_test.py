@@ -81,9 +81,8 @@ class Boards(unittest.TestCase):
         master.run("gfs-cli", "backup", f"/{file}")
         shutil.copy(master.root / file, shadow.root / file)
         shadow.run("chown", "gfs", f"/{file}")
-        address = json.loads(master.run("gfs-cli", "--json", "status"))["address"]
         shadow.run("systemd-run", "--uid=gfs", "-p", "Type=notify", "gfs-master", "--config", "/etc/gfs/master.toml",
-                   "--follow", address, "--key", f"/{file}")
+                   "--follow", "tcp://10.77.0.2:7500", "--key", f"/{file}")
         shadow.run("timeout", "30", "sh", "-c", "until [ -e /var/lib/gfs/master/shadow ]; do sleep 0.1; done")
         self.assertIn("master promote", shadow.run("sh", "-c", f"! gfs-cli restore /{file} 2>&1"))
 
