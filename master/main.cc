@@ -233,7 +233,9 @@ void remove_restored_keys(const Options& options) {
 }
 
 // Puts the key of the backup's master into the directory: the others know that one.
-Result<> restore_key(const Options& options, const Settings& settings) {
+Result<> restore_key(EventLoop& loop, Disk& disk, const Options& options, const Settings& settings) {
+  const Result<std::unique_ptr<DiskLock>> lock = loop.run(lock_restorable(disk));
+  if (!lock) return fail(Error(lock.error()));
   remove_restored_keys(options);
   const std::string& text = settings.restore->about.key;
   if (text.empty()) return {};
@@ -280,8 +282,7 @@ int run(const Options& options, Settings settings) {
   if (!disk && disk.error().code == Code::not_found) disk.error().code = Code::not_formatted;
   if (!disk) return complain("cannot open " + options.data, disk.error());
   if (settings.restore) {
-    Result<> ready = loop.run(check_restorable(**disk));
-    if (ready) ready = restore_key(options, settings);
+    const Result<> ready = restore_key(loop, **disk, options, settings);
     if (!ready) return complain("cannot restore into " + options.data, ready.error());
   }
   Result<std::optional<bus::KeyFile>> key = find_key(options, settings);

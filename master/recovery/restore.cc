@@ -121,6 +121,13 @@ Task<> check_restorable(Disk& disk) {
   if (!unfinished) co_await check_empty(disk);
 }
 
+Task<std::unique_ptr<DiskLock>> lock_restorable(Disk& disk) {
+  co_await check_restorable(disk);  // before the lock leaves its file in a directory that is not ours
+  std::unique_ptr<DiskLock> lock = co_await disk.lock("LOCK");
+  co_await check_restorable(disk);  // another process may have used it meanwhile
+  co_return lock;
+}
+
 Task<> clear_unfinished(Disk& disk) {
   const bool unfinished = co_await is_unfinished(disk);
   if (!unfinished) co_return;

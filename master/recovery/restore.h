@@ -23,7 +23,9 @@ Result<MasterState> load_backup(const Backup& backup, std::uint64_t chunk_size);
 
 // As check_empty(), but what an interrupted restore has left does not count.
 Task<> check_restorable(Disk& disk);
-// Removes that. With the directory's lock.
+// The lock of such a directory. in_use: another restore is at work in it.
+Task<std::unique_ptr<DiskLock>> lock_restorable(Disk& disk);
+// Removes what an interrupted restore has left. With the directory's lock.
 Task<> clear_unfinished(Disk& disk);
 // The identity comes last. `epoch`: of the directory.
 Task<Identity> restore(Disk& disk, CheckpointStore& checkpoints, LogStore& log, const Backup& backup,

@@ -3,6 +3,7 @@ at another address: the chunkservers find it by themselves, everything that was 
 byte, what came later is found without its name, and writes go on. The lost master changes nothing when it comes back.
 """
 
+import fcntl
 import json
 import os
 import shutil
@@ -186,6 +187,10 @@ class Backup(LostMaster):
         other.start(["--format", "--keys"]).wait_ready().kill()
         os.mkdir(f"{self.work}/y")
         shutil.copy(f"{self.work}/other/key", f"{self.work}/y")
+        with open(f"{self.work}/y/LOCK", "w") as lock:  # as a restore that still runs has it
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.assertIn(b"in_use", restore(f"{self.work}/y", file).stderr)
+            self.assertIn("key", os.listdir(f"{self.work}/y"))
         done = restore(f"{self.work}/y", file)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(self.cluster.address.encode(), done.stderr)
