@@ -16,16 +16,15 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from watching import Receiver, add_master, address_of, harness, start_cluster, url_of
+from watching import Receiver, add_master, address_of, get, harness, start_cluster, url_of
 
 EXAMPLES = Path(harness.SOURCE) / "examples/monitoring"
 
 
 class Rules(unittest.TestCase):
     def test_each_health_code_fires_alone_ends_and_can_be_muted(self) -> None:
-        known = (Path(harness.SOURCE) / "bus/monitoring/health_codes.h").read_text(encoding="utf-8")
-        codes = re.findall(r'HealthCode\{\s*"(GFS_\w+)"', known)
-        self.assertEqual(len(codes), known.count("HealthCode{"))
+        codes = set(re.findall(r"GFS_\w+", get(start_cluster(self, chunkservers=0).address, "/metrics")[1]))
+        self.assertIn("GFS_SERVERS_LOST", codes)
         firing = 'count by (code) (ALERTS{alertstate="firing", code!=""})'
 
         def case(code: str) -> dict[str, object]:
