@@ -5,7 +5,7 @@
 #include <xxh_x86dispatch.h>  // XXH3_64bits uses what the processor has
 #endif
 
-// Programs that link the archives by names of their own need not know of it. lld looks for it by itself.
+// lld adds this library by itself, so programs still link with the first release's list of libraries.
 #pragma comment(lib, "xxhash")
 
 namespace gfs {

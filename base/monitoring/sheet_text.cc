@@ -5,7 +5,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-// Programs that link the archives by names of their own need not know of it. lld looks for it by itself.
+// lld adds this library by itself, so programs still link with the first release's list of libraries.
 #pragma comment(lib, "prometheus-cpp-core")
 
 namespace gfs {
