@@ -227,15 +227,13 @@ bool gets_key(const Options& options, const Settings& settings) {
 // After a restore that did not happen: they are secrets, and another backup must not start with them.
 void remove_restored_keys(const Options& options) {
   std::error_code unknown;
-  if (std::filesystem::exists(options.data + "/identity", unknown) || unknown) return;
+  if (options.restore.empty() || std::filesystem::exists(options.data + "/identity", unknown) || unknown) return;
   std::filesystem::remove(bus::node_key_path(options.data), unknown);
-  std::filesystem::remove(options.data + "/admin.key", unknown);
+  if (options.new_admin) std::filesystem::remove(options.data + "/admin.key", unknown);  // else it is the operator's
 }
 
 // Puts the key of the backup's master into the directory: the others know that one.
-Result<> restore_key(EventLoop& loop, Disk& disk, const Options& options, const Settings& settings) {
-  const Result<std::unique_ptr<DiskLock>> lock = loop.run(lock_restorable(disk));
-  if (!lock) return fail(Error(lock.error()));
+Result<> restore_key(const Options& options, const Settings& settings) {
   remove_restored_keys(options);
   const std::string& text = settings.restore->about.key;
   if (text.empty()) return {};
@@ -282,10 +280,14 @@ int run(const Options& options, Settings settings) {
   if (!disk && disk.error().code == Code::not_found) disk.error().code = Code::not_formatted;
   if (!disk) return complain("cannot open " + options.data, disk.error());
   if (settings.restore) {
-    const Result<> ready = restore_key(loop, **disk, options, settings);
+    Result<std::unique_ptr<DiskLock>> lock = loop.run(lock_restorable(**disk));
+    if (!lock) return complain("cannot restore into " + options.data, lock.error());
+    settings.lock = std::move(*lock);
+    const Result<> ready = restore_key(options, settings);
     if (!ready) return complain("cannot restore into " + options.data, ready.error());
   }
   Result<std::optional<bus::KeyFile>> key = find_key(options, settings);
+  if (!key) remove_restored_keys(options);
   if (!key) return gfs::complain("gfs-master", "has no key to start with", key.error(), kNoKey);
   bus::NodeKey own(options.data, bus::kMaster, std::move(*key));
   settings.keys = &own.keys();
@@ -303,7 +305,7 @@ int run(const Options& options, Settings settings) {
   settings.history = true;
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);
   Result<> started = loop.run(master.start());
-  if (!started && !options.restore.empty()) remove_restored_keys(options);
+  if (!started) remove_restored_keys(options);
   if (!started && stop_signals() > 0) return 0;
   if (!started) return complain("cannot start in " + options.data, started.error());
   monitor.add_pool((*disk)->buffers());

@@ -85,6 +85,7 @@ struct Settings {
   Duration alert_repeat = 12h;  // while it holds; 0: never
   bool history = false;         // the leader measures load and trends, for the page
   std::function<Task<std::string>(std::string part)> report;  // of the process (bus::Monitor); empty: it has none
+  std::shared_ptr<DiskLock> lock;  // the directory's, if the caller has taken it; the master keeps it to its end
 };
 
 class Master {

@@ -86,7 +86,8 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
     co_await (settings.restore ? check_restorable(environment.disk) : check_empty(environment.disk));
     co_await listen();  // an address that cannot be used must not leave a formatted directory
   }
-  lock = co_await environment.disk.lock("LOCK");
+  lock = settings.lock;
+  if (!lock) lock = co_await environment.disk.lock("LOCK");
   if (!fresh) mending = co_await load_mending(environment.disk);  // another process may have ended it
   if (fresh) {
     if (settings.restore) co_await clear_unfinished(environment.disk);

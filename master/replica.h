@@ -61,7 +61,7 @@ struct Replica {
   const RaftDriver::Callbacks callbacks;
 
   // What lies in the directory.
-  std::unique_ptr<DiskLock> lock;
+  std::shared_ptr<DiskLock> lock;
   Identity identity;
   MasterState state;
   LogStore log;

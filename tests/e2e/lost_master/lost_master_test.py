@@ -187,6 +187,7 @@ class Backup(LostMaster):
         other.start(["--format", "--keys"]).wait_ready().kill()
         os.mkdir(f"{self.work}/y")
         shutil.copy(f"{self.work}/other/key", f"{self.work}/y")
+        shutil.copy(f"{self.work}/other/admin.key", f"{self.work}/y")
         with open(f"{self.work}/y/LOCK", "w") as lock:  # as a restore that still runs has it
             fcntl.flock(lock, fcntl.LOCK_EX)
             self.assertIn(b"in_use", restore(f"{self.work}/y", file).stderr)
@@ -195,6 +196,7 @@ class Backup(LostMaster):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(self.cluster.address.encode(), done.stderr)
         self.assertNotIn("key", os.listdir(f"{self.work}/y"))
+        self.assertIn("admin.key", os.listdir(f"{self.work}/y"), "it may be the only one")
         done = restore(f"{self.cluster.root}/master", file)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(b"formatted already", done.stderr)
