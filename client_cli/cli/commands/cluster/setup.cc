@@ -152,7 +152,7 @@ Result<> choose_listen(Session& session, const Arguments& arguments, MasterSetti
 }
 
 // Runs the master with flags that are for its first start only, until it serves. If this program is interrupted, the
-// unit still ends a minute later, and removes the copy of a backup.
+// unit still ends a minute after it serves, and removes the copy of a backup.
 Result<> first_start(Session& session, const std::string& unit, const std::string& flags) {
   Result<> done = start(session, unit,
                         fmt::format("systemd-run --quiet --collect --unit={} --uid=gfs -p Type=notify -p UMask=0077 "
@@ -247,8 +247,8 @@ Result<bool> has_keys(const std::string& path) {
 Result<> check_unused(const MasterSettings& master) {
   if (master.formatted) {
     return fail(Code::refused,
-                "{} is the directory of a master, which setup master --listen ADDR starts. To restore another "
-                "backup, stop gfs-master, and move that directory away",
+                "{} is the directory of a master, which setup master --listen ADDR starts; with keys, admin.key in it "
+                "lets you in. To restore another backup, stop gfs-master, and move that directory away",
                 master.data);
   }
   std::error_code unknown;
