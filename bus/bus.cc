@@ -9,4 +9,9 @@ std::string Peer::text() const {
   return text;
 }
 
+Result<> check_handshake_timeout(Duration timeout) {
+  if (timeout >= 1s && timeout <= 5min) return {};
+  return fail(Code::invalid_argument, "handshake_timeout is not between 1s and 5 minutes");
+}
+
 }  // namespace gfs::bus

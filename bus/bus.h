@@ -38,6 +38,7 @@
 namespace gfs::bus {
 
 struct Identity;
+class Keyring;
 
 // One message. The envelope describes the body. Chunk data travels in the payload and is never packed.
 struct Frames {
@@ -84,7 +85,11 @@ struct BusLimits {
   std::size_t event_queue_max = 65536;
   Duration unused = 10min;             // a dialled connection without use for this long is closed
   std::size_t connections_max = 2048;  // dialled ones for control, and as many for data
+  Duration handshake = 10s;            // the longest that a handshake may take
 };
+
+// invalid_argument: it cannot be the setting handshake_timeout.
+Result<> check_handshake_timeout(Duration timeout);
 
 struct BusCounters {
   std::uint64_t sent = 0, received = 0, bytes_sent = 0, bytes_received = 0;
@@ -156,6 +161,9 @@ class Bus {
   // Whether large messages for a peer that dialled this node still wait here. Whoever keeps back the next one until
   // on_room() can still withdraw it.
   virtual bool crowded(const Peer&) { return false; }
+
+  // Another bus of this process, which uses other keys. Null: this kind of bus has no keys.
+  virtual std::unique_ptr<Bus> sibling(Keyring&, BusLimits) { return nullptr; }
 
   virtual BusCounters counters() const = 0;
   virtual ConnectionPool pool() const { return {}; }

@@ -81,6 +81,7 @@ struct Endpoint::Pending {
   std::shared_ptr<std::uint64_t> index;
   std::shared_ptr<std::int64_t> behind_ms;
   trace::Span span;
+  bool long_poll = false;
 
   void end(Result<Frames> result) {
     span.end(result);
@@ -234,7 +235,8 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
                                deadline,
                                std::move(options.index),
                                std::move(options.behind_ms),
-                               std::move(span)});
+                               std::move(span),
+                               out.waits});
   return future;
 }
 
@@ -428,6 +430,7 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
                    : fail(Code::unknown_kind, "{} does not serve {}", options_.program, header.kind.substr(0, 64));
   }
   if (admitted && order_guard_ && found->senders == kMaster) admitted = order_guard_(from);
+  if (admitted && led && lead_guard_) admitted = lead_guard_(header.kind, caller.role);
   if (admitted && wants_answer && header.deadline_ms == 0) {
     admitted = fail(Code::expired, "{}: its deadline had passed before it was started", header.kind);
   }
@@ -465,14 +468,15 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
   // The end of the handler removes the deadline, and the deadline cancels the handler.
   Deadlines::Mark deadline = handler_deadlines_.set(caller.deadline, task);
   if (led) led_[task] = {from, header.id, deadline};
-  handlers_.spawn(std::move(*work), [this, from, id = header.id, deadline, task, index = caller.index, busy,
-                                     serving = std::move(serving)](Result<Answer> result) mutable {
-    serving.end(result);
-    handler_deadlines_.remove(deadline);
-    const std::uint64_t at = index ? *index : 0;
-    if (led_.erase(task) > 0) return answer_led(from, id, at, std::move(result));
-    answer(from, id, at, std::move(result));
-  });
+  handlers_.spawn(std::move(*work),
+                  [this, from, id = header.id, deadline, task, index = caller.index, busy, arrived = executor_.now(),
+                   serving = std::move(serving)](Result<Answer> result) mutable {
+                    serving.end(result);
+                    handler_deadlines_.remove(deadline);
+                    const std::uint64_t at = index ? *index : 0;
+                    if (led_.erase(task) > 0) return answer_led({from, id, at, arrived, std::move(result)});
+                    answer(from, id, at, std::move(result));
+                  });
 }
 
 void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<Answer> result) {
@@ -552,9 +556,10 @@ void Endpoint::on_event(const Address& publisher, std::string topic, Frames fram
   if (!admitted) refuse(publisher, header->kind.substr(0, 64), admitted.error());
 }
 
-std::optional<Instant> Endpoint::waits_since(const Peer& peer, Instant after) const {
+std::optional<Instant> Endpoint::waits_since(const Peer& peer, Instant after, bool long_polls) const {
   std::optional<Instant> oldest;
   for (const auto& [id, pending] : pending_) {
+    if (pending.long_poll && !long_polls) continue;
     if (pending.peer == peer && pending.begun > after) oldest = std::min(oldest.value_or(pending.begun), pending.begun);
   }
   return oldest;

@@ -160,7 +160,8 @@ class Endpoint final : public Bus::Receiver {
   bool coming(const Address& peer, Instant begun, Duration within, Bus::Traffic& seen) const;
 
   // When the oldest call to this peer began that still waits for its answer; of those that began after `after`.
-  std::optional<Instant> waits_since(const Peer& peer, Instant after = {}) const;
+  // `long_polls`: whether calls that wait for news count.
+  std::optional<Instant> waits_since(const Peer& peer, Instant after = {}, bool long_polls = true) const;
   // Ends the calls to this peer, without an answer.
   void end_calls(const Peer& peer, Code code, std::string_view why);
 
@@ -218,6 +219,10 @@ class Endpoint final : public Bus::Receiver {
   // While it is not sure that the node still leads, answers of what it serves as the leader wait for release_answers().
   void wait_while(std::function<bool()> unsure) { unsure_ = std::move(unsure); }
   void release_answers();
+  // The node still led at this time. That is enough for the requests that had arrived by then.
+  void confirm_lead(Instant at);
+  // Checks each request that the node would serve as the leader.
+  void guard_lead(std::function<Result<>(std::string_view kind, Role sender)> guard) { lead_guard_ = std::move(guard); }
   // Gets requests of kinds that this node does not serve now. False: they are refused.
   using Elsewhere = std::function<bool(const Peer& from, const Envelope& header, const Frames& frames)>;
   void set_elsewhere(Elsewhere elsewhere) { elsewhere_ = std::move(elsewhere); }
@@ -283,6 +288,7 @@ class Endpoint final : public Bus::Receiver {
   struct Waiting {
     Peer from;
     std::uint64_t id = 0, index = 0;
+    Instant arrived;
     Result<Answer> result;
   };
 
@@ -298,7 +304,7 @@ class Endpoint final : public Bus::Receiver {
   void refuse(const std::string& from, std::string_view kind, const Error& error);
   const Method* method_of(const std::string& kind, bool& led) const;
   // The answer to a request that this node served as the leader.
-  void answer_led(const Peer& to, std::uint64_t id, std::uint64_t index, Result<Answer> result);
+  void answer_led(Waiting reply);
   Task<Answer> ask_for(Address to, Envelope header, Frames frames, Duration left, std::shared_ptr<std::uint64_t> index);
   void on_request(const Peer& from, Envelope header, Frames frames);
   void on_reply(const Peer& from, Envelope header, Frames frames);
@@ -363,6 +369,7 @@ class Endpoint final : public Bus::Receiver {
   Limit limit_;
   std::function<std::int64_t()> behind_ms_;
   std::function<bool()> unsure_;
+  std::function<Result<>(std::string_view, Role)> lead_guard_;
   Elsewhere elsewhere_;
 
   // State.
@@ -377,6 +384,7 @@ class Endpoint final : public Bus::Receiver {
   std::map<std::string, Served, std::less<>> served_;
   std::map<std::string, Method, std::less<>> methods_, led_methods_;
   bool leads_ = false;
+  std::optional<Instant> lead_confirmed_;
   std::map<std::uint64_t, Led> led_;  // by task
   // What runs for a client's key. Each running handler has a share: the number of owners says how many there are.
   struct Busy {

@@ -14,6 +14,8 @@ constexpr std::size_t kPassedMax = 256;
 
 void Endpoint::end_lead(const Error& why) {
   leads_ = false;
+  lead_confirmed_.reset();
+  lead_guard_ = {};
   led_methods_.clear();
   for (auto& [task, one] : std::exchange(led_, {})) {
     if (one.id != 0) handler_deadlines_.remove(one.deadline);
@@ -23,10 +25,18 @@ void Endpoint::end_lead(const Error& why) {
   for (Waiting& one : std::exchange(waiting_, {})) answer(one.from, one.id, 0, fail(Error(why)));
 }
 
-void Endpoint::answer_led(const Peer& to, std::uint64_t id, std::uint64_t index, Result<Answer> result) {
-  if (!unsure_ || !unsure_()) return answer(to, id, index, std::move(result));
-  if (index == 0 && index_) index = index_();  // of now: the state goes on meanwhile
-  if (waiting_.size() < options_.handlers_max) waiting_.push_back({to, id, index, std::move(result)});
+void Endpoint::answer_led(Waiting reply) {
+  if (!unsure_ || !unsure_() || reply.arrived < lead_confirmed_)
+    return answer(reply.from, reply.id, reply.index, std::move(reply.result));
+  if (reply.index == 0 && index_) reply.index = index_();  // of now: the state goes on meanwhile
+  if (waiting_.size() < options_.handlers_max) waiting_.push_back(std::move(reply));
+}
+
+void Endpoint::confirm_lead(Instant at) {
+  if (at <= lead_confirmed_) return;
+  lead_confirmed_ = at;
+  if (waiting_.empty()) return;
+  for (Waiting& one : std::exchange(waiting_, {})) answer_led(std::move(one));
 }
 
 void Endpoint::release_answers() {

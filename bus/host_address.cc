@@ -10,13 +10,13 @@ namespace {
 
 constexpr std::string_view kScheme = "tcp://";
 
+}  // namespace
+
 std::string_view host_of(const Address& address) {
   const std::size_t colon = address.rfind(':');
   if (!address.starts_with(kScheme) || colon < kScheme.size()) return {};
   return std::string_view(address).substr(kScheme.size(), colon - kScheme.size());
 }
-
-}  // namespace
 
 bool is_wildcard(const Address& address) {
   const std::string_view host = host_of(address);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "bus/messages/types.h"
@@ -16,6 +17,9 @@ Result<> check_advertised(const Address& address);
 
 // "127.0.0.1", "::1": only processes of the same machine reach it.
 bool is_loopback(const std::string& host);
+
+// "tcp://pi1.lan:7500" -> "pi1.lan". Empty if it is no tcp address.
+std::string_view host_of(const Address& address);
 
 // The same port on another host: "tcp://pi1.lan:7500", "fe80::1%eth0" -> "tcp://[fe80::1%eth0]:7500".
 Address with_host(const Address& address, const std::string& host);

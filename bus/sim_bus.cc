@@ -5,6 +5,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "bus/dial_errors.h"
+#include "bus/security/keyring.h"
 
 namespace gfs::bus {
 
@@ -38,8 +39,9 @@ Result<> check_address(const Address& address) {
 
 }  // namespace
 
-SimBus::SimBus(SimNetwork& network, Executor&, std::string host, BusLimits limits)
+SimBus::SimBus(SimNetwork& network, Executor& node, std::string host, BusLimits limits)
     : network_(network),
+      node_(node),
       host_(std::move(host)),
       host_hash_(crc32c(host_)),
       limits_(limits),
@@ -122,12 +124,18 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames) {
     if (dialling->second.waiting >= limits_.queue_max)
       return fail(Code::overloaded, "{}: too many messages are waiting", to);
     ++dialling->second.waiting;
+    if (dialling->second.waits_for_key) dialling->second.held.push_back(std::move(frames));
     return {};
   }
   auto found = links_.find(to);
   if (found == links_.end()) {
     Result<> checked = check_address(to);
     if (!checked) return checked;
+    if (keys_ != nullptr && keys_->waits_for(to)) {
+      dialling_[to] = {++last_link_, 1, true, {std::move(frames)}};
+      wait_for_key(to);
+      return {};
+    }
     SimBus* listener = network_.listener(network_.control_, host_, to);
     if (listener == nullptr) {
       refuse_dial(to, network_.delay() * 2, std::string(kRefused));
@@ -137,9 +145,15 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames) {
       refuse_dial(to, kDialTimeout, "no answer to the dial");
       return {};
     }
-    const Duration handshake = network_.resends(1s, 2);
+    Duration handshake = network_.resends(1s, 2);
     if (handshake >= kDialTimeout) {
       refuse_dial(to, kDialTimeout, "no answer to the dial");
+      return {};
+    }
+    auto [for_keys, refusal] = shake_hands(to, *listener);
+    handshake += for_keys;
+    if (!refusal.empty()) {
+      refuse_dial(to, handshake, std::move(refusal));
       return {};
     }
     ++counters_.connections;
@@ -161,6 +175,10 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames) {
         auto* live = sender == nullptr ? nullptr : sender->link_by_number(there.link);
         if (live != nullptr) --live->second.on_the_way;
         SimBus* bus = network.find(there.listener);
+        if (bus != nullptr && !bus->identify(arrived)) {
+          if (live != nullptr) sender->lose_link(Address(live->first), "the connection was closed");
+          return;
+        }
         Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());
         if (receiver != nullptr)
           receiver->on_message(Peer::on(route_of(there.dialler, there.link)), std::move(arrived));
@@ -174,6 +192,8 @@ Result<> SimBus::send_routed(const std::string& route, Frames frames) {
   const auto* link = dialler == nullptr ? nullptr : dialler->link_by_number(number);
   if (link == nullptr || link->second.target != process_ || link->second.gone)
     return fail(Code::unreachable, "{}: the connection is gone", Peer::on(route).text());
+  if (keys_ != nullptr && dialler->keys_ != nullptr && !keys_->find(dialler->keys_->own().key))
+    return fail(Code::unreachable, "{}: its key is not let in", Peer::on(route).text());
   if (network_.is_silent(*this, dialler->host_)) dialler->watch_silence(link->first);
   SimNetwork::Lane lane{process, number, process_, SimNetwork::Lane::Kind::back};
   network_.carry(lane, *this, *dialler, std::move(frames),
@@ -181,6 +201,7 @@ Result<> SimBus::send_routed(const std::string& route, Frames frames) {
                    SimBus* bus = network.find(back.dialler);
                    const auto* live = bus == nullptr ? nullptr : bus->link_by_number(back.link);
                    if (live == nullptr) return;
+                   if (!bus->identify(arrived)) return bus->lose_link(Address(live->first), "its key was revoked");
                    Receiver* receiver = bus->receiving(arrived.size());
                    if (receiver != nullptr) receiver->on_message(Peer::at(live->first), std::move(arrived));
                  });
@@ -199,6 +220,16 @@ Result<> SimBus::push(const Address& to, Frames frames) {
 Result<> SimBus::send_pushed(const Address& to, Frames frames) {
   SimBus* target = network_.listener(network_.data_, host_, to);
   if (target == nullptr) return {};  // push() may lose messages silently
+  if (keys_ != nullptr && keys_->waits_for(to)) {
+    node_.after(10ms, [&network = network_, process = process_, to, frames = std::move(frames)] {
+      if (SimBus* bus = network.find(process)) (void)bus->send_pushed(to, frames);
+    });
+    return {};
+  }
+  if (std::string refusal = shake_hands(to, *target).second; !refusal.empty()) {
+    (void)refusals_.judge(to, {true, std::move(refusal)}, keys_, network_.world_.now());
+    return {};
+  }
   std::size_t& on_the_way = pushed_[to];
   if (on_the_way >= limits_.data_queue_max) return fail(Code::overloaded, "{}: its queue is full", to);
   SimNetwork::Lane lane{process_, 0, target->process_, SimNetwork::Lane::Kind::data};
@@ -210,7 +241,8 @@ Result<> SimBus::send_pushed(const Address& to, Frames frames) {
                                  }
                                  SimBus* bus = network.find(data.listener);
                                  Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());
-                                 if (receiver != nullptr) receiver->on_data(std::move(arrived));
+                                 if (receiver != nullptr && bus->identify(arrived))
+                                   receiver->on_data(std::move(arrived));
                                });
   if (on_the_way == 0) pushed_.erase(to);
   return {};
@@ -238,7 +270,8 @@ void SimBus::refuse_dial(const Address& to, Duration after, std::string reason) 
     auto found = bus->dialling_.find(to);
     if (found == bus->dialling_.end() || found->second.number != number) return;
     bus->dialling_.erase(found);
-    if (bus->receiver_ != nullptr) bus->receiver_->on_link_lost(Peer::at(to), LinkLoss{true, reason});
+    const LinkLoss loss = bus->refusals_.judge(to, {true, reason}, bus->keys_, network.world_.now());
+    if (bus->receiver_ != nullptr) bus->receiver_->on_link_lost(Peer::at(to), loss);
   };
   network_.world_.after(
       after, [&network = network_, mark = host_hash_, refuse = std::move(refuse)] { network.on_host(mark, refuse); });

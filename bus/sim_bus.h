@@ -35,6 +35,7 @@
 #include "base/random.h"
 #include "base/runtime/sim_executor.h"
 #include "bus/bus.h"
+#include "bus/security/refusals.h"
 
 namespace gfs::bus {
 
@@ -219,6 +220,10 @@ class SimBus final : public Bus {
 
   // Its connections have this key from now on.
   void use_key(std::shared_ptr<const Identity> identity) { identity_ = std::move(identity); }
+  // Instead, as ZmqBus does it: handshakes take round trips, and succeed only if each end accepts the key of the other.
+  // The ports beside the usual ones, for a cluster that changes over to keys, are not simulated.
+  void use_keys(Keyring& keys);
+  std::unique_ptr<Bus> sibling(Keyring& keys, BusLimits limits) override;
 
   const std::string& host() const { return host_; }
 
@@ -238,6 +243,8 @@ class SimBus final : public Bus {
   struct Dialling {
     std::uint64_t number = 0;
     std::size_t waiting = 0;
+    bool waits_for_key = false;     // then it may still succeed, ...
+    std::vector<Frames> held = {};  // ... and these are sent
   };
 
   Result<> check(const Frames& frames) const;
@@ -250,6 +257,12 @@ class SimBus final : public Bus {
   void forget_link(const Address& to);
   // The receiver for a message of this size; null if none is attached.
   Receiver* receiving(std::size_t size);
+  // Sends the held messages as soon as the key of the address is known, or cannot be found.
+  void wait_for_key(const Address& to);
+  // The time that the handshake with this listener takes, and why it fails (empty: it succeeds).
+  std::pair<Duration, std::string> shake_hands(const Address& to, const SimBus& listener);
+  // Sets the sender as this process knows it. False: its key is not accepted any more.
+  bool identify(Frames& frames) const;
   void refuse_dial(const Address& to, Duration after, std::string reason);
   void watch_silence(const Address& to);
   void lose_link(const Address& to, const std::string& reason);
@@ -258,12 +271,15 @@ class SimBus final : public Bus {
 
   // Set once.
   SimNetwork& network_;
+  Executor& node_;
   const std::string host_;
   const std::uint32_t host_hash_;  // for the trace
   const BusLimits limits_;
   const SimNetwork::ProcessId process_;
   Receiver* receiver_ = nullptr;
   std::shared_ptr<const Identity> identity_;  // null: there are no keys
+  Keyring* keys_ = nullptr;
+  Refusals refusals_;
 
   // State.
   std::string address_;  // of the machine

@@ -222,6 +222,13 @@ Task<> ChunkServer::Parts::start() {
   for_heartbeats.name = settings.name;
   services = std::make_unique<Services>(*this, identity, std::move(for_heartbeats));
   serve(self);
+  if (key_watch) {
+    services->heartbeats.on_leader = [this](const bus::Address& leader) {
+      if (key_watch) key_watch->prefer(leader);
+    };
+    tasks.spawn(
+        key_watch->introductions().serve(bound.control, bus::kChunkserver, [this] { return memory.seen().epoch; }));
+  }
   if (gossip_bus != nullptr) join_gossip(self);
   tasks.spawn(services->heartbeats.run(), [this](Result<void> ended) {
     if (!ended) give_up(ended.error());

@@ -49,6 +49,7 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get("insecure", file.insecure);
   config->get("http", file.http);
   config->get("join", file.join);
+  config->get_duration("handshake_timeout", options.limits.handshake);
   config->get_size("staging", settings.staging_max);
   config->get_duration("staging_age", settings.staging_age);
   config->get_duration("data_wait", settings.data_wait);
@@ -70,6 +71,7 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get_duration("trace_slow", options.monitor.trace.slow);
   options.monitor.shown += config->text(bus::kSecretSettings);
   Result<> finished = config->finish();
+  if (finished) finished = bus::check_handshake_timeout(options.limits.handshake);
   if (!finished) return finished;
   if (options.data.empty()) options.data = file.data;
   if (options.masters.empty()) options.masters = file.masters;

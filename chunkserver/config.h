@@ -26,6 +26,7 @@ struct Options {
   std::vector<std::string> forget_disks;
   bool format = false;
   bus::MonitorSettings monitor;
+  bus::BusLimits limits;
 };
 
 // Fills in what the flags left empty, and the settings that exist only in the file. Errors name file, line and key.

@@ -85,14 +85,19 @@ int run(const Options& options, Settings settings) {
   if (!key)
     return gfs::complain(kProgram, "has no key to start with", key.error(),
                          "gfs-cli key invite --role chunkserver gives another token (docs/operations/security.md)");
-  if (*key && options.masters.empty()) {
-    for (const bus::KnownMaster& one : (*key)->masters) settings.masters.push_back(one.address);
+  // --master may name only a member of the group that is down, or gone.
+  if (*key && (options.masters.empty() || (*key)->masters.size() > 1)) {
+    for (const bus::KnownMaster& one : (*key)->masters) {
+      if (std::ranges::count(settings.masters, one.address) == 0) settings.masters.push_back(one.address);
+    }
   }
   bus::NodeKey own(first, bus::kChunkserver, std::move(*key));
   settings.keys = &own.keys();
   settings.keep_key = own.keep();
-  bus::NodeBus bus(loop, random, own.keys());
-  bus::NodeBus gossip(loop, random, own.keys(), gossip::bus_limits());
+  bus::NodeBus bus(loop, random, own.keys(), options.limits);
+  bus::BusLimits for_gossip = gossip::bus_limits();
+  for_gossip.handshake = options.limits.handshake;
+  bus::NodeBus gossip(loop, random, own.keys(), for_gossip);
   ChunkServer server(loop, random, bus, std::move(disks), std::move(settings), &gossip);
   Result<> started = loop.run(server.start());
   if (!started && started.error().code == Code::cancelled) return 0;  // stopped by a signal during the start
@@ -149,7 +154,7 @@ int parse_and_run(int argc, char** argv) {
   app.add_flag("--insecure", options.insecure, "listen beyond loopback without keys");
   app.add_option("--join", options.join,
                  "in a cluster with keys: the token that `gfs-cli key invite --role chunkserver` prints; later starts "
-                 "ignore it, and need no --master");
+                 "use it only if the key was revoked, and need no --master");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -45,6 +45,9 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get_duration("suspect_after", settings.suspect_after);
   config->get_duration("lost_after", settings.lost_after);
   config->get_duration("lease", settings.lease);
+  config->get_duration("election_timeout", settings.election_timeout);
+  config->get_duration("election_timeout_max", settings.election_timeout_max);
+  config->get_duration("handshake_timeout", options.limits.handshake);
   config->get_duration("heal_after", settings.heal_after);
   config->get_duration("repair_after", settings.repair_after);
   config->get_duration("repair_after_leaving", settings.repair_after_leaving);
@@ -77,6 +80,7 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   if (const Result<> target = check_alert_target(options.alert); !target)
     return fail(Code::invalid_argument, "alert: {}", target.error().message);
   if (settings.alert_after > 24h) return fail(Code::invalid_argument, "alert_after is more than a day");
+  if (Result<> valid = bus::check_handshake_timeout(options.limits.handshake); !valid) return valid;
   if (options.data.empty()) options.data = file.data;
   if (options.listen.empty()) options.listen = file.listen;
   if (options.advertise.empty()) options.advertise = file.advertise;
@@ -172,6 +176,11 @@ Result<> apply(const Options& options, Settings& settings) {
     return fail(Code::invalid_argument,
                 "heartbeat, suspect_after, lost_after: each must be longer than the previous one");
   }
+  if (settings.election_timeout < 150ms || settings.election_timeout > 30s)
+    return fail(Code::invalid_argument, "election_timeout is not between 150ms and 30s");
+  if (settings.election_timeout_max < 2 * settings.election_timeout || settings.election_timeout_max > 10min)
+    return fail(Code::invalid_argument,
+                "election_timeout_max is not between twice the election_timeout and 10 minutes");
   if (settings.heal_after < Duration::zero() || settings.salvage_after < settings.lost_after)
     return fail(Code::invalid_argument, "salvage_after: it must not be shorter than lost_after");
   for (const auto& [name, time] : {std::pair{"repair_after", settings.repair_after},

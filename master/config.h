@@ -29,6 +29,7 @@ struct Options {
   bool keys = false;   // with `format`: a cluster with keys, also on a loopback address
   bool keyed = false;  // this master has a key, or is about to get one
   bus::MonitorSettings monitor;
+  bus::BusLimits limits;
   std::string alert;  // the address of a webhook, or a command; empty: none
 };
 

@@ -11,6 +11,7 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kTick = 1s, kCensusTick = 100ms;
+constexpr Duration kBehindLasting = 3s;  // longer than a deposed leader takes to step down
 constexpr std::size_t kSeedsMax = 8;
 
 Layout::Settings for_layout(const Settings& settings, std::uint64_t epoch) {
@@ -45,6 +46,18 @@ gossip::NodeId node_of(ClusterId cluster, MasterId master) {
   gossip::NodeId node{cluster.bytes};
   for (std::size_t i = 0; i < 8; ++i) node.bytes[i] = static_cast<std::uint8_t>(master.value >> (56 - 8 * i));
   return node;
+}
+
+Task<std::uint64_t> epoch_seen_by(GroupSurvey::Keys& keys, bus::Address server) {
+  const bus::Introductions::Met met = co_await keys.introduce(std::move(server), bus::kChunkserver);
+  co_return bus::epoch_of_version(met.node.version);
+}
+
+// What an operator needs of a master that serves no files.
+bool is_diagnostic(std::string_view kind) {
+  return kind == bus::Hello::kind || kind == bus::ClusterStatus::kind || kind == bus::ListServers::kind ||
+         kind == bus::ListMasters::kind || kind == bus::AskOverview::kind || kind == bus::BeginBackup::kind ||
+         kind == bus::ReadBackup::kind;
 }
 
 }  // namespace
@@ -93,8 +106,9 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       events_(state_, journal_, replica.events, {}),
       groups_(state_, journal_),
       keys_(executor_, state_, journal_, replica.keys,
-            {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.new_admin,
-             settings_.make_admin, [this](ServerId server) { return servers_.up(server, executor_.now()); }}),
+            {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.make_admin,
+             [this](ServerId server) { return servers_.up(server, executor_.now()); },
+             [&replica](MasterId master) { return replica.group->answers(master); }}),
       backups_(state_, replica.checkpointer, replica.checkpoints, settings_.keys, replica.keys),
       orphans_(state_, servers_, settings_.orphans_kept),
       masters_(state_, journal_, replica.checkpointer, *replica.group,
@@ -115,6 +129,15 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   });
   guard();
   registrar_.on_host([this](const std::string& host) { note_host(host); });
+  registrar_.on_seen([&replica](ServerId server, const bus::LogPosition& seen) {
+    replica.group->note_visit(server, seen);
+    return !replica.alone() && replica.group->witnesses().lacks(seen);
+  });
+  if (replica.trust) {
+    backups_.add_endorsements([&replica] { return replica.trust->endorser.texts(); });
+    lead_.ask_strangers([&replica](bus::Address server) { return epoch_seen_by(*replica.trust, std::move(server)); });
+  }
+  operations_.check_masters([this](const std::set<std::string>& hosts) { return masters_.needs(hosts); });
   registrar_.name_masters([&replica] { return addresses_of(replica.state, *replica.group); });
   registrar_.on_joining([this](bus::Caller caller, std::string node, bus::Address address) {
     return keys_.bind(std::move(caller), std::move(node), std::move(address), {});
@@ -148,8 +171,22 @@ Leadership::~Leadership() {
   state_.stop_clock();
 }
 
+Result<> Leadership::check_serving() const {
+  const RaftDriver& group = *replica_.group;
+  if (group.stopped()) return fail(Code::shutting_down, "the master is stopping");
+  Result<> complete = group.check_complete();
+  // A leader that has been deposed also lacks entries, until it hears of that.
+  if (!complete && group.check_complete(kBehindLasting + 2 * group.round()))
+    return fail(Code::unavailable, "another master may lead the group by now");
+  if (!complete || !servers_.superseded()) return complete;
+  return fail(replica_.alone() ? Code::refused : Code::unavailable,
+              "this master is superseded: chunkservers have seen a later log epoch, so it serves no files. Use the "
+              "master that they follow");
+}
+
 void Leadership::guard() {
   journal_.guard([this]() -> Result<> {
+    if (Result<> serving = check_serving(); !serving) return serving;
     if (const std::string other = servers_.other_master(); !other.empty()) {
       return fail(
           Code::refused,
@@ -166,6 +203,10 @@ void Leadership::guard() {
 
 void Leadership::serve() {
   endpoint_.begin_lead();
+  endpoint_.guard_lead([this](std::string_view kind, bus::Role sender) -> Result<> {
+    if ((sender & bus::kAnyClient) == 0 || is_diagnostic(kind)) return {};
+    return check_serving();
+  });
   files_.serve(endpoint_);
   trees_.serve(endpoint_);
   trash_.serve(endpoint_);
@@ -228,6 +269,12 @@ void Leadership::take_over() {
   for (const auto& [id, known] : state_.servers())
     servers_.add(id, executor_.now(), state_.presence(id) == Presence::left);
   servers_.take_over([this](ServerId id) { return state_.presence(id) == Presence::left; }, executor_.now());
+  // Only the leader that forgot a server has dropped it from its table.
+  std::vector<ServerId> forgotten;
+  for (const auto& [id, server] : servers_.all()) {
+    if (!state_.servers().contains(id) && !MUTANT("forgotten_server_stays")) forgotten.push_back(id);
+  }
+  for (const ServerId id : forgotten) servers_.remove(id);
   for (const auto& [id, server] : servers_.all()) {
     if (!server.registered()) continue;
     bus::LeaderChanged news{replica_.identity.epoch, replica_.group->raft().term()};

@@ -62,6 +62,9 @@ class Leadership {
   // Commits what is queued for the log.
   Task<> close();
   Task<> leave_gossip();
+  // refused: this master is superseded, or its group has lost entries. It then serves clients only what they need to
+  // find out why.
+  Result<> check_serving() const;
 
   // For monitoring: the cluster as this master sees it.
   Task<> observe(Sheet& sheet);

@@ -67,6 +67,9 @@ std::string_view advice_for(Code code) {
 }
 
 int complain(std::string_view what, const Error& error) {
+  // These say what to do.
+  const bool advised = error.message.contains("--recover-alone") || error.message.contains("superseded");
+  if (advised) return gfs::complain("gfs-master", what, error, "see docs/operations/recovery.md");
   return gfs::complain("gfs-master", what, error, advice_for(error.code));
 }
 
@@ -121,9 +124,10 @@ int run_shadow(const Options& options, ShadowSettings settings) {
   if (options.keyed) {
     Result<bus::KeyFile> key = shadow_key(options);
     if (!key) return gfs::complain("gfs-master", "has no key to start with", key.error(), kNoKey);
-    settings.keys = &keys.emplace(key->pair, key->masters);
+    key->beside = false;
+    settings.keys = &keys.emplace(*key);
   }
-  bus::ZmqBus bus(loop, random);
+  bus::ZmqBus bus(loop, random, options.limits);
   if (keys) bus.use_keys(*keys);
   const std::string follow = settings.follow;
   bool promoted = false;
@@ -137,7 +141,7 @@ int run_shadow(const Options& options, ShadowSettings settings) {
   Result<> started = loop.run(shadow.start());
   if (!started && stop_signals() > 0) return 0;
   if (!started) return complain("cannot follow " + follow, started.error());
-  bus::Keyring no_keys({});
+  bus::Keyring no_keys(bus::KeyPair{});
   const std::string certificate = options.data.empty() ? options.key + ".http.pem" : options.data + "/http.pem";
   const auto http = monitor.show({.observe = [&shadow](Sheet& sheet) { return shadow.observe(sheet); },
                                   .status = [&shadow] { return shadow.status(); },
@@ -175,8 +179,10 @@ Result<> check_follow(Options& options) {
   return {};
 }
 
-Result<bus::AdminKey> make_admin(const std::string& path, ClusterId cluster, std::vector<bus::KnownMaster> masters) {
+Result<bus::AdminKey> make_admin(const std::string& path, ClusterId cluster, std::vector<bus::KnownMaster> masters,
+                                 std::uint64_t version = 0) {
   bus::KeyFile admin;
+  admin.version = version;
   admin.cluster = cluster;
   admin.role = admin.name = bus::name_of(bus::kAdmin);
   admin.pair = bus::KeyPair::random();
@@ -242,6 +248,7 @@ Result<> restore_key(const Options& options, const Settings& settings) {
   const bus::Address address =
       settings.advertise.empty() ? bus::advertised(settings.listen.control, {}) : settings.advertise;
   key->masters = {{address, key->pair.key}};
+  key->version = bus::key_version(settings.restore->about.epoch + 1, 0);  // newer than what clients remember
   return key->save(bus::node_key_path(options.data));
 }
 
@@ -251,15 +258,23 @@ Result<std::optional<bus::KeyFile>> find_key(const Options& options, Settings& s
     if (!options.keyed) return std::nullopt;
     return make_keys(options, settings);
   }
-  const std::string token = bus::Token::looks_like_one(options.join) ? options.join : "";
+  std::string token = bus::Token::looks_like_one(options.join) ? options.join : "";
+  const bool joins = !token.empty();
+  std::error_code unknown;
+  if (joins && std::filesystem::exists(options.data + "/identity", unknown) &&
+      std::filesystem::exists(bus::node_key_path(options.data), unknown)) {
+    log::info("token_not_used", {{"why", "this directory is that of a master already; to join again, empty it"}});
+    const Result<bus::Token> parsed = bus::Token::parse(std::exchange(token, {}));
+    if (parsed) settings.join = parsed->masters.front().address;
+  }
   Result<std::optional<bus::KeyFile>> key = bus::node_key(options.data, token, bus::kMaster);
   if (!key || !*key) return key;
   settings.key_cluster = (*key)->cluster;
-  if (!token.empty()) settings.join = (*key)->masters.front().address;
+  if (joins && settings.join.empty() && !(*key)->masters.empty()) settings.join = (*key)->masters.front().address;
   // If the very first start was interrupted, the log does not have it yet.
   const std::string path = options.data + "/admin.key";
   if (options.new_admin) {
-    Result<bus::AdminKey> made = make_admin(path, (*key)->cluster, (*key)->masters);
+    Result<bus::AdminKey> made = make_admin(path, (*key)->cluster, (*key)->masters, (*key)->version);
     if (!made) return fail(std::move(made));
     settings.new_admin = true;
   }
@@ -295,8 +310,10 @@ int run(const Options& options, Settings settings) {
   settings.make_admin = [path = options.data + "/admin.key"](ClusterId cluster, std::vector<bus::KnownMaster> masters) {
     return make_admin(path, cluster, std::move(masters));
   };
-  bus::NodeBus bus(loop, random, own.keys());
-  bus::NodeBus gossip(loop, random, own.keys(), gossip::bus_limits());
+  bus::NodeBus bus(loop, random, own.keys(), options.limits);
+  bus::BusLimits for_gossip = gossip::bus_limits();
+  for_gossip.handshake = options.limits.handshake;
+  bus::NodeBus gossip(loop, random, own.keys(), for_gossip);
   Promise<Error> died;
   settings.fatal = [&died](const Error& error) { died.set(error); };
   AlertSender alerts(loop, options.alert);
@@ -383,9 +400,11 @@ int parse_and_run(int argc, char** argv) {
          "with --follow, in a cluster with keys: a file that gfs-cli join has written, of the role shadow; with "
          "--data, for the first start: a backup, for the master's own key")
       ->type_name("FILE");
-  app.add_option("--join", options.join,
-                 "become a member of this master's group, with an empty or missing directory; later starts ignore it. "
-                 "In a cluster with keys: the token that `gfs-cli key invite --role master` prints")
+  app.add_option(
+         "--join", options.join,
+         "become a member of this master's group, with an empty or missing directory; for a member, where to look for "
+         "the others if they have moved. "
+         "In a cluster with keys: the token that `gfs-cli key invite --role master` prints")
       ->type_name("ADDR|TOKEN");
   app.add_flag("--recover-alone", options.recover_alone,
                "all other masters of the group are lost for good: go on alone, in the next log epoch. Use it for one "

@@ -114,7 +114,7 @@ Task<> Master::Parts::start() {
     if (listening.control.empty()) co_await leadership->check();
   }
   co_await listen();
-  replica->start(known_address());
+  replica->start(known_address(), listening.control);
   if (leadership) leadership->start({listening.control, gossiping});
   if (settings.send_alert) {
     const auto look = [this, cluster = replica->identity.cluster] {
@@ -143,10 +143,12 @@ void Master::Parts::lead(bool leads) {
 // A checkpoint of another master has come, and takes the place of this one's log.
 Task<> Master::Parts::reopen() {
   leadership.reset();
+  const bool admin_pending = !replica->keys.new_admin().nil();
   co_await replica->stop();
   replica.reset();
   // These are for one start only.
   settings.format = settings.recover_alone = false;
+  settings.new_admin = admin_pending;
   settings.adopt_epoch.reset();
   settings.restore.reset();
   Result<> opened = co_await open().outcome();
@@ -155,7 +157,7 @@ Task<> Master::Parts::reopen() {
     die(std::move(opened).error());
     co_return;
   }
-  replica->start(known_address());
+  replica->start(known_address(), listening.control);
   reopening = false;
   log::info("reopened", {{"index", replica->log.last_index()}});
 }
@@ -172,7 +174,8 @@ Task<> Master::Parts::stop() {
     (void)replica->group->hand_over(replica->group->best_heir());
     // The heir may need this one's vote.
     const auto handed = [this] { return !leadership && replica->group->raft().leader().value != 0; };
-    for (const Instant end = executor.now() + kHandOver; !handed() && executor.now() < end;)
+    for (const Instant end = executor.now() + kHandOver + 2 * replica->group->round();
+         !handed() && executor.now() < end;)
       co_await executor.sleep(1ms);
   }
   Result<> closed;
@@ -234,7 +237,7 @@ Task<std::string> Master::status() {
 
 Task<std::string> Master::overview(bool history) {
   Parts& parts = *parts_;
-  co_await ready();
+  if (!parts.knows_leader()) co_await fail(Code::unavailable, "no master leads, as far as this one knows");
   const bus::AskOverview ask{history};
   Task<bus::AskOverview::Reply> answer =
       parts.leadership
@@ -247,8 +250,16 @@ Task<std::string> Master::overview(bool history) {
 }
 
 Result<> Master::ready() const {
-  if (parts_->knows_leader()) return {};
-  return fail(Code::unavailable, "no master leads, as far as this one knows");
+  const Replica* replica = parts_->replica.get();
+  if (replica != nullptr && replica->survey && replica->survey->removed())
+    return fail(Code::refused, "this master was removed from its group");
+  if (!parts_->knows_leader()) return fail(Code::unavailable, "no master leads, as far as this one knows");
+  if (!replica->group->current()) {
+    return fail(
+        Code::unavailable, "{}",
+        leads() ? "no majority of the masters answers this leader" : "this master does not keep up with the leader");
+  }
+  return parts_->leadership ? parts_->leadership->check_serving() : replica->group->check_complete(kAskLeader);
 }
 
 Task<> Master::start() { return parts_->start(); }

@@ -31,7 +31,7 @@ struct Settings {
   bus::Address gossip, gossip_advertise;
   bool format = false;                    // first format the directory, which must be empty or missing
   std::shared_ptr<const Backup> restore;  // the same, but begin with this state, in a log epoch of its own
-  bus::Address join;  // an empty directory becomes a member of this master's group; else it is one already
+  bus::Address join;  // an empty directory becomes a member of this master's group; for a member it is a hint
   // All other masters are lost for good: go on alone, in the next log epoch.
   bool recover_alone = false;
   // Continue in a new log epoch: 0 for the next one, else this one. For a directory that was restored from a copy.
@@ -42,10 +42,12 @@ struct Settings {
   Duration suspect_after = 3s;  // without a heartbeat: no new leases for the server, and reads go elsewhere
   Duration lost_after = 10s;
   Duration lease = 60s;
-  Duration heal_after = 1s;                    // a chunk short of sound members waits this long for repair, but ...
-  Duration repair_after = 30s;                 // ... this long for a lost server to return,
-  Duration repair_after_leaving = 10min;       // ... for a cleanly stopped one,
-  Duration mass_loss_pause = 5min;             // ... and after very many were lost together
+  Duration election_timeout = 150ms;      // the shortest silence of the leader before an election; up to twice that
+  Duration election_timeout_max = 10s;    // the longest, however slow disks and links are
+  Duration heal_after = 1s;               // a chunk short of sound members waits this long for repair, but ...
+  Duration repair_after = 30s;            // ... this long for a lost server to return,
+  Duration repair_after_leaving = 10min;  // ... for a cleanly stopped one,
+  Duration mass_loss_pause = 5min;        // ... and after very many were lost together
   std::uint64_t repair_per_server = 32 << 20;  // bytes a second into a server, and as much out of it; 0: no limit
   std::uint64_t repair_per_cluster = 0;        // bytes a second in total; 0: no limit
   std::uint32_t balance_threshold = 10;        // percent that a server may deviate from the mean fill; 0: no balancing
@@ -109,7 +111,7 @@ class Master {
   Task<std::string> status();
   // JSON for the page, from the master that leads: the present, or the last hour.
   Task<std::string> overview(bool history);
-  // unavailable: nobody leads, as far as it knows.
+  // Whether requests of clients succeed here. The error says why they do not.
   Result<> ready() const;
 
  private:

@@ -40,8 +40,12 @@ Replica::Replica(Environment given, const Settings& given_settings, RaftDriver::
             [this] {
               if (!group) return MasterId();
               return group->raft().alone() ? group->raft().self() : group->raft().leader();
-            }},
-           settings.keep_key) {}
+            },
+            [this] { return group && group->current(); }},
+           settings.keep_key) {
+  if (settings.keys != nullptr) trust = std::make_unique<GroupSurvey::Keys>(endpoint, environment.disk, *settings.keys);
+  if (settings.new_admin) keys.add_admin(settings.first_admin);
+}
 
 Replica::~Replica() { endpoint.stop(); }
 
@@ -65,6 +69,11 @@ Task<> Replica::restore() {
   identity = {backup.about.cluster, epoch, false};
   (void)co_await choose_epoch(state, identity, std::nullopt);
   identity = co_await master::restore(environment.disk, checkpoints, log, backup, epoch);
+  if (trust) {
+    settings.keys->set_cluster(identity.cluster);
+    trust->endorser.merge(backup.about.endorsements);
+    co_await trust->endorser.save();
+  }
   log::info("restored", {{"cluster", identity.cluster},
                          {"epoch", epoch},
                          {"index", backup.about.index},
@@ -108,6 +117,11 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
                     settings.key_cluster, identity.cluster);
     // The process that renamed the identity may have died before the name was durable.
     co_await environment.disk.sync_directory("");
+  }
+  if (!settings.recover_alone) co_await check_not_superseded(environment.disk);
+  if (trust) {
+    settings.keys->set_cluster(identity.cluster);
+    co_await trust->endorser.load();
   }
   co_await recover();
   co_await reserve.open();
@@ -183,28 +197,43 @@ Task<> Replica::recover() {
                   "the cluster has keys, and the one of this master, the file key in its directory, is missing: put it "
                   "back from a copy");
   }
-  if (alone) co_await lead_alone(place.has_value(), rest);
+  if (alone) co_await lead_alone(place, rest);
   if (alone) place.reset();
   (void)events.follow();
   recent.begin_after(rest.applied);
   entries = std::make_unique<LogEntries>(environment.executor, environment.disk, log, recent,
                                          LogEntries::Settings{identity.epoch});
-  const RaftDriver::Settings for_group{identity.cluster, identity.epoch, {}, {}};
-  const RaftDriver::Parts parts{endpoint, votes, log, state, recent, *entries, checkpoints, events};
+  const RaftDriver::Settings for_group{
+      identity.cluster,
+      identity.epoch,
+      {},
+      {.election_min = settings.election_timeout, .election_max = 2 * settings.election_timeout},
+      settings.election_timeout_max,
+      settings.suspect_after + settings.heartbeat};
+  const RaftDriver::Parts parts{endpoint, votes, log, state, recent, *entries, checkpoints, events, environment.disk};
   group = std::make_unique<RaftDriver>(parts, for_group, callbacks, place, std::move(rest));
 }
 
+Task<std::uint64_t> Replica::check_recovery(MasterId self) {
+  endpoint.set_cluster(identity.cluster);
+  if (settings.keys != nullptr) keys.refresh();  // without their keys no other node can be asked
+  const std::uint64_t epoch = co_await check_group_is_lost(endpoint, state, self);
+  co_return std::max(epoch, identity.epoch);  // a crash may have interrupted the begin of that one
+}
+
 // A master alone has committed all that is durable, and may begin a log epoch. `lost`: it was a member of a group.
-Task<> Replica::lead_alone(bool lost, Checkpointer::Rest& rest) {
+Task<> Replica::lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& rest) {
+  std::optional<std::uint64_t> adopt = settings.adopt_epoch;
+  if (lost) adopt = co_await check_recovery(lost->self);
   const Instant now = environment.executor.now();
   const WallMs wall = environment.executor.wall_now();
   const std::uint64_t before = log.last_index();
-  const std::optional<std::uint64_t> adopt = lost ? std::optional<std::uint64_t>(0) : settings.adopt_epoch;
   const std::uint64_t epoch = co_await choose_epoch(state, identity, adopt);
   state.start_clock(now, wall);
   co_await enter_epoch(environment.disk, log, state, identity, epoch, now, wall);
   co_await leave_group(log, state, now, wall);  // that of the master whose backup this was
   if (lost) {
+    co_await clear_superseded(environment.disk);
     co_await votes.remove();
     Identity single = identity;
     single.grouped = false;
@@ -217,7 +246,7 @@ Task<> Replica::lead_alone(bool lost, Checkpointer::Rest& rest) {
   rest.members = {{rest.terms.base(), {}}};
 }
 
-void Replica::start(bus::Address address) {
+void Replica::start(bus::Address address, const bus::Address& bound) {
   group->set_address(std::move(address));
   checkpointer.ask_terms([this](std::uint64_t index) { return group->raft().log().term_at(index); });
   checkpointer.on_written([this](std::uint64_t index) { group->note_checkpoint(index); });
@@ -243,7 +272,10 @@ void Replica::start(bus::Address address) {
     keys.serve(endpoint);
     limit_keys(endpoint, [this] { return &state.names(); });
     tasks.spawn(keys.run());
+    tasks.spawn(trust->watch.introductions().serve(bound, bus::kMaster, [this] { return identity.epoch; }));
   }
+  survey = std::make_unique<GroupSurvey>(endpoint, state, *group, trust.get(), settings.join);
+  tasks.spawn(survey->run());
   tasks.spawn(disk_watch.run());
   tasks.spawn(tidy());
   group->start();
@@ -255,6 +287,9 @@ Task<> Replica::tidy() {
     checkpointer.tick();
     events.trim(state);
     if (!alone()) (void)co_await note_masters().outcome();
+    Result<> saved;
+    if (trust) saved = co_await trust->endorser.save().outcome();
+    if (!saved) log::write_limited(log::Level::warn, "endorsements_not_saved", {{"why", saved.error().text()}});
   }
 }
 

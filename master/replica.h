@@ -13,6 +13,7 @@
 #include "master/events/event_log.h"
 #include "master/events/event_shipping.h"
 #include "master/group/follower_service.h"
+#include "master/group/group_survey.h"
 #include "master/group/joining.h"
 #include "master/group/mending.h"
 #include "master/group/raft_driver.h"
@@ -47,7 +48,8 @@ struct Replica {
   // of another Replica, fetches all from them. Else this fails with `why`.
   Task<> set_aside(Error why);
   // Takes part in the group. A master alone leads from here on.
-  void start(bus::Address address);
+  // `bound`: its control address, as it listens.
+  void start(bus::Address address, const bus::Address& bound);
   // Flushes nothing that others need; waits for the disk.
   Task<> stop();
 
@@ -80,6 +82,8 @@ struct Replica {
   std::unique_ptr<LogEntries> entries, entries_for_people;  // apart, so that tools do not use up the shadows' reads
   std::unique_ptr<RaftDriver> group;
   KeyDirectory keys;
+  std::unique_ptr<GroupSurvey::Keys> trust;  // null: the cluster never has keys
+  std::unique_ptr<GroupSurvey> survey;
   std::unique_ptr<FollowerService> following;
   std::unique_ptr<ShippingService> shipping;
   std::unique_ptr<LogService> log_service;
@@ -96,9 +100,11 @@ struct Replica {
   Task<> recover();
   // Writes down who the others are, if that has changed.
   Task<> note_masters();
+  // The epoch in which this master goes on alone, if the group is really lost.
+  Task<std::uint64_t> check_recovery(MasterId self);
   // This master's place in its group; nothing if it never had another one.
   Task<std::optional<GroupPlace>> find_place();
-  Task<> lead_alone(bool lost, Checkpointer::Rest& rest);
+  Task<> lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& rest);
 
   std::vector<bus::Address> noted_masters_;
 };

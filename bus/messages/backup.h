@@ -25,7 +25,8 @@ struct BeginBackup {
     std::int64_t time_ms = 0;  // the master's wall clock
     std::string key;           // the file of the master's key, with its secret half; empty: the cluster has no keys
     std::string program;
-    GFS_FIELDS(backup, ready, cluster, epoch, index, size, time_ms, key, program);
+    std::vector<std::string> endorsements = {};  // with which older key files trust the restored master
+    GFS_FIELDS(backup, ready, cluster, epoch, index, size, time_ms, key, program, endorsements);
   };
   std::uint64_t backup = 0;  // 0: begins one
   GFS_FIELDS(backup);

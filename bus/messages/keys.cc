@@ -19,3 +19,5 @@ GFS_CODEC(gfs::bus::BeginKeys::Reply);
 GFS_CODEC(gfs::bus::RequireKeys);
 GFS_CODEC(gfs::bus::RequireKeys::Reply);
 GFS_CODEC(gfs::bus::AdoptKey);
+GFS_CODEC(gfs::bus::Introduce);
+GFS_CODEC(gfs::bus::Introduce::Reply);

@@ -69,9 +69,10 @@ struct JoinCluster {
     std::string name;
     Roles role = 0;
     std::vector<MasterKey> masters;
-    bool open = false;      // as in WatchKeys
-    std::string path = {};  // as in KeyInfo
-    GFS_FIELDS(name, role, masters, open, path);
+    bool open = false;          // as in WatchKeys
+    std::string path = {};      // as in KeyInfo
+    std::uint64_t version = 0;  // of the key list that `masters` is from
+    GFS_FIELDS(name, role, masters, open, path, version);
   };
   PublicKey key;
   Roles fits = 0;  // the roles that are of use to the sender; 0: any
@@ -123,7 +124,8 @@ struct WatchKeys {
     std::vector<KeyInfo> keys;  // none if `revision` is the one that the sender knows
     // The cluster is changing over: others are let in, too, and keys five ports beside them.
     bool open = false;
-    GFS_FIELDS(revision, keys, open);
+    std::uint64_t version = 0;  // orders the lists (bus/security/endorsement.h); 0: the master runs 0.1.0
+    GFS_FIELDS(revision, keys, open, version);
   };
   std::uint64_t revision = 0;  // that the sender knows; 0: none
   std::uint32_t wait_ms = 0;   // answers before that time is over only if something has changed; at most 20 s
@@ -163,8 +165,23 @@ struct AdoptKey {
   static constexpr Roles senders = kChunkserver | kMaster;
   using Reply = Done;
   PublicKey key;
-  std::string node;  // the sender's id
-  GFS_FIELDS(key, node);
+  std::string node;    // the sender's id
+  bool admin = false;  // instead: a master that was started with --new-admin registers the key that it created
+  GFS_FIELDS(key, node, admin);
+};
+
+// Asks a node for its key and for the endorsements of the masters (bus/security/introductions.h). Masters serve it at
+// control + 1, and chunkservers at control + 2. Everything in it is public and signed.
+struct Introduce {
+  static constexpr std::string_view kind = "key.introduce";
+  static constexpr Roles senders = kEverybody;
+  struct Reply {
+    std::string node;  // an endorsement without masters: the node's key, and the newest version that it has seen
+    std::vector<std::string> endorsements;
+    GFS_FIELDS(node, endorsements);
+  };
+  std::vector<std::string> endorsements;  // from a master, for a node that does not know it yet
+  GFS_FIELDS(endorsements);
 };
 
 }  // namespace gfs::bus

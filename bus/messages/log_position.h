@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "base/id.h"
+#include "base/mutant.h"
 #include "bus/codec/fields.h"
 
 namespace gfs::bus {
@@ -22,8 +23,10 @@ struct LogPosition {
   GFS_FIELDS(epoch, term, index, check);
   bool operator==(const LogPosition&) const = default;
 
+  // Within an epoch, a later leader has a higher term and also every committed entry.
   bool behind(const LogPosition& other) const {
-    return std::tie(epoch, term, index) < std::tie(other.epoch, other.term, other.index);
+    if (epoch != other.epoch) return epoch < other.epoch;
+    return term < other.term || (index < other.index && (term == other.term || !MUTANT("higher_term_is_ahead")));
   }
   // "epoch 1 term 1 index 905"
   std::string text() const { return fmt::format("epoch {} term {} index {}", epoch, term, index); }

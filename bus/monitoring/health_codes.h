@@ -22,6 +22,9 @@ inline constexpr std::array kHealthCodes{
         "chunkservers follow another master of this cluster: this one changes nothing (its log has the address)"},
     HealthCode{"GFS_MASTERS_AWAY",
                "masters of the group do not answer (master ls): start them, or replace them (help master add)"},
+    HealthCode{"GFS_MASTERS_LAGGING",
+               "a master does not keep up with the log, or a new one makes no progress: find it with `master ls`, and "
+               "check its disk and its log"},
     HealthCode{"GFS_MASTERS_NO_SPARE", "if one more master fails, the cluster stops (master ls)"},
     HealthCode{"GFS_MASTER_DISK_FULL",
                "the master's disk is full: only removing works until there is free space again"},

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <filesystem>
 
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::size_t kFileMax = 64 << 10;
 constexpr std::size_t kMastersMax = 64;
+constexpr std::string_view kVersionLine = "\n# masters_version = ";
 
 class Descriptor {
  public:
@@ -136,7 +138,9 @@ std::string KeyFile::text() const {
       fmt::format("cluster = {}\nname = {}\nrole = {}\n", in_quotes(cluster.text()), in_quotes(name), in_quotes(role));
   out += fmt::format("key = {}\nsecret = {}\nmasters = [\n", in_quotes(pair.key.text()), in_quotes(pair.secret.text()));
   for (const KnownMaster& one : masters) out += fmt::format("  {},\n", in_quotes(one.address + " " + one.key.text()));
-  return out + "]\n" + (beside ? "beside = true\n" : "");
+  out += "]";
+  if (version != 0) out += fmt::format("{}{}", kVersionLine, version);
+  return out + (beside ? "\nbeside = true\n" : "\n");
 }
 
 Result<KeyFile> KeyFile::parse(std::string_view text, std::string name) {
@@ -161,6 +165,8 @@ Result<KeyFile> KeyFile::parse(std::string_view text, std::string name) {
   if (!open || !own || !id) return fail(Code::malformed, "{}: it has no whole key: cluster, key and secret", name);
   file.cluster = *id;
   file.pair = {*open, *own};
+  if (const std::size_t at = text.find(kVersionLine); at != text.npos)
+    (void)std::from_chars(text.data() + at + kVersionLine.size(), text.data() + text.size(), file.version);
   if (masters.size() > kMastersMax) return fail(Code::malformed, "{}: {} masters are too many", name, masters.size());
   for (const std::string& one : masters) {
     Result<KnownMaster> master = master_from(one, name);

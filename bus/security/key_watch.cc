@@ -1,38 +1,63 @@
 #include "bus/security/key_watch.h"
 
 #include "base/log.h"
+#include "base/mutant.h"
+#include "bus/retry.h"
 
 namespace gfs::bus {
 
 namespace {
 
 constexpr std::uint32_t kWaitMs = 20'000;
-constexpr Duration kAnswerTime = 2s, kAgain = 200ms;
+constexpr Duration kAnswerTime = 10s;  // with the handshake, over a long link
+constexpr Duration kAgain = 200ms, kHedge = 250ms;
+constexpr Retry kWatchPauses{Retry::Kind::jittered, kAgain, 2s, 0};
 constexpr Duration kOldMaster = 60s;  // after the answer of a master whose release has no keys
 
 }  // namespace
 
-KeyWatch::KeyWatch(Endpoint& endpoint, Keyring& keys) : endpoint_(endpoint), keys_(keys) {
-  keys_.on_missing([this] { return refresh(); });
+KeyWatch::KeyWatch(Endpoint& endpoint, Keyring& keys, bool of_master)
+    : endpoint_(endpoint), keys_(keys), of_master_(of_master), introductions_(endpoint, keys) {
+  keys_.set_source({[this] { return !of_master_ && refresh(); },
+                    [this](const Address& address) { on_stranger(address); },
+                    [this](const Address& address) { return introductions_.meeting(address); }});
 }
 
 void KeyWatch::follow(Following following) {
   settings_ = std::move(following);
+  for (const Address& one : settings_.masters) keys_.expect_master(one);
   if (following_.empty()) following_.spawn(run());
+}
+
+void KeyWatch::prefer(const Address& master) {
+  if (master == preferred_ || MUTANT("key_watch_first_master")) return;
+  const bool asked = master == this->master();
+  preferred_ = master;
+  failures_ = 0;
+  keys_.expect_master(master);
+  if (following_.empty() || asked) return;
+  following_.cancel();  // its long poll may be waiting for a dead machine
+  following_.spawn(run());
+}
+
+void KeyWatch::on_stranger(const Address& address) {
+  if (!of_master_) (void)refresh();
+  if (std::ranges::count(keys_.masters(), address) > 0) introductions_.meet_soon(address);
 }
 
 Task<> KeyWatch::run() {
   // Until this node has registered, a master without keys takes it for a stranger.
   while (!keys_.used() && endpoint_.cluster().nil()) co_await endpoint_.executor().sleep(kAgain);
-  while (true) {
+  for (int attempt = 0;;) {
     const bool waits = kept_ && (revision_ != 0 || !keys_.used());
-    Result<> done = co_await ask(waits ? kWaitMs : 0).outcome();
+    Result<> done = co_await ask(master(), waits ? kWaitMs : 0).outcome();
     if (done && !kept_) done = co_await keep().outcome();
+    attempt = done ? 0 : attempt + 1;
     if (done) continue;
-    ++at_;
+    ++failures_;
     const bool old = done.error().code == Code::unknown_kind && !keys_.used();
     if (keys_.used()) log::write_limited(log::Level::warn, "keys_not_heard", {{"why", done.error().text()}});
-    co_await endpoint_.executor().sleep(old ? kOldMaster : kAgain);
+    co_await endpoint_.executor().sleep(old ? kOldMaster : kWatchPauses.delay(attempt / 3, endpoint_.random()));
   }
 }
 
@@ -42,50 +67,67 @@ Task<> KeyWatch::keep() {
   if (keys_.open() && !keys_.lets_in(keys_.own().key, false)) {
     AdoptKey mine{keys_.own().key, settings_.node ? settings_.node() : std::string()};
     if (mine.node.empty()) co_await fail(Code::unavailable, "this node is not known yet");
-    (void)co_await endpoint_.call(master(), std::move(mine), CallOptions{kAnswerTime});
+    (void)co_await endpoint_.call(Peer::at(master()), std::move(mine), CallOptions{kAnswerTime});
   }
   kept_ = true;
 }
 
-Peer KeyWatch::master() const {
-  const std::vector<Address> masters = keys_.used() ? keys_.masters() : settings_.masters;
-  return masters.empty() ? Peer() : Peer::at(masters[at_ % masters.size()]);
+std::vector<Address> KeyWatch::masters() const {
+  std::vector<Address> all = keys_.masters();
+  if (of_master_) {
+    std::erase_if(all, [&](const Address& one) { return keys_.keys_at(one) == std::vector{keys_.own().key}; });
+  }
+  const auto preferred = std::ranges::find(all, preferred_);
+  if (preferred != all.end()) std::ranges::rotate(all, preferred);
+  return all;
 }
 
-Task<> KeyWatch::ask(std::uint32_t wait_ms) {
-  Peer master = this->master();
+Address KeyWatch::master() const {
+  const std::vector<Address> all = masters();
+  return all.empty() ? Address() : all[failures_ % all.size()];
+}
+
+Task<> KeyWatch::ask(Address master, std::uint32_t wait_ms, Duration delay) {
   if (master.empty()) co_await fail(Code::unreachable, "no master is known");
-  WatchKeys question{revision_, wait_ms};
+  if (delay > Duration::zero()) co_await endpoint_.executor().sleep(delay);
+  const WatchKeys question{revision_, wait_ms};
   CallOptions options;
   options.deadline = kAnswerTime + std::chrono::milliseconds(wait_ms);
-  WatchKeys::Reply news = co_await endpoint_.call(std::move(master), std::move(question), options);
-  if (news.revision == revision_) co_return;
-  std::vector<Keyring::Known> known;
-  std::vector<KnownMaster> leaders;
-  for (KeyInfo& one : news.keys) {
-    for (const Address& address : one.addresses) {
-      if (one.role == kMaster) leaders.push_back({address, one.key});
-    }
-    Identity identity{one.key, std::move(one.name), static_cast<Role>(one.role), std::move(one.node),
-                      std::move(one.path)};
-    known.push_back({std::move(identity), std::move(one.addresses)});
-  }
+  const WatchKeys::Reply news = co_await endpoint_.call(Peer::at(master), question, options);
+  if (news.revision == question.revision || news.revision == revision_) co_return;
+  if (of_master_ && news.version == 0) co_await fail(Code::unavailable, "the list of {} has no version", master);
   // Without a master this process could never ask again.
-  if (leaders.empty()) co_await fail(Code::unavailable, "a master has no list of keys yet");
-  revision_ = news.revision;
+  if (std::ranges::none_of(news.keys, [](const KeyInfo& one) { return one.role == kMaster && !one.addresses.empty(); }))
+    co_await fail(Code::unavailable, "a master has no list of keys yet");
   const bool changes = keys_.open() || news.open;
-  keys_.set(std::move(known), news.open);
-  if (std::exchange(masters_, leaders) != leaders || changes) kept_ = false;
+  if (!keys_.update(known_keys(news.keys), news.open, news.version))
+    co_await fail(Code::unavailable, "the master at {} has an outdated list of keys", master);
+  revision_ = news.revision;
+  if (std::exchange(masters_, keys_.known_masters()) != keys_.known_masters() || changes) kept_ = false;
+}
+
+Task<> KeyWatch::ask_around() {
+  std::vector<Address> all = masters();
+  if (all.empty()) co_return;
+  if (MUTANT("key_watch_first_master")) all.resize(1);
+  Promise<void> done;
+  Future<void> ended = done.future();
+  std::size_t left = all.size();
+  TaskGroup asks;
+  for (const Address& one : all) {
+    const Duration delay = preferred_.empty() || one == preferred_ ? Duration::zero() : kHedge;
+    asks.spawn(ask(one, 0, delay), [&](const Result<>& answered) {
+      if (answered || --left == 0) done.set({});
+    });
+  }
+  co_await std::move(ended);
 }
 
 bool KeyWatch::refresh() {
   if (!asking_.empty()) return true;
   const Instant now = endpoint_.executor().now();
   if (asked_ != Instant{} && now < asked_ + kAgain) return false;
-  asking_.spawn(ask(0), [this](const Result<>& asked) {
-    asked_ = endpoint_.executor().now();
-    if (!asked) ++at_;
-  });
+  asking_.spawn(ask_around(), [this](const Result<>&) { asked_ = endpoint_.executor().now(); });
   return true;
 }
 

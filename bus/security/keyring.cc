@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/mutant.h"
+#include "bus/messages/keys.h"
+
 namespace gfs::bus {
 
 namespace {
@@ -15,7 +18,7 @@ constexpr unsigned kPortsAfter = 3;
 // From those ports to those for keys beside them.
 constexpr unsigned kPortsBeside = 5;
 
-constexpr std::size_t kLearnedMax = 256, kSharedMax = 4096;
+constexpr std::size_t kLearnedMax = 256, kSharedMax = 4096, kExpectedMax = 32;
 
 // Keys that are tried at an address that nobody has listed.
 constexpr std::size_t kLikelyMax = 16;
@@ -55,21 +58,64 @@ Keyring::Keyring(KeyPair own, std::vector<KnownMaster> masters, bool beside) : o
   beside_ = answers_beside_ = beside;
 }
 
+Keyring::Keyring(const KeyFile& file) : Keyring(file.pair, file.masters, file.beside) {
+  cluster_ = file.cluster;
+  version_ = file.version;
+}
+
+std::vector<Keyring::Known> known_keys(const std::vector<KeyInfo>& keys) {
+  std::vector<Keyring::Known> known;
+  known.reserve(keys.size());
+  for (const KeyInfo& one : keys)
+    known.push_back({{one.key, one.name, static_cast<Role>(one.role), one.node, one.path}, one.addresses});
+  return known;
+}
+
 void Keyring::set(std::vector<Known> all, bool open) {
-  auto next = std::make_shared<Table>();
-  for (Known& one : all) {
-    for (Address& address : one.addresses) next->at.emplace(std::move(address), one.identity.key);
-    const PublicKey key = one.identity.key;
-    if (!one.identity.node.empty()) next->of.emplace(one.identity.node, key);
-    next->keys.emplace(key, std::make_shared<const Identity>(std::move(one.identity)));
+  listed_ = std::move(all);
+  open_ = beside_ = answers_beside_ = open;
+  rebuild();
+}
+
+bool Keyring::update(std::vector<Known> all, bool open, std::uint64_t version) {
+  if (version != 0 && version < listed_version_) return false;
+  if (version != 0 && version < version_ && !MUTANT("own_key_list_only")) {
+    const auto is_master = [](const Known& one) { return one.identity.role == kMaster; };
+    std::erase_if(all, [&](const Known& one) { return is_master(one) && !find(one.identity.key); });
+    std::ranges::copy_if(listed_, std::back_inserter(all), is_master);
   }
+  if (version >= endorsed_.version) endorsed_ = {};
+  listed_version_ = std::max(listed_version_, version);
+  version_ = std::max(version_, version);
+  set(std::move(all), open);
+  return true;
+}
+
+void Keyring::trust(const Endorsement& endorsement) {
+  if (endorsement.version <= endorsed_.version) return;
+  endorsed_ = endorsement;
+  rebuild();
+}
+
+void Keyring::rebuild() {
+  auto next = std::make_shared<Table>();
+  for (const Known& one : listed_) {
+    const PublicKey key = one.identity.key;
+    for (const Address& address : one.addresses) {
+      const auto [first, last] = next->at.equal_range(address);
+      if (std::none_of(first, last, [&](const auto& any) { return any.second == key; })) next->at.emplace(address, key);
+    }
+    const bool fresh = next->keys.emplace(key, std::make_shared<const Identity>(one.identity)).second;
+    if (fresh && !one.identity.node.empty()) next->of.emplace(one.identity.node, key);
+  }
+  for (const PublicKey& key : endorsed_.masters)
+    next->keys.emplace(key, std::make_shared<const Identity>(Identity{key, "master", kMaster, {}}));
   std::shared_ptr<const Table> before;
   {
     const std::lock_guard lock(mutex_);
     before = std::exchange(table_, next);
   }
   ++generation_;
-  open_ = beside_ = answers_beside_ = open;
   // Guests come and go, and have no connection that matters.
   const bool gone = before && std::ranges::any_of(before->keys, [&](const auto& one) {
                       return one.second->role != kGuest && !next->keys.contains(one.first);
@@ -148,7 +194,43 @@ std::vector<Address> Keyring::masters() const {
     });
     if (!other_port) add(address, key);
   }
+  for (const Address& one : expected_) {
+    if (std::ranges::find(all, one) == all.end()) all.push_back(one);
+  }
   return all;
+}
+
+std::vector<KnownMaster> Keyring::known_masters() const {
+  std::vector<KnownMaster> all;
+  for (const Known& one : listed_) {
+    if (one.identity.role != kMaster) continue;
+    for (const Address& address : one.addresses) {
+      KnownMaster master{address, one.identity.key};
+      if (std::ranges::find(all, master) == all.end()) all.push_back(std::move(master));
+    }
+  }
+  return all;
+}
+
+std::vector<PublicKey> Keyring::master_keys() const {
+  std::vector<PublicKey> all;
+  for (const auto& [key, identity] : table_->keys) {
+    if (identity->role == kMaster) all.push_back(key);
+  }
+  return all;
+}
+
+void Keyring::expect_master(const Address& address) {
+  if (!address.empty() && expected_.size() < kExpectedMax) expected_.insert(address);
+}
+
+bool Keyring::waits_for(const Address& address) const {
+  if (source_.busy && source_.busy(address)) return true;
+  return !knows(address) && !expected_.contains(address) && source_.refresh && source_.refresh();
+}
+
+void Keyring::note_stranger(const Address& address) const {
+  if (source_.stranger) source_.stranger(address);
 }
 
 std::vector<PublicKey> Keyring::listed_at(const Address& address) const {

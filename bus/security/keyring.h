@@ -14,14 +14,18 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "bus/security/endorsement.h"
 #include "bus/security/identity.h"
-#include "bus/security/token.h"
+#include "bus/security/key_file.h"
 
 namespace gfs::bus {
+
+struct KeyInfo;  // bus/messages/keys.h
 
 class Keyring {
  public:
@@ -34,8 +38,14 @@ class Keyring {
   // `masters`: until there is a list; none: the cluster may have no keys, and `own` waits until it has. `beside`: this
   // process was stopped while the cluster changed over, and hears later how things are.
   explicit Keyring(KeyPair own, std::vector<KnownMaster> masters = {}, bool beside = false);
+  explicit Keyring(const KeyFile& file);
 
   const KeyPair& own() const { return own_; }
+  // Nil: the keyring was not made from a key file, and cannot check endorsements.
+  ClusterId cluster() const { return cluster_; }
+  void set_cluster(ClusterId cluster) { cluster_ = cluster; }
+  // The newest version of the key list that this process, or its key file, has seen.
+  std::uint64_t version() const { return version_; }
 
   // Whether the cluster has keys.
   bool used() const { return !table_->keys.empty(); }
@@ -45,6 +55,11 @@ class Keyring {
 
   // Who may connect from now on, and whether others may, too.
   void set(std::vector<Known> all, bool open = false);
+  // The same for a list with a version (0: from a master of 0.1.0). Returns false, and changes nothing, if this process
+  // already has a newer list. A list that is only older than the key file does not change which masters are trusted.
+  bool update(std::vector<Known> all, bool open, std::uint64_t version);
+  // Trusts these masters, too, until there is a list that is at least as new. The caller has checked the chain.
+  void trust(const Endorsement& endorsement);
   // Called after set() and learn(). `revoked`: a key has gone.
   using ObserverId = std::uint64_t;
   ObserverId on_change(std::function<void(bool revoked)> observer);
@@ -63,6 +78,11 @@ class Keyring {
 
   // Where masters answer.
   std::vector<Address> masters() const;
+  // The masters of the last list, for a key file.
+  std::vector<KnownMaster> known_masters() const;
+  std::vector<PublicKey> master_keys() const;
+  // A master may answer at this address, although no list names it.
+  void expect_master(const Address& address);
   // The keys that may answer at an address, the likeliest one last: those that are known to, or those of all masters and
   // shadows, which may have names that nobody has listed.
   std::vector<PublicKey> keys_at(const Address& address) const;
@@ -72,9 +92,17 @@ class Keyring {
   // Where keys were taken last, and are tried first.
   bool answers_beside() const { return answers_beside_; }
   void learn_beside(bool beside);
-  // Gets the servers' keys anew, for an address that is not known. False: it cannot, or has just done so.
-  void on_missing(std::function<bool()> refresh) { refresh_ = std::move(refresh); }
-  bool refresh() const { return refresh_ && refresh_(); }
+
+  // How the process learns keys that it lacks.
+  struct Source {
+    std::function<bool()> refresh;                 // fetches the list again. False: it cannot, or has just done so
+    std::function<void(const Address&)> stranger;  // none of the expected keys answers there
+    std::function<bool(const Address&)> busy;      // the key of this address is being looked up
+  };
+  void set_source(Source source) { source_ = std::move(source); }
+  // For buses: whether a dial should wait, as the key of this address is being fetched.
+  bool waits_for(const Address& address) const;
+  void note_stranger(const Address& address) const;
 
  private:
   struct Table {
@@ -86,8 +114,15 @@ class Keyring {
   // Those that are listed, and the one that answered last comes last.
   std::vector<PublicKey> listed_at(const Address& address) const;
   void tell(bool revoked);
+  // Makes the table from listed_ and endorsed_.
+  void rebuild();
 
   const KeyPair own_;
+  ClusterId cluster_;
+  std::uint64_t version_ = 0, listed_version_ = 0;  // the latter: of the last complete list
+  std::vector<Known> listed_;
+  Endorsement endorsed_;
+  std::set<Address> expected_;
   mutable std::mutex mutex_;  // of table_
   std::shared_ptr<const Table> table_;
   std::uint64_t generation_ = 0;
@@ -96,8 +131,11 @@ class Keyring {
   std::map<PublicKey, Secret> shared_;
   std::map<ObserverId, std::function<void(bool)>> observers_;
   ObserverId last_observer_ = 0;
-  std::function<bool()> refresh_;
+  Source source_;
 };
+
+// Each one as a key that is accepted.
+std::vector<Keyring::Known> known_keys(const std::vector<KeyInfo>& keys);
 
 // The control addresses that this one may belong to: "tcp://pi1:7503" to that with port 7500, "ipc://a.data" to "ipc://a".
 std::vector<Address> controls_of(const Address& address);

@@ -31,6 +31,7 @@ constexpr std::size_t kCopyPayloadBelow = 8192;
 ZmqBus::ZmqBus(EventLoop& loop, Random& random, BusLimits limits, NameService& names)
     : loop_(loop),
       random_(random),
+      names_(names),
       limits_(limits),
       hosts_(loop, names),
       poller_(loop),
@@ -66,6 +67,7 @@ Result<ListenAt> ZmqBus::listen(const ListenAt& at) {
   SocketOptions data{.frame_max = limits_.frame_max,
                      .messages_max = limits_.data_queue_max,
                      .slow_frames = at.data.starts_with("tcp://")};
+  control.handshake = data.handshake = limits_.handshake;
   if (guards(at.control)) control.own = &keys_->own(), control.domain = door_->domain();
   if (guards(at.data)) data.own = &keys_->own(), data.domain = door_->domain();
   Result<Address> opened =
@@ -266,7 +268,7 @@ ConnectionPool ZmqBus::pool() const {
 
 void ZmqBus::on_link_up(ZmqLink& link) {
   resting_.erase(link.address());
-  shut_.erase(link.address());
+  refusals_.connected(link.address());
   ++counters_.connections;
 }
 
@@ -288,7 +290,8 @@ void ZmqBus::on_link_down(ZmqLink& link, const LinkLoss& loss) {
   if (found != links(link.kind()).end() && found->second.get() == &link) links(link.kind()).erase(found);
   if (loss.never_connected) resting_[address] = loop_.now() + random_.jitter(kRest);
   log::write_limited(log::Level::debug, "link_lost", {{"peer", address}, {"reason", loss.reason}});
-  if (receiver_ != nullptr && link.used()) receiver_->on_link_lost(Peer::at(address), judge(address, loss));
+  if (receiver_ != nullptr && link.used())
+    receiver_->on_link_lost(Peer::at(address), refusals_.judge(address, loss, keys_, loop_.now()));
 }
 
 void ZmqBus::sweep() {

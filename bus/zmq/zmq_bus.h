@@ -31,6 +31,7 @@
 #include "bus/bus.h"
 #include "bus/names/host_cache.h"
 #include "bus/security/keyring.h"
+#include "bus/security/refusals.h"
 #include "bus/zmq/keys/zap_door.h"
 #include "bus/zmq/zmq_link.h"
 #include "bus/zmq/zmq_poller.h"
@@ -64,6 +65,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   BusCounters counters() const override { return counters_; }
   ConnectionPool pool() const override;
   Ends ends(const Address& to) const override;
+  std::unique_ptr<Bus> sibling(Keyring& keys, BusLimits limits) override;
 
   // Whether the owner of a known key is connected there, at its control or data address. If not, this node begins to
   // connect, at most every few seconds; nobody is told if that fails.
@@ -79,11 +81,6 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
     bool picks = false;  // a prefix is longer than what was subscribed to
     InprocRegistry::ObserverId observer = 0;
     std::shared_ptr<ZmqSocket> handshakes;  // with keys: ZeroMQ gives up after one that has failed
-  };
-
-  // How long an address has turned this process away, again and again.
-  struct Shut {
-    Instant first, last;
   };
 
   // Whose connection it is, in a cluster with keys.
@@ -115,8 +112,6 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   void follow_publishers();
   Result<> watch_handshakes(const Address& publisher, Subscription& subscription, ZmqSocket& socket);
   void close_revoked();
-  // Says so if the key is refused again and again.
-  LinkLoss judge(const Address& address, LinkLoss loss);
   Result<> open_events();
   Address event_address(const Address& publisher);
   void publish_again();
@@ -144,6 +139,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   // Set once.
   EventLoop& loop_;
   Random& random_;
+  NameService& names_;
   const BusLimits limits_;
   Receiver* receiver_ = nullptr;
   Keyring* keys_ = nullptr;  // the cluster has none
@@ -163,7 +159,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Links pushes_;
   std::unordered_map<std::string, std::shared_ptr<LentBytes>> lent_;  // large answers on their way, by route
   std::map<Address, Instant> tried_;                                  // by reaches(): not again before this time
-  std::map<Address, Shut> shut_;        // since when it lets this process's key in no more
+  Refusals refusals_;
   std::map<Address, Instant> resting_;  // a dial has just failed: no other one before this time
   std::map<Address, Subscription> subscriptions_;
   std::set<std::string> subscribed_;  // prefixes that have a subscriber here

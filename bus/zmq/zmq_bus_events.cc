@@ -31,6 +31,7 @@ constexpr Duration kAgain = 1s;  // after an error of this machine
 
 Result<> ZmqBus::open_events() {
   SocketOptions events{.frame_max = kTopicMax + kCommandName, .messages_max = limits_.event_queue_max};
+  events.handshake = limits_.handshake;
   if (guards(listening_.events)) events.own = &keys_->own(), events.domain = event_door_->domain();
   Result<Address> opened = open_listener(xpub_, zmq::socket_type::xpub, listening_.events, events,
                                          [this](const Parts& p) { on_subscribed(p); });
@@ -98,6 +99,7 @@ Result<> ZmqBus::connect_subscription(const Address& publisher, Subscription& su
   auto receiver =
       std::make_shared<ZmqReceiver>(poller_, [this, publisher](const Parts& parts) { on_published(publisher, parts); });
   SocketOptions options{.frame_max = std::max(limits_.frame_max, kTopicMax), .messages_max = limits_.event_queue_max};
+  options.handshake = limits_.handshake;
   subscription.key = key_of(publisher);
   const bool waits = guards(publisher) && subscription.key.nil();
   if (guards(publisher) && !waits) options.own = &keys_->own(), options.peer = subscription.key;

@@ -70,6 +70,11 @@ Result<> ZmqDialler::next() {
   return owner_.connect_to(with_host(address_, number_));
 }
 
+void ZmqDialler::reached() {
+  reached_ = true;
+  set_timer(kDialTime);
+}
+
 void ZmqDialler::succeeded() {
   stop();
   if (!host_.empty()) hosts_.note_connected(host_, number_);
@@ -99,6 +104,7 @@ void ZmqDialler::give_up(std::string why) {
 
 void ZmqDialler::on_time() {
   if (asking_) return give_up(fmt::format("unknown host {}: no name server has answered within 2 s", host_));
+  if (reached_ && owner_.handshake_moves()) return set_timer(kDialTime);
   give_up(reached_ ? "no handshake within 2 s" : "no answer within 2 s");
 }
 

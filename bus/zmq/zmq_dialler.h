@@ -3,7 +3,8 @@
 //   tcp://pi1.lan:7500 ──► HostCache ──► tcp://192.168.1.7:7500 ──► tcp://[fd00::7]:7500 ──► given up, with the reason
 //
 // ZeroMQ would ask for names on its I/O thread, which carries every connection of the process. So it gets numbers only,
-// one at a time. All of them share the two seconds that a peer has to answer.
+// one at a time. All of them share the two seconds that a peer has to answer. A handshake gets more time for as long as
+// the peer takes part in it.
 //
 // Owned by ZmqLink; the loop's thread.
 #pragma once
@@ -24,6 +25,8 @@ class ZmqDialler {
     virtual Result<> connect_to(const Address& address) = 0;
     // No address takes the connection. Never called inside start().
     virtual void on_not_dialled(std::string why) = 0;
+    // Whether the peer has sent bytes since the last call, and the handshake is still within its limit.
+    virtual bool handshake_moves() = 0;
 
    protected:
     ~Owner() = default;
@@ -37,7 +40,7 @@ class ZmqDialler {
 
   // The owner tells how the attempt goes: the transport is connected; the handshake succeeded; the attempt failed, and
   // its sockets are closed. `why` is empty if ZeroMQ does not say.
-  void reached() { reached_ = true; }
+  void reached();
   bool is_reached() const { return reached_; }
   void succeeded();
   void failed(std::string why = {});

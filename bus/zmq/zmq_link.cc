@@ -21,6 +21,9 @@ constexpr std::size_t kLastMessages = 100000;
 // Between two looks whether the key of an address has become known.
 constexpr Duration kKeyWait = 10ms;
 
+// Nodes of 0.1.0 close a connection whose handshake has taken 1.5 s.
+constexpr Duration kSlowHandshake = 1400ms;
+
 // The kernel counts silence in steps of a few milliseconds.
 constexpr Duration kLookError = 20ms;
 
@@ -94,7 +97,7 @@ Result<> ZmqLink::dial() {
     state_ = State::dialling;
     return dial_inproc();
   }
-  if (keys_ != nullptr && !keys_->knows(address_) && keys_->refresh()) {
+  if (keys_ != nullptr && keys_->waits_for(address_)) {
     set_timer(poller_.loop().now() + kKeyWait, &ZmqLink::on_rest_over);
     return {};
   }
@@ -118,6 +121,7 @@ void ZmqLink::on_not_dialled(std::string why) {
 Result<> ZmqLink::open_socket() {
   SocketOptions options{
       .frame_max = limits_.frame_max, .messages_max = queue_max(), .slow_frames = address_.starts_with("tcp://")};
+  options.handshake = limits_.handshake;
   if (!peer_.nil()) {
     options.own = &keys_->own();
     options.peer = peer_;
@@ -306,11 +310,23 @@ void ZmqLink::read_events() {
   }
 }
 
+bool ZmqLink::handshake_moves() {
+  const std::optional<TcpTraffic> tcp = tcp_traffic(descriptor_);
+  if (!tcp || poller_.loop().now() > reached_at_ + limits_.handshake) return false;
+  return std::exchange(handshake_come_, tcp->come) < tcp->come;
+}
+
+std::string ZmqLink::closed_early() const {
+  const Duration took = poller_.loop().now() - reached_at_;
+  if (took < kSlowHandshake) return fmt::format("the connection was {}", kClosedEarly);
+  return fmt::format("{}: the connection was closed after {} ms (handshake_timeout)", kHandshakeSlow, to_ms(took));
+}
+
 std::string ZmqLink::refusal(int event, int value) const {
   if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return std::string(kKeyRefused);
   if (event != ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL || value != ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) {
     // Whoever lacks the secret half of the expected key, or expects one, closes the connection without a word.
-    return fmt::format("the connection was {}", kClosedEarly);
+    return closed_early();
   }
   return fmt::format("{}: the cluster there has {}", kNotLetIn, keys_ == nullptr ? "keys" : "no keys");
 }
@@ -318,6 +334,8 @@ std::string ZmqLink::refusal(int event, int value) const {
 void ZmqLink::on_event(int event, int value) {
   switch (event) {
     case ZMQ_EVENT_CONNECTED:
+      reached_at_ = poller_.loop().now();
+      handshake_come_ = 0;
       dialler_.reached();
       return;
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
@@ -326,7 +344,8 @@ void ZmqLink::on_event(int event, int value) {
     case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
     case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
-      if (!others_.empty() && dial_with_next_key()) return;
+      // A peer that refuses this key has already proved its own.
+      if (event != ZMQ_EVENT_HANDSHAKE_FAILED_AUTH && !others_.empty() && dial_with_next_key()) return;
       close_sockets();
       dialler_.failed(refusal(event, value));
       return;
@@ -343,7 +362,7 @@ void ZmqLink::on_event(int event, int value) {
     return;  // it has another key
   } else {
     close_sockets();
-    dialler_.failed();
+    dialler_.failed(dialler_.is_reached() ? closed_early() : std::string());
   }
 }
 

@@ -81,6 +81,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Result<> dial_inproc();
   Result<> connect_to(const Address& address) override;
   void on_not_dialled(std::string why) override;
+  bool handshake_moves() override;
+  std::string closed_early() const;
   Result<> open_socket();
   void close_sockets();
   void connected();
@@ -113,6 +115,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   bool beside_ = false;                 // it dials the port for keys beside the other one, ...
   std::optional<std::string> why_not_;  // ... or, if that has failed for this reason, the port itself, or the other way
   Address dialled_;
+  Instant reached_at_;                // when the transport was connected
+  std::uint64_t handshake_come_ = 0;  // bytes, at the last call of handshake_moves()
   Instant last_used_;
   const std::uint64_t number_;      // of all connections of the process
   int descriptor_ = -1;             // of the tcp connection; ZeroMQ's

@@ -21,9 +21,6 @@ constexpr Duration kLinger = 1s;
 
 constexpr int kLocalKernelBuffer = 2 << 20;
 
-// In ms. A connection that says nothing holds a descriptor for so long.
-constexpr int kHandshakeTime = 1500;
-
 constexpr int kMonitoredEvents = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED |
                                  ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
                                  ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
@@ -83,7 +80,6 @@ Error error_of(const zmq::error_t& error, std::string_view doing) {
 void set_keys(zmq::socket_t& socket, const SocketOptions& options) {
   namespace option = zmq::sockopt;
   const auto raw = [](const auto& key) { return zmq::buffer(key.bytes.data(), key.bytes.size()); };
-  socket.set(option::handshake_ivl, kHandshakeTime);
   socket.set(option::curve_secretkey, raw(options.own->secret));
   if (options.peer.nil()) {
     socket.set(option::curve_server, true);
@@ -102,7 +98,7 @@ void set_options(zmq::socket_t& socket, zmq::socket_type type, const SocketOptio
   socket.set(option::sndhwm, messages);
   socket.set(option::rcvhwm, messages);
   if (type != socket_type::pair) {
-    socket.set(option::handshake_ivl, 3000);
+    socket.set(option::handshake_ivl, static_cast<int>(to_ms(options.handshake)));
     socket.set(option::heartbeat_ivl, static_cast<int>(to_ms(kPingEvery)));
     const Duration patience = options.slow_frames ? kFrameTime : kPongWait;
     socket.set(option::heartbeat_timeout, static_cast<int>(to_ms(patience)));

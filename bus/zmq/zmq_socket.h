@@ -68,6 +68,7 @@ struct SocketOptions {
   const KeyPair* own = nullptr;
   PublicKey peer = {};
   std::string domain = {};
+  Duration handshake = BusLimits().handshake;  // a peer that says nothing holds a descriptor for so long
 };
 
 // Bytes of this process that ZeroMQ holds uncopied, on their way out. ZeroMQ's own limits count messages, not bytes.

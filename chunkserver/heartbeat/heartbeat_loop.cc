@@ -11,7 +11,6 @@ namespace gfs::chunkserver {
 
 namespace {
 
-constexpr Duration kCallTime = 3s;
 constexpr Duration kRetryMax = 2s;
 constexpr std::size_t kDamagesMax = 4096;
 constexpr std::size_t kReasonMax = 256;
@@ -44,6 +43,18 @@ Task<T> HeartbeatLoop::unless_taken_over(Task<T> task) {
   } else {
     co_return co_await std::move(future);
   }
+}
+
+template <class M>
+Task<typename M::Reply> HeartbeatLoop::call(M ask) {
+  const Instant sent = endpoint_.executor().now();
+  const bus::CallOptions options{call_time_.get()};
+  Result<typename M::Reply> reply = co_await endpoint_.call(master(), std::move(ask), options).outcome();
+  if (reply) call_time_.answered(endpoint_.executor().now() - sent);
+  // A page of the report costs the master as little as a heartbeat.
+  if (reply && std::is_same_v<M, bus::ReportChunks>) beat_time_.answered(endpoint_.executor().now() - sent);
+  if (!reply && reply.error().code == Code::deadline) call_time_.expired();
+  co_return std::move(reply);
 }
 
 Task<> HeartbeatLoop::run() {
@@ -93,7 +104,7 @@ Task<bus::AskLogSeen::Reply> HeartbeatLoop::log_seen(bus::AskLogSeen ask, bus::C
   const bus::Peer leader = master();
   bus::Hello hello{"gfs-chunkserver " GFS_VERSION};
   bus::CallOptions options;
-  options.deadline = std::max<Duration>((caller.deadline - endpoint_.executor().now()) / 2, 1ms);
+  options.deadline = std::clamp<Duration>((caller.deadline - endpoint_.executor().now()) / 2, 1ms, beat_time_.get());
   Result<bus::Hello::Reply> said = co_await endpoint_.call(leader, std::move(hello), options).outcome();
   if (said && said->cluster == identity_.cluster) {
     reply.master = leader.address;
@@ -123,9 +134,7 @@ Task<> HeartbeatLoop::join() {
 Task<> HeartbeatLoop::say_hello() {
   bus::Hello hello;
   hello.program = "gfs-chunkserver " GFS_VERSION;
-  bus::CallOptions options;
-  options.deadline = kCallTime;
-  Result<bus::Hello::Reply> reply = co_await endpoint_.call(master(), std::move(hello), options).outcome();
+  Result<bus::Hello::Reply> reply = co_await call(std::move(hello)).outcome();
   if (!reply && reply.error().code == Code::wrong_cluster) {
     co_await fail(Code::wrong_cluster, "this directory belongs to cluster {}: {} says: {}", identity_.cluster,
                   settings_.masters[at_], reply.error().message);
@@ -180,10 +189,8 @@ Task<> HeartbeatLoop::register_here() {
   told_ = host();
   bus::RegisterServer ask = registration();
   std::vector<bus::DiskProgress> asked = ask.progress;
-  bus::CallOptions options;
-  options.deadline = kCallTime;
   const Instant sent = endpoint_.executor().now();
-  Result<bus::RegisterServer::Reply> answered = co_await endpoint_.call(master(), std::move(ask), options).outcome();
+  Result<bus::RegisterServer::Reply> answered = co_await call(std::move(ask)).outcome();
   // A late registration of an earlier process may have ended this session. The master accepts only a new one then.
   if (!answered && answered.error().code == Code::refused) session_.begin_anew(SessionId::random(endpoint_.random()));
   bus::RegisterServer::Reply reply = co_await std::move(answered);
@@ -226,9 +233,7 @@ Task<> HeartbeatLoop::report_chunks() {
       page.chunks.push_back({chunk.handle, chunk.version, chunk.length, chunk.damaged, chunk.suspect, chunk.sealed});
     if (!held.empty()) after = held.back().handle;
     const bool last = page.last;
-    bus::CallOptions options;
-    options.deadline = kCallTime;
-    bus::ReportChunks::Reply reply = co_await endpoint_.call(master(), std::move(page), options);
+    bus::ReportChunks::Reply reply = co_await call(std::move(page));
     if (!reply.known)
       co_await fail(Code::unavailable, "the master at {} no longer knows this server", settings_.masters[at_]);
     if (last) co_return;
@@ -263,9 +268,7 @@ void HeartbeatLoop::queue(bus::ReportDamage damage) {
 Task<> HeartbeatLoop::report_damages() {
   while (!damages_.empty()) {
     bus::ReportDamage damage = damages_.front();
-    bus::CallOptions options;
-    options.deadline = kCallTime;
-    Result<bus::Done> sent = co_await endpoint_.call(master(), std::move(damage), options).outcome();
+    Result<bus::Done> sent = co_await call(std::move(damage)).outcome();
     if (!sent && sent.error().outcome() == Outcome::may_have_happened) co_return;
     if (!sent && sent.error().code == Code::unreachable) co_return;
     damages_.pop_front();
@@ -303,7 +306,7 @@ Task<bool> HeartbeatLoop::beat() {
   (void)co_await store_.measure_space().outcome();  // on failure the old figures stay
   bus::Heartbeat ask = heartbeat();
   bus::CallOptions options;
-  options.deadline = std::max<Duration>(interval_, 1s);  // one lost heartbeat must not make the next one late
+  options.deadline = std::max(interval_, beat_time_.get());  // one lost heartbeat must not make the next one late
   const Instant sent = endpoint_.executor().now();
   Task<bus::Heartbeat::Reply> asking = endpoint_.call(master(), std::move(ask), options);
   Result<bus::Heartbeat::Reply> reply = co_await unless_taken_over(std::move(asking)).outcome();
@@ -329,6 +332,8 @@ Task<bool> HeartbeatLoop::beat() {
     co_return false;
   }
   session_.answered(sent, lease_, endpoint_.executor().now());
+  beat_time_.answered(endpoint_.executor().now() - sent);
+  call_time_.answered(endpoint_.executor().now() - sent);
   heard(reply->now_ms);
   master_host_ = std::move(reply->host);
   learn(reply->masters);
@@ -353,6 +358,7 @@ Task<bool> HeartbeatLoop::beat() {
 }
 
 void HeartbeatLoop::heard(std::int64_t master_ms) {
+  if (on_leader) on_leader(leader());
   said_ = {master_ms, endpoint_.executor().now()};
   if (master_ms <= master_now()) return;
   master_ms_ = master_ms;
@@ -376,9 +382,7 @@ Task<Version> HeartbeatLoop::report_member(ChunkHandle handle, Version version, 
   ask.code = static_cast<std::uint16_t>(error.code);
   ask.confessed = by_itself;
   ask.reason = error.message.substr(0, kReasonMax);
-  bus::CallOptions options;
-  options.deadline = kCallTime;
-  Result<bus::AccuseMember::Reply> decided = co_await endpoint_.call(master(), std::move(ask), options).outcome();
+  Result<bus::AccuseMember::Reply> decided = co_await call(std::move(ask)).outcome();
   if (!decided) {
     log::write_limited(log::Level::warn, "member_not_reported",
                        {{"chunk", handle}, {"member", member}, {"reason", decided.error().text()}});
@@ -388,25 +392,19 @@ Task<Version> HeartbeatLoop::report_member(ChunkHandle handle, Version version, 
 
 Task<> HeartbeatLoop::report_sealed(ChunkHandle handle, Version version, std::uint64_t length) {
   bus::ChunkSealed report{identity_.server, session_.id(), handle, version, length};
-  bus::CallOptions options;
-  options.deadline = kCallTime;
-  (void)co_await endpoint_.call(master(), std::move(report), options);
+  (void)co_await call(std::move(report));
 }
 
 Task<bus::ReportWritten::Reply> HeartbeatLoop::report_written(std::vector<bus::ReportWritten::Written> chunks) {
   if (!registered_) co_await fail(Code::unavailable, "no master has registered this server");
   bus::ReportWritten report{identity_.server, session_.id(), std::move(chunks)};
-  bus::CallOptions options;
-  options.deadline = kCallTime;
-  co_return co_await endpoint_.call(master(), std::move(report), options);
+  co_return co_await call(std::move(report));
 }
 
 Task<bus::FindChunk::Reply> HeartbeatLoop::find_chunk(ChunkHandle handle) {
   if (!registered_) co_await fail(Code::unavailable, "no master has registered this server");
   bus::FindChunk ask{handle};
-  bus::CallOptions options;
-  options.deadline = kCallTime;
-  co_return co_await endpoint_.call(master(), std::move(ask), options);
+  co_return co_await call(std::move(ask));
 }
 
 void HeartbeatLoop::move_on() { at_ = (at_ + 1) % settings_.masters.size(); }

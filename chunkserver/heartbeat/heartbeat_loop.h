@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "bus/adaptive_timeout.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/cluster/chunkserver_master.h"
@@ -89,6 +90,8 @@ class HeartbeatLoop final : public MasterLink {
   // Where others reach this machine, as far as known.
   std::string host() const;
   std::function<void()> on_registered;
+  // Called when a master has answered as the leader.
+  std::function<void(const bus::Address&)> on_leader;
 
  private:
   Task<> join();
@@ -113,6 +116,9 @@ class HeartbeatLoop final : public MasterLink {
   // The task's result; cancelled if another master takes over meanwhile.
   template <class T>
   Task<T> unless_taken_over(Task<T> task);
+  // A call to the master, with a deadline that follows how long such calls take.
+  template <class M>
+  Task<typename M::Reply> call(M ask);
   void heard(std::int64_t master_ms);
   bus::Peer master() const { return bus::Peer::at(settings_.masters[at_]); }
 
@@ -138,6 +144,7 @@ class HeartbeatLoop final : public MasterLink {
   Duration lease_ = 60s;
   Duration interval_ = 1s;
   Instant last_beat_{};
+  bus::AdaptiveTimeout call_time_{3s, 12s}, beat_time_{1s, 4s};
   std::size_t page_ = 4096;
   std::deque<bus::ReportDamage> damages_;
   PeerLatencies latencies_;

@@ -11,7 +11,6 @@ namespace {
 
 constexpr std::size_t kMastersMax = 32;
 constexpr std::size_t kAddressMax = 256;
-constexpr Duration kAttendTime = 1s;
 
 }  // namespace
 
@@ -33,8 +32,10 @@ void HeartbeatLoop::turn_to(const bus::Address& address) {
 
 Task<> HeartbeatLoop::attend(bus::Address master) {
   bus::AttendMaster ask{registration(), heartbeat()};
+  // No leader has checked this process yet, so no master may take its session over. It still counts as a witness.
+  if (!ever_registered_) ask.server.session = {};
   bus::CallOptions options;
-  options.deadline = kAttendTime;
+  options.deadline = beat_time_.get();
   bus::AttendMaster::Reply reply = co_await endpoint_.call(bus::Peer::at(std::move(master)), std::move(ask), options);
   learn(reply.masters);
 }
@@ -42,7 +43,7 @@ Task<> HeartbeatLoop::attend(bus::Address master) {
 Task<> HeartbeatLoop::attend() {
   while (true) {
     co_await endpoint_.executor().sleep(interval_);
-    if (!ever_registered_) continue;
+    if (identity_.cluster.nil()) continue;
     std::vector<Task<>> all;
     for (std::size_t i = 0; i < settings_.masters.size(); ++i) {
       if (i != at_) all.push_back(attend(settings_.masters[i]));

@@ -10,7 +10,7 @@ namespace gfs::chunkserver {
 
 namespace {
 
-constexpr Duration kCallTime = 3s;
+constexpr Duration kCallTime = 6s;  // with the handshake, over a long link
 constexpr Duration kRetry = 1s;
 
 Task<> ask(bus::Endpoint& endpoint, bus::Address master, bus::Address address) {

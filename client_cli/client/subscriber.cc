@@ -18,12 +18,20 @@ Result<std::vector<bus::Event>> events_of(const bus::ReadEvents::Reply& reply) {
 // Finds the position of "now" once: a request that is repeated later must not begin at a later "now".
 Task<> Subscriber::begin() {
   if (begun_ || (subscription_.cursor.empty() && subscription_.from != bus::ReadFrom::now)) co_return;
+  if (subscription_.cursor.empty()) {
+    // Not from the list of cursors, which a key that is limited to a directory may not read.
+    bus::ReadEvents ask{bus::ReadFrom::now, {}, {}, subscription_.filter};
+    ask.wait_ms = 0;
+    const bus::ReadEvents::Reply now = co_await filesystem_.read_events(std::move(ask));
+    subscription_.from = bus::ReadFrom::position;
+    subscription_.after = now.next;
+    co_return;
+  }
   const bus::ListCursors::Reply cursors = co_await filesystem_.cursors();
   if (subscription_.from == bus::ReadFrom::now) {
     subscription_.from = bus::ReadFrom::position;
     subscription_.after = cursors.last;
   }
-  if (subscription_.cursor.empty()) co_return;
   bool there = false;
   for (const bus::ListCursors::Cursor& one : cursors.cursors) {
     if (one.name != subscription_.cursor) continue;

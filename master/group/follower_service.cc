@@ -6,6 +6,12 @@
 
 namespace gfs::master {
 
+namespace {
+
+constexpr Duration kBehindFor = 2s;  // longer than an election
+
+}  // namespace
+
 std::vector<std::string> addresses_of(const MasterState& state, const RaftDriver& group) {
   std::vector<std::string> all;
   const MasterId leader = group.raft().leader();
@@ -44,6 +50,7 @@ Task<bus::AttendMaster::Reply> FollowerService::attend(bus::AttendMaster ask, bu
     co_await fail(Code::not_allowed, "the key of {} does not speak for server {}", caller.sender->name,
                   ask.server.server);
   const Instant now = endpoint_->executor().now();
+  group_.note_visit(ask.server.server, ask.beat.seen);
   const auto known = state_.servers().find(ask.server.server);
   // The leader decides who may register, and at which address.
   const bool registered = known != state_.servers().end() && known->second.control == ask.server.control;
@@ -70,6 +77,8 @@ bool FollowerService::elsewhere(const bus::Peer& from, const bus::Envelope& head
   if (client && !header.seeks) error.code = Code::unavailable;
   if (leader.empty()) {
     error.message += ", and no leader is known yet";
+    if (const Result<> complete = group_.check_complete(kBehindFor); !complete)
+      error.message += ": " + complete.error().message;
   } else {
     error.why.push_back({leader, "leads the group"});
   }

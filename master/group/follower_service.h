@@ -18,7 +18,7 @@ namespace gfs::master {
 
 class FollowerService {
  public:
-  FollowerService(const MasterState& state, ServerTable& servers, const RaftDriver& group)
+  FollowerService(const MasterState& state, ServerTable& servers, RaftDriver& group)
       : state_(state), servers_(servers), group_(group) {}
 
   void serve(bus::Endpoint& endpoint);
@@ -33,7 +33,7 @@ class FollowerService {
 
   const MasterState& state_;
   ServerTable& servers_;
-  const RaftDriver& group_;
+  RaftDriver& group_;
   bus::Endpoint* endpoint_ = nullptr;
   bool led_ = false;
 };

@@ -5,6 +5,7 @@
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
 #include "bus/address.h"
+#include "bus/host_address.h"
 #include "master/state/group_members.h"
 
 namespace gfs::master {
@@ -12,7 +13,6 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kLook = 200ms;
-constexpr std::uint64_t kCaughtUp = 1000;  // entries that a new voter may lack
 constexpr Duration kTransferTime = 2s;
 constexpr Duration kChangeTime = 2s;  // how long a removal waits for another change
 constexpr Duration kSoon = 10ms;
@@ -116,28 +116,38 @@ Result<> MastersService::check_replaced(MasterId before) const {
 // refused: the others could not go on.
 Result<> MastersService::check_without(const bus::MasterInfo& gone) const {
   const std::size_t voters = group_.raft().members().voters.size() - (gone.learner ? 0 : 1);
-  const std::size_t answering = group_.answering(gone.id);
-  if (answering >= voters / 2 + 1) return {};
-  return fail(Code::refused, "without {} only {} of {} masters would answer, and the cluster would stop", gone.address,
-              answering, voters);
+  const std::size_t useful = group_.useful(gone.id);
+  if (useful >= voters / 2 + 1) return {};
+  return fail(Code::refused, "without {} only {} of {} masters would answer and keep up, and the cluster would stop",
+              gone.address, useful, voters);
+}
+
+std::string MastersService::needs(const std::set<std::string>& hosts) const {
+  std::size_t voters = 0, stopped = 0, left = 0;
+  for (const bus::MasterInfo& one : masters()) {
+    if (one.learner) continue;
+    ++voters;
+    const bool there = hosts.contains(std::string(bus::host_of(one.address)));
+    stopped += there ? 1 : 0;
+    left += !there && group_.keeps_up(one.id) ? 1 : 0;
+  }
+  if (voters == 1 || stopped == 0 || left > voters / 2) return {};
+  return fmt::format("a master runs there too, and only {} of {} masters would answer and keep up", left, voters);
 }
 
 Task<> MastersService::run() {
   while (true) {
     co_await endpoint_->executor().sleep(kLook);
-    const raft::Raft& raft = group_.raft();
-    if (raft.members().learners.empty() || changing_) continue;
+    if (state_.masters().empty() || changing_) continue;
     std::vector<bus::MasterInfo> all = masters();
-    for (bus::MasterInfo& one : all) {
-      const auto follower = raft.progress().find(one.id);
-      if (!one.learner || follower == raft.progress().end() || !group_.answers(one.id)) continue;
-      if (follower->second.match == 0 || follower->second.match + kCaughtUp < raft.last()) continue;
-      one.learner = false;
-      const bus::Address address = one.address;
-      Result<> done = co_await set(std::move(all)).outcome();
-      if (done) log::info("master_votes", {{"address", address}, {"voters", raft.members().voters.size()}});
-      break;
-    }
+    const auto learner = std::ranges::find_if(
+        all, [this](const bus::MasterInfo& one) { return one.learner && group_.caught_up(one.id); });
+    const bus::Address promoted = learner == all.end() ? bus::Address() : learner->address;
+    if (learner != all.end()) learner->learner = false;
+    if (all == state_.masters()) continue;
+    const Result<> done = co_await set(std::move(all)).outcome();
+    if (done && !promoted.empty())
+      log::info("master_votes", {{"address", promoted}, {"voters", group_.raft().members().voters.size()}});
   }
 }
 
@@ -194,16 +204,16 @@ Task<bus::TransferLead::Reply> MastersService::transfer(bus::TransferLead ask, b
   if (!ask.master.empty()) {
     const bus::MasterInfo asked = co_await find(ask.master);
     if (asked.id == group_.raft().self()) co_return bus::TransferLead::Reply{asked.address};
-    if (asked.learner || !group_.answers(asked.id))
+    if (asked.learner || !group_.keeps_up(asked.id))
       co_await fail(Code::refused, "{} cannot lead now: it {}", asked.address,
-                    asked.learner ? "has not caught up yet" : "does not answer");
+                    asked.learner || group_.answers(asked.id) ? "has not caught up yet" : "does not answer");
     heir = asked.id;
   }
   if (heir.value == 0) co_await fail(Code::refused, "there is no other master that could lead");
   const bus::Address address = group_.address_of(heir);
   co_await group_.hand_over(heir);
   // This master stops leading before the time is over, and with it this request: the next leader answers its repeat.
-  co_await endpoint_->executor().sleep(kTransferTime);
+  co_await endpoint_->executor().sleep(kTransferTime + group_.round());
   co_await fail(Code::unavailable, "{} did not take over in time; nothing has changed", address);
   co_return bus::TransferLead::Reply{};
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,8 +37,11 @@ class MastersService {
   // Called before a master joins: whether its key may speak for it. `before`: the member whose place it takes, or empty.
   using CheckKey = std::function<Task<>(bus::Caller, std::string node, bus::Address, std::string before)>;
   void on_joining(CheckKey check) { check_key_ = std::move(check); }
-  // Makes voters of learners that have caught up.
+  // Makes voters of learners that have caught up, and logs the addresses of masters that have moved.
   Task<> run();
+
+  // Why the group could not go on if these machines were stopped; empty: it could, or has no master there.
+  std::string needs(const std::set<std::string>& hosts) const;
 
   Task<bus::JoinMasters::Reply> join(bus::JoinMasters ask, bus::Caller caller);
   Task<bus::ListMasters::Reply> list(bus::ListMasters ask, bus::Caller caller);

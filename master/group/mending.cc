@@ -7,6 +7,7 @@
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "bus/codec/codec_instances.h"
+#include "master/group/text_file.h"
 
 GFS_CODEC(gfs::master::Mending);
 
@@ -35,15 +36,6 @@ Task<> remove_tree(Disk& disk, std::string path) {
   co_await disk.remove(path);
 }
 
-Task<> replace_file(Disk& disk, std::string path, std::string text) {
-  const std::string temporary = path + ".tmp";
-  std::shared_ptr<File> file = co_await disk.open(temporary, Disk::Mode::write);
-  co_await file->truncate(0);
-  co_await file->write_durably(0, Bytes::of(std::move(text)));
-  co_await disk.rename(temporary, path);
-  co_await disk.sync_directory("");
-}
-
 Task<> save(Disk& disk, const Mending& mending) {
   const Bytes what = bus::encode(mending);
   std::string text;
@@ -55,23 +47,13 @@ Task<> save(Disk& disk, const Mending& mending) {
 }  // namespace
 
 Task<std::vector<bus::Address>> load_masters(Disk& disk) {
-  std::vector<bus::Address> masters;
-  const bool there = co_await disk.exists(kMasters);
-  if (!there) co_return masters;
-  std::shared_ptr<File> file = co_await disk.open(kMasters, Disk::Mode::read);
-  const Bytes bytes = co_await file->read(0, kSizeMax);
-  for (std::string_view left = bytes.view(); !left.empty();) {
-    const std::size_t end = std::min(left.find('\n'), left.size());
-    if (left.substr(0, end).find("://") != left.npos) masters.emplace_back(left.substr(0, end));
-    left.remove_prefix(std::min(end + 1, left.size()));
-  }
+  std::vector<bus::Address> masters = co_await load_lines(disk, kMasters);
+  std::erase_if(masters, [](const bus::Address& one) { return !one.contains("://"); });
   co_return masters;
 }
 
 Task<> save_masters(Disk& disk, std::vector<bus::Address> masters) {
-  std::string text;
-  for (const bus::Address& one : masters) text += one + "\n";
-  co_await replace_file(disk, kMasters, std::move(text));
+  return save_lines(disk, kMasters, std::move(masters));
 }
 
 Task<std::optional<Mending>> load_mending(Disk& disk) {

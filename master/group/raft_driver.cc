@@ -15,6 +15,7 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kApplyAtOnce = 256;  // entries in one turn of the loop
+constexpr std::size_t kAddressMax = 256, kAddressesMax = 256;
 
 // A master that never had another one has this id in its group.
 MasterId founder_of(ClusterId cluster) {
@@ -109,6 +110,10 @@ void RaftDriver::turn() {
     group_.spawn(apply_committed());
   }
   if (raft_.has_lease(now())) parts_.endpoint.release_answers();
+  // Over a long link there is never a lease. An answer then waits for a round of heartbeats after its request.
+  if (phase_ == Phase::leading && raft_.leads() && raft_.term() == lead_term_ && !raft_.alone() &&
+      !MUTANT("answers_only_with_lease"))
+    parts_.endpoint.confirm_lead(raft_.confirmed(now()));
   if (timer_ == 0 && !raft_.alone()) timer_ = executor().after(settings_.raft.heartbeat / 3, [this] { tick(); });
   // Last: the journal may go on at once.
   const bool done = appending_ && phase_ == Phase::leading && raft_.leads() && raft_.term() == lead_term_ &&
@@ -118,7 +123,15 @@ void RaftDriver::turn() {
 
 void RaftDriver::tick() {
   timer_ = 0;
-  if (disk_full_) raft_.put_off_election(now());
+  if (stopped_) return;
+  watch_loop();
+  if (raft_.leader().value != 0 && raft_.settled()) working_term_ = raft_.term();
+  const std::uint64_t failed = std::max<std::uint64_t>(raft_.term() - working_term_, 1) - 1;
+  if (!MUTANT("fixed_election_timeout")) raft_.set_slack(timing_.slack(failed, now()));
+  const bool fit = !disk_full_ && surveyed_ && !witnesses_.ahead();
+  if (!fit) raft_.abstain(now());
+  watch_progress();
+  watch_servers();
   watch_disk();
   raft_.tick(now());
   turn();
@@ -166,6 +179,8 @@ void RaftDriver::send(const raft::Message& message, std::vector<std::uint32_t> s
   bus::GroupMessage out = packed(message);
   out.address = settings_.address;
   out.epoch = settings_.epoch;
+  out.servers = servers_heard_;
+  if (message.kind == raft::Message::Kind::ask_vote) out.stamp = now().time_since_epoch().count();
   out.sizes = std::move(sizes);
   out.payload = Bytes::of(std::move(entries));
   // Lost messages are sent again: the algorithm expects nothing else.
@@ -221,13 +236,7 @@ Task<> RaftDriver::send_older(MasterId to, std::uint64_t first) {
 Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   if (stopped_ || raft_.alone() || message.from == raft_.self()) co_return bus::Done{};
   if (message.epoch > settings_.epoch) {
-    Error error{Code::refused,
-                fmt::format("the other masters went on in log epoch {} without this one, which has {}: empty its "
-                            "directory and let it join again",
-                            message.epoch, settings_.epoch),
-                {}};
-    executor().cancel(end_);
-    end_ = executor().after(Duration::zero(), [this, error = std::move(error)] { callbacks_.fatal(error); });
+    note_epoch(message.epoch, "the master at " + message.address.substr(0, kAddressMax));
     co_return bus::Done{};
   }
   const std::optional<raft::Message> heard = unpacked(message);
@@ -238,13 +247,33 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
     answer.kind = raft::Message::Kind::vote;
     answer.from = raft_.self();
     answer.to = message.from;
-    addresses_[message.from] = message.address;
+    note_address(message.from, message.address);
     send(answer);
     co_return bus::Done{};
   }
-  if (!message.address.empty()) addresses_[message.from] = message.address;
+  note_address(message.from, message.address);
+  watch_loop();
+  measure(*heard);
+  if (const auto follower = followers_.find(message.from); follower != followers_.end())
+    follower->second.servers = message.servers;
   align();
+  const auto match = [&] {
+    return raft_.progress().contains(message.from) ? raft_.progress().at(message.from).match : 0;
+  };
+  const std::uint64_t matched = match();
   const raft::Raft::Range taken = raft_.receive(*heard, now());
+  if (raft_.leads() && raft_.progress().contains(message.from) && match() < matched) {
+    log::error("master_went_back",
+               {{"master", address_of(message.from)}, {"had", matched}, {"then", "it is reseeded"}});
+    followers_.erase(message.from);
+  }
+  if (raft_.diverged()) {
+    end_with({Code::refused,
+              "the logs of the group have diverged: the leader lacks committed entries that this master has. To keep "
+              "them, stop the other masters and start this one with --recover-alone; to drop them, empty its directory",
+              {}});
+    co_return bus::Done{};
+  }
   if (!taken.empty()) {
     while (tail_end() >= taken.first && !tail_.empty()) tail_.pop_back();
     std::size_t at = 0;
@@ -287,32 +316,11 @@ Task<> RaftDriver::apply_committed() {
   turn();
 }
 
-bool RaftDriver::answers(MasterId master) const {
-  if (master == raft_.self()) return true;
-  const auto follower = raft_.progress().find(master);
-  return follower != raft_.progress().end() && now() - follower->second.heard < 1s;
-}
-
-std::size_t RaftDriver::answering(MasterId without) const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(raft_.members().voters, [&](MasterId one) { return one != without && answers(one); }));
-}
-
-std::size_t RaftDriver::spare() const {
-  const std::size_t up = answering(), needed = raft_.members().majority();
-  return up > needed ? up - needed : 0;
-}
-
-MasterId RaftDriver::best_heir() const {
-  MasterId best;
-  std::uint64_t match = 0;
-  for (const auto& [id, follower] : raft_.progress()) {
-    const bool answers = now() - follower.heard < settings_.raft.election_max;
-    if (!raft_.members().votes(id) || !answers || (best.value != 0 && follower.match <= match)) continue;
-    best = id;
-    match = follower.match;
-  }
-  return best;
+void RaftDriver::note_address(MasterId master, const bus::Address& address) {
+  if (master == raft_.self() || !address.contains("://") || address.size() > kAddressMax) return;
+  if (addresses_.size() >= kAddressesMax)
+    std::erase_if(addresses_, [this](const auto& one) { return !raft_.members().has(one.first); });
+  addresses_[master] = address;
 }
 
 Result<> RaftDriver::hand_over(MasterId to) {

@@ -9,7 +9,7 @@
 //
 // A master alone writes its log first, and nothing else happens.
 //
-// A leader whose disk is full or slow hands over. A follower that is far behind fetches a checkpoint; then the master
+// A leader hands over if its disk is full or slow, or if most chunkservers cannot reach it. A follower that is far behind fetches a checkpoint; then the master
 // opens its directory anew.
 //
 // Owned by Master; lives on its loop.
@@ -31,10 +31,13 @@
 #include "bus/messages/cluster/shadow_master.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/events/event_log.h"
+#include "master/group/catch_up.h"
 #include "master/group/vote_file.h"
+#include "master/group/witnesses.h"
 #include "master/journal/log_entries.h"
 #include "master/journal/op_log.h"
 #include "master/raft/raft.h"
+#include "master/raft/timing.h"
 
 namespace gfs::master {
 
@@ -45,6 +48,8 @@ class RaftDriver final : public OpLog {
     std::uint64_t epoch = 1;
     bus::Address address;  // of this master, for the others
     raft::Settings raft;
+    Duration election_limit = 10s;  // however slow disks and links are
+    Duration servers_heard = 4s;    // a chunkserver that has been silent for longer cannot reach this master
   };
   // What the group's log is for. They outlive the driver.
   struct Parts {
@@ -56,6 +61,7 @@ class RaftDriver final : public OpLog {
     LogEntries& entries;
     CheckpointStore& checkpoints;
     EventLog& events;
+    Disk& disk;
   };
   struct Callbacks {
     std::function<void(bool leads)> lead;  // from its own turn of the loop; true: all that is committed is applied
@@ -80,6 +86,8 @@ class RaftDriver final : public OpLog {
 
   const raft::Raft& raft() const { return raft_; }
   bool leads() const { return phase_ == Phase::leading; }
+  // It takes no further part in the group: it is stopping, superseded or diverged.
+  bool stopped() const { return stopped_; }
   // Of another master; empty: not known.
   bus::Address address_of(MasterId master) const;
   bus::Address leader() const { return address_of(raft_.leader()); }
@@ -90,12 +98,35 @@ class RaftDriver final : public OpLog {
   Result<> hand_over(MasterId to);
   // Whether the master answered this leader lately.
   bool answers(MasterId master) const;
-  // Voters that answer, this one among them, and how many of those may fail before nothing can be committed.
-  std::size_t answering(MasterId without = {}) const;
+  // It answers, and takes entries as fast as they come. Only such a master can stand in for another.
+  bool keeps_up(MasterId master) const;
+  // For a learner: it keeps up, and has reached the end of the log.
+  bool caught_up(MasterId master) const;
+  // A voter answers and does not keep up, or a learner makes no progress.
+  bool any_lagging() const;
+  // Voters that keep up, this one among them, and how many of those may fail before nothing can be committed.
+  std::size_t useful(MasterId without = {}) const;
   std::size_t spare() const;
   // The voter that lacks least; 0: there is none that answers.
   MasterId best_heir() const;
   void note_checkpoint(std::uint64_t index);
+  // This master leads with a majority that answers, or has applied what its leader had committed a moment ago.
+  bool current() const;
+  // How long a message to another master and its answer may take, with a sync at each end.
+  Duration round() const { return timing_.round(now()); }
+
+  // What others say (GroupSurvey). This master stands for no election before allow_elections().
+  std::uint64_t epoch() const { return settings_.epoch; }
+  void allow_elections() { surveyed_ = true; }
+  void note_address(MasterId master, const bus::Address& address);
+  // If that epoch is newer, this master notes on its disk that it is superseded, and ends.
+  void note_epoch(std::uint64_t epoch, const std::string& witness);
+  void note_witness(ServerId server, const bus::LogPosition& seen);
+  // The same from a message that the server sent of its own accord.
+  void note_visit(ServerId server, const bus::LogPosition& seen);
+  const Witnesses& witnesses() const { return witnesses_; }
+  // refused: a chunkserver has seen entries that this log lacks, and has said so for at least `lasting`.
+  Result<> check_complete(Duration lasting = {}) const;
 
   Task<bus::Done> hear(bus::GroupMessage message, bus::Caller caller);
 
@@ -132,6 +163,15 @@ class RaftDriver final : public OpLog {
   bool may_apply() const;
   Task<> fetch(raft::Raft::Checkpoint wanted);
   void watch_disk();
+  void watch_servers();
+  void watch_progress();
+  // Notes whether this process has stalled since the last call.
+  void watch_loop();
+  void measure(const raft::Message& message);
+  void give_away(MasterId heir);
+  void end_with(Error error);
+  Task<> end_superseded(Error why);
+  Duration lag_max() const;
 
   const Parts parts_;
   Settings settings_;
@@ -139,6 +179,22 @@ class RaftDriver final : public OpLog {
 
   // State.
   raft::Raft raft_;
+  raft::Timing timing_{settings_.raft, settings_.election_limit};
+  Witnesses witnesses_{raft_, settings_.epoch, settings_.servers_heard};
+  std::uint64_t working_term_ = raft_.term();       // the last one in which the group had a working leader
+  Instant ran_{}, stalled_{};                       // when this loop last ran, and last resumed after a long stall
+  std::pair<std::uint64_t, Instant> leader_heard_;  // its term, and when
+  struct Follower {
+    CatchUp log;
+    std::uint32_t servers = 0;  // that it hears from
+  };
+  std::map<MasterId, Follower> followers_;  // while this master leads
+  std::optional<CatchUp> applied_;          // while it follows
+  std::uint32_t servers_heard_ = 0;
+  Instant servers_counted_{};
+  std::optional<Instant> cut_off_since_;  // a follower hears from far more chunkservers
+  std::optional<Instant> overtaken_;      // a follower has the entries that are being written here
+  bool surveyed_ = false;
   std::uint64_t tail_begin_ = 1;
   std::deque<std::string> tail_;                // the entries that are not applied yet
   std::map<MasterId, bus::Address> addresses_;  // as their messages say
@@ -155,5 +211,9 @@ class RaftDriver final : public OpLog {
   TimerId timer_ = 0, change_ = 0, end_ = 0;
   TaskGroup group_;
 };
+
+// A directory whose master has learned that it is superseded does not start again. refused: it is such a directory.
+Task<> check_not_superseded(Disk& disk);
+Task<> clear_superseded(Disk& disk);
 
 }  // namespace gfs::master

@@ -13,10 +13,8 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kSlowWrite = 500ms;    // a leader whose disk takes longer hands over, ...
-constexpr Duration kGiveAwayEvery = 10s;  // ... but not more often than this
 constexpr Duration kFullPause = 1s;
-constexpr Duration kFetchTime = 5s;
+constexpr Duration kFetchTime = 10s;
 constexpr Duration kFetchAgain = 500ms;
 
 }  // namespace
@@ -74,6 +72,7 @@ void RaftDriver::begin_write() {
   if (!next) return;
   writing_ = true;
   write_began_ = now();
+  overtaken_.reset();
   std::vector<Batch> batches;
   for (std::uint64_t index = next->first; index <= next->last; ++index) {
     const std::uint64_t term = raft_.log().term_at(index);
@@ -91,6 +90,7 @@ Task<> RaftDriver::write(raft::Raft::Write write, std::vector<Batch> batches) {
   if (write.vote) {
     GroupPlace place{raft_.self(), *write.vote, 0};
     done = co_await parts_.votes.save(settings_.cluster, place).outcome();
+    if (write_began_ >= stalled_) timing_.note_sync(now() - write_began_, now());
   }
   if (done && write.keep) done = co_await parts_.log.cut_after(*write.keep).outcome();
   for (Batch& batch : batches) {
@@ -130,21 +130,9 @@ Task<std::uint64_t> RaftDriver::sync_to_log(const std::vector<std::string>* ops)
   const Instant begun = now();
   const std::uint64_t last = co_await trace::within(trace::Span::child("disk.sync"), parts_.log.append(ops));
   counted.log_syncs.add(now() - begun);
+  if (begun >= stalled_) timing_.note_sync(now() - begun, now());
   counted.log_entries += ops->size();
   co_return last;
-}
-
-void RaftDriver::watch_disk() {
-  const bool slow = writing_ && now() - write_began_ > kSlowWrite;
-  if (!slow || !raft_.leads() || raft_.handing_over()) return;
-  if (gave_away_ && now() - *gave_away_ < kGiveAwayEvery) return;
-  const MasterId heir = best_heir();
-  if (heir.value == 0) return;
-  gave_away_ = now();
-  PROBE("a leader with a slow disk gave the leadership away");
-  log::warn("log_disk_slow", {{"ms", to_ms(now() - write_began_)}, {"then", "another master leads"}});
-  // It may lack entries that are only here: then it cannot take over, and the others elect one of them.
-  if (!raft_.hand_over(heir, now())) raft_.step_down(now());
 }
 
 Task<> RaftDriver::leave_alone(std::uint64_t checkpoint) {

@@ -12,6 +12,8 @@ namespace gfs::master::raft {
 namespace {
 
 constexpr Duration kLeaseMargin = 10ms;
+// No master is configured to stay loyal for less, so the lease holds also where settings differ.
+constexpr Duration kLoyalMin = Settings().election_min;
 constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 62;  // no group gets there, and sums do not overflow
 
 bool is_sound(const Message& message) {
@@ -63,8 +65,24 @@ Message Raft::message(Message::Kind kind, MasterId to) const {
 
 void Raft::wait_for_leader(Instant now) {
   const Duration spread = settings_.election_max - settings_.election_min;
-  patience_ = now + settings_.election_min +
+  patience_ = now + settings_.election_min + slack_.silence +
               Duration(static_cast<Duration::rep>(random_.unit() * static_cast<double>(spread.count())));
+}
+
+void Raft::wait_for_election(Instant now) {
+  wait_for_leader(now);
+  if (slack_.election > Duration::zero()) patience_ += random_.jitter(2 * slack_.election);
+}
+
+void Raft::abstain(Instant now) {
+  if (leads() || now < patience_) return;
+  follow(vote_.term, {}, now);
+  wait_for_leader(now);
+}
+
+void Raft::note_stall(Instant now) {
+  if (leads()) trusted_since_ = now;
+  patience_ = std::max(patience_, now + 2 * settings_.heartbeat);
 }
 
 bool Raft::hears_leader(Instant now) const { return leads() || now < heard_ + settings_.election_min; }
@@ -93,7 +111,7 @@ void Raft::tick(Instant now) {
   if (leads()) {
     if (alone_) return;
     if (!trusted_since_) trusted_since_ = now;
-    if (now - std::max(confirmed(now), *trusted_since_) > settings_.election_max) {
+    if (now - std::max(confirmed(now), *trusted_since_) > settings_.election_max + slack_.quorum) {
       PROBE("a leader that no majority heard stepped down");
       follow(vote_.term, {}, now);
       return;
@@ -111,7 +129,9 @@ void Raft::tick(Instant now) {
     return;
   }
   if (now < patience_) return;
-  wait_for_leader(now);
+  // Its vote has not even left yet; the time counts from the end of that write.
+  if (vote_ != vote_written_ && !MUTANT("fixed_election_timeout")) return;
+  wait_for_election(now);
   if (stands()) try_election(now);
 }
 
@@ -139,7 +159,7 @@ void Raft::campaign(bool handed, Instant now) {
   matched_ = 0;
   owes_ = false;
   votes_.clear();  // its own counts when it is on the disk
-  wait_for_leader(now);
+  wait_for_election(now);
   ask_votes(false, handed);
 }
 
@@ -193,7 +213,7 @@ bool Raft::yields_to(const Message& ask, Instant now) {
     role_ = Role::follower;
     votes_.clear();
   }
-  patience_ = std::max(patience_, now + settings_.election_min / 3);
+  patience_ = std::max(patience_, now + settings_.election_min / 3 + slack_.election);
   return true;
 }
 
@@ -210,6 +230,7 @@ void Raft::on_ask_vote(const Message& ask, Instant now) {
       std::pair(ask.log_term, ask.index) >= std::pair(log_.last_term(), log_.last()) || MUTANT("raft_any_log_wins");
   Message vote = message(Message::Kind::vote, ask.from);
   vote.trial = ask.trial;
+  vote.stamp = ask.stamp;
   if (ask.trial) {
     vote.granted = complete && ask.term > vote_.term && !hears_leader(now) && yields_to(ask, now);
     if (vote.granted) vote.term = ask.term;
@@ -220,7 +241,7 @@ void Raft::on_ask_vote(const Message& ask, Instant now) {
     vote.granted = complete && !loyal && (free || MUTANT("raft_votes_twice"));
     if (vote.granted) {
       vote_.given = ask.from;
-      wait_for_leader(now);
+      wait_for_election(now);
     }
   }
   out_.push_back(std::move(vote));
@@ -294,7 +315,7 @@ bool Raft::has_lease(Instant now) const {
   if (!leads() || !settled()) return false;
   if (alone_) return true;
   if (handed_ && !MUTANT("raft_lease_after_handover")) return false;
-  const Duration length = settings_.election_min * 100 / 101 - kLeaseMargin;
+  const Duration length = std::min(settings_.election_min, kLoyalMin) * 100 / 101 - kLeaseMargin;
   return now < confirmed(now) + length * (MUTANT("raft_long_lease") ? 10 : 1);
 }
 

@@ -12,6 +12,7 @@
 // * A master asks on trial before it stands for election, and nobody votes against a leader that he has just heard. So
 //   a master that was cut off deposes nobody when it returns.
 // * A leader that no majority has answered for `election_max` steps down.
+// * The owner lengthens these times on slow disks and links (Slack). The lease does not depend on that.
 // * The lease: until it ends no other leader can exist, by clocks that differ in speed by at most 1 %.
 // * Members change one voter at a time, and count from the moment at which the entry is in the log.
 // * A master that never had another member stays leader in its term, without an election.
@@ -47,6 +48,13 @@ struct Settings {
   bool operator==(const Settings&) const = default;
 };
 
+// What is added to the times of the settings, from measurements (timing.h).
+struct Slack {
+  Duration silence{};   // before a follower begins an election
+  Duration election{};  // for the messages and syncs of an election or a handover
+  Duration quorum{};    // before a leader that no majority answers steps down
+};
+
 enum class Role : std::uint8_t { follower, trying, candidate, leader };
 
 // What a master knows of a follower.
@@ -57,6 +65,7 @@ struct Progress {
   std::uint64_t next = 1;             // the next entry for it
   std::deque<std::uint64_t> flights;  // last entries of messages without an answer
   Instant heard{};                    // the leader's clock when it sent what the follower answered last
+  Instant matched{};                  // the leader's clock when `match` last rose
   bool operator==(const Progress&) const = default;
 };
 
@@ -105,8 +114,12 @@ class Raft {
   void step_down(Instant now);
   // The connection to this master broke: if it leads, nobody has to wait for it longer than its lease may last.
   void note_gone(MasterId master);
-  // No election for some time: this master could not write a log now.
-  void put_off_election(Instant now) { wait_for_leader(now); }
+  void set_slack(Slack slack) { slack_ = slack; }
+  // This process did not run for a while, so the silence of others means nothing yet: their messages may be queued.
+  void note_stall(Instant now);
+  // Called before each tick while this master could not write a log, or must not lead. A silent leader is still
+  // forgotten in time, so that clients are not sent to it.
+  void abstain(Instant now);
 
   // Nothing while a write is under way, or if there is nothing to write.
   std::optional<Write> next_write();
@@ -140,6 +153,8 @@ class Raft {
   const std::map<MasterId, Progress>& progress() const { return progress_; }
   bool handing_over() const { return heir_.value != 0; }
   bool alone() const { return alone_; }
+  // A leader has other entries than those that are committed here: a majority has lost part of its log.
+  bool diverged() const { return diverged_; }
   // What this master heard last of how far its leader had committed, and when. Never: Instant{}.
   struct Known {
     std::uint64_t commit = 0;
@@ -164,6 +179,8 @@ class Raft {
   void ask_votes(bool trial, bool handed);
   void count_votes(Instant now);
   void wait_for_leader(Instant now);
+  void wait_for_election(Instant now);
+  bool contradicts_commit(const Message& append) const;
 
   void on_ask_vote(const Message& message, Instant now);
   void on_vote(const Message& message, Instant now);
@@ -210,6 +227,8 @@ class Raft {
 
   // State: the group.
   Random random_;
+  Slack slack_;
+  bool diverged_ = false;
   Role role_ = Role::follower;
   MasterId leader_;
   std::uint64_t commit_ = 0;

@@ -78,7 +78,7 @@ Result<> Raft::hand_over(MasterId to, Instant now) {
   if (!members().votes(to) || heir == progress_.end())
     return fail(Code::invalid_argument, "only another voter can take the leadership over");
   heir_ = to;
-  heir_until_ = now + settings_.election_max;
+  heir_until_ = now + settings_.election_max + slack_.election;
   call_heir();
   return {};
 }
@@ -106,8 +106,9 @@ std::optional<Raft::Write> Raft::next_write() {
 void Raft::written(Instant now) {
   CHECK(flight_, "one write at a time");
   durable_ = flight_->last;
-  vote_written_ = flight_->vote;
+  const bool voted = std::exchange(vote_written_, flight_->vote) != flight_->vote;
   flight_.reset();
+  if (voted && !leads() && vote_.given.value != 0 && !MUTANT("fixed_election_timeout")) wait_for_election(now);
   if (role_ == Role::candidate && vote_written_ == vote_) {
     votes_[self_] = true;
     count_votes(now);
@@ -131,10 +132,18 @@ void Raft::tell_sure() {
   out_.push_back(std::move(answer));
 }
 
+bool Raft::contradicts_commit(const Message& ask) const {
+  const std::uint64_t last = std::min(ask.index + ask.count, commit_);
+  if (last < ask.index || last <= log_.base()) return false;
+  return log_.term_at(last) != (last == ask.index ? ask.log_term : ask.entries_term);
+}
+
 Raft::Range Raft::on_append(const Message& ask, Instant now) {
   const std::uint64_t end = ask.index + ask.count;
   const bool ordered = ask.entries_term >= ask.log_term && ask.entries_term <= ask.term;
   if (ask.count > 0 && !ordered) return {};
+  diverged_ = diverged_ || contradicts_commit(ask);
+  if (diverged_) return {};
   Message answer = message(Message::Kind::appended, ask.from);
   answer.stamp = ask.stamp;
   answer.at = ask.index;
@@ -179,6 +188,7 @@ void Raft::on_appended(const Message& answer, Instant now) {
   Progress& follower = found->second;
   follower.heard = std::max(follower.heard, std::min(now, Instant(Duration(answer.stamp))));
   if (!answer.granted) return on_rejected(follower, answer, now);
+  if (answer.index > follower.match) follower.matched = now;
   follower.match = std::max(follower.match, answer.index);
   if (follower.state == Progress::State::probing && answer.at + 1 == follower.next)
     follower.state = Progress::State::streaming;
@@ -194,6 +204,11 @@ void Raft::on_appended(const Message& answer, Instant now) {
 }
 
 void Raft::on_rejected(Progress& follower, const Message& answer, Instant now) {
+  // It lacks an entry that it had confirmed before the question was sent: its disk was restored from an image.
+  if (answer.at <= follower.match && answer.stamp > stamp_of(follower.matched) && !MUTANT("follower_never_reseeded")) {
+    PROBE("a follower went back in time");
+    follower.match = 0;
+  }
   // An answer to something older.
   if (answer.at <= follower.match || follower.state == Progress::State::installing) return;
   if (follower.state == Progress::State::probing && answer.at + 1 != follower.next) return;

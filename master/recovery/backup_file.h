@@ -26,12 +26,13 @@ inline constexpr std::uint32_t kBackupFormat = 1;
 
 struct BackupAbout {
   ClusterId cluster;
-  std::uint64_t epoch = 0, index = 0;  // of the last log entry in it
-  std::int64_t time_ms = 0;            // the master's wall clock
-  std::string program;                 // that made it
-  std::string key;                     // of the master (bus/security/key_file.h); empty: the cluster has none
-  std::uint64_t size = 0;              // of the checkpoint
-  GFS_FIELDS(cluster, epoch, index, time_ms, program, key, size);
+  std::uint64_t epoch = 0, index = 0;          // of the last log entry in it
+  std::int64_t time_ms = 0;                    // the master's wall clock
+  std::string program;                         // that made it
+  std::string key;                             // of the master (bus/security/key_file.h); empty: the cluster has none
+  std::uint64_t size = 0;                      // of the checkpoint
+  std::vector<std::string> endorsements = {};  // of the masters (bus/security/endorsement.h)
+  GFS_FIELDS(cluster, epoch, index, time_ms, program, key, size, endorsements);
 };
 
 // Gives the bytes around those of the checkpoint, which must pass through add().

@@ -4,6 +4,7 @@
 
 #include "base/encoding/hash64.h"
 #include "base/log.h"
+#include "base/mutant.h"
 
 namespace gfs::master {
 
@@ -26,7 +27,9 @@ std::vector<bus::Address> KeyDirectory::addresses_of(const bus::KeyInfo& key) co
   };
   if (key.role != bus::kMaster) return all;
   for (const bus::MasterInfo& one : state_.masters()) {
-    if (hex(one.id) == key.node) add(group_.address_of(one.id));
+    if (hex(one.id) != key.node) continue;
+    const bus::Address now = group_.address_of(one.id);
+    if (!now.empty()) all = {now};  // it may have moved since it joined
   }
   if (key.key == keys_->own().key) add(group_.address_of({}));
   return all;
@@ -45,27 +48,28 @@ void KeyDirectory::refresh() {
     all.push_back(one);
     all.back().addresses = addresses_of(one);
   }
-  if (all == all_ && state_.keys().open() == open_) return;
+  if (state_.keys().all().contains(new_admin_)) new_admin_ = {};
+  const std::uint64_t version = bus::key_version(state_.epoch(), state_.keys().revision());
+  const bool same = all == all_ && state_.keys().open() == open_;
+  if (same && version == version_ && generation_ == keys_->generation()) return;
   all_ = std::move(all);
   open_ = state_.keys().open();
+  version_ = version;
   kept_ = false;
   const Bytes contents = bus::encode(bus::WatchKeys::Reply{0, all_, open_});
   revision_ = std::max<std::uint64_t>(hash64(contents.data(), contents.size()), 1);
-  std::vector<bus::Keyring::Known> known;
-  for (const bus::KeyInfo& one : all_)
-    known.push_back({{one.key, one.name, static_cast<bus::Role>(one.role), one.node, one.path}, one.addresses});
-  keys_->set(std::move(known), open_);
+  (void)keys_->update(bus::known_keys(all_), open_, version_);  // a master that is behind keeps the newer list
+  generation_ = keys_->generation();
 }
 
 Result<> KeyDirectory::keep_first() const {
   return keep_ ? keep_(endpoint_->cluster(), {{address(), keys_->own().key}}, true) : Result<>();
 }
 
-Task<> KeyDirectory::adopt() {
+Task<> KeyDirectory::adopt(bus::AdoptKey ask) {
   const MasterId leader = group_.leader();
   if (leader.value == 0 || leader == group_.self()) co_return;
-  bus::AdoptKey ask{keys_->own().key, hex(group_.self())};
-  (void)co_await endpoint_->call(bus::Peer::at(group_.address_of(leader)), std::move(ask), bus::CallOptions{1s});
+  (void)co_await endpoint_->call(bus::Peer::at(group_.address_of(leader)), std::move(ask), bus::CallOptions{});
 }
 
 void KeyDirectory::serve(bus::Endpoint& endpoint) {
@@ -89,15 +93,21 @@ Task<> KeyDirectory::run() {
     refresh();
     Result<> done;
     if (keys_->used() && !kept_ && keep_) {
-      std::vector<bus::KnownMaster> known;
-      for (bus::MasterKey& one : masters()) known.push_back({std::move(one.address), one.key});
+      std::vector<bus::KnownMaster> known = all_.empty() ? std::vector<bus::KnownMaster>() : keys_->known_masters();
       // A new cluster's first key is the admin's. The file of a master without masters is that of a cluster without keys.
       if (!known.empty()) {
         done = keep_(endpoint_->cluster(), std::move(known), open_);
         kept_ = done.has_value();
       }
     }
-    if (done && open_ && !state_.keys().all().contains(keys_->own().key)) done = co_await adopt().outcome();
+    if (done && open_ && !state_.keys().all().contains(keys_->own().key)) {
+      bus::AdoptKey own{keys_->own().key, hex(group_.self())};
+      done = co_await adopt(std::move(own)).outcome();
+    }
+    if (done && !new_admin_.nil() && !MUTANT("new_admin_needs_leader")) {
+      bus::AdoptKey admin{new_admin_, {}, true};
+      done = co_await adopt(std::move(admin)).outcome();
+    }
     if (!done) log::write_limited(log::Level::warn, "key_not_ready", {{"why", done.error().text()}});
     co_await executor_.sleep(kLook);
   }
@@ -106,10 +116,12 @@ Task<> KeyDirectory::run() {
 Task<bus::WatchKeys::Reply> KeyDirectory::watch(bus::WatchKeys ask, bus::Caller caller) {
   const Duration wait = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);
   const Instant end = executor_.now() + wait;
-  while (revision_ == ask.revision && in_touch() && executor_.now() < end) co_await executor_.sleep(kLook);
-  // Its list may be old, and stay so.
-  if (!in_touch()) co_await fail(Code::unavailable, "this master does not hear from the one that leads");
-  bus::WatchKeys::Reply reply{revision_, {}, open_};
+  const auto current = [this] { return group_.current ? group_.current() : group_.leader().value != 0; };
+  while (revision_ == ask.revision && current() && executor_.now() < end) co_await executor_.sleep(kLook);
+  // Its list may be old, and stay so. Servers must hear of revocations; for others any list is better than none.
+  const bool follows = ask.wait_ms > 0 || (caller.role & (bus::kChunkserver | bus::kShadow)) != 0;
+  if (follows && !current()) co_await fail(Code::unavailable, "this master is not up to date with a leader");
+  bus::WatchKeys::Reply reply{revision_, {}, open_, version_};
   if (revision_ == ask.revision) co_return reply;
   const bool node = (caller.role & kNodes) != 0;
   std::ranges::copy_if(all_, std::back_inserter(reply.keys),

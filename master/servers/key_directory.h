@@ -23,6 +23,7 @@ class KeyDirectory {
   struct Group {
     std::function<bus::Address(MasterId)> address_of;  // of a master; MasterId 0: of this one
     std::function<MasterId()> self, leader;            // no leader: 0
+    std::function<bool()> current = {};                // it leads, or is up to date with the leader
   };
   // `keys`: of this process; null: it never has any.
   KeyDirectory(Executor& executor, const MasterState& state, bus::Keyring* keys, Group group, bus::KeepKey keep)
@@ -34,21 +35,23 @@ class KeyDirectory {
   void refresh();
   // This master's key, before the cluster begins to use them.
   Result<> keep_first() const;
+  // For --new-admin: this key is to be logged as an admin's, by whichever master leads. Nil: it has been.
+  void add_admin(const bus::PublicKey& key) { new_admin_ = key; }
+  const bus::PublicKey& new_admin() const { return new_admin_; }
 
   Task<bus::WatchKeys::Reply> watch(bus::WatchKeys ask, bus::Caller caller);
   // Those that are let in now, with the addresses of servers and masters.
   const std::vector<bus::KeyInfo>& all() const { return all_; }
   std::vector<bus::MasterKey> masters() const;
+  std::uint64_t version() const { return version_; }              // of that list
   bus::Address address() const { return group_.address_of({}); }  // of this master
   // The name of the key with which a client came last; empty: it is not known any more.
   std::string name_of(ClientId client) const;
 
  private:
   std::vector<bus::Address> addresses_of(const bus::KeyInfo& key) const;
-  // This master leads, or hears from the one that does.
-  bool in_touch() const { return group_.leader().value != 0; }
-  // While the cluster changes over: gives this master's key to the one that leads.
-  Task<> adopt();
+  // Sends this master's own key, or a new admin's, to the leader.
+  Task<> adopt(bus::AdoptKey ask);
 
   Executor& executor_;
   const MasterState& state_;
@@ -60,6 +63,9 @@ class KeyDirectory {
   bool open_ = false, kept_ = false;
   std::map<ClientId, std::string> clients_;
   std::uint64_t revision_ = 0;  // of the contents: the same on every master
+  std::uint64_t version_ = 0;
+  std::uint64_t generation_ = 0;  // of the keyring, when it last got the list
+  bus::PublicKey new_admin_;
 };
 
 }  // namespace gfs::master

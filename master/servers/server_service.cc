@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
@@ -66,7 +67,10 @@ Result<> ServerService::check(const bus::RegisterServer& ask) const {
 }
 
 Result<> ServerService::check_log(ServerId server, const bus::LogPosition& seen) {
-  const auto [outdated, differs] = compare_log(log_, seen);
+  auto [outdated, differs] = compare_log(log_, seen);
+  if (lacks_ && lacks_(server, seen) && !outdated) outdated = differs = true;
+  if (seen.epoch > log_.position().epoch && state_.servers().contains(server) && !MUTANT("group_ignores_newer_epoch"))
+    servers_.note_superseded();
   if (!outdated) {
     servers_.note_ahead(server, false, endpoint_->executor().now());
     return {};

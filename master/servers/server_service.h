@@ -48,6 +48,8 @@ class ServerService {
   }
   // Called when a server on another machine shows where it reaches this one ("10.0.0.1").
   void on_host(std::function<void(const std::string&)> host) { tell_host_ = std::move(host); }
+  // Called with what each server has seen. Returns whether the log of the group lacks it.
+  void on_seen(std::function<bool(ServerId, const bus::LogPosition&)> lacks) { lacks_ = std::move(lacks); }
   // The addresses of the group, for Heartbeat::Reply.
   void name_masters(std::function<std::vector<std::string>()> masters) { masters_ = std::move(masters); }
 
@@ -91,6 +93,7 @@ class ServerService {
   bus::Endpoint* endpoint_ = nullptr;
   std::function<void(ServerId, ChunkHandle)> damage_;
   std::function<void(const std::string&)> tell_host_;
+  std::function<bool(ServerId, const bus::LogPosition&)> lacks_;
   std::function<std::vector<std::string>()> masters_;
   std::function<Task<>(bus::Caller, std::string, bus::Address)> check_key_;
   std::string host_;                         // of this machine, as others reach it; empty: not known

@@ -32,6 +32,7 @@ bool is_up(const LossClocks& clocks, const Server& server, Instant now) {
 }  // namespace
 
 void ServerTable::take_over(const std::function<bool(ServerId)>& left, Instant now) {
+  ahead_.clear();  // they had seen the leader that followed this master's last term
   for (auto& [id, server] : servers_) {
     server.holdings.clear();
     server.reported = false;
@@ -268,7 +269,7 @@ void ServerTable::note_ahead(ServerId id, bool ahead, Instant now) {
 }
 
 bool ServerTable::any_ahead(Instant now) const {
-  return std::ranges::any_of(ahead_, [now](const auto& one) { return one.second >= now; });
+  return superseded_ || std::ranges::any_of(ahead_, [now](const auto& one) { return one.second >= now; });
 }
 
 void ServerTable::note_clock(ServerId id, std::int64_t ahead_ms) {

@@ -178,6 +178,9 @@ class ServerTable {
   // Instant::max(), for one that does not come by itself.
   void note_ahead(ServerId server, bool ahead, Instant now);
   bool any_ahead(Instant now) const;
+  // A server has seen a later log epoch. That never passes.
+  void note_superseded() { superseded_ = true; }
+  bool superseded() const { return superseded_; }
   // Another master leads the server. Until it registers here.
   void note_led_elsewhere(ServerId server, std::string master) { led_elsewhere_[server] = std::move(master); }
   // The address of another master that leads any server; empty: there is none.
@@ -219,6 +222,7 @@ class ServerTable {
   static constexpr std::size_t kRemovedMax = 64;
   std::map<ServerId, Instant> ahead_;  // until when it holds
   std::map<ServerId, std::string> led_elsewhere_;
+  bool superseded_ = false;
 };
 
 }  // namespace gfs::master

@@ -138,7 +138,9 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());
     reply.masters_spare = static_cast<std::uint32_t>(group_->spare());
-    if (group_->answering() < voters) reply.codes.emplace_back("GFS_MASTERS_AWAY");
+    if (!std::ranges::all_of(group_->raft().members().voters, [this](MasterId one) { return group_->answers(one); }))
+      reply.codes.emplace_back("GFS_MASTERS_AWAY");
+    if (group_->any_lagging()) reply.codes.emplace_back("GFS_MASTERS_LAGGING");
     if (voters > 1 && reply.masters_spare == 0) reply.codes.emplace_back("GFS_MASTERS_NO_SPARE");
   }
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
@@ -152,7 +154,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (space.few_fit && !space.no_chunk_fits) reply.codes.emplace_back("GFS_CLUSTER_NEARLY_FULL");
   if (space.full > 0) reply.codes.emplace_back("GFS_SERVERS_FULL");
   if (space.nearly_full > 0) reply.codes.emplace_back("GFS_SERVERS_NEARLY_FULL");
-  if (servers_.any_ahead(now())) reply.codes.emplace_back("GFS_MASTER_BEHIND");
+  if (servers_.any_ahead(now()) || (group_ != nullptr && !group_->check_complete()))
+    reply.codes.emplace_back("GFS_MASTER_BEHIND");
   if (chunks.lost > 0) reply.codes.emplace_back("GFS_CHUNKS_LOST");
   if (chunks.corrupt > 0) reply.codes.emplace_back("GFS_CHUNKS_CORRUPT");
   if (chunks.suspect > 0) reply.codes.emplace_back("GFS_CHUNKS_SUSPECT");

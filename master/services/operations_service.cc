@@ -4,6 +4,8 @@
 
 #include "base/log.h"
 #include "base/units.h"
+#include "bus/host_address.h"
+#include "bus/listen_address.h"
 
 namespace gfs::master {
 
@@ -192,6 +194,12 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
     reply.why = fmt::format("{} chunks are still to leave the draining servers", draining);
   } else if (left == 0) {
     reply.why = "no server would be left";
+  } else if (check_masters_) {
+    std::set<std::string> hosts;
+    for (const auto& [id, known] : state_.servers()) {
+      if (contains(ask.servers, id) && !bus::only_local(known.control)) hosts.emplace(bus::host_of(known.control));
+    }
+    reply.why = check_masters_(hosts);
   }
   reply.ok = reply.why.empty();
   co_return reply;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,9 @@ class OperationsService {
   void serve(bus::Endpoint& endpoint);
   // Where the other masters of the group are now.
   void find_masters(std::function<std::vector<bus::Address>()> others) { others_ = std::move(others); }
+  // Returns why the group could not go on without the masters on these hosts; empty: it could.
+  using CheckHosts = std::function<std::string(const std::set<std::string>& hosts)>;
+  void check_masters(CheckHosts check) { check_masters_ = std::move(check); }
 
   Task<bus::Done> mark_server(bus::MarkServer ask, bus::Caller caller);
   Task<bus::Done> forget_server(bus::ForgetServer ask, bus::Caller caller);
@@ -73,6 +77,7 @@ class OperationsService {
   LackingChunks lacking_;
   bus::Endpoint* endpoint_ = nullptr;
   std::function<std::vector<bus::Address>()> others_;
+  CheckHosts check_masters_;
 };
 
 }  // namespace gfs::master

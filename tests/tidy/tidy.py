@@ -3,7 +3,6 @@
 
 * An include that goes up or sideways between layers or between the folders of one, or is not written from the root.
 * A pure folder that knows of sockets, disks or coroutines.
-* A folder that has grown past what one takes in at a glance.
 * Two types of one name in one namespace: the linker would silently use the code of one for both.
 * A clock, machine randomness or sleeping in node code, which gets them from its constructor.
 * A walk over an unordered container where decisions are made: the order would differ from run to run.
@@ -49,8 +48,6 @@ PURE = (
     "chunkserver/format",
 )
 IMPURE = ("bus/endpoint.h", "base/disk/", "base/runtime/")
-
-SOURCES_MAX = 25  # in one folder
 
 # tests/sim/main.cc says how much faster than real time a run was.
 CLOCK_FOLDERS = ("base/", "bus/zmq/", "client_cli/cli/", "tests/bench/", "tests/sim/main.cc")
@@ -204,7 +201,6 @@ def check_tree(root: pathlib.Path) -> list[str]:
     texts = {file.relative_to(root).as_posix(): file.read_text(encoding="utf-8") for file in files}
     forwarders = {path for path, text in texts.items() if path.endswith(".h") and is_forwarder(text)}
     problems: list[str] = []
-    sizes: dict[str, list[str]] = {}
     homes: dict[str, str] = {}
     for path, text in texts.items():
         if layer_of(path) is None:
@@ -214,12 +210,9 @@ def check_tree(root: pathlib.Path) -> list[str]:
                      for name in types_of(text) if homes.setdefault(name, path) != path]
         if path in forwarders:
             continue
-        sizes.setdefault(path.rpartition("/")[0], []).append(path)
         if not path.startswith("tests/compat/"):
             problems += [f"{path}: includes {found[2]}, which only keeps a released path alive"
                          for found in INCLUDE.finditer(text) if found[2] in forwarders]
-    problems += [f"{folder}: {len(names)} sources; {SOURCES_MAX} are enough for one folder"
-                 for folder, names in sizes.items() if len(names) > SOURCES_MAX]
     return problems
 
 

@@ -40,8 +40,9 @@ struct GroupMessage {
   std::vector<Members> members;
   std::vector<std::uint32_t> sizes;  // of the entries in the payload
   Bytes payload;                     // the entries, one after the other
+  std::uint32_t servers = 0;         // chunkservers that the sender hears from
   GFS_FIELDS(what, from, to, address, epoch, term, trial, handed, granted, index, log_term, at, entries_term, commit,
-             stamp, members, sizes);
+             stamp, members, sizes, servers);
 };
 
 // A new master asks to become a member: at first as a learner, and as a voter once it has caught up. Can be repeated.
@@ -62,6 +63,25 @@ struct JoinMasters {
   MasterId before;      // the member whose place it takes, as the directory of that one is damaged; 0: none
   bool asks = false;    // only whether it could: nothing changes
   GFS_FIELDS(id, address, reached, before, asks);
+};
+
+// Two masters tell each other where they are and what they know of the group. Any master of the cluster answers.
+struct MeetMaster {
+  static constexpr std::string_view kind = "master.meet";
+  static constexpr Roles senders = kMaster;
+  struct Reply {
+    MasterId id;
+    std::uint64_t epoch = 0;
+    bool leads = false;               // and a majority has just confirmed that
+    std::vector<MasterInfo> masters;  // the members as it knows them, at their present addresses
+    std::vector<std::string> endorsements;
+    GFS_FIELDS(id, epoch, leads, masters, endorsements);
+  };
+  MasterId id;
+  std::string address;  // of the sender; empty: it does not know
+  std::uint64_t epoch = 0;
+  std::vector<std::string> endorsements;  // in a cluster with keys (bus/security/endorsement.h)
+  GFS_FIELDS(id, address, epoch, endorsements);
 };
 
 // Asks another master of the group for past events. A member that begins with a checkpoint has no log entries from which

@@ -39,6 +39,7 @@ class NodeBus final : public Bus {
   BusCounters counters() const override;
   ConnectionPool pool() const override;
   Ends ends(const Address& to) const override;
+  std::unique_ptr<Bus> sibling(Keyring& keys, BusLimits limits) override { return keyed().sibling(keys, limits); }
 
  private:
   // What one of the two hears.

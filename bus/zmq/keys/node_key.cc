@@ -6,37 +6,70 @@
 
 namespace gfs::bus {
 
+namespace {
+
+Result<KeyFile> use_token(const Token& token, const std::string& path, Role role) {
+  Result<KeyFile> joined = join_cluster(token, path, role);
+  if (joined)
+    log::info("joined_cluster", {{"cluster", joined->cluster}, {"name", joined->name}, {"role", joined->role}});
+  return joined;
+}
+
+// The token may simply have stayed in the settings since the first start, so it never keeps the daemon from starting.
+KeyFile keep_or_replace(KeyFile key, const std::string& text, const std::string& path, Role role) {
+  const auto unused = [&](log::Level level, const std::string& why) {
+    log::write_limited(level, "token_not_used", {{"key", path}, {"why", why}});
+    return std::move(key);
+  };
+  const Result<Token> token = Token::parse(text);
+  if (!token) return unused(log::Level::warn, token.error().message);
+  if (token->cluster != key.cluster)
+    return unused(log::Level::warn, "it is for another cluster; to join that cluster, use an empty directory");
+  const KeyStanding standing = check_key(key, *token);
+  if (standing == KeyStanding::accepted)
+    return unused(log::Level::info, "the key of " + key.name + " is still valid; to replace it, remove its file");
+  if (standing == KeyStanding::unknown)
+    return unused(log::Level::info, "no master answers; if the key turns out to be revoked, start this daemon again");
+  Result<KeyFile> joined = use_token(*token, path, role);
+  return joined ? std::move(*joined) : unused(log::Level::warn, joined.error().text());
+}
+
+KeyFile with_pair(std::optional<KeyFile> file, Role role) {
+  if (file) return std::move(*file);
+  return {{}, std::string(name_of(role)), std::string(name_of(role)), KeyPair::random(), {}};
+}
+
+}  // namespace
+
 Result<std::optional<KeyFile>> node_key(const std::string& directory, const std::string& token, Role role) {
   const std::string path = node_key_path(directory);
   Result<KeyFile> there = KeyFile::load(path);
-  if (there) return std::move(*there);
+  if (there) return token.empty() ? std::move(*there) : keep_or_replace(std::move(*there), token, path, role);
   if (there.error().code != Code::not_found) return fail(std::move(there));
   if (token.empty()) return std::nullopt;
   Result<Token> parsed = Token::parse(token);
   if (!parsed) return fail(std::move(parsed));
-  Result<KeyFile> joined = join_cluster(*parsed, path, role);
+  Result<KeyFile> joined = use_token(*parsed, path, role);
   if (!joined) return fail(std::move(joined));
-  log::info("joined_cluster", {{"cluster", joined->cluster}, {"name", joined->name}, {"role", joined->role}});
   return std::move(*joined);
 }
 
 NodeKey::NodeKey(const std::string& directory, Role role, std::optional<KeyFile> file)
     : path_(node_key_path(directory)),
-      file_(file ? std::move(*file) : KeyFile{{}, std::string(name_of(role)), std::string(name_of(role)), {}, {}}),
-      kept_(file_.pair.key.nil() ? "" : file_.text()),
-      keys_(file_.pair.key.nil() ? KeyPair::random() : file_.pair, file_.masters, file_.beside) {
-  file_.pair = keys_.own();
-}
+      file_(with_pair(std::move(file), role)),
+      kept_(file_.cluster.nil() ? "" : file_.text()),
+      keys_(file_) {}
 
 Result<> NodeKey::keep(ClusterId cluster, std::vector<KnownMaster> masters, bool beside) {
   if (cluster.nil()) return fail(Code::unavailable, "the cluster is not known yet");
   file_.cluster = cluster;
   file_.masters = std::move(masters);
   file_.beside = beside;
-  std::string text = file_.text();
-  if (text == kept_) return {};
+  // A new version alone is not worth a write, which stalls the daemon on a slow disk.
+  if (file_.text() == kept_) return {};
+  file_.version = keys_.version();
   Result<> saved = file_.save(path_);
-  if (saved) kept_ = std::move(text);
+  if (saved) kept_ = file_.text();
   return saved;
 }
 

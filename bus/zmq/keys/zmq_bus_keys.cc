@@ -4,17 +4,12 @@
 #include <utility>
 
 #include "base/log.h"
-#include "bus/dial_errors.h"
 #include "bus/zmq/tcp/socket_ends.h"
 #include "bus/zmq/zmq_bus.h"
 
 namespace gfs::bus {
 
 namespace {
-
-// Addresses that refuse the key, and for how long they do before that counts.
-constexpr std::size_t kShutMax = 1000;
-constexpr Duration kShutFor = 2s;
 
 constexpr Duration kTryEvery = 3s;  // by reaches()
 
@@ -82,25 +77,11 @@ void ZmqBus::close_revoked() {
   });
 }
 
-// A node that ends closes connections, too, and a new key takes a moment to reach all. Neither lasts.
-LinkLoss ZmqBus::judge(const Address& address, LinkLoss loss) {
-  const bool refused = loss.reason.starts_with(kKeyRefused), closed = loss.reason.ends_with(kClosedEarly);
-  const bool takes_none = keys_ != nullptr && loss.reason.starts_with(kNotLetIn);
-  if (!loss.never_connected || !(refused || closed || takes_none)) return loss;
-  if (shut_.size() >= kShutMax) shut_.clear();
-  const Instant now = loop_.now();
-  Shut& shut = shut_.try_emplace(address, Shut{now, now}).first->second;
-  if (now > shut.last + kShutFor) shut.first = now;
-  shut.last = now;
-  if (now < shut.first + kShutFor) {
-    if (takes_none) loss.reason = "it takes no keys yet";
-  } else if (!takes_none) {
-    loss.reason = fmt::format("{}: {}", kNotLetIn,
-                              refused            ? "this key was revoked, or its time is over"
-                              : keys_ != nullptr ? "it is of another cluster"
-                                                 : "a cluster with keys answers there, or another program");
-  }
-  return loss;
+std::unique_ptr<Bus> ZmqBus::sibling(Keyring& keys, BusLimits limits) {
+  limits.handshake = limits_.handshake;
+  auto bus = std::make_unique<ZmqBus>(loop_, random_, limits, names_);
+  bus->use_keys(keys);
+  return bus;
 }
 
 }  // namespace gfs::bus

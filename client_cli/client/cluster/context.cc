@@ -26,7 +26,13 @@ Context::Context(Executor& executor_given, Random& random_given, bus::Bus& bus, 
       master(endpoint, settings),
       layouts(MUTANT("layouts_kept") ? Duration(24h) : settings.layout_age, kLayoutsMax),
       replicas(random) {
-  if (settings.keys) key_watch.emplace(endpoint, *settings.keys);
+  if (!settings.keys) return;
+  key_watch.emplace(endpoint, *settings.keys);
+  master.on_answer([this, first = true](const bus::Address& address) mutable {
+    key_watch->prefer(address);
+    // The list names the masters of today, and the first read or write needs it.
+    if (std::exchange(first, false)) (void)key_watch->refresh();
+  });
 }
 
 }  // namespace gfs::client

@@ -3,44 +3,83 @@
 #include <algorithm>
 #include <vector>
 
+#include "bus/retry.h"
+
 namespace gfs::client {
 
+namespace {
+
+constexpr bus::Retry kProbePauses{bus::Retry::Kind::jittered, 20ms, 2s, 0};
+
+// When no master has answered for this long, the calls themselves try each one in turn, with growing pauses.
+constexpr Duration kAllSilent = 3s;
+
+}  // namespace
+
 Task<> LeaderWatch::ask(bus::Address master) {
-  bus::Hello hello{"gfs-client " GFS_VERSION};
-  bus::CallOptions options;
-  options.deadline = kAnswerTime;
-  const bus::Hello::Reply said = co_await endpoint_.call(bus::Peer::at(std::move(master)), std::move(hello), options);
-  (void)masters_.learn(said);
+  Probe& probe = probes_[master];
+  const bus::Hello hello{"gfs-client " GFS_VERSION};
+  const bus::CallOptions options{probe.timeout.get()};
+  const Instant sent = endpoint_.executor().now();
+  const Result<bus::Hello::Reply> said = co_await endpoint_.call(bus::Peer::at(master), hello, options).outcome();
+  const Instant now = endpoint_.executor().now();
+  if (said) {
+    probe.timeout.answered(now - sent);
+    probe.failed = 0;
+    (void)masters_.learn(*said);
+  } else if (said.error().code == Code::deadline) {
+    probe.timeout.expired();
+  } else {
+    probe.next = now + kProbePauses.delay(probe.failed++, endpoint_.random());
+  }
 }
 
 Task<> LeaderWatch::ask_instead_of(bus::Peer leader, bus::Address master) {
-  (void)co_await ask(std::move(master)).outcome();
+  co_await ask(std::move(master));
   if (leader.address != masters_.leader())
     endpoint_.end_calls(leader, Code::lost_link, "another master leads the group now");
 }
 
+void LeaderWatch::ask_others(const bus::Peer& leader) {
+  const Instant now = endpoint_.executor().now();
+  if (masters_.silent_for(now) > kAllSilent) return;
+  if (probing_.empty() && learning_.empty() && probes_.size() > MasterGroup::kMost) probes_.clear();
+  for (const bus::Address& one : masters_.others()) {
+    Probe& probe = probes_[one];
+    if (probe.running || now < probe.next) continue;
+    probe.running = true;
+    probing_.spawn(ask_instead_of(leader, one), [&probe](const Result<>&) { probe.running = false; });
+  }
+}
+
 Task<> LeaderWatch::look() {
+  Executor& executor = endpoint_.executor();
   bus::Peer leader = bus::Peer::at(masters_.leader());
   Instant oldest{}, asked{}, next{};  // then the others are asked: less and less often while a call waits
   while (true) {
-    const Duration left = next - endpoint_.executor().now();
-    co_await endpoint_.executor().sleep(asked == Instant{} ? kLook : std::clamp<Duration>(left, 0ms, kLook));
-    const std::optional<Instant> since = endpoint_.waits_since(leader);
-    if (!since) {
+    const Duration pause = asked == Instant{} ? kLook : std::clamp<Duration>(next - executor.now(), 0ms, kLook);
+    const bool dozed = dozing_;
+    co_await executor.sleep(dozed ? endpoint_.random().jitter(kLongPollLook) : pause);
+    const std::optional<Instant> since = endpoint_.waits_since(leader, {}, false);
+    const std::optional<Instant> polled = endpoint_.waits_since(leader);
+    dozing_ = polled && !since;
+    if (!polled) {
       if (leader.address == masters_.leader()) co_return;
       leader = bus::Peer::at(masters_.leader());
       continue;
     }
+    const Instant now = executor.now();
+    if (!since) {
+      if (dozed && now - *polled >= kPatience) ask_others(leader);
+      continue;
+    }
     if (std::exchange(oldest, *since) != *since) next = oldest + kPatience;
-    // The oldest one may be meant to wait for long.
-    if (const auto later = endpoint_.waits_since(leader, asked)) next = std::min(next, *later + kPatience);
-    const Instant now = endpoint_.executor().now();
+    // The oldest one may be meant to take long.
+    if (const auto later = endpoint_.waits_since(leader, asked, false)) next = std::min(next, *later + kPatience);
     if (now < next) continue;
     asked = now;
     next = now + std::clamp<Duration>((now - oldest) / 8, kAgain, kAgainMax);
-    std::vector<Task<>> all;
-    for (const bus::Address& one : masters_.others()) all.push_back(ask_instead_of(leader, one));
-    (void)co_await all_of(std::move(all));
+    ask_others(leader);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bus/dial_errors.h"
 #include "client_cli/client/cluster/fragments.h"
 
 namespace gfs::client {
@@ -9,6 +10,10 @@ namespace gfs::client {
 namespace {
 
 constexpr std::int64_t kBehindMax = std::int64_t{1000} * 3600 * 24 * 365;  // in ms
+// The longest pauses while the masters elect a leader, and while none answers.
+constexpr Duration kElectionPauseMax = 1s, kSilencePauseMax = 4s;
+
+bool is_handshake_refusal(const Error& error) { return error.code == Code::not_allowed && bus::is_key_failure(error); }
 
 }  // namespace
 
@@ -22,24 +27,92 @@ std::vector<bus::Address> MasterClient::to_ask(AnswerFrom from) const {
   return order;
 }
 
-Duration MasterClient::next_master(const bus::Address& from, const Error& error, int attempt) {
+void MasterClient::expect_masters() {
+  if (!settings_.keys) return;
+  for (const bus::Address& one : masters_.all()) settings_.keys->expect_master(one);
+}
+
+Task<> MasterClient::wait_for_turn(RequestWindow::Slot& slot, std::string what, Instant deadline) {
+  const Result<> admitted = co_await with_deadline(endpoint_.executor(), deadline, what, slot.admission()).outcome();
+  if (!admitted) co_await fail(Code::expired, "{}: earlier changes of this client are still unanswered", what);
+}
+
+Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& from, const Error& error) {
+  if (tries.changes) {
+    tries.attempts.failed_with_effect("master " + from, error);
+  } else {
+    tries.attempts.failed("master " + from, error);
+  }
+  if (const std::optional<Error> refused = key_refusal(tries, from, error))
+    return fail(tries.attempts.give_up(*refused));
+  Error last = error;
+  if (masters_.several() && is_handshake_refusal(error)) last.code = Code::unreachable;
+  const Instant now = endpoint_.executor().now();
+  Rule rule = rule_of(Trying::master, last.code);
+  Duration pause{};
+  // A master that was alone may have joined others since.
+  if (tries.left.empty() && (last.code == Code::not_leader || (masters_.several() && is_away(last.code)))) {
+    pause = next_master(tries, from, last);
+    rule.in_a_row = 0;
+  } else if (tries.left.empty()) {
+    pause = tries.backoff.before_next(rule.pause, endpoint_.random(), tries.deadline - now);
+  }
+  if (!tries.in_a_row.again(last.code, rule) || now + pause >= tries.deadline)
+    return fail(tries.attempts.give_up(last));
+  meter_.note_retry(Meter::Op::metadata, last.code);
+  return pause;
+}
+
+std::optional<Error> MasterClient::key_refusal(Tries& tries, const bus::Address& from, const Error& error) const {
+  const bool refusal = is_handshake_refusal(error);
+  if (!refusal && error.code != Code::unreachable) {
+    tries.unreached.clear();
+    tries.keyless.clear();
+    tries.revoked.reset();
+    return std::nullopt;
+  }
+  tries.unreached.insert(from);
+  if (refusal) tries.keyless.insert(from);
+  if (refusal && bus::is_key_refused(error)) tries.revoked = error;
+  const auto has_all = [this](const std::set<bus::Address>& some) {
+    return std::ranges::all_of(masters_.all(), [&](const bus::Address& one) { return some.contains(one); });
+  };
+  if (tries.revoked && has_all(tries.unreached)) return tries.revoked;
+  if (refusal && has_all(tries.keyless)) return error;
+  return std::nullopt;
+}
+
+Duration MasterClient::next_master(Tries& tries, const bus::Address& from, const Error& error) {
   static constexpr bus::Retry kPauses{bus::Retry::Kind::jittered, 5ms, 40ms, 0};
+  const int attempt = tries.moved++;
   if (error.code == Code::not_leader && !error.why.empty()) {
     masters_.turn_to(error.why.front().server);
+    expect_masters();
     // Two that name each other are waiting for an election.
     return attempt < 2 ? Duration::zero() : kPauses.delay(0, endpoint_.random());
   }
   masters_.move_on(from);
-  return kPauses.delay(std::min(attempt, 8), endpoint_.random());
+  const Instant now = endpoint_.executor().now();
+  const Duration for_outage = std::max(std::min(masters_.failing_for(now) / 8, kElectionPauseMax),
+                                       std::min(masters_.silent_for(now) / 4, kSilencePauseMax));
+  const Duration half_left = std::max<Duration>((tries.deadline - now) / 2, for_outage / 4);
+  return std::max(kPauses.delay(std::min(attempt, 8), endpoint_.random()),
+                  std::min(endpoint_.random().jitter(for_outage), half_left));
 }
 
-void MasterClient::note_reached(const bus::Address& from, Code code) {
+void MasterClient::note_reached(const bus::Address& from, const Error* error) {
+  const Code code = error == nullptr ? Code::ok : is_handshake_refusal(*error) ? Code::unreachable : error->code;
+  const Instant now = endpoint_.executor().now();
   silent_ = code == Code::unreachable || code == Code::lost_link || code == Code::deadline;
+  const bool of_group = std::ranges::count(masters_.all(), from) > 0;
+  if (!silent_ && of_group && code != Code::expired && on_answer_) on_answer_(from);
   if (code != Code::ok && master_may_recover(code)) {
-    choice_.failed(from, endpoint_.executor().now());
+    choice_.failed(from, now);
+    if (of_group && code != Code::expired) masters_.note_failure(!silent_, now);
   } else {
     choice_.answered(from);
     masters_.note_answer(from);
+    if (of_group) masters_.note_success();
   }
 }
 
@@ -70,6 +143,7 @@ Task<> MasterClient::connect(std::string what, Instant deadline) {
   }
   endpoint_.set_cluster(reply.cluster);
   (void)masters_.learn(reply);
+  expect_masters();
   chunk_size_ = reply.chunk_size;
 }
 

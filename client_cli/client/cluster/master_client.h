@@ -6,7 +6,8 @@
 // use_request() gives the next change() the id of an earlier one, perhaps of another process. If the earlier one was a
 // different request, the master refuses, and the error is conflict.
 //
-// In a group of masters it goes to the one that leads: it asks any of them, and follows what they say.
+// In a group of masters it goes to the one that leads: it asks any of them, and follows what they say. While none
+// leads, the pauses between its tries grow, for all its calls together.
 //
 // With Settings::stale_ok a question goes to a shadow when the master does not answer; a change never does.
 //
@@ -14,8 +15,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -27,6 +30,7 @@
 #include "client_cli/client/cluster/master_choice.h"
 #include "client_cli/client/cluster/master_group.h"
 #include "client_cli/client/cluster/meter.h"
+#include "client_cli/client/cluster/request_window.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/settings.h"
 
@@ -40,7 +44,12 @@ class MasterClient {
         client_(ClientId::random(endpoint.random())),
         masters_(settings.master),
         watch_(endpoint, masters_),
-        choice_(masters_.leader(), settings.stale_ok ? settings.shadows : std::vector<bus::Address>()) {}
+        choice_(masters_.leader(), settings.stale_ok ? settings.shadows : std::vector<bus::Address>()) {
+    expect_masters();
+  }
+
+  // Called with each master that answers, so that other parts of the client ask the same one.
+  void on_answer(std::function<void(const bus::Address&)> observer) { on_answer_ = std::move(observer); }
 
   // The master that leads, as far as known.
   const bus::Address& address() const { return masters_.leader(); }
@@ -101,11 +110,30 @@ class MasterClient {
   }
   // Who may answer, the best first.
   std::vector<bus::Address> to_ask(AnswerFrom from) const;
+  // The tries of one call.
+  struct Tries {
+    Attempts attempts;
+    Instant deadline;
+    bool changes = false;
+    std::vector<bus::Address> left = {};  // to be asked before the next pause
+    Backoff backoff = {};
+    InARow in_a_row = {};
+    int moved = 0;
+    // Since the last answer: the masters that could not be reached, and those among them that failed for a key.
+    std::set<bus::Address> unreached = {}, keyless = {};
+    std::optional<Error> revoked = {};
+  };
+  // Returns the pause before the next try, or the call's final error.
+  Result<Duration> after_failure(Tries& tries, const bus::Address& from, const Error& error);
+  // One master may be behind, or gone. The key counts as refused only if no master accepts it.
+  std::optional<Error> key_refusal(Tries& tries, const bus::Address& from, const Error& error) const;
   // After a failed try in a group: chooses the next master. Returns the pause before it.
-  Duration next_master(const bus::Address& from, const Error& error, int attempt);
+  Duration next_master(Tries& tries, const bus::Address& from, const Error& error);
+  Task<> wait_for_turn(RequestWindow::Slot& slot, std::string what, Instant deadline);
+  void expect_masters();
 
   // Notes for MasterChoice whether `from` answered (with a result or an error).
-  void note_reached(const bus::Address& from, Code code);
+  void note_reached(const bus::Address& from, const Error* error);
   // Notes whether an answer came from a shadow. refused: it did, and Settings::stale_ok is not set.
   Result<> note_source(const bus::Address& from, std::int64_t behind_ms, Code code);
 
@@ -116,9 +144,8 @@ class MasterClient {
                                  Duration patience = {}) {
     bool waits = false;  // for news: that is no latency
     if constexpr (bus::WaitsForNews<M>) waits = message.wait_ms > 0;
-    auto task = chunk_size_ == 0
-                    ? after_hello<M>(std::move(message), std::move(what), deadline, request, from, patience)
-                    : tries<M>(std::move(message), std::move(what), deadline, request, from, patience);
+    RequestWindow::Slot slot = request.sequence != 0 ? window_.take() : RequestWindow::Slot();
+    auto task = tries<M>(std::move(message), std::move(what), deadline, request, from, patience, std::move(slot));
     return waits ? std::move(task) : meter_.measure(Meter::Op::metadata, std::move(task));
   }
 
@@ -134,56 +161,37 @@ class MasterClient {
   }
 
   template <class M>
-  Task<typename M::Reply> after_hello(M message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
-                                      Duration patience) {
-    co_await connect(what, deadline);
-    co_return co_await tries<M>(std::move(message), std::move(what), deadline, request, from, patience);
-  }
-
-  template <class M>
   Task<typename M::Reply> tries(M message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
-                                Duration usual = {}) {
+                                Duration usual = {}, RequestWindow::Slot given = {}) {
+    RequestWindow::Slot slot = std::move(given);  // a parameter would last as long as the finished task
+    if constexpr (!std::is_same_v<M, bus::Hello>) {
+      if (chunk_size_ == 0) co_await connect(what, deadline);
+    }
+    if (!slot.admitted()) co_await wait_for_turn(slot, what, deadline);
     if (usual == Duration::zero()) usual = settings_.call_deadline;
     if (chunk_size_ != 0) watch_.learn();
+    bool long_poll = false;
+    if constexpr (bus::WaitsForNews<M>) long_poll = message.wait_ms > 0;
     Executor& executor = endpoint_.executor();
-    Attempts attempts(std::move(what));
-    Backoff backoff;
-    InARow in_a_row;
-    std::vector<bus::Address> left;  // to be asked before the next pause
-    int moved = 0;
+    Tries tried{Attempts(std::move(what)), deadline, request.sequence != 0};
     while (true) {
-      if (left.empty()) left = to_ask(from);
-      const bus::Address to = left.front();
-      left.erase(left.begin());
-      const Duration patience = left.empty() ? usual : std::min(usual, kPatience);
+      if (tried.left.empty()) tried.left = to_ask(from);
+      const bus::Address to = tried.left.front();
+      tried.left.erase(tried.left.begin());
+      const Duration patience = tried.left.empty() ? usual : std::min(usual, kPatience);
       auto behind = std::make_shared<std::int64_t>(-1);
       bus::CallOptions options{std::min(patience, deadline - executor.now()), request, index_, behind};
       M copy = message;
       bus::Peer peer = bus::Peer::at(to);
-      if (masters_.several() && to == masters_.leader()) watch_.note_call();
+      if (masters_.several() && to == masters_.leader()) watch_.note_call(long_poll);
       Result<typename M::Reply> reply = co_await endpoint_.call(std::move(peer), std::move(copy), options).outcome();
       const Code code = reply ? Code::ok : reply.error().code;
-      note_reached(to, code);
+      note_reached(to, reply ? nullptr : &reply.error());
       if constexpr (!std::is_same_v<M, bus::Hello>) {
         if (from == AnswerFrom::any) co_await note_source(to, *behind, code);
       }
       if (reply) co_return std::move(*reply);
-      if (request.sequence != 0) {
-        attempts.failed_with_effect("master " + to, reply.error());
-      } else {
-        attempts.failed("master " + to, reply.error());
-      }
-      Rule rule = rule_of(Trying::master, reply.error().code);
-      Duration pause{};
-      // A master that was alone may have joined others since.
-      if (left.empty() && (code == Code::not_leader || (masters_.several() && is_away(code)))) {
-        pause = next_master(to, reply.error(), moved++);
-        rule.in_a_row = 0;
-      } else if (left.empty())
-        pause = backoff.before_next(rule.pause, endpoint_.random(), deadline - executor.now());
-      bool again = in_a_row.again(reply.error().code, rule) && executor.now() + pause < deadline;
-      if (!again) co_await fail(attempts.give_up(reply.error()));
-      meter_.note_retry(Meter::Op::metadata, code);
+      const Duration pause = co_await after_failure(tried, to, reply.error());
       co_await executor.sleep(pause);
     }
   }
@@ -200,6 +208,8 @@ class MasterClient {
   MasterGroup masters_;
   LeaderWatch watch_;
   MasterChoice choice_;
+  RequestWindow window_;
+  std::function<void(const bus::Address&)> on_answer_;
   bool on_shadow_ = false;
   bool silent_ = true;
   std::optional<Staleness> staleness_;

@@ -6,10 +6,12 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/time.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/types.h"
 
@@ -68,7 +70,25 @@ class MasterGroup {
   void note_answer(const bus::Address& from) { answered_ = answered_ || from == leader(); }
   const std::vector<bus::Address>& all() const { return all_; }
 
+  // The outage that all calls of this client are in. `answered`: a master answered, but not as the leader.
+  void note_failure(bool answered, Instant now) {
+    if (now - failed_at_ > kOutageOver) note_success();
+    failed_at_ = now;
+    if (!failing_since_) failing_since_ = now;
+    if (!silent_since_) silent_since_ = now;
+    if (answered) silent_since_.reset();
+  }
+  void note_success() { failing_since_ = silent_since_ = std::nullopt; }
+  // How long there has been no leader, and how long no master has answered at all.
+  Duration failing_for(Instant now) const { return lasted(failing_since_, now); }
+  Duration silent_for(Instant now) const { return lasted(silent_since_, now); }
+
  private:
+  static constexpr Duration kOutageOver = 20s;  // without another failure: the client was idle meanwhile
+
+  Duration lasted(std::optional<Instant> since, Instant now) const {
+    return since && now - failed_at_ <= kOutageOver ? now - *since : Duration::zero();
+  }
   void add(bus::Address address) {
     if (address.empty() || all_.size() >= kMost || std::ranges::find(all_, address) != all_.end()) return;
     all_.push_back(std::move(address));
@@ -84,6 +104,8 @@ class MasterGroup {
   std::size_t at_ = 0;
   bool answered_ = false;  // the leader has, since it is taken for that
   std::uint64_t term_ = 0;
+  std::optional<Instant> failing_since_, silent_since_;
+  Instant failed_at_{};
 };
 
 }  // namespace gfs::client

@@ -4,14 +4,14 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "bus/security/key_file.h"
+#include "bus/security/known_masters.h"
 
 namespace gfs::client {
 
 Result<std::shared_ptr<bus::Keyring>> keyring_of(const std::string& path) {
   Result<bus::KeyFile> file = bus::KeyFile::load(path);
   if (!file) return fail(std::move(file));
-  return std::make_shared<bus::Keyring>(file->pair, std::move(file->masters));
+  return bus::remembering_keyring(std::move(*file));
 }
 
 std::string own_key_path() {
@@ -28,16 +28,20 @@ Result<std::string> use_key(Settings& settings, std::string path) {
   if (path.empty() || (own && !std::filesystem::exists(path, unknown))) return std::string();
   Result<bus::KeyFile> key = bus::KeyFile::load(path);
   if (!key) return fail(std::move(key));
+  std::shared_ptr<bus::Keyring> keys = bus::remembering_keyring(*key);
+  // The addresses in the file come last: they may be outdated, or be the only ones that this machine can reach.
+  std::vector<bus::KnownMaster> masters = keys->known_masters();
+  masters.insert(masters.end(), key->masters.begin(), key->masters.end());
   // One's own key says nothing about other clusters, which may have none.
   const auto named = [&](const bus::KnownMaster& one) {
     return ("," + settings.master + ",").find("," + one.address + ",") != std::string::npos;
   };
-  if (own && !settings.master.empty() && std::ranges::none_of(key->masters, named)) return std::string();
+  if (own && !settings.master.empty() && std::ranges::none_of(masters, named)) return std::string();
   const bool any = settings.master.empty();
-  for (const bus::KnownMaster& one : key->masters) {
-    if (any) settings.master += (settings.master.empty() ? "" : ",") + one.address;
+  for (const bus::KnownMaster& one : masters) {
+    if (any && !named(one)) settings.master += (settings.master.empty() ? "" : ",") + one.address;
   }
-  settings.keys = std::make_shared<bus::Keyring>(key->pair, std::move(key->masters));
+  settings.keys = std::move(keys);
   return path;
 }
 

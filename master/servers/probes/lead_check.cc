@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "bus/dial_errors.h"
 #include "bus/messages/cluster/log_seen.h"
 
 namespace gfs::master {
@@ -73,11 +74,15 @@ Task<bool> LeadCheck::ask(ServerId server) {
   bus::AskLogSeen question{"gfs-master " GFS_VERSION, {}};
   if (listening_ && own_) question.address = own_(endpoint_.bus().ends(address).here);
   bus::CallOptions options;
-  options.deadline = kAnswerTime;
+  options.deadline = listening_ ? kLaterAnswerTime : kAnswerTime;
   Result<bus::AskLogSeen::Reply> said =
       co_await endpoint_.call(bus::Peer::at(address), std::move(question), options).outcome();
   // An older program does not know the question, and tells its position when it registers.
   const bool old = !said && said.error().code == Code::unknown_kind;
+  if (!said && epoch_of_ && bus::is_key_failure(said.error())) {
+    const std::uint64_t epoch = co_await epoch_of_(address);
+    if (epoch > log_.position().epoch) said = bus::AskLogSeen::Reply{server, {epoch}, {}};
+  }
   if (!said && !old) co_return false;
   answered_.insert(server);
   if (old || said->server != server) co_return true;
@@ -90,6 +95,7 @@ Task<bool> LeadCheck::ask(ServerId server) {
       log.outdated ? bus::refusal_of(log_.position(), server, said->seen, log.differs)
                    : fmt::format("server {} follows another master of this cluster, at {}", server, said->master);
   log::error("master_may_not_lead", {{"server", server}, {"why", why}, {"then", "this master changes nothing"}});
+  if (said->seen.epoch > log_.position().epoch) servers_.note_superseded();
   if (log.outdated) servers_.note_ahead(server, true, Instant::max());
   if (led) servers_.note_led_elsewhere(server, said->master);
   co_return true;

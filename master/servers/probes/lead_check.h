@@ -30,6 +30,7 @@ namespace gfs::master {
 class LeadCheck {
  public:
   static constexpr Duration kAnswerTime = 1s, kNobodyTime = 3s, kAgain = 2s, kAgainMax = 10s;
+  static constexpr Duration kLaterAnswerTime = 6s;  // once the master listens: enough for a handshake over a long link
   static constexpr std::size_t kAtOnce = 64;
 
   LeadCheck(const MasterState& state, ServerTable& servers, const LogStore& log, bus::Endpoint& endpoint)
@@ -37,6 +38,9 @@ class LeadCheck {
 
   // Where others reach this master, if they reach its machine at `host`. Empty: nowhere.
   void tell_address(std::function<bus::Address(const std::string& host)> own) { own_ = std::move(own); }
+
+  // Returns the log epoch that a server has signed for, if it does not accept this master's key.
+  void ask_strangers(std::function<Task<std::uint64_t>(bus::Address)> epoch_of) { epoch_of_ = std::move(epoch_of); }
 
   // Before the master listens.
   Task<> ask_first();
@@ -58,6 +62,7 @@ class LeadCheck {
   const LogStore& log_;
   bus::Endpoint& endpoint_;
   std::function<bus::Address(const std::string&)> own_;
+  std::function<Task<std::uint64_t>(bus::Address)> epoch_of_;
   std::set<ServerId> answered_;
   bool listening_ = false;
 };

@@ -11,7 +11,8 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kAnswerTime = 1s, kNobodyTime = 3s, kPause = 200ms;
+constexpr Duration kAnswerTime = 6s;  // with the handshake, over a long link; a dial that gets no answer fails sooner
+constexpr Duration kNobodyTime = 3s, kPause = 200ms;
 constexpr std::size_t kAtOnce = 64;
 
 struct Said {

@@ -75,6 +75,7 @@ Task<> BackupService::write(std::uint64_t number) {
   about.time_ms = endpoint_->executor().wall_now();
   about.program = "gfs-master " GFS_VERSION;
   about.key = own_key();
+  if (endorsements_ && !about.key.empty()) about.endorsements = endorsements_();
   const auto kept = kept_.find(number);
   if (kept == kept_.end()) co_return;
   kept->second.about = std::move(about);

@@ -8,6 +8,7 @@
 // Owned by Leadership; lives on its loop. Changes no state.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,6 +33,7 @@ class BackupService {
                 const bus::Keyring* keys, const KeyDirectory& directory)
       : state_(state), checkpointer_(checkpointer), checkpoints_(checkpoints), keys_(keys), directory_(directory) {}
 
+  void add_endorsements(std::function<std::vector<std::string>()> texts) { endorsements_ = std::move(texts); }
   void serve(bus::Endpoint& endpoint);
 
   Task<bus::BeginBackup::Reply> begin(bus::BeginBackup ask, bus::Caller caller);
@@ -58,6 +60,7 @@ class BackupService {
   Checkpointer& checkpointer_;
   CheckpointStore& checkpoints_;
   const bus::Keyring* const keys_;
+  std::function<std::vector<std::string>()> endorsements_;
   const KeyDirectory& directory_;
   bus::Endpoint* endpoint_ = nullptr;
   std::map<std::uint64_t, Kept> kept_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "bus/security/roles.h"
 #include "master/servers/path_limit.h"
 
@@ -77,6 +78,16 @@ bus::KeyInfo KeyService::own_key() const {
   return {.key = settings_.keys->own().key, .name = "master-" + self.substr(0, 8), .role = bus::kMaster, .node = self};
 }
 
+bool KeyService::is_running(const bus::KeyInfo& key) const {
+  if (key.role == bus::kChunkserver) {
+    const std::optional<ServerId> server = ServerId::parse(key.node);
+    return server && settings_.is_up(*server);
+  }
+  return key.node == settings_.self || std::ranges::any_of(state_.masters(), [&](const bus::MasterInfo& one) {
+           return hex(one.id) == key.node && settings_.answers(one.id);
+         });
+}
+
 Task<> KeyService::run() {
   while (!settings_.keys->used()) co_await executor_.sleep(1s);
   while (true) {
@@ -87,8 +98,8 @@ Task<> KeyService::run() {
                             const bool any = std::ranges::any_of(state_.keys().all(), [](const auto& one) {
                               return one.second.role == bus::kAdmin && one.second.until_ms == 0;
                             });
-                            const bus::PublicKey& admin = settings_.admin;
-                            if ((!any || settings_.add_admin) && !admin.nil() && !state_.keys().all().contains(admin))
+                            const bus::PublicKey& admin = any ? directory_.new_admin() : settings_.admin;
+                            if (!admin.nil() && !state_.keys().all().contains(admin))
                               op.set.push_back({.key = admin, .name = "admin", .role = bus::kAdmin, .node = {}});
                             return op;
                           }).outcome();
@@ -169,6 +180,13 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
     // The next key of somebody who is there already: the present one is good for a while.
     for (const auto& [key, one] : state_.keys().all()) {
       if (shown || one.name != own.name || one.role != own.role) continue;
+      if (!one.node.empty() && !MUTANT("join_ends_running_key")) {
+        if (is_running(one))
+          return fail(Code::unavailable,
+                      "a machine with the name {} is running: stop it first, or invite this one under another name",
+                      one.name);
+        if (one.role == bus::kChunkserver) continue;  // bind() shows whether this is the same server
+      }
       if (!one.node.empty()) {
         own.node = one.node;
         own.addresses = one.addresses;
@@ -188,6 +206,7 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
   if (fresh) co_await executor_.sleep(kSpread);
   reply.masters = directory_.masters();
   reply.open = state_.keys().open();
+  reply.version = directory_.version();
   co_return reply;
 }
 
@@ -280,7 +299,27 @@ Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller)
   co_return begun_->second;
 }
 
+Task<> KeyService::adopt_admin(bus::PublicKey key, bus::Caller caller) {
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> master = sender(caller);
+    if (!master) return fail(std::move(master));
+    const auto is_sender = [&](const bus::MasterInfo& one) { return hex(one.id) == (*master)->node; };
+    if (caller.role != bus::kMaster || std::ranges::none_of(state_.masters(), is_sender))
+      return fail(Code::not_allowed, "only a member of the group may register the key of an admin");
+    ChangeKeysOp op;
+    if (!state_.keys().all().contains(key)) op.set.push_back({.key = key, .name = "admin", .role = bus::kAdmin});
+    Result<> valid = KeyTable::check(op);
+    if (!valid) return fail(std::move(valid));
+    return op;
+  });
+  log::warn("admin_added", {{"key", key.text()}, {"by", caller.sender->name}});
+}
+
 Task<bus::Done> KeyService::adopt(bus::AdoptKey ask, bus::Caller caller) {
+  if (ask.admin) {
+    co_await adopt_admin(ask.key, std::move(caller));
+    co_return bus::Done{};
+  }
   bool fresh = false;
   co_await change([&]() -> Result<ChangeKeysOp> {
     if (!state_.keys().open()) return fail(Code::not_allowed, "a new key needs an invitation");
@@ -368,10 +407,20 @@ Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address addre
     const std::vector<bus::Address> addresses{address};
     const std::string& owner = (*key)->node;
     if (owner == node && (*key)->addresses == addresses) return ChangeKeysOp();
-    if (!owner.empty() && owner != node && owner != before)
+    const auto belongs_to = [&](const std::string& other) {
       return fail(Code::refused, "the key of {} belongs to {}, not to {}: gfs-cli key revoke {}, then invite it again",
-                  (*key)->name, owner, node, (*key)->name);
+                  (*key)->name, other, node, (*key)->name);
+    };
+    if (!owner.empty() && owner != node && owner != before) return belongs_to(owner);
+    ChangeKeysOp op;
     for (const auto& [other, one] : state_.keys().all()) {
+      // The next key of a server: only now is it certain that the same server has it.
+      if (owner.empty() && one.name == (*key)->name && one.role == (*key)->role && !one.node.empty() &&
+          state_.keys().find(other, now()) != nullptr) {
+        if (one.node != node) return belongs_to(one.node);
+        op.set.push_back(one);
+        op.set.back().until_ms = ends_soon(one, now());
+      }
       if (one.node == node && one.name != (*key)->name && state_.keys().find(other, now()) != nullptr)
         return fail(Code::refused,
                     "{} has the key of {}, not of {}: gfs-cli key revoke {} lets another one take its place", node,
@@ -379,7 +428,6 @@ Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address addre
     }
     Result<> free = check_address(node, address);
     if (!free) return fail(std::move(free));
-    ChangeKeysOp op;
     op.set.push_back(**key);
     op.set.back().node = node;
     op.set.back().addresses = addresses;

@@ -23,10 +23,10 @@ class KeyService {
   struct Settings {
     bus::Keyring* keys = nullptr;  // of this process; null: the cluster never has any
     std::string self;              // this master's id
-    bus::PublicKey admin;          // becomes one if there is no other, or if `add_admin`
-    bool add_admin = false;
+    bus::PublicKey admin;          // becomes one if there is no other
     bus::MakeAdmin make_admin;
     std::function<bool(ServerId)> is_up;
+    std::function<bool(MasterId)> answers;
   };
 
   KeyService(Executor& executor, const MasterState& state, Journal& journal, KeyDirectory& directory, Settings settings)
@@ -59,6 +59,9 @@ class KeyService {
   std::vector<bus::PublicKey> ended() const;
   Result<> check_address(const std::string& node, const bus::Address& address) const;
   bus::KeyInfo own_key() const;
+  // Whether the server or master that has this key is running.
+  bool is_running(const bus::KeyInfo& key) const;
+  Task<> adopt_admin(bus::PublicKey key, bus::Caller caller);
   // Masters and servers that have none.
   struct Without {
     std::vector<std::string> here;  // for people: those that would be shut out

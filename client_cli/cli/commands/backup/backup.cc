@@ -73,6 +73,7 @@ Result<BackupAbout> fetch(Session& session, Sink& sink) {
   if (!begun) return fail(std::move(begun));
   BackupAbout about{begun->cluster, begun->epoch, begun->index, begun->time_ms,
                     begun->program, begun->key,   begun->size};
+  about.endorsements = begun->endorsements;
   master::BackupEncoder encoder;
   master::CheckpointDecoder decoder([](master::PieceKind, std::string_view) { return Result<>(); });
   Progress progress(session.out(), "backup", about.size);

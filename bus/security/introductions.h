@@ -1,0 +1,73 @@
+// Introductions: how a process learns the key of a master that its keyring does not have.
+//
+// A CURVE client must know the server's key before it connects, so the question cannot be asked at the control port.
+// It is asked at a port that the node does not otherwise use, with a key pair that both ends derive from the cluster id.
+// That connection proves nothing. Only the signatures in it count (endorsement.h), and the control port still demands
+// proof of the key.
+//
+// Owned by KeyWatch or by a master; lives on the endpoint's loop. The keyring outlives it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "base/runtime/task_group.h"
+#include "bus/endpoint.h"
+#include "bus/messages/keys.h"
+#include "bus/security/keyring.h"
+
+namespace gfs::bus {
+
+class Introductions {
+ public:
+  // What the node at an address has signed, and the newest masters that its endorsements prove.
+  struct Met {
+    Endorsement node;
+    std::optional<Endorsement> masters;
+  };
+
+  Introductions(Endpoint& endpoint, Keyring& keys);
+  ~Introductions();
+
+  // Answers beside this control address, as soon as the cluster has keys. `epoch`: the newest that this node has seen.
+  Task<> serve(Address control, Role role, std::function<std::uint64_t()> epoch);
+
+  // Asks the node with this control address and role, and trusts the masters that its answer proves.
+  Task<Met> meet(Address control, Role role);
+  // The same in the background, for a master's address. After a failure it waits longer and longer.
+  void meet_soon(const Address& master);
+  bool meeting(const Address& master) const;
+
+  // What this node passes on. Only masters keep any.
+  Endorsements& held() { return held_; }
+
+  Task<Introduce::Reply> introduce(Introduce ask, Caller caller);
+
+ private:
+  struct Line;
+  struct Attempts {
+    bool running = false;
+    int failed = 0;
+    Instant next{};
+  };
+
+  // The bus and endpoint with the shared key; they are created at their first use.
+  Result<Line*> line();
+  std::optional<Endorsement> follow(const std::vector<std::string>& texts);
+
+  Endpoint& endpoint_;
+  Keyring& keys_;
+  std::function<std::uint64_t()> epoch_;
+  Endorsements held_;
+  Endorsement own_;  // for Introduce::Reply::node
+  std::map<Address, Attempts> attempts_;
+  std::unique_ptr<Line> line_;
+  TaskGroup tasks_;
+};
+
+// Where a node of this role answers Introduce.
+Result<Address> introduction_at(const Address& control, Role role);
+
+}  // namespace gfs::bus

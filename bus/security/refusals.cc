@@ -1,0 +1,43 @@
+#include "bus/security/refusals.h"
+
+#include "bus/dial_errors.h"
+#include "bus/security/keyring.h"
+
+namespace gfs::bus {
+
+namespace {
+
+constexpr std::size_t kFailingMax = 1000;
+constexpr Duration kRefusedFor = 2s;
+constexpr Duration kForgottenAfter = 10s;  // a caller may try other addresses in between
+
+}  // namespace
+
+LinkLoss Refusals::judge(const Address& address, LinkLoss loss, const Keyring* keys, Instant now) {
+  if (!loss.never_connected) return loss;
+  const bool refused = loss.reason.starts_with(kKeyRefused), closed = loss.reason.ends_with(kClosedEarly);
+  const bool takes_none = keys != nullptr && loss.reason.starts_with(kNotLetIn);
+  // Over a long link, a wrong key cannot be told from a peer that ran out of time.
+  if (keys != nullptr && (closed || loss.reason.starts_with(kHandshakeSlow))) keys->note_stranger(address);
+  if (!refused && !closed && !takes_none) {
+    failing_.erase(address);
+    return loss;
+  }
+  if (failing_.size() >= kFailingMax) failing_.clear();
+  Failing& failing = failing_.try_emplace(address, Failing{now, now}).first->second;
+  if (now > failing.last + kForgottenAfter) failing.first = now;
+  failing.last = now;
+  if (now < failing.first + kRefusedFor) {
+    if (takes_none) loss.reason = "it takes no keys yet";
+  } else if (refused) {
+    loss.reason = fmt::format("{}: {}", kNotLetIn, kKeyRevoked);
+  } else if (closed) {
+    loss.reason = fmt::format("{}: {}", kNotLetIn,
+                              keys != nullptr ? "it is of another cluster, or no master that this key file knows has "
+                                                "endorsed it; an admin can issue a new key with `gfs-cli key invite`"
+                                              : "a cluster with keys answers there, or another program");
+  }
+  return loss;
+}
+
+}  // namespace gfs::bus
