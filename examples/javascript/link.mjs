@@ -1,4 +1,4 @@
-// Messages and connections: docs/reference/protocol.md, "A message" and "Asking".
+// Messages and connections: docs/reference/protocol.md, "Message format" and "Errors and retries".
 import { Decoder, Encoder } from "@msgpack/msgpack";
 import { Dealer } from "zeromq";
 

@@ -19,6 +19,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Masters of the group do not answer the leader"}
+      - alert: GfsMastersLagging
+        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_LAGGING"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A master does not keep up with the log"}
       - alert: GfsMastersNoSpare
         expr: max by (code) (gfs_health_check{code="GFS_MASTERS_NO_SPARE"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m
