@@ -1,4 +1,4 @@
-"""Appenders that keep their ids, while chunkservers and the master are killed and stopped at random. In the end the
+"""Appenders that keep their ids, while chunkservers and the leader are killed and stopped at random. In the end the
 file has every record once, at its acknowledged offset, in the order of its writer, and nothing else; all replicas
 are equal.
 
@@ -16,7 +16,7 @@ import threading
 import time
 import uuid
 
-from harness import ClusterTest, SLOW, main, program, wait_for
+from harness import ClusterTest, SLOW, main, wait_for
 
 APPENDERS = int(os.environ.get("GFS_E2E_APPENDERS", "3"))
 RECORDS = int(os.environ.get("GFS_E2E_RECORDS", "150"))
@@ -60,8 +60,8 @@ class Appender(threading.Thread):
 
     def run_once(self, first):
         self.runs += 1
-        command = [program("gfs-cli"), "--master", self.cluster.address, "--json", "rappend", FILE, "--length-prefixed",
-                   "--client", self.client, "--first", str(first)]
+        command = self.cluster.command("--json", "rappend", FILE, "--length-prefixed", "--client", self.client,
+                                       "--first", str(first))
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         feeder = threading.Thread(target=self.feed, args=(process.stdin, first))
         feeder.start()
@@ -90,7 +90,7 @@ class Appender(threading.Thread):
 class AppendChaos(ClusterTest):
 
     def inject_fault(self, draw):
-        victim = draw.choice(self.cluster.chunkservers + [self.cluster.master])
+        victim = draw.choice(self.cluster.chunkservers + [self.cluster.leader()])
         if draw.random() < 0.5:
             victim.kill()
             time.sleep(draw.random())
@@ -101,7 +101,7 @@ class AppendChaos(ClusterTest):
             victim.process.send_signal(signal.SIGCONT)
 
     def read_back(self):
-        command = [program("gfs-cli"), "--master", self.cluster.address, "--json", "records", FILE]
+        command = self.cluster.command("--json", "records", FILE)
         reading = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         for line in reading.stdout:
             found = json.loads(line)

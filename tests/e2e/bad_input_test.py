@@ -46,8 +46,8 @@ class Paths(ClusterTest):
         self.assertEqual(self.cluster.cli("cat", "/file").stdout, b"x")
 
     def test_daemons_survive_garbage_on_every_port(self):
-        base = int(self.cluster.address.rsplit(":", 1)[1])
-        for port in (base, base + 10, base + 11):
+        daemons = (self.cluster.leader(), self.cluster.chunkservers[0])
+        for port in (daemon.port + distance for daemon in daemons for distance in range(4)):
             for junk in (b"GET / HTTP/1.0\r\n\r\n", bytes(range(256)) * 64, b"\xff" * 4096):
                 with socket.create_connection(("127.0.0.1", port), timeout=5) as peer:
                     try:
@@ -56,6 +56,7 @@ class Paths(ClusterTest):
                         pass
         self.cluster.cli("put", "-", "/after", stdin=b"alive")
         self.assertEqual(self.cluster.cli("cat", "/after").stdout, b"alive")
+        self.assertTrue(all(daemon.running() for daemon in daemons))
 
 
 class Daemons(unittest.TestCase):
@@ -165,7 +166,7 @@ class Daemons(unittest.TestCase):
             one.chunkservers[0].kill()
             other_server = Daemon("other-server", [
                 program("gfs-chunkserver"), "--data", f"{one.root}/chunkserver-1", "--master", other.address,
-                "--listen", one.chunkservers[0].arguments[6]
+                "--listen", one.chunkservers[0].address
             ], one.root).start()
             code = other_server.process.wait(timeout=60)
             self.assertNotEqual(code, 0)

@@ -113,7 +113,7 @@ class TreeAndLargeFile(ClusterTest):
 
     def test_sigterm_is_a_clean_stop(self):
         self.cluster.cli("put", "-", "/a", stdin=b"bytes")
-        for daemon in self.cluster.chunkservers + [self.cluster.master]:
+        for daemon in self.cluster.chunkservers + self.cluster.masters:
             self.assertEqual(daemon.kill(signal.SIGTERM), 0, daemon.log()[-2000:])
         self.cluster.restart()
         self.assertEqual(self.cluster.cli("cat", "/a").stdout, b"bytes")

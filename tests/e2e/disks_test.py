@@ -27,8 +27,7 @@ class Disks(ClusterTest):
         self.cluster.wait_up(3)
 
     def disks(self, server):
-        address = server.arguments[server.arguments.index("--listen") + 1]
-        return self.cluster.json("server", "info", address)[0]["disks"]
+        return self.cluster.json("server", "info", server.address)[0]["disks"]
 
     def put_files(self, count):
         data = {}
@@ -91,23 +90,6 @@ class Disks(ClusterTest):
         wait_for("it to be back", lambda: [disk["state"] for disk in self.disks(victim)] == ["ok", "ok"])
         self.check(data)
 
-    def test_C14_an_empty_mount_point_is_no_new_server(self):
-        victim = self.cluster.chunkservers[0]
-        directory = f"{self.cluster.root}/{victim.name}"
-        victim.kill(signal.SIGTERM)
-        os.rename(directory, directory + ".away")
-        os.makedirs(directory)
-        done = subprocess.run(victim.arguments, capture_output=True, timeout=60, check=False)
-        self.assertEqual(9, done.returncode, done.stderr)
-        self.assertIn("--format", done.stderr.decode())
-        self.assertEqual([], os.listdir(directory))
-        os.rmdir(directory)
-        os.rename(directory + ".away", directory)
-        victim.start().wait_ready()
-        victim.kill()
-        refused = subprocess.run(victim.arguments + ["--format"], capture_output=True, timeout=60, check=False)
-        self.assertEqual(9, refused.returncode, "it is not empty")
-
     def test_C15_links_are_not_followed_nor_foreign_disks_used(self):
         data = self.put_files(2)
         victim = self.cluster.chunkservers[2]
@@ -135,6 +117,41 @@ class Disks(ClusterTest):
         done = subprocess.run(arguments, capture_output=True, timeout=60, check=False)
         self.assertNotEqual(0, done.returncode)
         self.assertIn("is a disk of server", done.stderr.decode())
+
+
+class EmptyMountPoint(ClusterTest):
+
+    def start_without_its_disk(self):
+        """Checks that the server leaves the mount point empty and works with its disk again. Returns the failed run."""
+        victim = self.cluster.chunkservers[0]
+        victim.kill(signal.SIGTERM)
+        os.rename(victim.directory, victim.directory + ".away")
+        os.makedirs(victim.directory)
+        done = subprocess.run(victim.arguments, capture_output=True, timeout=60, check=False)
+        self.assertEqual([], os.listdir(victim.directory))
+        os.rmdir(victim.directory)
+        os.rename(victim.directory + ".away", victim.directory)
+        victim.start().wait_ready()
+        victim.kill()
+        refused = subprocess.run(victim.arguments + ["--format"], capture_output=True, timeout=60, check=False)
+        self.assertEqual(9, refused.returncode, "it is not empty")
+        return done
+
+
+class EmptyMountPointWithKeys(EmptyMountPoint):
+
+    def test_C14_an_empty_mount_point_is_no_new_server(self):
+        done = self.start_without_its_disk()
+        self.assertEqual(2, done.returncode, done.stderr)  # its key and the addresses of the masters are on that disk
+
+
+class EmptyMountPointWithoutKeys(EmptyMountPoint):
+    keys = False  # any process may register, so only the master can notice the mistake
+
+    def test_C14_an_empty_mount_point_is_no_new_server(self):
+        done = self.start_without_its_disk()
+        self.assertEqual(9, done.returncode, done.stderr)
+        self.assertIn("--format", done.stderr.decode())
 
 
 if __name__ == "__main__":

@@ -38,9 +38,8 @@ class Events(ClusterTest):
         memory = 0
         for _ in range(2):
             self.cluster.cli("--timeout", "120s", "bench", "meta", "--count", str(EVENTS // 4), "--in-flight", "64")
-            memory = max(memory, self.cluster.master.resident_kib())
-            self.cluster.master.kill()
-            self.cluster.master.start().wait_ready()
+            memory = max(memory, self.cluster.leader().resident_kib())
+            self.cluster.restart_leader()
         still = float(os.environ.get("GFS_E2E_STILL", 0))
         wait_for("the end of the subscriber's pause", lambda: time.monotonic() - begun >= still, still + 10)
         self.cluster.cli("mkdir", "/last")

@@ -10,9 +10,9 @@ class Gossip(ClusterTest):
     chunkservers = 4
 
     def at(self, number, port=0):
-        """An address of the master (number -1) or of a chunkserver. Its gossip port is `port=3`."""
-        host, base = self.cluster.address.rsplit(":", 1)
-        return f"{host}:{int(base) + 10 * (number + 1) + port}"
+        """An address of the leader (number -1) or of a chunkserver. Its gossip port is `port=3`."""
+        daemon = self.cluster.leader() if number < 0 else self.cluster.chunkservers[number]
+        return f"tcp://127.0.0.1:{daemon.port + port}"
 
     def table(self, *server):
         """The members as the master or a chunkserver sees them: gossip address -> row."""

@@ -42,6 +42,7 @@ class Archive(threading.Thread):
 
 
 class KillMaster(ClusterTest):
+    masters = 1  # only its own directory can restore the state; masters_test.py kills the leaders of a group
     master_settings = 'checkpoint_after = "4KiB"\nlog_segment = "8KiB"\n'
 
     def state_of(self, directory):

@@ -97,6 +97,8 @@ def positions(events):
 
 
 class Subscribers(ClusterTest):
+    masters = 1  # the subscribers must continue after a restart of the only master
+    keys = False  # the example subscribers take no key; keys_test.py runs both client libraries with keys
 
     def start(self, *command):
         program = Program(*command)

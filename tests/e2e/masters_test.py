@@ -15,67 +15,20 @@ import time
 from harness import ClusterTest, Daemon, free_ports, main, program, wait_for
 
 
-class Masters(ClusterTest):
+class GroupCase(ClusterTest):
     master_settings = 'checkpoint_after = "64KiB"\nlog_segment = "32KiB"\n'
-
-    def setUp(self):
-        super().setUp()
-        self.addCleanup(self.cluster.close)
-        cluster = self.cluster
-        self.masters = [cluster.master]
-        self.addresses = [cluster.address]
-        for number in (2, 3):
-            address = f"tcp://127.0.0.1:{free_ports(5)}"
-            master = Daemon(f"master-{number}", [
-                program("gfs-master"), "--data", f"{cluster.root}/master-{number}", "--listen", address, "--config",
-                f"{cluster.root}/master.toml", "--join", self.addresses[0]
-            ], cluster.root)
-            self.addCleanup(master.kill)
-            master.start().wait_ready()
-            self.masters.append(master)
-            self.addresses.append(address)
-            wait_for(f"{number} masters", lambda n=number: self.voters() == n)
-        cluster.address = ",".join(self.addresses)
-
-    def rows(self):
-        done = self.cluster.cli("--json", "master", "ls", check=False)
-        return [json.loads(line) for line in done.stdout.splitlines()] if done.returncode == 0 else []
-
-    def voters(self):
-        return sum(row["role"] != "learner" for row in self.rows())
-
-    def leader(self):
-        """The leader's number, once all are there and lack nothing."""
-
-        def whole():
-            rows = self.rows()
-            good = len(rows) == 3 and all(0 <= row["last_seen_ms"] < 1000 and row["lag"] < 100 for row in rows)
-            return [row["address"] for row in rows if row["role"] == "leader"] if good else []
-
-        return self.addresses.index(wait_for("all masters", whole)[0])
 
     def start_cli(self, name, *arguments, **options):
         path = f"{self.cluster.root}/{name}"
         out = open(path, "wb")
         self.addCleanup(out.close)
-        process = subprocess.Popen([program("gfs-cli"), "--master", self.cluster.address, *arguments],
-                                   stdout=out,
-                                   stderr=subprocess.STDOUT,
-                                   **options)
+        process = subprocess.Popen(self.cluster.command(*arguments), stdout=out, stderr=subprocess.STDOUT, **options)
         self.addCleanup(process.kill)
         return process, path
 
-    def replace_leader(self, how):
-        number = self.leader()
-        master = self.masters[number]
-        if how == "stop":
-            master.process.send_signal(signal.SIGSTOP)
-            time.sleep(1)
-            master.process.send_signal(signal.SIGCONT)
-            return
-        master.kill(signal.SIGTERM if how == "clean" else signal.SIGKILL)
-        time.sleep(0.5)
-        master.start().wait_ready()
+
+class WithoutKeys(GroupCase):
+    keys = False  # a master then joins by an address, which `master add` prints
 
     def test_the_printed_line_makes_a_master(self):
         address = f"tcp://localhost:{free_ports(5)}"
@@ -91,9 +44,30 @@ class Masters(ClusterTest):
         self.addCleanup(master.kill)
         master.start().wait_ready()
         self.assertEqual(adding.wait(timeout=30), 0)
-        self.assertEqual(self.voters(), 4)
+        self.assertEqual([row["role"] != "learner" for row in self.cluster.master_rows()], [True] * 4)
         self.cluster.cli("master", "remove", address)
-        self.assertEqual(self.voters(), 3)
+        self.assertEqual(len(self.cluster.master_rows()), 3)
+
+    def test_the_group_survives_the_loss_of_its_leader(self):
+        self.cluster.cli("put", "-", "/before", stdin=b"before")
+        self.cluster.leader().kill()
+        self.cluster.cli("put", "-", "/after", stdin=b"after")
+        self.assertEqual(self.cluster.cli("cat", "/before", "/after").stdout, b"beforeafter")
+
+
+class Failover(GroupCase):
+
+    def replace_leader(self, how):
+        self.cluster.wait_voters(3)
+        master = self.cluster.leader()
+        if how == "stop":
+            master.process.send_signal(signal.SIGSTOP)
+            time.sleep(1)
+            master.process.send_signal(signal.SIGCONT)
+            return
+        master.kill(signal.SIGTERM if how == "clean" else signal.SIGKILL)
+        time.sleep(0.5)
+        master.start().wait_ready()
 
     def test_nothing_is_lost_when_leaders_go(self):
         times = int(os.environ.get("GFS_E2E_FAILOVERS", "5"))
@@ -143,7 +117,7 @@ class Masters(ClusterTest):
                 thread.join()
         with open(written, encoding="utf-8") as file:
             self.assertEqual(writer.wait(timeout=120), 0, file.read())
-        self.leader()
+        self.cluster.wait_voters(3)
 
         for i in range(clients):
             there = {os.path.basename(row["path"]) for row in self.cluster.json("ls", f"/c{i}")}

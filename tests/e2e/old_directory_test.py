@@ -16,6 +16,8 @@ NAMES = [f"/f{i}" for i in range(6)]
 
 
 class OldDirectory(ClusterTest):
+    masters = 1  # a member of a group would fetch the missing entries from the others
+
     def path(self, name):
         return f"{self.cluster.root}/{name}"
 

@@ -1,6 +1,6 @@
 // Overwrites numbers in files in place, for snapshot_test.py: gfs-cli only replaces whole files.
 //
-//   e2e_overwriter MASTER
+//   e2e_overwriter MASTER KEY_FILE
 //   stdin:  PATH NUMBER      writes NUMBER as 16 digits at the start of the file, and again 70000 bytes later
 //   stdout: NUMBER           when both writes are acknowledged; only then it reads the next line
 //
@@ -29,8 +29,13 @@ Task<> overwrite(client::Filesystem& fs, Files& files, std::string path, std::st
   co_await file->write(kFurtherOn, Bytes::of(digits));
 }
 
-int overwrite_all(const std::string& master) {
-  client::Blocking gfs({.master = master});
+int overwrite_all(const std::string& master, const std::string& key_file) {
+  client::Settings settings{.master = master};
+  if (const Result<std::string> used = client::use_key(settings, key_file); !used) {
+    std::fprintf(stderr, "%s\n", used.error().text().c_str());
+    return 1;
+  }
+  client::Blocking gfs(std::move(settings));
   Files files;
   std::string path;
   std::uint64_t number = 0;
@@ -57,7 +62,7 @@ int overwrite_all(const std::string& master) {
 
 int main(int argc, char** argv) {
   log::set_level(log::Level::error);
-  if (argc == 2) return overwrite_all(argv[1]);
-  std::fprintf(stderr, "usage: e2e_overwriter MASTER\n");
+  if (argc == 3) return overwrite_all(argv[1], argv[2]);
+  std::fprintf(stderr, "usage: e2e_overwriter MASTER KEY_FILE\n");
   return 2;
 }

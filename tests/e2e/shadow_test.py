@@ -15,12 +15,13 @@ NOT_ALLOWED = 5
 
 
 class Shadow(ClusterTest):
+    masters = 1  # shadows answer while there is no master
+    keys = False  # lost_master/keyed_shadow_test.py has a shadow with a key
     lease = 3  # seconds
     master_settings = f'log_segment = "8KiB"\ncheckpoint_after = "1GiB"\nlease = "{lease}s"\n'
 
     def setUp(self):
         super().setUp()
-        self.addCleanup(self.cluster.close)  # even if the shadow does not start
         self.shadow_address = f"tcp://127.0.0.1:{free_ports(5)}"
         self.shadow = Daemon("shadow",
                              [program("gfs-master"), "--follow", self.cluster.address, "--listen", self.shadow_address],

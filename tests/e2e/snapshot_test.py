@@ -88,8 +88,7 @@ class Verbs(ClusterTest):
                 "+\tempty/\t-\t-"
             ]))
 
-        self.cluster.master.kill()
-        self.cluster.master.start().wait_ready()
+        self.cluster.restart_leader()
         self.cluster.wait_up(3)
         self.cli("append", "/a/log", stdin=b"third\n")
         self.assertEqual(self.cat("/.snapshots/monday/log"), b"first\n")
@@ -176,8 +175,7 @@ class Verbs(ClusterTest):
         for _ in range(2):
             made = json.loads(self.cli("--json", "snapshot", "create", "/one", "first", "--req", f"{client}:1").stdout)
             self.assertEqual((made["path"], made["files"], made["chunks"]), ("/.snapshots/first", 1, 1))
-            self.cluster.master.kill()
-            self.cluster.master.start().wait_ready()
+            self.cluster.restart_leader()
             self.cluster.wait_up(3)
         self.refused(4, "snapshot", "create", "/one", "second", "--req", f"{client}:1")
         self.assertEqual(self.cat("/.snapshots/first"), b"one")
@@ -210,7 +208,7 @@ class Writer(threading.Thread):
         return started
 
     def shell(self):
-        return self.process(program("gfs-cli"), "--master", self.cluster.address, "--json")
+        return self.process(*self.cluster.command("--json"))
 
     def say(self, process, line):
         """Sends a line, and returns the answer."""
@@ -273,7 +271,7 @@ class Overwriter(Writer):
     content = OVERWRITTEN
 
     def open(self):
-        self.program = self.process(program("e2e_overwriter"), self.cluster.address)
+        self.program = self.process(program("e2e_overwriter"), self.cluster.address, self.cluster.key)
 
     def write(self, number):
         answer = self.say(self.program, f"{self.tree}/{self.file_of(number)} {number}\n".encode())
@@ -318,7 +316,7 @@ class Records(Lines):
 
     def open(self):
         self.programs = {
-            name: self.process(program("gfs-cli"), "--master", self.cluster.address, "rappend", f"{self.tree}/{name}")
+            name: self.process(*self.cluster.command("rappend", f"{self.tree}/{name}"))
             for name in self.files
         }
 

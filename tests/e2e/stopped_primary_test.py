@@ -7,7 +7,7 @@ import subprocess
 import threading
 import time
 
-from harness import ClusterTest, SLOW, main, program, wait_for
+from harness import ClusterTest, SLOW, main, wait_for
 
 FILE = "/log"
 
@@ -22,7 +22,7 @@ class StoppedPrimary(ClusterTest):
         before = self.chunk()
         primary = next(m for m in before["members"] if m["server"] == before["primary"])
         victim = next(d for d in self.cluster.chunkservers if primary["address"] in d.arguments)
-        command = [program("gfs-cli"), "--master", self.cluster.address, "--json", "rappend", FILE]
+        command = self.cluster.command("--json", "rappend", FILE)
         load = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         answers = []  # (time, answer) of each acknowledgement
 

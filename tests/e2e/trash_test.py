@@ -1,4 +1,4 @@
-"""Removed files can be restored unchanged, even after a kill -9 of the master; and the policies of directories work."""
+"""Removed files can be restored unchanged, even after a kill -9 of the leader; and the policies of directories work."""
 
 import json
 import os
@@ -35,8 +35,7 @@ class Trash(ClusterTest):
         self.assertEqual([item["path"] for item in self.items()], ["/a", "/two"])
         self.assertEqual([item["path"] for item in self.items("/two")], ["/two"])
 
-        self.cluster.master.kill()
-        self.cluster.master.start().wait_ready()
+        self.cluster.restart_leader()
         self.cluster.wait_up(3)
         self.assertEqual([item["path"] for item in self.items()], ["/a", "/two"])
         self.cli("mkdir", "/a")

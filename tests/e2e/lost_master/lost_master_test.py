@@ -46,9 +46,11 @@ class Writer(threading.Thread):
 
 
 class LostMaster(ClusterTest):
+    masters = 1
+    keys = False  # with keys: keyed_shadow_test.py, and ../group/recovery_test.py
+
     def setUp(self):
         super().setUp()
-        self.addCleanup(self.cluster.close)
         self.writers = [Writer(self.cluster, f"w{i}") for i in range(3)]
         self.next = f"tcp://127.0.0.1:{free_ports(10)}"
 
