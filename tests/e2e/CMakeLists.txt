@@ -49,6 +49,17 @@ gfs_e2e(network_changes network Boards.test_a_server_whose_packets_to_the_master
 set_tests_properties(e2e_network_machines e2e_network_changes
   PROPERTIES SKIP_RETURN_CODE 77)  # where no network namespaces can be made
 
+# Three masters with keys. scripts/campaign runs group/power_loss_test.py.
+gfs_e2e(group_commands group/commands Coverage MachineOff)
+gfs_e2e(group_limited_key group/commands LimitedKey)
+gfs_e2e(group_key_files group/key_files)
+gfs_e2e(group_joining group/joining)
+gfs_e2e(group_recovery group/recovery)
+gfs_e2e(group_timing group/timing)
+gfs_e2e(group_readiness group/readiness Readiness)
+gfs_e2e(group_machines group/readiness Machines)
+set_tests_properties(e2e_group_machines PROPERTIES SKIP_RETURN_CODE 77)
+
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 

@@ -41,7 +41,8 @@ class Network:
         subprocess.run(["mount", "--bind", self.hosts, "/etc/hosts"], check=True)
         subprocess.run(["mount", "--bind", switch, "/etc/nsswitch.conf"], check=True)
         ip("link", "set", "lo", "up")
-        ip("link", "add", "switch", "type", "bridge")
+        # Without an address of its own, a bridge takes that of a port, and changes it when the port is removed.
+        ip("link", "add", "switch", "address", "02:00:00:00:00:fe", "type", "bridge")
         ip("address", "add", f"{NETWORK}.254/24", "dev", "switch")  # the client's
         ip("link", "set", "switch", "up")
 
@@ -57,10 +58,14 @@ class Network:
             self.names[name] = address
         self.write_names()
 
+    def remove(self, board):
+        self.boards.remove(board)
+        ip("link", "delete", board.port)  # the kernel takes its time with those of an ended namespace
+        board.holder.communicate()  # ends its input
+
     def close(self):
-        for board in self.boards:
-            ip("link", "delete", board.port)  # the kernel takes its time with those of an ended namespace
-            board.holder.communicate()  # ends its input
+        for board in list(self.boards):
+            self.remove(board)
         ip("link", "delete", "switch")
         subprocess.run(["umount", "/etc/hosts", "/etc/nsswitch.conf"], check=True)
 

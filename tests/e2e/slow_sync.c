@@ -1,0 +1,29 @@
+/* A library for LD_PRELOAD that delays fsync() and fdatasync(). slow_sync.py builds and controls it.
+ *
+ * The file $GFS_E2E_SYNC_DELAY holds the delay in milliseconds. A waiting sync reads it again and again, so that a test
+ * can release a disk that hangs. */
+#define _GNU_SOURCE
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+enum { kStepMs = 50 };
+
+static long delay_ms(void) {
+  const char* path = getenv("GFS_E2E_SYNC_DELAY");
+  FILE* file = path ? fopen(path, "re") : NULL;
+  long delay = 0;
+  if (!file) return 0;
+  if (fscanf(file, "%ld", &delay) != 1) delay = 0;
+  fclose(file);
+  return delay;
+}
+
+static int delayed(long call, int file) {
+  for (long waited = 0; waited < delay_ms(); waited += kStepMs) usleep(kStepMs * 1000);
+  return (int)syscall(call, file);
+}
+
+int fsync(int file) { return delayed(SYS_fsync, file); }
+int fdatasync(int file) { return delayed(SYS_fdatasync, file); }
