@@ -1,5 +1,5 @@
 // failover_bench BIN [--times N] [--how kill|stop|clean] [--speed SECONDS] [--tasks N] [--calm SECONDS]
-//   [--directory DIR]
+//   [--subscribers N] [--directory DIR] [--keys]
 //
 // Three masters, real processes on loopback with fsync. Again and again the leader is killed (-9), stopped (SIGSTOP) or
 // told to end (SIGTERM) while a client creates files, one after the other. Prints how long it takes until a create that
@@ -9,6 +9,12 @@
 // changed all the same.
 //
 // --speed: creates and lookups a second of N tasks at once (256), with one master and with three, by turns.
+//
+// --subscribers: N clients in this process, each with its own connections, wait for events while the leader is killed
+// (or as --how says). Exits with status 1 if a subscriber fails or misses the next event, or if the reconnecting
+// clients cause a further election.
+//
+// --keys: the cluster has keys, and all clients use the first admin key, which lists only the first master.
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -17,6 +23,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdio>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -26,6 +33,7 @@
 #include "base/random.h"
 #include "base/runtime/task_group.h"
 #include "client_cli/client/blocking.h"
+#include "client_cli/client/subscriber.h"
 #include "tests/bench/master_group.h"
 
 namespace gfs::bench {
@@ -37,7 +45,7 @@ using Ms = std::chrono::duration<double, std::milli>;
 // Creates files one after the other, and knows when the last one was begun and done.
 class Creator {
  public:
-  explicit Creator(const std::string& masters) : client_({.master = masters}), thread_([this] { run(); }) {}
+  explicit Creator(client::Settings settings) : client_(std::move(settings)), thread_([this] { run(); }) {}
   ~Creator() {
     ends_ = true;
     thread_.join();
@@ -113,10 +121,12 @@ std::size_t whole_group(client::Blocking& client, const MasterGroup& group) {
   }
 }
 
-void measure_failover(const std::string& binaries, int times, const std::string& how, const std::string& directory) {
-  MasterGroup group(binaries, 3, directory);
-  client::Blocking client({.master = group.addresses()});
-  Creator creator(group.addresses());
+int signal_for(const std::string& how) { return how == "stop" ? SIGSTOP : how == "clean" ? SIGTERM : SIGKILL; }
+
+void measure_failover(const MasterGroup::Options& options, int times, const std::string& how) {
+  MasterGroup group(options, 3);
+  client::Blocking client(group.client_settings());
+  Creator creator(group.client_settings());
   Random random(1);
   std::vector<double> took;
   for (int i = 0; i < times; ++i) {
@@ -124,7 +134,7 @@ void measure_failover(const std::string& binaries, int times, const std::string&
     std::this_thread::sleep_for(std::chrono::microseconds(random.below(60'000)));
     creator.forget();
     const Clock::time_point began = Clock::now();
-    group.signal(leader, how == "stop" ? SIGSTOP : how == "clean" ? SIGTERM : SIGKILL);
+    group.signal(leader, signal_for(how));
     took.push_back(Ms(creator.first_since(began) - began).count());
     if (how == "stop") {
       group.signal(leader, SIGCONT);
@@ -166,9 +176,9 @@ class Load {
   std::vector<pid_t> processes_;
 };
 
-void measure_calm(const std::string& binaries, int seconds, const std::string& directory) {
-  MasterGroup group(binaries, 3, directory);
-  client::Blocking client({.master = group.addresses()});
+void measure_calm(const MasterGroup::Options& options, int seconds) {
+  MasterGroup group(options, 3);
+  client::Blocking client(group.client_settings());
   (void)whole_group(client, group);
   const auto term = [&client] {
     auto listed = client.run<bus::ListMasters::Reply>([](client::Filesystem& fs) { return fs.masters(); });
@@ -178,10 +188,71 @@ void measure_calm(const std::string& binaries, int seconds, const std::string& d
   const std::uint64_t before = term();
   {
     const Load load;
-    Creator creator(group.addresses());
+    Creator creator(group.client_settings());
     std::this_thread::sleep_for(std::chrono::seconds(seconds));
   }
   std::printf("%d s under load: %llu elections\n", seconds, static_cast<unsigned long long>(term() - before));
+}
+
+// Clients that each subscribe to the creation of directories.
+class Subscribers {
+ public:
+  Subscribers(const MasterGroup& group, int count) {
+    for (int i = 0; i < count; ++i) {
+      clients_.push_back(std::make_unique<client::Blocking>(group.client_settings()));
+      clients_.back()->start<void>([this](client::Filesystem& fs) { return follow(fs); },
+                                   [this](const Result<>& ended) { note_end(ended); });
+    }
+  }
+
+  // Waits until each subscriber has received so many events. Returns false after a failure, or after a minute.
+  bool wait_for_events(std::size_t each) const {
+    const Clock::time_point deadline = Clock::now() + std::chrono::minutes(1);
+    while (received_ < each * clients_.size() && failed_ == 0 && Clock::now() < deadline)
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    return received_ == each * clients_.size() && failed_ == 0;
+  }
+  std::size_t failed() const { return failed_; }
+
+ private:
+  Task<> follow(client::Filesystem& fs) {
+    client::Subscriber subscriber(fs, {.filter = {}, .from = bus::ReadFrom::beginning});
+    while (true) {
+      const std::vector<bus::Event> events = co_await subscriber.next();
+      for (const bus::Event& event : events) received_ += event.kind == "dir.created";
+    }
+  }
+  void note_end(const Result<>& ended) {
+    if (ended || ended.error().code == Code::cancelled) return;
+    if (failed_++ == 0) std::fprintf(stderr, "a subscriber failed: %s\n", ended.error().text().c_str());
+  }
+
+  std::atomic<std::size_t> received_ = 0, failed_ = 0;
+  std::vector<std::unique_ptr<client::Blocking>> clients_;  // last, because their threads use the counters
+};
+
+bool check_subscribers(const MasterGroup::Options& options, int count, const std::string& how) {
+  constexpr std::chrono::seconds kAftermath(10);  // in which late reconnections could still cause an election
+  MasterGroup group(options, 3);
+  client::Blocking client(group.client_settings());
+  const auto make_directory = [&client](const std::string& path) {
+    return bool(client.run<void>([path](client::Filesystem& fs) -> Task<> { (void)co_await fs.make_directory(path); }));
+  };
+  const Subscribers subscribers(group, count);
+  if (!make_directory("/before") || !subscribers.wait_for_events(1))
+    return std::fprintf(stderr, "not all subscribers have received the first event\n"), false;
+
+  const std::size_t leader = whole_group(client, group);
+  const std::size_t before = group.elections_won();
+  const Clock::time_point began = Clock::now();
+  group.signal(leader, signal_for(how));
+  const bool delivered = make_directory("/after") && subscribers.wait_for_events(2);
+  const double took = Ms(Clock::now() - began).count();
+  std::this_thread::sleep_for(kAftermath);
+  const std::size_t elections = group.elections_won() - before;
+  std::printf("%-5s %d subscribers: %s had the next event after %.0f ms; %zu failed; %zu elections (1 is needed)\n",
+              how.c_str(), count, delivered ? "all" : "NOT all", took, subscribers.failed(), elections);
+  return delivered && subscribers.failed() == 0 && elections == 1;
 }
 
 struct Speed {
@@ -201,10 +272,9 @@ Task<> work(client::Filesystem& fs, int worker, bool create, Instant end, std::u
   }
 }
 
-Speed measure_speed(const std::string& binaries, unsigned masters, int tasks, Duration time,
-                    const std::string& directory) {
-  MasterGroup group(binaries, masters, directory);
-  client::Blocking client({.master = group.addresses()});
+Speed measure_speed(const MasterGroup::Options& options, unsigned masters, int tasks, Duration time) {
+  MasterGroup group(options, masters);
+  client::Blocking client(group.client_settings());
   Speed speed;
   auto all = [tasks, time](bool create) {
     return [tasks, create, time](client::Filesystem& fs) -> Task<std::uint64_t> {
@@ -233,30 +303,38 @@ Speed measure_speed(const std::string& binaries, unsigned masters, int tasks, Du
 
 int run(int argc, char** argv) {
   log::set_level(log::Level::off);
-  std::string how = "kill", directory = "/tmp";
-  int times = 100, seconds = 0, calm = 0, tasks = 256;
+  std::string how = "kill";
+  int times = 100, seconds = 0, calm = 0, tasks = 256, subscribers = 0;
   if (argc < 2) return std::fprintf(stderr, "usage: failover_bench BIN [options]\n"), 2;
-  for (int i = 2; i + 1 < argc; i += 2) {
+  MasterGroup::Options options{.binaries = argv[1]};
+  for (int i = 2; i < argc; ++i) {
     const std::string option = argv[i];
-    if (option == "--times") times = std::stoi(argv[i + 1]);
-    if (option == "--how") how = argv[i + 1];
-    if (option == "--speed") seconds = std::stoi(argv[i + 1]);
-    if (option == "--calm") calm = std::stoi(argv[i + 1]);
-    if (option == "--tasks") tasks = std::stoi(argv[i + 1]);
-    if (option == "--directory") directory = argv[i + 1];
+    if (option == "--keys") {
+      options.keys = true;
+      continue;
+    }
+    if (++i == argc) return std::fprintf(stderr, "%s needs a value\n", option.c_str()), 2;
+    if (option == "--times") times = std::stoi(argv[i]);
+    if (option == "--how") how = argv[i];
+    if (option == "--speed") seconds = std::stoi(argv[i]);
+    if (option == "--calm") calm = std::stoi(argv[i]);
+    if (option == "--tasks") tasks = std::stoi(argv[i]);
+    if (option == "--subscribers") subscribers = std::stoi(argv[i]);
+    if (option == "--directory") options.directory = argv[i];
   }
+  if (subscribers > 0) return check_subscribers(options, subscribers, how) ? 0 : 1;
   if (calm > 0) {
-    measure_calm(argv[1], calm, directory);
+    measure_calm(options, calm);
     return 0;
   }
   if (seconds == 0) {
-    measure_failover(argv[1], times, how, directory);
+    measure_failover(options, times, how);
     return 0;
   }
   for (int round = 0; round < 3; ++round) {
     const Duration time = std::chrono::seconds(seconds);
-    const Speed one = measure_speed(argv[1], 1, tasks, time, directory);
-    const Speed three = measure_speed(argv[1], 3, tasks, time, directory);
+    const Speed one = measure_speed(options, 1, tasks, time);
+    const Speed three = measure_speed(options, 3, tasks, time);
     std::printf(
         "creates/s %.0f and %.0f (%.0f %%), lookups/s %.0f and %.0f (%.0f %%), CPU of a create %.0f and %.0f us\n",
         one.creates, three.creates, 100 * three.creates / one.creates, one.lookups, three.lookups,

@@ -7,18 +7,27 @@
 #include <string>
 #include <vector>
 
+#include "client_cli/client/settings.h"
+
 namespace gfs::bench {
 
 class MasterGroup {
  public:
-  // Formats one master and lets the others join it.
-  MasterGroup(std::string binaries, unsigned masters, const std::string& directory);
+  struct Options {
+    std::string binaries;
+    std::string directory = "/tmp";
+    bool keys = false;
+  };
+
+  // Formats one master and lets the others join it. With keys, it points XDG_STATE_HOME of this process to the
+  // temporary directory, so no other thread may be running.
+  MasterGroup(Options options, unsigned masters);
   ~MasterGroup();
   MasterGroup(const MasterGroup&) = delete;
   MasterGroup& operator=(const MasterGroup&) = delete;
 
-  // With commas between them.
-  std::string addresses() const;
+  // Returns the settings for one client, with the addresses of all masters. With keys, it uses the first admin key.
+  client::Settings client_settings() const;
   // The number of the one with this address.
   std::size_t number_of(const std::string& address) const;
   void signal(std::size_t master, int signal) const;
@@ -26,9 +35,17 @@ class MasterGroup {
   void wait(std::size_t master);
   void start(std::size_t master, std::vector<std::string> more = {});
   double cpu() const;  // seconds of those that run
+  // Returns how often any master has become the leader, according to the logs.
+  std::size_t elections_won() const;
 
  private:
-  std::string binaries_, root_;
+  std::string directory_of(std::size_t master) const;
+  std::string admin_key() const { return directory_of(0) + "/admin.key"; }
+  std::string invite(std::size_t master) const;
+  void wait_for_voters(std::size_t count) const;
+
+  Options options_;
+  std::string root_;
   std::vector<std::string> addresses_;
   std::vector<pid_t> processes_;
 };
