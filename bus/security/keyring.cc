@@ -226,7 +226,7 @@ void Keyring::expect_master(const Address& address) {
 
 bool Keyring::waits_for(const Address& address) const {
   if (source_.busy && source_.busy(address)) return true;
-  return !knows(address) && !expected_.contains(address) && source_.refresh && source_.refresh();
+  return !knows(address) && !expected_.contains(address) && refresh();
 }
 
 void Keyring::note_stranger(const Address& address) const {

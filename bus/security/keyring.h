@@ -100,6 +100,8 @@ class Keyring {
     std::function<bool(const Address&)> busy;      // the key of this address is being looked up
   };
   void set_source(Source source) { source_ = std::move(source); }
+  void on_missing(std::function<bool()> refresh) { source_.refresh = std::move(refresh); }
+  bool refresh() const { return source_.refresh && source_.refresh(); }
   // For buses: whether a dial should wait, as the key of this address is being fetched.
   bool waits_for(const Address& address) const;
   void note_stranger(const Address& address) const;

@@ -9,8 +9,8 @@
 //
 // A master alone writes its log first, and nothing else happens.
 //
-// A leader hands over if its disk is full or slow, or if most chunkservers cannot reach it. A follower that is far behind fetches a checkpoint; then the master
-// opens its directory anew.
+// A leader hands over if its disk is full or slow, or if most chunkservers cannot reach it. A follower that is far
+// behind fetches a checkpoint; then the master opens its directory anew.
 //
 // Owned by Master; lives on its loop.
 #pragma once
