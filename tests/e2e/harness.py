@@ -126,25 +126,26 @@ class Daemon:
     def wait_ready(self, seconds=30):
         def ready():
             if self.process.poll() is not None:
-                raise AssertionError(f"{self.name} ended with {self.process.returncode}:\n{self.log()[-4000:]}")
+                raise AssertionError(f"{self.name} exited with status {self.process.returncode}")
             return "event=ready" in self.log()
 
-        wait_for(f"{self.name} to be ready", ready, seconds)
+        self.wait_until("to be ready", ready, seconds)
         return self
 
     def wait_logged(self, text, seconds=30):
         """Waits until the log has `text` since the last start."""
-        try:
-            wait_for(f"{self.name} to log {text}", lambda: text in self.log(), seconds)
-        except AssertionError as error:
-            raise AssertionError(f"{error}:\n{self.log()[-4000:]}") from None
+        self.wait_until(f"to log {text}", lambda: text in self.log(), seconds)
 
     def wait_exit(self, seconds=30):
         """Waits until the process exits by itself, and returns its exit status."""
+        self.wait_until("to exit", lambda: not self.running(), seconds)
+        return self.process.returncode
+
+    def wait_until(self, what, condition, seconds):
         try:
-            return self.process.wait(timeout=seconds * SLOW)
-        except subprocess.TimeoutExpired:
-            raise AssertionError(f"{self.name} is still running:\n{self.log()[-4000:]}") from None
+            wait_for(f"{self.name} {what}", condition, seconds)
+        except AssertionError as error:
+            raise AssertionError(f"{error}:\n{self.log()[-4000:]}") from None
 
     def kill(self, with_signal=signal.SIGKILL):
         if self.process is not None and self.process.poll() is None:

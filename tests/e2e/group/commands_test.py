@@ -96,6 +96,7 @@ class MachineOff(TableCase):
 
     def test_every_command_works_while_any_machine_is_off(self):
         for number, machine in enumerate(zip(self.cluster.masters, self.cluster.chunkservers), 1):
+            wait_for("a healthy cluster", lambda: self.cluster.status().get("health") == "OK", 60)
             with self.subTest(machine=number):
                 self.cluster.make_leader(machine[0])
                 try:
@@ -103,7 +104,6 @@ class MachineOff(TableCase):
                     self.run_table(f"without-{number}", machine)
                 finally:
                     self.signal(machine, signal.SIGCONT)
-            wait_for("a healthy cluster", lambda: self.cluster.status().get("health") == "OK", 60)
 
     def signal(self, machine, which):
         for daemon in machine:

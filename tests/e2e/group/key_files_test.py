@@ -54,9 +54,8 @@ class KeyFiles(ClusterTest):
         self.cluster.master.kill()
         user.run("put", "-", "/new", stdin=b"new")
         self.assertEqual(user.key.read_text(), before)
-        remembered = [path.read_text() for path in (user.state / "gfs").rglob("*") if path.is_file()]
-        self.assertTrue(remembered)
-        self.assertNotIn(tomllib.loads(before)["secret"], "".join(remembered))
+        self.assertIn(self.cluster.masters[2].address, user.remembered())
+        self.assertNotIn(tomllib.loads(before)["secret"], user.remembered())
 
     def test_the_default_key_is_used_for_a_remembered_master(self):
         user = User(self, self.cluster.key)
@@ -94,6 +93,9 @@ class KeyFiles(ClusterTest):
         for user in unused:
             user.run("put", "-f", "-", "/new", stdin=b"new")
             self.assertEqual(user.run("cat", "/file"), b"content")
+        brief = User(self, cluster.key)
+        brief.run("ls", "/")
+        self.assertTrue(brief.remembered(), "even the shortest command must learn the new masters")
 
     def test_a_removed_master_cannot_pose_as_the_cluster(self):
         cluster = self.cluster
@@ -102,7 +104,12 @@ class KeyFiles(ClusterTest):
         informed, uninformed = User(self, key), User(self, key)
         removed.kill()
         cluster.cli("master", "remove", removed.address)
-        informed.run("ls", "/")
+
+        def has_seen_the_removal():
+            informed.run("ls", "/")
+            return informed.remembered() and removed.address not in informed.remembered()
+
+        wait_for("the client to see the removal", has_seen_the_removal)
         newcomer = User(self, cluster.new_key("client", "after"))
 
         # No node is left that could contradict it, and its new log epoch makes its list of masters the newest.

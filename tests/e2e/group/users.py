@@ -26,6 +26,10 @@ class User:
         self.key.write_text(text)
         self.key.chmod(0o400)
 
+    def remembered(self):
+        """Returns the text of the files in which gfs-cli remembers the masters."""
+        return "".join(path.read_text() for path in self.state.glob("gfs/*.masters"))
+
     def command(self, arguments, masters, seconds):
         addresses = ["--master", ",".join(master.address for master in masters)] if masters else []
         return [program("gfs-cli"), "--timeout", f"{seconds * SLOW}s", *addresses, *arguments]
