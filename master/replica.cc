@@ -13,6 +13,19 @@
 
 namespace gfs::master {
 
+namespace {
+
+// A token names all masters, and the first of them may be down.
+std::vector<bus::Address> masters_to_join(const Settings& settings) {
+  std::vector<bus::Address> all;
+  if (settings.keys != nullptr) all = settings.keys->masters();
+  std::erase(all, settings.join);
+  all.insert(all.begin(), settings.join);
+  return all;
+}
+
+}  // namespace
+
 Replica::Replica(Environment given, const Settings& given_settings, RaftDriver::Callbacks given_callbacks)
     : environment(given),
       settings(given_settings),
@@ -82,6 +95,8 @@ Task<> Replica::restore() {
 
 Task<> Replica::join(Newcomer newcomer) {
   newcomer.chunk_size = settings.chunk_size;
+  // It listens already, and without the key list it would tell clients that their keys are revoked.
+  if (trust && settings.keys->used()) (void)trust->watch.refresh();
   identity = co_await join_group(environment.disk, votes, log, endpoint, std::move(newcomer));
 }
 
@@ -103,8 +118,10 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
     co_await check_empty(environment.disk);
     if (settings.restore) {
       co_await restore();
+    } else if (settings.format) {
+      co_await format();
     } else {
-      co_await (settings.format ? format() : join({{settings.join}, {}, {}, std::move(address)}));
+      co_await join({masters_to_join(settings), {}, {}, std::move(address)});
     }
   } else if (mending) {
     co_await listen();
@@ -275,6 +292,7 @@ void Replica::start(bus::Address address, const bus::Address& bound) {
     tasks.spawn(trust->watch.introductions().serve(bound, bus::kMaster, [this] { return identity.epoch; }));
   }
   survey = std::make_unique<GroupSurvey>(endpoint, state, *group, trust.get(), settings.join);
+  survey->serve();
   tasks.spawn(survey->run());
   tasks.spawn(disk_watch.run());
   tasks.spawn(tidy());

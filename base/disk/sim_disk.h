@@ -32,6 +32,7 @@ class SimDisk {
   struct Faults {
     Duration latency_min = 50us;
     Duration latency_max = 500us;
+    Duration sync_max = {};  // a sync takes between half of this and all of it longer than other operations
     double read_error = 0;
     double write_error = 0;  // the bytes may be written all the same
     double sync_error = 0;   // later syncs then skip some of the unwritten bytes, as with real kernels

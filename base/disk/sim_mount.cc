@@ -29,6 +29,7 @@ void SimMount::start(std::unique_ptr<Operation> operation) {
     auto span = static_cast<std::uint64_t>((faults.latency_max - faults.latency_min).count());
     latency += Duration(static_cast<Duration::rep>(random().below(span + 1)));
   }
+  if (operation->kind == Kind::sync && faults.sync_max > Duration::zero()) latency += random().jitter(faults.sync_max);
   std::uint64_t number = ++last_number_;
   in_flight_.emplace(number, std::move(operation));
   node_.after(latency, [mount = weak_from_this(), number] {

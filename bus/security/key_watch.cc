@@ -33,16 +33,22 @@ void KeyWatch::prefer(const Address& master) {
   if (master == preferred_ || MUTANT("key_watch_first_master")) return;
   const bool asked = master == this->master();
   preferred_ = master;
+  asked_ = {};
   failures_ = 0;
   keys_.expect_master(master);
+  if (!asking_.empty()) {  // it may have failed at this master before it was introduced, and wait for a dead one
+    asking_.cancel();
+    (void)refresh();
+  }
   if (following_.empty() || asked) return;
   following_.cancel();  // its long poll may be waiting for a dead machine
   following_.spawn(run());
 }
 
 void KeyWatch::on_stranger(const Address& address) {
-  if (!of_master_) (void)refresh();
+  // The introduction comes first, so that the refresh waits for it and does not dial with the wrong keys again.
   if (std::ranges::count(keys_.masters(), address) > 0) introductions_.meet_soon(address);
+  if (!of_master_) (void)refresh();
 }
 
 Task<> KeyWatch::run() {

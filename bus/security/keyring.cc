@@ -235,14 +235,18 @@ void Keyring::note_stranger(const Address& address) const {
 
 std::vector<PublicKey> Keyring::listed_at(const Address& address) const {
   std::vector<PublicKey> keys;
+  const PublicKey* answered = nullptr;
+  // A key that has answered at a data or gossip port must not hide a newer key of that node.
   for (const Address& control : controls_of(address)) {
     const auto [first, last] = table_->at.equal_range(control);
     for (auto one = first; one != last && keys.size() < kLikelyMax; ++one) keys.push_back(one->second);
-    if (const auto answered = learned_.find(control); answered != learned_.end()) {
-      std::erase(keys, answered->second);
-      keys.push_back(answered->second);
-    }
+    if (const auto found = learned_.find(control); answered == nullptr && found != learned_.end())
+      answered = &found->second;
     if (!keys.empty()) break;
+  }
+  if (answered != nullptr) {
+    std::erase(keys, *answered);
+    keys.push_back(*answered);
   }
   return keys;
 }

@@ -237,6 +237,8 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
       co_await endpoint_.executor().sleep(endpoint_.random().jitter(20ms));
     } else if (code != Code::deadline && code != Code::expired) {
       break;  // a definite refusal, or the member cannot be reached
+    } else if (attempt > 0 && write->mutation.bytes.size() <= kFragmentMax) {
+      with_bytes = true;  // over a long link, the answer missing_data arrives only after the deadline
     }
   }
   refused(chunk, *write, member, std::move(*error));

@@ -29,8 +29,9 @@ Task<bus::Introductions::Met> GroupSurvey::Keys::introduce(bus::Address control,
   co_return met;
 }
 
+void GroupSurvey::serve() { endpoint_.serve<&GroupSurvey::meet>(*this); }
+
 Task<> GroupSurvey::run() {
-  endpoint_.serve<&GroupSurvey::meet>(*this);
   if (!group_.raft().alone()) {
     ask_around(false);
     co_await questions_.idle();

@@ -39,7 +39,9 @@ class GroupSurvey {
   GroupSurvey(bus::Endpoint& endpoint, const MasterState& state, RaftDriver& group, Keys* keys, bus::Address hint)
       : endpoint_(endpoint), state_(state), group_(group), keys_(keys), hint_(std::move(hint)) {}
 
-  // Serves `master.meet`, and asks until it is cancelled.
+  // Serves `master.meet`. Call it before this master leads, or the service would end with that leadership.
+  void serve();
+  // Asks until it is cancelled.
   Task<> run();
   // The group has a leader, of which this master is no member.
   bool removed() const { return removed_; }

@@ -63,7 +63,7 @@ Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer) {
   for (std::size_t attempt = 0;; ++attempt) {
     bus::JoinMasters ask{{}, {}, {}, newcomer.before, true};
     bus::CallOptions options;
-    options.deadline = 1s;
+    options.deadline = kCallTime;
     Result<bus::JoinMasters::Reply> said =
         co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options).outcome();
     if (said) co_return;

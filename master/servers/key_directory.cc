@@ -69,7 +69,9 @@ Result<> KeyDirectory::keep_first() const {
 Task<> KeyDirectory::adopt(bus::AdoptKey ask) {
   const MasterId leader = group_.leader();
   if (leader.value == 0 || leader == group_.self()) co_return;
+  const bool admin = ask.admin;
   (void)co_await endpoint_->call(bus::Peer::at(group_.address_of(leader)), std::move(ask), bus::CallOptions{});
+  if (admin) new_admin_ = {};  // it may be revoked before this master sees it in the log
 }
 
 void KeyDirectory::serve(bus::Endpoint& endpoint) {

@@ -426,7 +426,8 @@ Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address addre
                     "{} has the key of {}, not of {}: gfs-cli key revoke {} lets another one take its place", node,
                     one.name, (*key)->name, one.name);
     }
-    Result<> free = check_address(node, address);
+    // A master with a damaged directory keeps its key and its address, and gets a new id.
+    Result<> free = check_address(owner.empty() ? node : owner, address);
     if (!free) return fail(std::move(free));
     op.set.push_back(**key);
     op.set.back().node = node;
