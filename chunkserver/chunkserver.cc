@@ -375,7 +375,7 @@ Task<> ChunkServer::Parts::stop() {
   bus.attach(nullptr);
   tasks.cancel();
   // Writes that have begun are completed; no new ones arrive.
-  co_await memory.idle();
+  co_await (broken ? memory.idle() : memory.flush(endpoint.cluster()));
   Result<> closed = co_await store.close().outcome();
   services.reset();
   lock.reset();

@@ -133,6 +133,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     replica.group->note_visit(server, seen);
     return !replica.alone() && replica.group->witnesses().lacks(seen);
   });
+  registrar_.on_report([&replica](ServerId server) { replica.group->note_heard(server); });
   if (replica.trust) {
     backups_.add_endorsements([&replica] { return replica.trust->endorser.texts(); });
     lead_.ask_strangers([&replica](bus::Address server) { return epoch_seen_by(*replica.trust, std::move(server)); });

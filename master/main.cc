@@ -20,6 +20,7 @@
 #include "bus/listen_address.h"
 #include "bus/monitoring/monitor.h"
 #include "bus/names/resolve_listen.h"
+#include "bus/security/known_masters.h"
 #include "bus/security/roles.h"
 #include "bus/zmq/keys/node_bus.h"
 #include "bus/zmq/keys/node_key.h"
@@ -120,12 +121,15 @@ int run_shadow(const Options& options, ShadowSettings settings) {
     settings.disk = disk.get();
     monitor.add_pool(disk->buffers());
   }
-  std::optional<bus::Keyring> keys;  // outlives the bus
+  std::shared_ptr<bus::Keyring> keys;  // outlives the bus
   if (options.keyed) {
     Result<bus::KeyFile> key = shadow_key(options);
     if (!key) return gfs::complain("gfs-master", "has no key to start with", key.error(), kNoKey);
     key->beside = false;
-    settings.keys = &keys.emplace(*key);
+    // A standby has the key of a master, which ends with that master.
+    const bool standby = key->role == bus::name_of(bus::kMaster);
+    keys = standby ? std::make_shared<bus::Keyring>(*key) : bus::remembering_keyring(*key);
+    settings.keys = keys.get();
   }
   bus::ZmqBus bus(loop, random, options.limits);
   if (keys) bus.use_keys(*keys);

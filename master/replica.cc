@@ -5,7 +5,9 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/group/lost_group_check.h"
 #include "master/group/mending.h"
+#include "master/group/superseded_file.h"
 #include "master/recovery/epoch_adoption.h"
 #include "master/recovery/restore.h"
 #include "master/servers/path_limit.h"
@@ -14,6 +16,8 @@
 namespace gfs::master {
 
 namespace {
+
+constexpr std::uint64_t kTermSkip = 1000;
 
 // A token names all masters, and the first of them may be down.
 std::vector<bus::Address> masters_to_join(const Settings& settings) {
@@ -220,13 +224,14 @@ Task<> Replica::recover() {
   recent.begin_after(rest.applied);
   entries = std::make_unique<LogEntries>(environment.executor, environment.disk, log, recent,
                                          LogEntries::Settings{identity.epoch});
-  const RaftDriver::Settings for_group{
-      identity.cluster,
-      identity.epoch,
-      {},
-      {.election_min = settings.election_timeout, .election_max = 2 * settings.election_timeout},
-      settings.election_timeout_max,
-      settings.suspect_after + settings.heartbeat};
+  const RaftDriver::Settings for_group{identity.cluster,
+                                       identity.epoch,
+                                       {},
+                                       {.election_min = settings.election_timeout,
+                                        .election_max = 2 * settings.election_timeout,
+                                        .term_skip = kTermSkip},
+                                       settings.election_timeout_max,
+                                       settings.suspect_after + settings.heartbeat};
   const RaftDriver::Parts parts{endpoint, votes, log, state, recent, *entries, checkpoints, events, environment.disk};
   group = std::make_unique<RaftDriver>(parts, for_group, callbacks, place, std::move(rest));
 }
@@ -234,8 +239,9 @@ Task<> Replica::recover() {
 Task<std::uint64_t> Replica::check_recovery(MasterId self) {
   endpoint.set_cluster(identity.cluster);
   if (settings.keys != nullptr) keys.refresh();  // without their keys no other node can be asked
-  const std::uint64_t epoch = co_await check_group_is_lost(endpoint, state, self);
-  co_return std::max(epoch, identity.epoch);  // a crash may have interrupted the begin of that one
+  const std::uint64_t epoch = co_await check_group_is_lost(endpoint, state, self, trust.get());
+  const std::uint64_t taken = co_await superseding_epoch(environment.disk);
+  co_return std::max({epoch, taken + 1, identity.epoch});  // a crash may have interrupted the begin of identity.epoch
 }
 
 // A master alone has committed all that is durable, and may begin a log epoch. `lost`: it was a member of a group.

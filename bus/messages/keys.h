@@ -171,10 +171,10 @@ struct AdoptKey {
 };
 
 // Asks a node for its key and for the endorsements of the masters (bus/security/introductions.h). Masters serve it at
-// control + 1, and chunkservers at control + 2. Everything in it is public and signed.
+// control + 1, and chunkservers at their control port. Everything in it is public and signed.
 struct Introduce {
   static constexpr std::string_view kind = "key.introduce";
-  static constexpr Roles senders = kEverybody;
+  static constexpr Roles senders = kEverybody | kGuest;
   struct Reply {
     std::string node;  // an endorsement without masters: the node's key, and the newest version that it has seen
     std::vector<std::string> endorsements;

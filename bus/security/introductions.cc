@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kMeetTime = 10s;  // with the handshake, over a long link
 constexpr Duration kLookForKeys = 1s, kListenAgain = 30s;
 constexpr Retry kMeetPauses{Retry::Kind::jittered, 500ms, 30s, 0};
-constexpr std::size_t kAttemptsMax = 256;
+constexpr std::size_t kAttemptsMax = 256, kServersMax = 4096;
 constexpr std::string_view kSharedPairOf = "gfs introduction 1";
 
 KeyPair shared_pair(ClusterId cluster) {
@@ -33,23 +33,37 @@ BusLimits small_limits() {
   return limits;
 }
 
+Result<Address> introduction_at(const Address& control, Role role) {
+  if (role != kMaster) return control;
+  Result<ListenAt> ports = listen_at(control);
+  if (!ports) return fail(std::move(ports));
+  return ports->data;
+}
+
 }  // namespace
 
 struct Introductions::Line {
-  explicit Line(ClusterId cluster) : keys(shared_pair(cluster)) {
-    keys.set({{{keys.own().key, "introduction", kMaster, {}}, {}}});
+  explicit Line(ClusterId cluster) : keys(shared_pair(cluster)) { list_keys(); }
+
+  void expect_server(const Address& control, std::vector<PublicKey> likely) {
+    if (servers.size() >= kServersMax) servers.clear();
+    if (servers[control] == likely) return;
+    servers[control] = std::move(likely);
+    list_keys();
+  }
+  void list_keys() {
+    std::vector<Keyring::Known> all{{{keys.own().key, "introduction", kMaster, {}}, {}}};
+    for (const auto& [control, likely] : servers) {
+      for (const PublicKey& key : likely) all.push_back({{key, "server", kChunkserver, {}}, {control}});
+    }
+    keys.set(std::move(all));
   }
 
   Keyring keys;
+  std::map<Address, std::vector<PublicKey>> servers;
   std::unique_ptr<Bus> bus;
   std::optional<Endpoint> endpoint;
 };
-
-Result<Address> introduction_at(const Address& control, Role role) {
-  Result<ListenAt> ports = listen_at(control);
-  if (!ports) return fail(std::move(ports));
-  return role == kMaster ? ports->data : ports->events;
-}
 
 Introductions::Introductions(Endpoint& endpoint, Keyring& keys) : endpoint_(endpoint), keys_(keys) {}
 Introductions::~Introductions() = default;
@@ -68,8 +82,16 @@ Result<Introductions::Line*> Introductions::line() {
   return line_.get();
 }
 
+Task<> Introductions::admit_guests() {
+  while (!keys_.used() || endpoint_.cluster().nil()) co_await endpoint_.executor().sleep(kLookForKeys);
+  keys_.set_cluster(endpoint_.cluster());
+  endpoint_.serve<&Introductions::introduce>(*this);
+  keys_.admit_guest(shared_pair(keys_.cluster()).key);
+}
+
 Task<> Introductions::serve(Address control, Role role, std::function<std::uint64_t()> epoch) {
   epoch_ = std::move(epoch);
+  if (role != kMaster) co_return co_await admit_guests();
   const Address at = co_await introduction_at(control, role);
   while (true) {
     const Result<Line*> own = line();
@@ -104,6 +126,7 @@ Task<Introductions::Met> Introductions::meet(Address control, Role role) {
   if (MUTANT("no_introductions")) co_await fail(Code::unreachable, "no introductions");
   const Address at = co_await introduction_at(control, role);
   Line* own = co_await line();
+  if (role != kMaster) own->expect_server(control, keys_.keys_at(control));
   Introduce ask{held_.texts()};
   const CallOptions options{kMeetTime};
   const Introduce::Reply reply = co_await own->endpoint->call(Peer::at(at), std::move(ask), options);

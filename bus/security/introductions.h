@@ -1,9 +1,11 @@
 // Introductions: how a process learns the key of a master that its keyring does not have.
 //
-// A CURVE client must know the server's key before it connects, so the question cannot be asked at the control port.
-// It is asked at a port that the node does not otherwise use, with a key pair that both ends derive from the cluster id.
-// That connection proves nothing. Only the signatures in it count (endorsement.h), and the control port still demands
-// proof of the key.
+// A CURVE client must know the server's key before it connects, so a master cannot be asked at its control port. It is
+// asked at control + 1, with a key pair that both ends derive from the cluster id. That connection proves nothing. Only
+// the signatures in it count (endorsement.h), and the control port still demands proof of the key.
+//
+// A master also introduces itself to a chunkserver that rejects its key. It knows the server's key, so it connects to
+// the control port, where the derived key is a guest that may send only this request.
 //
 // Owned by KeyWatch or by a master; lives on the endpoint's loop. The keyring outlives it.
 #pragma once
@@ -31,7 +33,7 @@ class Introductions {
   Introductions(Endpoint& endpoint, Keyring& keys);
   ~Introductions();
 
-  // Answers beside this control address, as soon as the cluster has keys. `epoch`: the newest that this node has seen.
+  // Answers for the node with this control address, as soon as the cluster has keys. `epoch`: the newest that this node has seen.
   Task<> serve(Address control, Role role, std::function<std::uint64_t()> epoch);
 
   // Asks the node with this control address and role, and trusts the masters that its answer proves.
@@ -55,6 +57,7 @@ class Introductions {
 
   // The bus and endpoint with the shared key; they are created at their first use.
   Result<Line*> line();
+  Task<> admit_guests();
   std::optional<Endorsement> follow(const std::vector<std::string>& texts);
 
   Endpoint& endpoint_;
@@ -66,8 +69,5 @@ class Introductions {
   std::unique_ptr<Line> line_;
   TaskGroup tasks_;
 };
-
-// Where a node of this role answers Introduce.
-Result<Address> introduction_at(const Address& control, Role role);
 
 }  // namespace gfs::bus

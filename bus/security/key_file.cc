@@ -20,6 +20,7 @@ namespace {
 constexpr std::size_t kFileMax = 64 << 10;
 constexpr std::size_t kMastersMax = 64;
 constexpr std::string_view kVersionLine = "\n# masters_version = ";
+constexpr std::string_view kTokenLine = "\n# used_token = ";
 
 class Descriptor {
  public:
@@ -140,6 +141,7 @@ std::string KeyFile::text() const {
   for (const KnownMaster& one : masters) out += fmt::format("  {},\n", in_quotes(one.address + " " + one.key.text()));
   out += "]";
   if (version != 0) out += fmt::format("{}{}", kVersionLine, version);
+  if (!token.nil()) out += fmt::format("{}{}", kTokenLine, token.text());
   return out + (beside ? "\nbeside = true\n" : "\n");
 }
 
@@ -167,6 +169,10 @@ Result<KeyFile> KeyFile::parse(std::string_view text, std::string name) {
   file.pair = {*open, *own};
   if (const std::size_t at = text.find(kVersionLine); at != text.npos)
     (void)std::from_chars(text.data() + at + kVersionLine.size(), text.data() + text.size(), file.version);
+  if (const std::size_t at = text.find(kTokenLine); at != text.npos) {
+    const std::string_view rest = text.substr(at + kTokenLine.size());
+    file.token = PublicKey::parse(rest.substr(0, rest.find_first_of("\r\n"))).value_or(PublicKey());
+  }
   if (masters.size() > kMastersMax) return fail(Code::malformed, "{}: {} masters are too many", name, masters.size());
   for (const std::string& one : masters) {
     Result<KnownMaster> master = master_from(one, name);

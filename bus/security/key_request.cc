@@ -70,6 +70,7 @@ Task<KeyFile> request_key(Executor& executor, Random& random, Bus& bus, Keyring&
   JoinCluster::Reply joined = co_await ask_masters(endpoint, token.masters, question);
   KeyFile file{token.cluster, std::move(joined.name), std::string(name_of(static_cast<Role>(joined.role))), own, {}};
   file.beside = joined.open;
+  file.token = guest.own().key;
   for (MasterKey& one : joined.masters) file.masters.push_back({std::move(one.address), one.key});
   file.version = file.masters.empty() ? 0 : joined.version;
   if (file.masters.empty()) file.masters = std::move(token.masters);

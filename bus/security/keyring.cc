@@ -97,6 +97,11 @@ void Keyring::trust(const Endorsement& endorsement) {
   rebuild();
 }
 
+void Keyring::admit_guest(const PublicKey& key) {
+  guest_ = key;
+  rebuild();
+}
+
 void Keyring::rebuild() {
   auto next = std::make_shared<Table>();
   for (const Known& one : listed_) {
@@ -110,6 +115,8 @@ void Keyring::rebuild() {
   }
   for (const PublicKey& key : endorsed_.masters)
     next->keys.emplace(key, std::make_shared<const Identity>(Identity{key, "master", kMaster, {}}));
+  if (!guest_.nil())
+    next->keys.emplace(guest_, std::make_shared<const Identity>(Identity{guest_, "guest", kGuest, {}}));
   std::shared_ptr<const Table> before;
   {
     const std::lock_guard lock(mutex_);

@@ -60,6 +60,8 @@ class Keyring {
   bool update(std::vector<Known> all, bool open, std::uint64_t version);
   // Trusts these masters, too, until there is a list that is at least as new. The caller has checked the chain.
   void trust(const Endorsement& endorsement);
+  // Accepts this key as a guest, whatever the lists say. Call it only when the cluster has keys.
+  void admit_guest(const PublicKey& key);
   // Called after set() and learn(). `revoked`: a key has gone.
   using ObserverId = std::uint64_t;
   ObserverId on_change(std::function<void(bool revoked)> observer);
@@ -116,7 +118,7 @@ class Keyring {
   // Those that are listed, and the one that answered last comes last.
   std::vector<PublicKey> listed_at(const Address& address) const;
   void tell(bool revoked);
-  // Makes the table from listed_ and endorsed_.
+  // Makes the table from listed_, endorsed_ and guest_.
   void rebuild();
 
   const KeyPair own_;
@@ -124,6 +126,7 @@ class Keyring {
   std::uint64_t version_ = 0, listed_version_ = 0;  // the latter: of the last complete list
   std::vector<Known> listed_;
   Endorsement endorsed_;
+  PublicKey guest_;
   std::set<Address> expected_;
   mutable std::mutex mutex_;  // of table_
   std::shared_ptr<const Table> table_;

@@ -66,6 +66,12 @@ void remember(const std::filesystem::path& path, const Remembered& now) {
 
 }  // namespace
 
+void forget_newer_masters(const KeyFile& issued) {
+  const std::filesystem::path path = path_for(issued.cluster);
+  const std::optional<Remembered> known = recall(path);
+  if (known && issued.version != 0 && known->version > issued.version) ::unlink(path.c_str());
+}
+
 std::shared_ptr<Keyring> remembering_keyring(KeyFile file) {
   const std::filesystem::path path = path_for(file.cluster);
   if (const std::optional<Remembered> known = recall(path); known && known->version >= file.version) {

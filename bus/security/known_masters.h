@@ -15,4 +15,7 @@ namespace gfs::bus {
 // Returns the keyring of a key file, with the remembered masters if those are newer. It remembers what it learns later.
 std::shared_ptr<Keyring> remembering_keyring(KeyFile file);
 
+// A key that was just issued overrides remembered masters that claim to be newer, such as those of a test restore.
+void forget_newer_masters(const KeyFile& issued);
+
 }  // namespace gfs::bus

@@ -32,10 +32,12 @@ LinkLoss Refusals::judge(const Address& address, LinkLoss loss, const Keyring* k
   } else if (refused) {
     loss.reason = fmt::format("{}: {}", kNotLetIn, kKeyRevoked);
   } else if (closed) {
-    loss.reason = fmt::format("{}: {}", kNotLetIn,
-                              keys != nullptr ? "it is of another cluster, or no master that this key file knows has "
-                                                "endorsed it; an admin can issue a new key with `gfs-cli key invite`"
-                                              : "a cluster with keys answers there, or another program");
+    loss.reason = fmt::format(
+        "{}: {}", kNotLetIn,
+        keys != nullptr
+            ? "it is of another cluster, or no master that this key file or "
+              "~/.local/state/gfs knows has endorsed it; an admin can issue a new key with `gfs-cli key invite`"
+            : "a cluster with keys answers there, or another program");
   }
   return loss;
 }

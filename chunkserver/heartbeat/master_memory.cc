@@ -125,6 +125,11 @@ Task<> MasterMemory::note(ClusterId cluster, bus::LogPosition said, std::int64_t
   if (rises) co_await group_.idle();
 }
 
+Task<> MasterMemory::flush(ClusterId cluster) {
+  co_await group_.idle();
+  if (seen_ != written_) co_await keep(cluster, seen_);
+}
+
 Task<> MasterMemory::keep(ClusterId cluster, bus::LogPosition position) {
   Result<> kept = co_await write(cluster, position).outcome();
   if (kept) {

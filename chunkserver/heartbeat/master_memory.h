@@ -45,6 +45,8 @@ class MasterMemory {
   Task<> note(ClusterId cluster, bus::LogPosition said, std::int64_t now_ms = 0);
   // Waits until no write is running.
   Task<> idle() { return group_.idle(); }
+  // Writes the latest position, at a clean stop.
+  Task<> flush(ClusterId cluster);
 
  private:
   Task<> keep(ClusterId cluster, bus::LogPosition position);

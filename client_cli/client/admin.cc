@@ -180,8 +180,9 @@ Task<std::string> Admin::transfer_lead(std::string master) {
 }
 
 Task<bus::ListMembers::Reply> Admin::members(bus::Address of, bus::ListMembers ask) {
-  return parts_->ask_server(of.empty() ? parts_->context.master.address() : std::move(of), std::move(ask),
-                            "list members");
+  if (!of.empty()) return parts_->ask_server(std::move(of), std::move(ask), "list members");
+  return parts_->context.master.ask(std::move(ask), "list members", parts_->context.deadline(),
+                                    MasterClient::AnswerFrom::master);
 }
 
 Task<bus::Checkpoint::Reply> Admin::checkpoint() {

@@ -6,15 +6,14 @@
 #include "base/mutant.h"
 #include "bus/dial_errors.h"
 #include "bus/messages/cluster/log_seen.h"
-#include "master/servers/probes/takeover_check.h"
 
 namespace gfs::master {
 
 namespace {
 
 constexpr Duration kSurveyTick = 250ms, kSurveyEvery = 2s;
-constexpr Duration kSurveyAnswerTime =
-    6s;  // with the handshake, over a long link; a dial that gets no answer fails sooner
+// With the handshake, over a long link. A dial that gets no answer fails sooner.
+constexpr Duration kSurveyAnswerTime = 6s;
 constexpr Duration kOlderRelease = 60s;  // after the answer of a master that does not know the question
 constexpr Duration kRemovalLogged = 60s;
 constexpr std::size_t kRumoursMax = 32;
@@ -143,28 +142,6 @@ Task<bus::MeetMaster::Reply> GroupSurvey::meet(bus::MeetMaster ask, bus::Caller)
     reply.endorsements = keys_->endorser.texts();
   }
   co_return reply;
-}
-
-Task<std::uint64_t> check_group_is_lost(bus::Endpoint& endpoint, const MasterState& state, MasterId self) {
-  if (MUTANT("recover_alone_unchecked")) co_return state.epoch() + 1;
-  std::vector<bus::Address> voters;
-  std::vector<Task<bus::Hello::Reply>> questions;
-  for (const bus::MasterInfo& one : state.masters()) {
-    if (one.id == self || one.learner) continue;
-    voters.push_back(one.address);
-    questions.push_back(endpoint.call(bus::Peer::at(one.address), bus::Hello{endpoint.program()}, {kSurveyAnswerTime}));
-  }
-  const std::vector<Result<bus::Hello::Reply>> answers = co_await all_of(std::move(questions));
-  const auto running = static_cast<std::size_t>(std::ranges::count_if(answers, [](const auto& one) { return !!one; }));
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (!answers[i] || (answers[i]->term == 0 && 2 * (running + 1) <= voters.size() + 1)) continue;
-    co_await fail(Code::refused,
-                  "--recover-alone: the master at {} is running, so the group is not lost; nothing was changed. Start "
-                  "this master without --recover-alone, or stop all other masters first",
-                  voters[i]);
-  }
-  const TakeoverCheck check = co_await check_takeover(endpoint, state, state.epoch());
-  co_return check.epoch;
 }
 
 }  // namespace gfs::master

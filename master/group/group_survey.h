@@ -76,7 +76,4 @@ class GroupSurvey {
   TaskGroup questions_;
 };
 
-// Before --recover-alone changes anything. Returns the epoch to begin. refused: the group is still working, or could.
-Task<std::uint64_t> check_group_is_lost(bus::Endpoint& endpoint, const MasterState& state, MasterId self);
-
 }  // namespace gfs::master

@@ -124,6 +124,7 @@ class RaftDriver final : public OpLog {
   void note_witness(ServerId server, const bus::LogPosition& seen);
   // The same from a message that the server sent of its own accord.
   void note_visit(ServerId server, const bus::LogPosition& seen);
+  void note_heard(ServerId server);
   const Witnesses& witnesses() const { return witnesses_; }
   // refused: a chunkserver has seen entries that this log lacks, and has said so for at least `lasting`.
   Result<> check_complete(Duration lasting = {}) const;
@@ -170,7 +171,7 @@ class RaftDriver final : public OpLog {
   void measure(const raft::Message& message);
   void give_away(MasterId heir);
   void end_with(Error error);
-  Task<> end_superseded(Error why);
+  Task<> end_superseded(Error why, std::uint64_t epoch);
   Duration lag_max() const;
 
   const Parts parts_;
@@ -181,7 +182,8 @@ class RaftDriver final : public OpLog {
   raft::Raft raft_;
   raft::Timing timing_{settings_.raft, settings_.election_limit};
   Witnesses witnesses_{raft_, settings_.epoch, settings_.servers_heard};
-  std::uint64_t working_term_ = raft_.term();       // the last one in which the group had a working leader
+  std::uint64_t counted_term_ = raft_.term();
+  std::uint64_t elections_ = 0;                     // since the group last had a working leader
   Instant ran_{}, stalled_{};                       // when this loop last ran, and last resumed after a long stall
   std::pair<std::uint64_t, Instant> leader_heard_;  // its term, and when
   struct Follower {
@@ -211,9 +213,5 @@ class RaftDriver final : public OpLog {
   TimerId timer_ = 0, change_ = 0, end_ = 0;
   TaskGroup group_;
 };
-
-// A directory whose master has learned that it is superseded does not start again. refused: it is such a directory.
-Task<> check_not_superseded(Disk& disk);
-Task<> clear_superseded(Disk& disk);
 
 }  // namespace gfs::master

@@ -6,7 +6,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/group/raft_driver.h"
-#include "master/group/text_file.h"
+#include "master/group/superseded_file.h"
 
 namespace gfs::master {
 
@@ -17,7 +17,6 @@ constexpr Duration kStall = 60ms, kLongStall = 250ms;
 constexpr Duration kSlowWrite = 500ms;  // a leader whose disk takes longer, and a follower's does not, hands over, ...
 constexpr Duration kGiveAwayEvery = 10s;  // ... but not more often than this
 constexpr Duration kCountServersEvery = 250ms, kCutOffFor = 3s;
-constexpr const char* kSupersededPath = "superseded";
 
 }  // namespace
 
@@ -165,8 +164,12 @@ void RaftDriver::note_witness(ServerId server, const bus::LogPosition& seen) {
   witnesses_.note(server, seen, now());
 }
 
-void RaftDriver::note_visit(ServerId server, const bus::LogPosition& seen) {
+void RaftDriver::note_heard(ServerId server) {
   if (!raft_.alone() && parts_.state.servers().contains(server)) witnesses_.note_heard(server, now());
+}
+
+void RaftDriver::note_visit(ServerId server, const bus::LogPosition& seen) {
+  note_heard(server);
   note_witness(server, seen);
 }
 
@@ -190,12 +193,13 @@ void RaftDriver::note_epoch(std::uint64_t epoch, const std::string& witness) {
            "this master is superseded: {} shows that the cluster went on in log epoch {} without it, and it has "
            "epoch {}. Empty its directory and let it join again",
            witness, epoch, settings_.epoch),
-       {}}));
+       {}},
+      epoch));
 }
 
-Task<> RaftDriver::end_superseded(Error why) {
+Task<> RaftDriver::end_superseded(Error why, std::uint64_t epoch) {
   // The witness may be off at the next start.
-  const Result<> noted = co_await replace_file(parts_.disk, kSupersededPath, why.message + "\n").outcome();
+  const Result<> noted = co_await note_superseded(parts_.disk, why.message, epoch).outcome();
   if (!noted) log::warn("superseded_not_noted", {{"why", noted.error().text()}});
   end_with(std::move(why));
 }
@@ -205,12 +209,5 @@ void RaftDriver::end_with(Error error) {
   executor().cancel(end_);
   end_ = executor().after(Duration::zero(), [this, error = std::move(error)] { callbacks_.fatal(error); });
 }
-
-Task<> check_not_superseded(Disk& disk) {
-  const std::vector<std::string> why = co_await load_lines(disk, kSupersededPath);
-  if (!why.empty()) co_await fail(Code::refused, "{}", why.front());
-}
-
-Task<> clear_superseded(Disk& disk) { co_await remove_if_there(disk, kSupersededPath); }
 
 }  // namespace gfs::master

@@ -14,7 +14,7 @@ namespace gfs::master::raft {
 struct Message {
   enum class Kind : std::uint8_t {
     ask_vote = 1,  // `index`, `log_term`: the end of the candidate's log
-    vote = 2,      // `granted`
+    vote = 2,      // `granted`. In a trial, `at` is 1 if the voter may have forgotten a term (Settings::term_skip)
     append = 3,    // `count` entries of `entries_term` after the entry (`index`, `log_term`); 0: a heartbeat
     appended = 4,  // `granted`: up to `index` the log is the leader's, and durable. Else it has no entry `at`, and ...
                    // ... (`index`, `log_term`) is where both may still agree

@@ -147,6 +147,7 @@ void Raft::try_election(Instant now) {
   role_ = Role::trying;
   leader_ = {};
   votes_ = {{self_, true}};
+  skips_terms_ = may_have_forgotten_;
   ask_votes(true, false);
   count_votes(now);
 }
@@ -155,7 +156,8 @@ void Raft::campaign(bool handed, Instant now) {
   if (!stands() || leads()) return;
   role_ = Role::candidate;
   leader_ = {};
-  vote_ = {vote_.term + 1, self_};
+  const bool skips = std::exchange(skips_terms_, false) && !handed && !MUTANT("forgotten_term_reused");
+  vote_ = {vote_.term + 1 + (skips ? random_.below(settings_.term_skip + 1) : 0), self_};
   matched_ = 0;
   owes_ = false;
   votes_.clear();  // its own counts when it is on the disk
@@ -195,6 +197,7 @@ void Raft::lead(Instant now) {
   PROBE("a master was elected");
   role_ = Role::leader;
   leader_ = self_;
+  may_have_forgotten_ = false;
   trusted_since_ = now;
   heir_ = {};
   handed_ = false;
@@ -234,6 +237,7 @@ void Raft::on_ask_vote(const Message& ask, Instant now) {
   if (ask.trial) {
     vote.granted = complete && ask.term > vote_.term && !hears_leader(now) && yields_to(ask, now);
     if (vote.granted) vote.term = ask.term;
+    vote.at = may_have_forgotten_ ? 1 : 0;
   } else {
     const bool free = vote_.given == ask.from || (vote_.given.value == 0 && leader_.value == 0);
     // A refusal may have brought it to this term while an earlier leader still has a lease from it.
@@ -252,6 +256,7 @@ void Raft::on_vote(const Message& vote, Instant now) {
   if (vote.trial && vote.granted && vote.term != vote_.term + 1) return;
   if (!members().votes(vote.from)) return;
   votes_[vote.from] = vote.granted;
+  if (vote.trial && vote.granted && vote.at != 0) skips_terms_ = true;
   count_votes(now);
 }
 
@@ -278,6 +283,7 @@ Raft::Range Raft::receive(const Message& message, Instant now) {
     if (leads()) return {};
     if (role_ != Role::follower || leader_ != message.from) follow(message.term, message.from, now);
     heard_ = now;
+    may_have_forgotten_ = false;
     stamp_ = message.stamp;
     wait_for_leader(now);
   }

@@ -45,6 +45,10 @@ struct Vote {
 struct Settings {
   Duration heartbeat = 30ms;
   Duration election_min = 150ms, election_max = 300ms;  // without a word from the leader
+  // A master that has heard no leader since its start may have been restored from an image, and have forgotten a term.
+  // An election that needs such a master skips up to this many terms at random, so that two logs do not get different
+  // entries with the same term, which could not be told apart.
+  std::uint64_t term_skip = 0;
   bool operator==(const Settings&) const = default;
 };
 
@@ -229,6 +233,8 @@ class Raft {
   Random random_;
   Slack slack_;
   bool diverged_ = false;
+  bool may_have_forgotten_ = settings_.term_skip > 0;
+  bool skips_terms_ = false;  // in the election that is being tried
   Role role_ = Role::follower;
   MasterId leader_;
   std::uint64_t commit_ = 0;

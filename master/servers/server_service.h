@@ -50,6 +50,8 @@ class ServerService {
   void on_host(std::function<void(const std::string&)> host) { tell_host_ = std::move(host); }
   // Called with what each server has seen. Returns whether the log of the group lacks it.
   void on_seen(std::function<bool(ServerId, const bus::LogPosition&)> lacks) { lacks_ = std::move(lacks); }
+  // Called for each page of a chunk report, during which the server sends no heartbeats.
+  void on_report(std::function<void(ServerId)> heard) { reported_ = std::move(heard); }
   // The addresses of the group, for Heartbeat::Reply.
   void name_masters(std::function<std::vector<std::string>()> masters) { masters_ = std::move(masters); }
 
@@ -94,6 +96,7 @@ class ServerService {
   std::function<void(ServerId, ChunkHandle)> damage_;
   std::function<void(const std::string&)> tell_host_;
   std::function<bool(ServerId, const bus::LogPosition&)> lacks_;
+  std::function<void(ServerId)> reported_;
   std::function<std::vector<std::string>()> masters_;
   std::function<Task<>(bus::Caller, std::string, bus::Address)> check_key_;
   std::string host_;                         // of this machine, as others reach it; empty: not known

@@ -118,7 +118,11 @@ void Shadow::Parts::learn_keys() {
 }
 
 void Shadow::Parts::watch_keys() {
-  if (settings.keys != nullptr) key_watch.emplace(endpoint, *settings.keys).follow({});
+  if (settings.keys == nullptr) return;
+  bus::KeyWatch::Following following;
+  following.masters = settings.others;
+  following.masters.push_back(settings.follow);
+  key_watch.emplace(endpoint, *settings.keys).follow(std::move(following));
 }
 
 Result<> Shadow::Parts::check_copy() const {

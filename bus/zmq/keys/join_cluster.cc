@@ -5,30 +5,32 @@
 #include "bus/dial_errors.h"
 #include "bus/endpoint.h"
 #include "bus/security/key_request.h"
+#include "bus/security/known_masters.h"
 #include "bus/zmq/zmq_bus.h"
 
 namespace gfs::bus {
 
 namespace {
 
-constexpr Duration kProbeTime = 5s;
+constexpr Duration kProbeTime = 5s, kOthersTime = 300ms;
 
+// One refusal decides, because a master that accepts the key may not have heard of its revocation yet.
 Task<KeyStanding> probe_key(Endpoint& endpoint, std::vector<KnownMaster> masters) {
+  Executor& executor = endpoint.executor();
+  const Instant begun = executor.now();
+  Instant end = begun + kProbeTime;
   KeyStanding standing = KeyStanding::unknown;
-  Promise<void> done;
-  Future<void> ended = done.future();
-  std::size_t left = masters.size();
   TaskGroup calls;
   for (const KnownMaster& one : masters) {
     const Hello hello{endpoint.program()};
     calls.spawn(endpoint.call(Peer::at(one.address), hello, {kProbeTime}), [&](const Result<Hello::Reply>& said) {
-      if (standing == KeyStanding::accepted) return;
       if (!said && is_key_refused(said.error())) standing = KeyStanding::refused;
-      if (said) standing = KeyStanding::accepted;
-      if (said || --left == 0) done.set({});
+      if (!said || standing != KeyStanding::unknown) return;
+      standing = KeyStanding::accepted;
+      end = std::min(end, executor.now() + kOthersTime + (executor.now() - begun));
     });
   }
-  if (!masters.empty()) co_await std::move(ended);
+  while (!calls.empty() && standing != KeyStanding::refused && executor.now() < end) co_await executor.sleep(5ms);
   co_return standing;
 }
 
@@ -52,23 +54,20 @@ Result<KeyFile> join_cluster(const Token& token, const std::string& path, Roles 
   if (!file) return file;
   saved = file->save(path);
   if (!saved) return fail(std::move(saved));
+  forget_newer_masters(*file);
   std::error_code ignored;
   std::filesystem::remove(next, ignored);
   return file;
 }
 
-KeyStanding check_key(const KeyFile& key, const Token& token) {
-  KeyFile both = key;
-  for (const KnownMaster& one : token.masters) {
-    if (std::ranges::find(both.masters, one) == both.masters.end()) both.masters.push_back(one);
-  }
+KeyStanding check_key(const KeyFile& key) {
   EventLoop loop;
   Random random(Random::seed_from_machine());
-  Keyring keys(both);
+  Keyring keys(key);
   ZmqBus bus(loop, random);
   bus.use_keys(keys);
   Endpoint endpoint(loop, random, bus, {.role = kGuest, .program = "gfs-join " GFS_VERSION});
-  return loop.run(probe_key(endpoint, both.masters)).value_or(KeyStanding::unknown);
+  return loop.run(probe_key(endpoint, key.masters)).value_or(KeyStanding::unknown);
 }
 
 }  // namespace gfs::bus

@@ -12,8 +12,8 @@ namespace gfs::bus {
 //   refused: it was used for another key, or is for another role · unreachable: no master answers
 Result<KeyFile> join_cluster(const Token& token, const std::string& path, Roles fits);
 
-// Asks the masters of the key and of the token whether they accept the key. Blocks for up to 5 s.
+// Asks the masters of the key file whether they accept its key. Blocks for up to 5 s.
 enum class KeyStanding : std::uint8_t { accepted, refused, unknown };
-KeyStanding check_key(const KeyFile& key, const Token& token);
+KeyStanding check_key(const KeyFile& key);
 
 }  // namespace gfs::bus

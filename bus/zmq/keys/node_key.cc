@@ -1,5 +1,7 @@
 #include "bus/zmq/keys/node_key.h"
 
+#include <algorithm>
+
 #include "base/log.h"
 #include "bus/security/roles.h"
 #include "bus/zmq/keys/join_cluster.h"
@@ -16,6 +18,7 @@ Result<KeyFile> use_token(const Token& token, const std::string& path, Role role
 }
 
 // The token may simply have stayed in the settings since the first start, so it never keeps the daemon from starting.
+// A used token is not tried again, because the masters that it names may have been removed since.
 KeyFile keep_or_replace(KeyFile key, const std::string& text, const std::string& path, Role role) {
   const auto unused = [&](log::Level level, const std::string& why) {
     log::write_limited(level, "token_not_used", {{"key", path}, {"why", why}});
@@ -25,10 +28,20 @@ KeyFile keep_or_replace(KeyFile key, const std::string& text, const std::string&
   if (!token) return unused(log::Level::warn, token.error().message);
   if (token->cluster != key.cluster)
     return unused(log::Level::warn, "it is for another cluster; to join that cluster, use an empty directory");
-  const KeyStanding standing = check_key(key, *token);
-  if (standing == KeyStanding::accepted)
+  const PublicKey id = KeyPair::from(token->secret).key;
+  if (id == key.token) return unused(log::Level::info, "it has been used already");
+  const KeyStanding standing = check_key(key);
+  if (standing == KeyStanding::accepted) {
+    // A key file of 0.1.0 does not name its token.
+    if (key.version == 0 && key.token.nil()) {
+      key.token = id;
+      (void)key.save(path);
+    }
     return unused(log::Level::info, "the key of " + key.name + " is still valid; to replace it, remove its file");
-  if (standing == KeyStanding::unknown)
+  }
+  const bool other_masters = std::ranges::any_of(
+      token->masters, [&](const KnownMaster& one) { return std::ranges::find(key.masters, one) == key.masters.end(); });
+  if (standing == KeyStanding::unknown && !other_masters)
     return unused(log::Level::info, "no master answers; if the key turns out to be revoked, start this daemon again");
   Result<KeyFile> joined = use_token(*token, path, role);
   return joined ? std::move(*joined) : unused(log::Level::warn, joined.error().text());

@@ -16,7 +16,7 @@ namespace gfs::bus {
 
 inline std::string node_key_path(const std::string& directory) { return directory + "/key"; }
 
-// Returns the key in the directory. If there is none, or the masters refuse it, the token gets a new one, which is saved
+// Returns the key in the directory. If there is none, or it no longer works, the token gets a new one, which is saved
 // there. Nothing: there is neither a key nor a token. The errors are those of KeyFile::load() and join_cluster().
 Result<std::optional<KeyFile>> node_key(const std::string& directory, const std::string& token, Role role);
 

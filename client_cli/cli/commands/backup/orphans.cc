@@ -56,7 +56,9 @@ Result<Found> find_all(Session& session) {
   if (!servers) return fail(std::move(servers));
   Found found;
   for (const bus::ServerInfo& server : *servers) {
-    Result<> looked = look(session, server, found);
+    // A request about such a server would be retried until the timeout.
+    const bool down = server.state == "lost" || server.state == "left";
+    Result<> looked = down ? fail(Code::unavailable, "it is down") : look(session, server, found);
     if (looked) continue;
     const Code code = looked.error().code;
     if (code != Code::unavailable && code != Code::not_found && code != Code::unreachable)
