@@ -9,6 +9,7 @@
 #include "base/runtime/memory.h"
 #include "base/runtime/program.h"
 #include "bus/monitoring/monitor.h"
+#include "bus/monitoring/port_handover.h"
 #include "bus/names/resolve_listen.h"
 #include "bus/zmq/keys/node_bus.h"
 #include "bus/zmq/keys/node_key.h"
@@ -175,7 +176,9 @@ int parse_and_run(int argc, char** argv) {
     const int code = complain("cannot start with these options", ready.error());
     return check ? 2 : code;
   }
-  return check ? 0 : run(options, std::move(settings));
+  if (check) return 0;
+  const bus::PortClaim claim(options.listen);
+  return run(options, std::move(settings));
 }
 
 const Program program(kProgram, [](int argc, char** argv) {

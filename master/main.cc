@@ -19,6 +19,7 @@
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/monitoring/monitor.h"
+#include "bus/monitoring/port_handover.h"
 #include "bus/names/resolve_listen.h"
 #include "bus/security/roles.h"
 #include "bus/zmq/keys/node_bus.h"
@@ -452,6 +453,7 @@ int parse_and_run(int argc, char** argv) {
     return check ? 2 : code;
   }
   if (check) return 0;
+  const bus::PortClaim claim(options.listen);
   return shadow ? run_shadow(options, std::move(*shadow)) : run(options, std::move(settings));
 }
 

@@ -1,7 +1,5 @@
 #include "bus/monitoring/http_service.h"
 
-#include <charconv>
-
 #include "base/log.h"
 #include "base/monitoring/sheet_text.h"
 #include "bus/host_address.h"
@@ -15,24 +13,9 @@ namespace {
 
 constexpr int kPortsAfterControl = 4;
 
-// Of "tcp://HOST:PORT" or "HOST:PORT", where HOST may be in brackets.
-std::optional<std::pair<std::string, int>> parse(std::string_view address) {
-  if (address.starts_with("tcp://")) address.remove_prefix(6);
-  const std::size_t colon = address.rfind(':');
-  if (colon == address.npos || colon == 0) return std::nullopt;
-  std::string host(address.substr(0, colon));
-  const std::string_view port = address.substr(colon + 1);
-  int number = 0;
-  const auto [end, wrong] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (wrong != std::errc() || end != port.data() + port.size() || number < 0 || number > 65535) return std::nullopt;
-  if (host == "*") host = "0.0.0.0";
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return std::pair(std::move(host), number);
-}
-
 }  // namespace
 
-HttpService::HttpService(Executor& loop, Keyring& keys, Node node)
+HttpService::HttpService(EventLoop& loop, Keyring& keys, Node node)
     : loop_(loop), keys_(keys), node_(std::move(node)), observer_(keys.on_change([this](bool) { on_keys(); })) {}
 
 HttpService::~HttpService() { keys_.forget(observer_); }
@@ -41,14 +24,28 @@ Result<> HttpService::start(Settings settings) {
   settings_ = std::move(settings);
   if (settings_.http == "off") return {};
   const bool chosen = !settings_.http.empty();
-  const auto at = parse(chosen ? settings_.http : settings_.control);
+  const auto at = parse_host_port(chosen ? settings_.http : settings_.control);
   if (!at && chosen) return fail(Code::invalid_argument, "--http {}: neither HOST:PORT nor off", settings_.http);
   if (!at) return {};  // it listens on a path
-  at_ = {at->first, chosen ? at->second : at->second + kPortsAfterControl};
-  Result<> listening = listen();
-  if (listening || chosen) return listening;
-  log::warn("no_http", {{"why", listening.error().message}, {"set", "http"}});
+  at_ = *at;
+  if (chosen) return listen();
+  at_.port += kPortsAfterControl;
+  offer_.emplace(loop_, at_.host, at_.port, [this] {
+    if (server_) yield_port();
+  });
+  if (offer_->claimed()) {
+    yield_port();
+  } else if (const Result<> listening = listen(); !listening) {
+    log::warn("no_http", {{"why", listening.error().message}, {"set", "http"}});
+  }
+  if (!server_) offer_.reset();
   return {};
+}
+
+void HttpService::yield_port() {
+  server_.reset();
+  log::warn("no_http",
+            {{"why", fmt::format("port {} is the control port of another daemon", at_.port)}, {"set", "http"}});
 }
 
 Result<> HttpService::listen() {

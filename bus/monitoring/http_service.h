@@ -14,10 +14,13 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/monitoring/http_server.h"
 #include "base/monitoring/sheet.h"
+#include "bus/monitoring/host_port.h"
+#include "bus/monitoring/port_handover.h"
 #include "bus/security/keyring.h"
 
 namespace gfs::bus {
@@ -38,33 +41,31 @@ class HttpService {
   };
 
   // `keys`: outlives this.
-  HttpService(Executor& loop, Keyring& keys, Node node);
+  HttpService(EventLoop& loop, Keyring& keys, Node node);
   ~HttpService();
 
   // in_use, invalid_argument: only if the address was set; else the daemon goes without, and its log says so.
   Result<> start(Settings settings);
 
  private:
-  struct Place {
-    std::string host;
-    int port = 0;
-  };
-
   Result<> listen();
+  // Leaves the default port to a daemon that needs it as its control port.
+  void yield_port();
   // Its cluster begins to use keys, and what was in clear text no longer is.
   void on_keys();
   Task<HttpServer::Answer> serve(HttpServer::Request request);
   // 0, or the status of the refusal.
   int refusal(const std::string& token) const;
 
-  Executor& loop_;
+  EventLoop& loop_;
   Keyring& keys_;
   const Node node_;
   Keyring::ObserverId observer_;
   Settings settings_;
-  Place at_;
+  ListenPort at_;
   bool encrypted_ = false;
   std::unique_ptr<HttpServer> server_;
+  std::optional<PortOffer> offer_;  // only for the default port
 };
 
 }  // namespace gfs::bus

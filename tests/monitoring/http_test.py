@@ -110,6 +110,52 @@ class Figures(unittest.TestCase):
             self.assertEqual(set(re.findall(r"GFS_(?!SHADOW)\w+", text)), codes)
 
 
+class Neighbours(unittest.TestCase):
+    """Daemons whose control ports are four apart, so that one's default HTTP port is the next one's control port."""
+
+    def setUp(self) -> None:
+        self.root = tempfile.mkdtemp(prefix="gfs-http-")
+        self.addCleanup(shutil.rmtree, self.root)
+        self.base = harness.free_ports(20)
+        self.master = f"tcp://127.0.0.1:{self.base}"
+
+    def daemon(self, program: str, offset: int, *arguments: str, host: str = "127.0.0.1") -> harness.Daemon:
+        name = f"{program}-{offset}"
+        daemon = harness.Daemon(name, [harness.program(program), "--data", f"{self.root}/{name}", "--listen",
+                                       f"tcp://{host}:{self.base + offset}", *arguments], self.root)
+        self.addCleanup(daemon.kill)
+        return daemon.start()
+
+    def serving(self, daemon: harness.Daemon) -> harness.Daemon:
+        harness.wait_for("HTTP", lambda: "event=http" in daemon.wait_ready().log())
+        return daemon
+
+    def test_a_later_neighbour_gets_the_port(self) -> None:
+        master = self.serving(self.daemon("gfs-master", 0, "--format"))
+        server = self.serving(self.daemon("gfs-chunkserver", 4, "--master", self.master))
+        shadow = self.serving(self.daemon("gfs-master", 8, "--follow", self.master))
+        for daemon in (master, server):
+            self.assertIn("control port of another daemon", daemon.log())
+        self.assertEqual(get(address_of(shadow), "/healthz")[0], 200)
+
+    def test_neighbours_start_together(self) -> None:
+        daemons = [self.daemon("gfs-chunkserver", offset, "--master", self.master) for offset in (12, 4, 8)]
+        for daemon in [self.daemon("gfs-master", 0, "--format"), *daemons]:
+            daemon.wait_ready()
+
+    def test_a_configured_port_is_kept(self) -> None:
+        self.serving(self.daemon("gfs-master", 0, "--format", "--http", f"127.0.0.1:{self.base + 4}"))
+        server = self.daemon("gfs-chunkserver", 4, "--master", self.master)
+        self.assertNotEqual(server.process.wait(timeout=60), 0)
+        self.assertIn("in use", server.log())
+        self.assertEqual(get(self.master, "/healthz")[0], 200)
+
+    def test_the_same_port_on_another_address_is_no_conflict(self) -> None:
+        self.serving(self.daemon("gfs-master", 0, "--format"))
+        self.serving(self.daemon("gfs-chunkserver", 4, "--master", self.master, host="127.0.0.2"))
+        self.assertEqual(get(self.master, "/healthz")[0], 200)
+
+
 class Keyed(unittest.TestCase):
     def test_only_for_a_token(self) -> None:
         root = tempfile.mkdtemp(prefix="gfs-http-")
