@@ -107,7 +107,10 @@ Result<> apply(const Options& options, Settings& settings) {
     }
   }
   if (settings.masters.empty() && !options.keyed)
-    return fail(Code::invalid_argument, "--master: no address was given, and --join has no token");
+    return fail(Code::invalid_argument,
+                "--master: no address was given, and --join has no token. The data directory {} has no key; if this "
+                "server had one, its disk may not be mounted",
+                options.data.front());
   Result<bus::ListenAt> listen = bus::listen_at(options.listen);
   if (!listen) return fail(Code::invalid_argument, "--listen: {}", listen.error().message);
   settings.listen = *listen;

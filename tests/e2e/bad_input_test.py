@@ -85,6 +85,14 @@ class Daemons(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("--format", done.stderr)
 
+    def test_a_chunkserver_without_its_key_suggests_a_missing_mount(self):
+        os.makedirs(f"{self.root}/mount")
+        done = run(program("gfs-chunkserver"), "--data", f"{self.root}/mount", "--listen", "tcp://127.0.0.1:0")
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertIn("--master: no address was given, and --join has no token", done.stderr)
+        self.assertIn(f"{self.root}/mount has no key", done.stderr)
+        self.assertIn("may not be mounted", done.stderr)
+
     def test_format_refuses_a_directory_with_files(self):
         os.makedirs(f"{self.root}/m")
         with open(f"{self.root}/m/precious", "w") as file:
