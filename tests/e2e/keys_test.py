@@ -223,7 +223,8 @@ class Limited(unittest.TestCase):
             cluster.cli("status", key=key)
             for outside in (["ls", "/"], ["cat", "/cameras/door/f"], ["ls", "/cameras"],
                             ["watch", "/cameras", "--count", "1"], ["rm", "-r", "/cameras/yard"],
-                            ["mv", "/cameras/yard/log", "/log"], ["trash", "ls"]):
+                            ["mv", "/cameras/yard/log", "/log"], ["trash", "ls"],
+                            ["chunk", "verify", "/cameras/yard/picture"]):
                 with self.subTest(outside=outside, key=key):
                     refused = cluster.cli(*outside, key=key, check=False)
                     self.assertEqual(refused.returncode, 5, refused.stderr)

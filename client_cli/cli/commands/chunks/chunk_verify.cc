@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "client_cli/cli/commands/chunks/chunk_comparison.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/chunk_handle.h"
@@ -20,7 +22,8 @@ struct Looked {
   Chunk chunk;
   ChunkComparison found;
   std::uint64_t length = 0;
-  bool moving = false;  // it changed all the time
+  bool moving = false;   // it changed all the time
+  bool refused = false;  // no member was inspected, and at least one rejected the key
 };
 
 Task<Looked> look_once(Filesystem& filesystem, Chunk chunk) {
@@ -32,6 +35,9 @@ Task<Looked> look_once(Filesystem& filesystem, Chunk chunk) {
   std::vector<Result<Held>> held = co_await all_of(std::move(asking));
   std::vector<MemberHolds> members;
   Looked looked;
+  const auto inspected = [](const Result<Held>& one) { return one.has_value(); };
+  const auto rejected = [](const Result<Held>& one) { return !one && one.error().code == Code::not_allowed; };
+  looked.refused = std::ranges::none_of(held, inspected) && std::ranges::any_of(held, rejected);
   for (std::size_t i = 0; i < held.size(); ++i) {
     if (held[i]) looked.length = std::max(looked.length, held[i]->length);
     members.push_back({chunk.members[i].address, std::move(held[i])});
@@ -133,7 +139,7 @@ Result<int> run_chunk_verify(Session& session, const Arguments& arguments) {
     bool sure = state == "damaged" || state == "differs";
     std::string text = names.in(fmt::format("chunk {}: {}", hex(chunk.handle), fmt::join(problems(*looked), "; ")));
     if (sure && !damaged) damaged = Error{Code::corrupt, text, {}};
-    if (!sure && !unclear) unclear = Error{Code::unavailable, text, {}};
+    if (!sure && !unclear) unclear = Error{looked->refused ? Code::not_allowed : Code::unavailable, text, {}};
   }
   if (damaged) return fail(std::move(*damaged));
   if (unclear) return fail(std::move(*unclear));
@@ -144,15 +150,16 @@ Result<int> run_chunk_verify(Session& session, const Arguments& arguments) {
 
 const Command kChunkVerify{
     .name = "chunk verify",
-    .group = "Cluster",
+    .group = "Chunks and leases",
     .usage = "PATH|HANDLE",
-    .summary = "compares the replicas of chunks",
+    .summary = "compare the replicas of chunks",
     .help =
-        "Compares them byte by byte. Every member reads all its bytes. Prints for each\n"
-        "chunk: index, handle, length, members, and ok, damaged, differs, moving (it was\n"
-        "written all the time) or unanswered, with server and block.\n"
-        "Ends with 8 if anything is damaged or differs, with 6 if a member did not\n"
-        "answer.\n"
+        "Every member reads its whole replica, and the contents are compared. For each\n"
+        "chunk, the command prints the index, handle, length, number of members and a\n"
+        "result: ok, damaged, differs, moving (the chunk was being written throughout the\n"
+        "check) or unanswered. Each problem names the server and the block.\n"
+        "Exits with status 8 if a replica is damaged or differs, 5 if the members refused\n"
+        "this key, and 6 if a member did not respond.\n"
         "Example: chunk verify /logs/today",
     .options = {},
     .arguments_min = 1,
