@@ -1,21 +1,21 @@
-/* gfs.h: the C library of gfs. Files, records that are appended exactly once, queues and events, for programs in any
- * language.
+/* gfs.h: the C client library of gfs. It provides files, exactly-once record appends, work queues and events, and can
+ * be called from any language.
  *
  *   gfs_client *gfs = gfs_connect("tcp://10.0.0.1:7500", NULL);
  *   int64_t at = gfs_append(gfs, "/logs/today", "hello", 5);
  *   if (at < 0) fprintf(stderr, "%s\n", gfs_last_error()->text);
  *   gfs_disconnect(gfs);
  *
- * Every function may be called on any thread, and several at once. Every call ends (gfs_options: timeout_ms). One that
- * fails returns -code (a gfs_code) or NULL, and gfs_last_error() says more.
+ * All functions are thread-safe and may be called concurrently. Calls to the cluster time out (see timeout_ms in
+ * gfs_options). On failure, a function returns NULL or a negated gfs_code, and gfs_last_error() returns the details.
  *
- * Paths are absolute ("/a/b"). Symbolic links are followed where a file is opened, read, written or appended to,
- * and where a directory is listed.
+ * Paths are absolute ("/a/b"). Symbolic links are followed when a file is opened, read, written or appended to, and
+ * when a directory is listed.
  *
- * Signals stay with the threads of the application. After a fork() the child connects anew; clients, files and streams of
- * its parent answer GFS_REFUSED there. They may be closed in any order.
+ * Signals are delivered only to the application's threads. After fork(), the child must create its own client. Clients,
+ * files and streams inherited from the parent fail with GFS_REFUSED in the child. Handles may be closed in any order.
  *
- * The ABI is stable: structs grow only in their reserved parts, and functions never change. */
+ * The ABI is stable: new struct fields use the reserved space, and existing functions never change. */
 #ifndef GFS_H
 #define GFS_H
 
@@ -36,21 +36,21 @@ typedef struct gfs_client gfs_client;
 typedef struct gfs_file gfs_file;
 typedef struct gfs_stream gfs_stream;
 
-/* ---- Errors. There may be others in later versions. */
+/* ---- Errors. Later versions may add codes. */
 typedef enum gfs_code {
   GFS_OK = 0,
-  GFS_INVALID_ARGUMENT = 1, /* the request makes no sense */
+  GFS_INVALID_ARGUMENT = 1, /* the request is invalid */
   GFS_NOT_FOUND = 2,
   GFS_ALREADY_EXISTS = 3,
   GFS_NOT_EMPTY = 4,
   GFS_NOT_A_DIRECTORY = 5,
   GFS_IS_A_DIRECTORY = 6,
   GFS_CONFLICT = 7,
-  GFS_NOT_ALLOWED = 8, /* no key, or not for this */
+  GFS_NOT_ALLOWED = 8, /* the client has no key, or its key does not permit this */
   GFS_WRONG_CLUSTER = 9,
-  GFS_UNREACHABLE = 11, /* nobody answers there */
+  GFS_UNREACHABLE = 11, /* no server responds at the address */
   GFS_LOST_LINK = 12,
-  GFS_DEADLINE = 13, /* no answer in time */
+  GFS_DEADLINE = 13, /* the request timed out */
   GFS_OVERLOADED = 15,
   GFS_TOO_LARGE = 16,
   GFS_WRONG_VERSION = 19,
@@ -71,7 +71,7 @@ typedef enum gfs_code {
 } gfs_code;
 
 typedef enum gfs_outcome {
-  GFS_DID_NOT_HAPPEN = 0, /* may be tried again as it is */
+  GFS_DID_NOT_HAPPEN = 0, /* nothing changed, so the call is safe to retry */
   GFS_MAY_HAVE_HAPPENED = 1
 } gfs_outcome;
 
@@ -84,150 +84,159 @@ typedef struct gfs_reason {
 typedef struct gfs_error {
   int code;         /* gfs_code */
   int outcome;      /* gfs_outcome */
-  const char* name; /* of the code: "not_found" */
-  const char* text; /* a sentence for people */
+  const char* name; /* the name of the code, such as "not_found" */
+  const char* text; /* a human-readable message */
   size_t reasons_count;
-  const gfs_reason* reasons; /* the steps that failed, the oldest first */
+  const gfs_reason* reasons; /* the steps that failed, oldest first */
 } gfs_error;
 
-/* Of the latest call of this thread that failed; good until its next one. Never NULL. */
+/* Returns the error of this thread's last failed call. The result is never NULL, and is valid until the thread's next
+ * call. */
 GFS_API const gfs_error* gfs_last_error(void);
 
 /* ---- Clients */
 typedef struct gfs_options {
   size_t size;         /* sizeof(gfs_options) */
-  const char* key;     /* the file of a key. NULL: $GFS_KEY, or ~/.config/gfs/key if it is of this cluster */
-  const char* shadows; /* addresses with commas: they answer reads while no master does, with what they know */
-  uint32_t timeout_ms; /* of a step, tries included; more while bytes move. 0: 30 s */
-  uint32_t reserved;   /* 0 */
+  const char* key;     /* path of the key file. NULL: $GFS_KEY, or ~/.config/gfs/key if it is for this cluster */
+  const char* shadows; /* comma-separated shadows, which serve possibly stale reads while no master responds */
+  uint32_t timeout_ms; /* per step, including retries; extended while data is transferred. 0: 30 s */
+  uint32_t reserved;   /* must be 0 */
 } gfs_options;
 
-/* `masters`: addresses with commas; one of them is enough. NULL: $GFS_MASTER, or those of the key. `options` may be NULL.
- * Does not wait for the masters: the first call does. Takes 16 free file descriptors (GFS_OVERLOADED). */
+/* Creates a client. `masters` is a comma-separated list of addresses, of which one must be reachable. If it is NULL,
+ * the client uses $GFS_MASTER or the masters in the key file. `options` may be NULL. This function does not wait for a
+ * connection; the first call does. It fails with GFS_OVERLOADED unless 16 file descriptors are free. */
 GFS_API gfs_client* gfs_connect(const char* masters, const gfs_options* options);
-/* No call may be running with the client itself. Its files and streams go on. */
+/* Closes the client. No call on the client itself may be in progress. Its open files and streams remain usable. */
 GFS_API void gfs_disconnect(gfs_client* client);
-/* The client's own metrics in Prometheus' text format. As snprintf(): writes at most `size` bytes with a NUL at their
- * end, and returns the length of the whole text. Asks no server. */
+/* Writes the client's metrics in the Prometheus text format, without contacting a server. Like snprintf(), it writes at
+ * most `size` bytes including the terminating NUL, and returns the length of the full text. */
 GFS_API int64_t gfs_metrics(gfs_client* client, char* into, size_t size);
-/* "0.1.0" */
+/* Returns the version of the library, such as "0.2.0". */
 GFS_API const char* gfs_version(void);
 
-/* ---- Names */
+/* ---- Namespace */
 typedef enum gfs_type { GFS_FILE = 1, GFS_DIRECTORY = 2, GFS_LINK = 3 } gfs_type;
 
 typedef struct gfs_info {
   uint64_t inode;
   uint64_t size;
-  int64_t mtime_ns;       /* since 1970 */
-  int64_t mode, uid, gid; /* -1: nobody has set it */
+  int64_t mtime_ns;       /* since the Unix epoch */
+  int64_t mode, uid, gid; /* -1 if not set */
   uint32_t type;          /* gfs_type */
   uint32_t replicas;
   uint64_t reserved[8];
 } gfs_info;
 
 GFS_API int gfs_stat(gfs_client* client, const char* path, gfs_info* info);
-/* Called for each entry, by name, on the thread of the caller. Another value than 0 ends the list. */
+/* gfs_list() calls this for each entry, in order of name, on the caller's thread. Return a nonzero value to stop. */
 typedef int (*gfs_each_entry)(void* context, const char* name, const gfs_info* info);
 GFS_API int gfs_list(gfs_client* client, const char* path, gfs_each_entry each, void* context);
-/* With the directories above it. It is no error if it exists. */
+/* Creates a directory and any missing parents. It succeeds if the directory already exists. */
 GFS_API int gfs_mkdir(gfs_client* client, const char* path);
-/* A file, link or empty directory. It goes to the trash. */
+/* Moves a file, link or empty directory to the trash. */
 GFS_API int gfs_remove(gfs_client* client, const char* path);
-/* With everything in it. */
+/* Moves a directory and its contents to the trash. */
 GFS_API int gfs_remove_tree(gfs_client* client, const char* path);
-/* Takes the place of a file that is there, in one step. */
+/* Renames `source` to `target`. An existing file at `target` is replaced atomically. */
 GFS_API int gfs_rename(gfs_client* client, const char* source, const char* target);
 
-/* ---- Bytes. These return the number of bytes, which is less than `size` only at the end of the file. */
+/* ---- File data. Reads and writes return the number of bytes, which is less than `size` only at the end of the
+ * file. */
 GFS_API int64_t gfs_read(gfs_client* client, const char* path, uint64_t offset, void* to, size_t size);
-/* Into the file, which is made if it is missing. Done when the bytes are on the disks of all its servers. */
+/* Writes at `offset`, and creates the file if it is missing. Returns when the data is synced to disk on all
+ * replicas. */
 GFS_API int64_t gfs_write(gfs_client* client, const char* path, uint64_t offset, const void* from, size_t size);
-/* A whole file, which takes the place of the one there in one step: nobody ever sees a part of it. The new one keeps the
- * mode and the owner. Small files that are put at the same time travel together. */
+/* Creates or atomically replaces a whole file, so readers never see partial contents. A replaced file keeps its mode
+ * and owner. Concurrent puts of small files are batched. */
 GFS_API int gfs_put(gfs_client* client, const char* path, const void* from, size_t size);
 GFS_API int gfs_truncate(gfs_client* client, const char* path, uint64_t size);
 
-/* For many reads or writes of one file. It shows the file as it was when it was opened, and what was written here. */
+/* Use a file handle for repeated reads or writes. It shows the file as it was when it was opened, plus the writes made
+ * through this handle. */
 typedef enum gfs_how {
   GFS_READ = 0,
-  GFS_WRITE = 1,      /* and read; the file exists */
-  GFS_CREATE = 2,     /* the same; it is made if it is missing */
-  GFS_CREATE_NEW = 3, /* GFS_ALREADY_EXISTS if it is there */
-  GFS_REPLACE = 4     /* a new file, empty; gfs_file_close() does with it what gfs_put() does */
+  GFS_WRITE = 1,      /* read and write an existing file */
+  GFS_CREATE = 2,     /* read and write; create the file if it is missing */
+  GFS_CREATE_NEW = 3, /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
+  GFS_REPLACE = 4     /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);
-/* Done when all servers of the file have the bytes; gfs_file_sync() brings them to the disks. With GFS_REPLACE long writes
- * may still be under way: a later call says if one has failed. */
+/* Returns when all replicas have the data; call gfs_file_sync() to make it durable. With GFS_REPLACE, a large write may
+ * still be in progress on return, and a later call reports its failure. */
 GFS_API int64_t gfs_file_write(gfs_file* file, uint64_t offset, const void* from, size_t size);
 GFS_API int gfs_file_sync(gfs_file* file);
 GFS_API int64_t gfs_file_size(gfs_file* file);
-/* Syncs what was written. The file is closed in any case. With GFS_REPLACE the file that is there stays if this fails, as it
- * does after a write that failed, unless later ones have written the same bytes. NULL does nothing. */
+/* Syncs and closes the file. The handle is released even if this fails. With GFS_REPLACE, the existing file is kept if
+ * the close fails, or if a write failed and its range was not written again successfully. Passing NULL does nothing. */
 GFS_API int gfs_file_close(gfs_file* file);
-/* Closes it without a sync. With GFS_REPLACE the file that is there stays. */
+/* Closes the file without syncing. With GFS_REPLACE, the new contents are discarded and the existing file is kept. */
 GFS_API int gfs_file_drop(gfs_file* file);
 
 /* ---- Records */
-/* Appends a record, whole and once; the file is made if it is missing. Returns its offset. Records are framed, so that
- * gfs_follow() and gfs_consume() find them again: a file of records is no text file. Threads that append to one file at the
- * same time share requests. After GFS_MAY_HAVE_HAPPENED a second call may append it a second time. */
+/* Appends a record atomically and exactly once, and returns its offset. A missing file is created. Records are framed
+ * so that gfs_follow() and gfs_consume() can read them back, so the file is not plain text. Concurrent appends to one
+ * file are batched. If the call fails with GFS_MAY_HAVE_HAPPENED, calling it again may create a duplicate. */
 GFS_API int64_t gfs_append(gfs_client* client, const char* path, const void* record, size_t size);
 
 /* ---- Streams */
-/* The records of a file from `offset` on (0, or the `after` of a message), then new ones as they come. */
+/* Opens a stream of a file's existing and future records, starting at `offset` (0, or the `after` of a message). */
 GFS_API gfs_stream* gfs_follow(gfs_client* client, const char* path, uint64_t offset);
-/* The records of a file, shared with all who use the same group: each goes to one of them, and again to any of them until
- * gfs_done(). */
+/* Opens a file as a work queue. Each record is delivered to one consumer of `group`, and can be redelivered to any of
+ * them until it is acknowledged with gfs_done(). */
 GFS_API gfs_stream* gfs_consume(gfs_client* client, const char* path, const char* group);
-/* What happens at a path and below; NULL: everywhere. `cursor`: a name under which the cluster keeps how far gfs_done()
- * has come, for the next start; NULL: new events only. */
+/* Opens a stream of the events at or below `path`, or of all events if `path` is NULL. `cursor` is a name under which
+ * the cluster stores the position acknowledged with gfs_done(), so that a later watch resumes there. If `cursor` is
+ * NULL, the stream has only new events. */
 GFS_API gfs_stream* gfs_watch(gfs_client* client, const char* path, const char* cursor);
 
 typedef enum gfs_what {
   GFS_RECORD = 1,
-  GFS_CUT = 2,     /* the file was cut to `offset`, and goes on from there */
-  GFS_REMOVED = 3, /* the file is gone: the stream ends */
+  GFS_CUT = 2,     /* the file was truncated to `offset`, and the stream continues from there */
+  GFS_REMOVED = 3, /* the file was removed, and the stream ends */
   GFS_EVENT = 4
 } gfs_what;
 
 typedef struct gfs_message {
   uint64_t id;      /* for gfs_done() and gfs_again() */
   int what;         /* gfs_what */
-  uint32_t tries;   /* of a consumed record: 1, if nobody has begun it before */
-  const void* data; /* of a record; of an event all its fields, as JSON */
+  uint32_t tries;   /* consumed record: the number of this attempt, starting at 1 */
+  const void* data; /* the record, or all fields of the event as JSON */
   size_t size;
-  uint64_t offset;      /* of a record in its file ... */
-  uint64_t after;       /* ... and where the next one may begin */
-  uint64_t missed;      /* so many bytes before it are not kept any more */
-  int64_t time_ms;      /* of an event, since 1970 */
-  const char* kind;     /* of an event: "file.created" */
-  const char* path;     /* of an event; "": none */
-  const char* position; /* of an event, in the log of the cluster: "1:905:0" */
+  uint64_t offset;      /* record: its offset in the file */
+  uint64_t after;       /* record: the offset from which to read the next record */
+  uint64_t missed;      /* record: the number of preceding bytes that are no longer retained */
+  int64_t time_ms;      /* event: its time, since the Unix epoch */
+  const char* kind;     /* event: its kind, such as "file.created" */
+  const char* path;     /* event: its path, or "" if it has none */
+  const char* position; /* event: its position in the cluster's log, such as "1:905:0" */
   uint64_t reserved[8];
 } gfs_message;
 
-/* 1: a message; it is good until the next gfs_next() of this thread. 0: none came within `wait_ms` (below 0: it waits for
- * ever), or gfs_wake() was called. Below 0: an error; the call may be repeated if it passes. */
+/* Waits up to `wait_ms` for the next message, or indefinitely if `wait_ms` is negative. Returns 1 and fills in
+ * `message`, which is valid until this thread's next gfs_next(). Returns 0 on timeout or after gfs_wake(). Returns a
+ * negative code on error; if the error is temporary, you can call it again. */
 GFS_API int gfs_next(gfs_stream* stream, gfs_message* message, int wait_ms);
-/* Ends the calls of gfs_next() that wait now. */
+/* Interrupts the gfs_next() calls that are currently waiting on this stream. */
 GFS_API void gfs_wake(gfs_stream* stream);
-/* It is processed: a consumed record, or with a cursor this event and all before it. The cluster hears of records some
- * milliseconds later. */
+/* Acknowledges a consumed record or, on a watch with a cursor, this event and all earlier events. Acknowledgements of
+ * records reach the cluster a few milliseconds later. */
 GFS_API int gfs_done(gfs_stream* stream, const gfs_message* message);
-/* Of gfs_consume(): somebody gets it again, after a pause of a second. */
+/* Returns a record from gfs_consume() to its group, which redelivers it after one second. */
 GFS_API int gfs_again(gfs_stream* stream, const gfs_message* message);
-/* 0: the cluster knows all that gfs_done() and gfs_again() said. */
+/* Waits until the cluster has recorded all earlier gfs_done() and gfs_again() calls, and returns 0 on success. */
 GFS_API int gfs_flush(gfs_stream* stream);
-/* For poll() and event loops: readable when there is something. Call gfs_next() until it returns 0, then poll. Never read
- * from it. */
+/* Returns a descriptor for poll() and event loops that is readable when a message is available. Call gfs_next() until
+ * it returns 0 before you poll. Never read from the descriptor. */
 GFS_API int gfs_fd(gfs_stream* stream);
-/* Somebody gets again what was consumed and is not done. No other thread may use the stream any more: gfs_wake() first. */
+/* Closes the stream. Records that were delivered but not acknowledged with gfs_done() are redelivered to the group. No
+ * other thread may be using the stream; call gfs_wake() first if one is blocked in gfs_next(). */
 GFS_API void gfs_close(gfs_stream* stream);
 
-/* ---- Calls that do not wait: for event loops, and for languages whose calls share threads, where gfs_last_error() may be
- * that of another call. Any number may run at once. Each does what the function of its name does. */
+/* ---- Asynchronous calls. Use them in event loops, and in languages that share threads between calls, where
+ * gfs_last_error() could return another call's error. Any number of calls may be in progress. Each GFS_CALL_ value
+ * behaves like the function of the same name. */
 typedef enum gfs_function {
   GFS_CALL_STAT = 1,
   GFS_CALL_LIST = 2,
@@ -256,46 +265,49 @@ typedef enum gfs_function {
   GFS_CALL_CLOSE = 46
 } gfs_function;
 
-/* The arguments. All that they point to is copied. */
+/* The arguments of a call. The library copies all strings and data. */
 typedef struct gfs_call {
-  uint64_t id; /* yours: the result has it, too */
+  uint64_t id; /* chosen by the caller, and returned in the result */
   void* on;    /* the gfs_client, gfs_file or gfs_stream */
   const char* path;
   const char* other; /* the target, group or cursor */
-  uint64_t offset;   /* of gfs_truncate() the size; of gfs_done() and gfs_again() the id of the message */
+  uint64_t offset;   /* the offset; for gfs_truncate() the size; for gfs_done() and gfs_again() the message id */
   const void* from;  /* the bytes to write */
-  size_t size;       /* as many bytes to write, or to read */
+  size_t size;       /* the number of bytes to write or read */
   int what;          /* gfs_function */
-  int how;           /* of gfs_file_open() */
+  int how;           /* for gfs_file_open() */
   uint64_t reserved[4];
 } gfs_call;
 
 typedef struct gfs_entry {
-  const char* name; /* of gfs_stat(): "" */
+  const char* name; /* "" for gfs_stat() */
   gfs_info info;
 } gfs_entry;
 
 typedef struct gfs_result {
   uint64_t id;
-  int64_t value;    /* what the function returns; -code also where that is a pointer, and gfs_last_error() says more */
+  int64_t value;    /* the return value, or -code on failure, even for pointer results; see gfs_last_error() */
   void* opened;     /* the gfs_file or gfs_stream */
-  const void* data; /* what was read: `value` bytes */
+  const void* data; /* the `value` bytes that were read */
   const gfs_entry* entries;
   size_t entries_count;
   uint64_t reserved[8];
 } gfs_result;
 
 typedef struct gfs_calls gfs_calls;
-/* Where the results of calls are kept, for any number of clients. */
+/* Creates a completion queue for asynchronous calls. Any number of clients can share it. */
 GFS_API gfs_calls* gfs_calls_open(void);
-/* Returns at once: 0, and there will be a result; or -code, and there will be none. Appends to one file are made in the
- * order in which they were started. A file or stream is closed when no other call runs with it. */
+/* Starts a call without blocking. Returns 0 if a result will follow, or a negative code if none will. Appends to one
+ * file are applied in the order in which they were started. Closing a file or stream waits for its other calls to
+ * finish. */
 GFS_API int gfs_calls_start(gfs_calls* calls, const gfs_call* call);
-/* 1: a result; it is good until the next gfs_calls_next() of this thread. 0: there is none now. */
+/* Returns 1 and fills in `result`, which is valid until this thread's next gfs_calls_next(). Returns 0 if no result is
+ * ready. */
 GFS_API int gfs_calls_next(gfs_calls* calls, gfs_result* result);
-/* Readable when there is a result. Never read from it. */
+/* Returns a descriptor that is readable when a result is ready. Never read from the descriptor. */
 GFS_API int gfs_calls_fd(gfs_calls* calls);
-/* Calls that still run go on; nobody hears of their results, and what they open stays open. */
+/* Closes the queue. Calls in progress continue, but their results are discarded, and any handles that they open stay
+ * open. */
 GFS_API void gfs_calls_close(gfs_calls* calls);
 
 #ifdef __cplusplus

@@ -1,4 +1,4 @@
-// gfs.hpp: gfs.h for C++17. Handles that close themselves, strings, and exceptions instead of codes.
+// gfs.hpp: a C++17 wrapper for gfs.h, with RAII handles, standard strings, and exceptions instead of error codes.
 //
 //   gfs::Client gfs("tcp://10.0.0.1:7500");
 //   gfs.append("/logs/today", "hello");
@@ -10,7 +10,7 @@
 //     queue.done(*next);
 //   }
 //
-// All that gfs.h says of threads, signals and fork() holds. A header only: the ABI is that of gfs.h.
+// The rules in gfs.h for threads, signals and fork() apply. The wrapper is header-only, so its ABI is that of gfs.h.
 #ifndef GFS_HPP
 #define GFS_HPP
 
@@ -42,10 +42,10 @@ class Error : public std::runtime_error {
   }
 
   gfs_code code() const { return code_; }
-  // It may have happened all the same.
+  // Returns true if the operation may have taken effect despite the error.
   bool may_have_happened() const { return outcome_ == GFS_MAY_HAVE_HAPPENED; }
   const std::string& name() const { return name_; }
-  // The steps that failed: servers and what they said.
+  // Returns the steps that failed, as pairs of server and reason.
   const std::vector<std::pair<std::string, std::string>>& reasons() const { return reasons_; }
 
  private:
@@ -55,7 +55,7 @@ class Error : public std::runtime_error {
   std::vector<std::pair<std::string, std::string>> reasons_;
 };
 
-// Passes on what a function of gfs.h returned, or throws its error.
+// Returns the result of a gfs.h function, or throws Error if the function failed.
 template <class T>
 T check(T result) {
   if constexpr (std::is_pointer_v<T>) {
@@ -73,18 +73,18 @@ struct Info : gfs_info {
 struct Message {
   std::uint64_t id = 0;
   gfs_what what = GFS_RECORD;
-  std::string data;  // a record; of an event all its fields, as JSON
+  std::string data;  // the record, or all fields of the event as JSON
   std::uint64_t offset = 0, after = 0, missed = 0;
   std::uint32_t tries = 0;
-  std::string kind, path, position;  // of an event
-  std::chrono::milliseconds time{};  // of an event, since 1970
+  std::string kind, path, position;  // events only
+  std::chrono::milliseconds time{};  // events only; since the Unix epoch
 };
 
 class Stream {
  public:
   explicit Stream(gfs_stream* stream) : stream_(check(stream)) {}
 
-  // Waits for the next message, for ever if `wait` is below 0. Nothing: none came in time, or wake() was called.
+  // Waits for the next message, indefinitely if `wait` is negative. Returns nullopt on timeout or after wake().
   std::optional<Message> next(std::chrono::milliseconds wait = std::chrono::milliseconds(-1)) {
     gfs_message got;
     if (check(gfs_next(stream_.get(), &got, static_cast<int>(wait.count()))) == 0) return std::nullopt;
@@ -102,21 +102,22 @@ class Stream {
     out.time = std::chrono::milliseconds(got.time_ms);
     return out;
   }
-  // It is processed.
+  // Acknowledges a consumed record or, with a cursor, this event and all earlier events.
   void done(const Message& message) {
     const gfs_message named = name(message);
     check(gfs_done(stream_.get(), &named));
   }
-  // Of a queue: somebody gets it again.
+  // Returns a consumed record to its group for redelivery.
   void again(const Message& message) {
     const gfs_message named = name(message);
     check(gfs_again(stream_.get(), &named));
   }
-  // Returns when the cluster knows all that done() and again() said.
+  // Waits until the cluster has recorded all earlier done() and again() calls.
   void flush() { check(gfs_flush(stream_.get())); }
-  // Ends the calls of next() that wait now, on any thread.
+  // Interrupts the next() calls that are currently waiting, on any thread.
   void wake() { gfs_wake(stream_.get()); }
-  // For poll(): readable when there is something. Call next() until it gives nothing, then poll.
+  // Returns a descriptor that is readable when a message is available. Call next() until it returns nullopt before you
+  // poll.
   int fd() const { return gfs_fd(stream_.get()); }
 
  private:
@@ -131,10 +132,11 @@ class Stream {
   std::unique_ptr<gfs_stream, Close> stream_;
 };
 
-// With GFS_REPLACE only close() gives the file its name: if an exception comes first, the file that is there stays.
+// An open file. With GFS_REPLACE, only close() publishes the new contents, so the existing file is kept if an exception
+// is thrown first.
 class File {
  public:
-  // `how` it was opened.
+  // `how` is the mode in which the file was opened.
   explicit File(gfs_file* file, gfs_how how = GFS_READ) : file_(check(file), Close{how == GFS_REPLACE}) {}
 
   std::string read(std::uint64_t offset, std::size_t size) {
@@ -147,9 +149,9 @@ class File {
   }
   void sync() { check(gfs_file_sync(file_.get())); }
   std::uint64_t size() const { return static_cast<std::uint64_t>(check(gfs_file_size(file_.get()))); }
-  // Syncs, and throws if that fails; the destructor says nothing.
+  // Syncs and closes the file, and throws on failure. The destructor ignores errors.
   void close() { check(gfs_file_close(file_.release())); }
-  // Does not sync. With GFS_REPLACE the file that is there stays.
+  // Closes the file without syncing. With GFS_REPLACE, the existing file is kept.
   void drop() { check(gfs_file_drop(file_.release())); }
 
  private:
@@ -162,11 +164,11 @@ class File {
 
 class Client {
  public:
-  // Empty: $GFS_MASTER, or the masters of the key.
+  // If `masters` is empty, the client uses $GFS_MASTER or the masters in the key file.
   explicit Client(const std::string& masters = {}, const gfs_options* options = nullptr)
       : client_(check(gfs_connect(masters.empty() ? nullptr : masters.c_str(), options))) {}
 
-  // Its own, in Prometheus' text format.
+  // Returns the client's metrics in the Prometheus text format.
   std::string metrics() {
     for (std::string text;;) {  // other threads may make it longer meanwhile
       const std::size_t room = text.size();
@@ -205,7 +207,7 @@ class Client {
   void write(const std::string& path, std::uint64_t offset, std::string_view bytes) {
     check(gfs_write(get(), path.c_str(), offset, bytes.data(), bytes.size()));
   }
-  // A whole file, in one step.
+  // Creates or atomically replaces a whole file.
   void put(const std::string& path, std::string_view bytes) {
     check(gfs_put(get(), path.c_str(), bytes.data(), bytes.size()));
   }
@@ -213,7 +215,7 @@ class Client {
     return File(gfs_file_open(get(), path.c_str(), how), how);
   }
 
-  // A record, exactly once. Returns its offset.
+  // Appends a record exactly once, and returns its offset.
   std::uint64_t append(const std::string& path, std::string_view record) {
     return static_cast<std::uint64_t>(check(gfs_append(get(), path.c_str(), record.data(), record.size())));
   }

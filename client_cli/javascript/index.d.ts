@@ -1,39 +1,41 @@
 /**
- * Files, records, queues and events of a gfs cluster.
+ * A client for the files, records, queues and events of a gfs cluster.
  *
  *     import { Client } from "gfs";
  *
  *     const gfs = new Client("tcp://10.0.0.1:7500");          // or $GFS_MASTER
- *     await gfs.put("/settings", "brightness = 3");           // a whole file, in one step
- *     await gfs.append("/log", "a record");                   // whole and once, from any number of writers
+ *     await gfs.put("/settings", "brightness = 3");           // replaces the file atomically
+ *     await gfs.append("/log", "a record");                   // exactly once, even with many writers
  *     for await (const record of gfs.follow("/log")) console.log(`${record}`);
  *
- * Nothing blocks the event loop or Node's threads. A process ends by itself when nothing is going on.
+ * No call blocks the event loop or Node's thread pool. An idle client does not keep the process alive.
  */
 import type { Readable, Writable } from "node:stream";
 
 /** A string is written as UTF-8. */
 export type Bytes = string | ArrayBufferView | ArrayBuffer;
-/** Addresses, as a list or with commas; one that answers is enough. */
+/** An array or a comma-separated list of addresses. One reachable address is enough. */
 export type Addresses = string | readonly string[];
 
 export interface ClientOptions {
-  /** The file of a key. Default: `$GFS_KEY`, or ~/.config/gfs/key if it is of this cluster. */
+  /** The path of the key file. Default: `$GFS_KEY`, or ~/.config/gfs/key if it is for this cluster. */
   key?: string;
-  /** They answer reads while no master does, with what they know. */
+  /** Shadows that serve possibly stale reads while no master responds. */
   shadows?: Addresses;
-  /** For each step of a call, with all its tries; it has longer while bytes move. Default: 30000. */
+  /**
+   * The timeout for each step of a call, including retries. It is extended while data is transferred. Default: 30000.
+   */
   timeoutMs?: number;
 }
 
-/** A cluster that did not do what it was asked to. */
+/** The error of a failed cluster operation. */
 export class GfsError extends Error {
-  /** "not_found", "deadline", ... as `gfs-cli --json` has them. */
+  /** The error code, such as "not_found" or "deadline". `gfs-cli --json` uses the same codes. */
   readonly code: string;
-  /** After "did_not_happen" it may be tried again as it is. */
+  /** If the outcome is "did_not_happen", the call is safe to retry. */
   readonly outcome: "did_not_happen" | "may_have_happened";
   readonly mayHaveHappened: boolean;
-  /** The steps that failed, the oldest first. */
+  /** The steps that failed, oldest first. */
   readonly reasons: readonly { readonly server: string; readonly reason: string }[];
 }
 
@@ -41,94 +43,98 @@ export interface Info {
   name: string;
   type: "file" | "dir" | "link";
   size: number;
-  /** Since 1970. */
+  /** The modification time in milliseconds since the Unix epoch. */
   mtimeMs: number;
   mtime: Date;
-  /** null: nobody has set it. So are `uid` and `gid`. */
+  /** `mode`, `uid` and `gid` are null if they are not set. */
   mode: number | null;
   uid: number | null;
   gid: number | null;
   replicas: number;
-  /** 16 hex digits. */
+  /** The inode number, as 16 hexadecimal digits. */
   inode: string;
 }
 
 /**
- * Paths are absolute. Symbolic links are followed where a file is opened, read, written or appended to. Sizes and offsets
- * are Numbers up to 2 ** 53 - 1.
+ * A connection to a cluster. Paths are absolute. Symbolic links are followed when a file is opened, read, written or
+ * appended to. Sizes and offsets are Numbers up to 2 ** 53 - 1.
  */
 export class Client implements AsyncDisposable {
-  /** Does not wait for the masters: the first call does. Default: `$GFS_MASTER`, or the masters of the key. */
+  /**
+   * Creates a client without waiting for a connection; the first call waits. `masters` defaults to `$GFS_MASTER`, or to
+   * the masters in the key file.
+   */
   constructor(masters?: Addresses | null, options?: ClientOptions);
   readonly closed: boolean;
-  /** This client's own metrics, in Prometheus' text format. */
+  /** Returns the client's metrics in the Prometheus text format. */
   metrics(): string;
-  /** Ends the loops over its streams, and resolves when what is under way is over. Open files go on. */
+  /** Ends the client's subscriptions, and resolves when calls in progress have finished. Open files remain usable. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 
-  /** A symbolic link is not followed. */
+  /** Returns the metadata of a path, without following a symbolic link. */
   stat(path: string): Promise<Info>;
-  /** The entries of a directory, by name. */
+  /** Returns the entries of a directory, sorted by name. */
   list(path?: string): Promise<Info[]>;
-  /** With the directories above it. It is no error if it exists. */
+  /** Creates a directory and any missing parents. It succeeds if the directory already exists. */
   mkdir(path: string): Promise<void>;
-  /** A file, link or empty directory. It goes to the trash. */
+  /** Moves a file, link or empty directory to the trash. */
   remove(path: string): Promise<void>;
-  /** With everything in it. It goes to the trash. */
+  /** Moves a directory and its contents to the trash. */
   removeTree(path: string): Promise<void>;
-  /** Takes the place of a file that is there, in one step. */
+  /** Renames `source` to `target`. An existing file at `target` is replaced atomically. */
   rename(source: string, target: string): Promise<void>;
-  /** Makes a file shorter, or longer with zeros. Default: empty. */
+  /** Shrinks a file, or extends it with zeros. `size` defaults to 0. */
   truncate(path: string, size?: number): Promise<void>;
 
-  /** The whole file. */
+  /** Reads a whole file. */
   get(path: string): Promise<Buffer>;
   get(path: string, encoding: BufferEncoding): Promise<string>;
-  /** From `offset` on: all, or `size` bytes if there are as many. */
+  /** Reads up to `size` bytes at `offset`. Without `size`, it reads to the end of the file. */
   read(path: string, offset?: number, size?: number): Promise<Buffer>;
   /**
-   * A whole file, which takes the place of the one there in one step: nobody ever sees a part of it. From a stream, too.
-   * Resolves to the number of bytes.
+   * Creates or atomically replaces a whole file, so readers never see partial contents. `data` may be a stream.
+   * Resolves to the number of bytes written.
    */
   put(path: string, data: Bytes | Blob | AsyncIterable<Bytes>): Promise<number>;
   /**
-   * Into the file as it is, which is made if it is missing. Without an offset the same as put(). Resolves to the number of
-   * bytes, when they are on the disks of all servers of the file.
+   * Writes at `offset`, and creates the file if it is missing. Without an offset, it behaves like put(). Resolves to
+   * the number of bytes once they are synced to disk on all replicas.
    */
   write(path: string, data: Bytes, offset?: number): Promise<number>;
-  /** For many reads or writes of one file. Default: "r". */
+  /** Opens a file for repeated reads or writes. `flags` defaults to "r". */
   open(path: string, flags?: Flags): Promise<File>;
   createReadStream(path: string, options?: ReadStreamOptions): Readable & { readonly path: string };
-  /** The file appears when the stream has finished. If it fails, the file that was there stays. */
+  /** The file appears when the stream has finished. If the stream fails, the existing file is kept. */
   createWriteStream(
     path: string,
     options?: WriteStreamOptions,
   ): Writable & { readonly path: string; readonly bytesWritten: number };
 
   /**
-   * Appends a record, whole and once; the file is made if it is missing. Resolves to its offset. Any number may be under
-   * way: they travel together, and keep the order of the calls. follow() and consume() give the records; such a file is
-   * no text file. After an error with `mayHaveHappened` a second call may append the record a second time.
+   * Appends a record atomically and exactly once, and resolves to its offset. A missing file is created. Concurrent
+   * appends are batched and keep the order of the calls. Records are framed for follow() and consume(), so the file is
+   * not plain text. After an error with `mayHaveHappened`, calling it again may create a duplicate.
    */
   append(path: string, record: Bytes): Promise<number>;
-  /** The records of a file from `offset` on (0, or the `after` of a record), then new ones as they come. */
+  /** Subscribes to a file's existing and future records, starting at `offset` (0, or the `after` of a record). */
   follow(path: string, options?: { offset?: number; signal?: AbortSignal }): Subscription<Record>;
-  /** The records of a file, shared with all who use the same group: each goes to one of them. */
+  /** Consumes a file as a work queue. Each record is delivered to one consumer of `group`. */
   consume(path: string, group: string, options?: { signal?: AbortSignal }): Subscription<Job>;
   /**
-   * What happens at a path and below. `cursor`: a name under which the cluster keeps how far done() has come, for the next
-   * start; without one there are new events only.
+   * Subscribes to the events at or below `path`. `cursor` is a name under which the cluster stores the position
+   * acknowledged with done(), so that a later watch resumes there. Without a cursor, only new events are delivered.
    */
   watch(path?: string, options?: { cursor?: string; signal?: AbortSignal }): Subscription<Event>;
 }
 
 /**
- * - `r`: shows the file as it was when it was opened
- * - `r+`: reads and writes the file that is there
- * - `w`: a new file, which takes the place of the one there when it is closed, in one step
- * - `wx`: a new file; "already_exists" if it is there
- * - `a`: reads and writes; made if it is missing. write() goes on at the end. For one writer: many use append()
+ * - `r` reads the file as it was when it was opened.
+ * - `r+` reads and writes an existing file.
+ * - `w` writes a new file, which atomically replaces any existing file when it is closed.
+ * - `wx` creates a file, and fails with "already_exists" if it exists.
+ * - `a` reads and writes, and creates a missing file. write() continues at the end. This mode is for a single writer;
+ *   use append() for concurrent writers.
  */
 export type Flags = "r" | "r+" | "w" | "w+" | "wx" | "wx+" | "a" | "a+";
 
@@ -138,26 +144,29 @@ export class File implements AsyncDisposable {
   readonly flags: Flags;
   readonly closed: boolean;
   size(): Promise<number>;
-  /** From `offset` on: all, or `size` bytes if there are as many. */
+  /** Reads up to `size` bytes at `offset`. Without `size`, it reads to the end of the file. */
   read(offset?: number, size?: number): Promise<Buffer>;
   /**
-   * Without an offset after the latest write, for which it waits; if that has failed, in its place. Resolves when all
-   * servers of the file have the bytes, which must not change before.
+   * Writes at `offset`. Without an offset, it waits for the previous write and continues after it, or at the same
+   * position if that write failed. Resolves when all replicas have the data. Do not modify `data` until then.
    */
   write(data: Bytes, offset?: number): Promise<number>;
-  /** Resolves when what was written is on the disks. */
+  /** Resolves when all written data is synced to disk. */
   sync(): Promise<void>;
-  /** Syncs. */
+  /** Syncs and closes the file. */
   close(): Promise<void>;
-  /** Does not sync. With flag "w" the file that is there stays. */
+  /** Closes the file without syncing. With flag "w", the existing file is kept. */
   drop(): Promise<void>;
-  /** close(); with flag "w" drop(), as an exception may have come: call close() when the file is complete. */
+  /**
+   * Calls close(). With flag "w" it calls drop() instead, because an exception may have left the file incomplete, so
+   * you must call close() explicitly to keep the new contents.
+   */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
 export interface ReadStreamOptions {
   start?: number;
-  /** The last byte, as in node:fs. */
+  /** The offset of the last byte to read (inclusive), as in node:fs. */
   end?: number;
   encoding?: BufferEncoding;
   highWaterMark?: number;
@@ -173,19 +182,19 @@ export interface WriteStreamOptions {
 }
 
 /**
- * Records or events as they come, for `for await`. `break` closes it. An error leaves it open, and the loop may be begun
- * again. It ends when it is closed, or its file is removed; with the reason of `signal` if that is aborted. Only a loop
- * that waits keeps the process alive.
+ * A stream of records or events for `for await`. `break` closes it. After an error it stays open, and you can iterate
+ * again. Iteration ends when the subscription is closed or its file is removed. If `signal` is aborted, it ends with
+ * the signal's reason. A subscription keeps the process alive only while a loop is waiting on it.
  */
 export class Subscription<Message> implements AsyncIterableIterator<Message>, AsyncDisposable {
   private constructor();
-  /** Resolves when it is open: what happens after that is not missed. */
+  /** Resolves when the subscription is established. No later change is missed. */
   ready(): Promise<void>;
   next(): Promise<IteratorResult<Message, undefined>>;
   return(): Promise<IteratorResult<Message, undefined>>;
-  /** Resolves when the cluster knows all that done() and again() said. */
+  /** Resolves when the cluster has recorded all earlier done() and again() calls. */
   flush(): Promise<void>;
-  /** Somebody else gets what was consumed and is not done. */
+  /** Closes the subscription. Unacknowledged records are redelivered to the group. */
   close(): Promise<void>;
   [Symbol.asyncIterator](): this;
   [Symbol.asyncDispose](): Promise<void>;
@@ -193,37 +202,37 @@ export class Subscription<Message> implements AsyncIterableIterator<Message>, As
 
 export interface Record {
   data: Buffer;
-  /** Where it begins in the file. */
+  /** The offset of the record in the file. */
   offset: number;
-  /** Where the next one may begin: follow() goes on there. */
+  /** The offset to pass to follow() to resume after this record. */
   after: number;
-  /** So many bytes before it are not kept any more. */
+  /** The number of preceding bytes that are no longer retained. */
   missed: number;
-  /** The file was cut short before it. */
+  /** True if the file was truncated before this record. */
   cut: boolean;
-  /** The data as text. */
+  /** Decodes the data as text. */
   toString(encoding?: BufferEncoding): string;
 }
 
 export interface Job extends Record {
-  /** 1, if nobody has begun it before. */
+  /** The number of this attempt, starting at 1. */
   tries: number;
-  /** It is processed. Without this somebody gets it again. */
+  /** Acknowledges the record. An unacknowledged record is redelivered. */
   done(): Promise<void>;
-  /** Somebody gets it again, after a pause of a second. */
+  /** Returns the record to its group, which redelivers it after one second. */
   again(): Promise<void>;
 }
 
 export interface Event {
-  /** "file.created" */
+  /** The kind of event, such as "file.created". */
   kind: string;
-  /** "": it has none. */
+  /** The affected path, or "" if the event has none. */
   path: string;
   time: Date;
-  /** In the log of the cluster. */
+  /** The position of the event in the cluster's log. */
   position: string;
   /** All fields, as `gfs-cli --json watch` prints them. */
   fields: { [name: string]: unknown };
-  /** With a cursor: this event and all before it are processed. */
+  /** With a cursor, acknowledges this event and all earlier events. */
   done(): Promise<void>;
 }

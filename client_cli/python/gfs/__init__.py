@@ -1,17 +1,18 @@
-"""Files, records and events of a gfs cluster.
+"""A client for the files, records, queues and events of a gfs cluster.
 
     import gfs
 
     client = gfs.Client("tcp://10.0.0.1:7500")        # or $GFS_MASTER
-    client.put("/settings", b"brightness = 3")        # a whole file, in one step
-    with client.open("/settings") as file:            # a file object as any other
+    client.put("/settings", b"brightness = 3")        # replaces the file atomically
+    with client.open("/settings") as file:            # an ordinary file object
         print(file.read())
 
-    client.append("/log", b"a record")                # whole and once, from any number of writers
-    for record in client.follow("/log"):              # those there are, then new ones as they come
+    client.append("/log", b"a record")                # exactly once, even with many writers
+    for record in client.follow("/log"):              # existing records, then new records
         print(record.data)
 
-Client has the rest. What fails is a gfs.Error, and an OSError: FileNotFoundError, TimeoutError and so on.
+See Client for all operations. A failure raises gfs.Error, which is also an OSError, such as FileNotFoundError or
+TimeoutError.
 """
 
 from .client import Client

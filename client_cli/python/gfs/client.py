@@ -1,4 +1,4 @@
-"""Client: everything that a cluster does."""
+"""The Client class, which provides all operations on a cluster."""
 
 import ctypes
 import os
@@ -32,18 +32,19 @@ def connect(masters: str | None, key: Path | None, shadows: str | None, timeout:
 
 
 class Client:
-    """The files of a cluster.
+    """A connection to a gfs cluster.
 
         with gfs.Client("tcp://10.0.0.1:7500") as client:
             client.put("/settings", b"brightness = 3")
 
-    masters  addresses, with commas or as a list; one of them is enough. None: $GFS_MASTER, or those of the key
-    key      the file of a key. None: $GFS_KEY, or ~/.config/gfs/key if it is of this cluster
-    shadows  addresses; they answer reads while no master does, with what they know
-    timeout  seconds that a step of a call may take, with all its tries; it has longer while bytes move
+    masters  A list or a comma-separated string of addresses. One reachable address is enough. The default is
+             $GFS_MASTER, or the masters in the key file.
+    key      The path of the key file. The default is $GFS_KEY, or ~/.config/gfs/key if it is for this cluster.
+    shadows  The addresses of shadows, which serve possibly stale reads while no master responds.
+    timeout  Seconds allowed for each step of a call, including retries. It is extended while data is transferred.
 
-    Paths are absolute: str, bytes or PurePosixPath. Any thread may use a client, and several at once. It does not wait
-    for the masters: the first call does. After a fork(), and where it is unpickled, it connects anew.
+    Paths are absolute, and may be str, bytes or PurePosixPath. A client is thread-safe. The constructor does not wait
+    for a connection; the first call does. The client reconnects automatically after fork() and after unpickling.
     """
 
     def __init__(self, masters: Addresses = None, *, key: Path | None = None, shadows: Addresses = None,
@@ -67,7 +68,7 @@ class Client:
         return handle
 
     def close(self) -> None:
-        """Files and streams go on, and so do calls on other threads."""
+        """Close the client. Open files, streams and calls on other threads continue to work."""
         self._handle = None
 
     @property
@@ -89,7 +90,7 @@ class Client:
         return connect, self._settings
 
     def metrics(self) -> str:
-        """This client's own, in Prometheus' text format."""
+        """Return the client's metrics in the Prometheus text format."""
         text = ctypes.create_string_buffer(1)
         while (size := call("metrics", self._use(), text, len(text))) >= len(text):
             text = ctypes.create_string_buffer(2 * size)
@@ -98,13 +99,13 @@ class Client:
     # ---- Names
 
     def stat(self, path: Path) -> Info:
-        """Size, times and so on. A symbolic link is not followed."""
+        """Return the metadata of a path, without following a symbolic link."""
         found = CInfo()
         call("stat", self._use(), path_of(path), found)
         return info_of(path_of(path), found)
 
     def scandir(self, path: Path = "/") -> list[Info]:
-        """The entries of a directory, by name."""
+        """Return the entries of a directory, sorted by name."""
         folder = path_of(path).rstrip(b"/")  # "/" itself
         found: list[Info] = []
 
@@ -116,11 +117,11 @@ class Client:
         return found
 
     def listdir(self, path: Path = "/") -> list[str]:
-        """The names in a directory."""
+        """Return the names in a directory."""
         return [one.name for one in self.scandir(path)]
 
     def walk(self, path: Path = "/") -> Iterator[tuple[str, list[str], list[str]]]:
-        """(directory, names of directories, names of others) for this directory and all below it, as os.walk()."""
+        """Yield (directory, subdirectory names, other names) for each directory in a tree, like os.walk()."""
         entries = self.scandir(path)
         directories = [one.name for one in entries if one.is_dir()]
         yield text_of(path_of(path)), directories, [one.name for one in entries if not one.is_dir()]
@@ -135,44 +136,44 @@ class Client:
         return True
 
     def mkdir(self, path: Path) -> None:
-        """Makes a directory, with those above it. It is no error if it exists."""
+        """Create a directory and any missing parents. It is not an error if the directory exists."""
         call("mkdir", self._use(), path_of(path))
 
     def remove(self, path: Path) -> None:
-        """Removes a file, link or empty directory. It goes to the trash."""
+        """Move a file, link or empty directory to the trash."""
         call("remove", self._use(), path_of(path))
 
     def remove_tree(self, path: Path) -> None:
-        """Removes a directory with everything in it. It goes to the trash."""
+        """Move a directory and its contents to the trash."""
         call("remove_tree", self._use(), path_of(path))
 
     def rename(self, source: Path, target: Path) -> None:
-        """Takes the place of a file that is there, in one step."""
+        """Rename `source` to `target`. An existing file at `target` is replaced atomically."""
         call("rename", self._use(), path_of(source), path_of(target))
 
     def truncate(self, path: Path, size: int) -> None:
-        """Makes a file shorter, or longer with zeros."""
+        """Shrink a file, or extend it with zeros."""
         call("truncate", self._use(), path_of(path), number_of(size, "size"))
 
     # ---- Bytes
 
     def read(self, path: Path, offset: int = 0, size: int | None = None) -> bytes:
-        """The bytes of a file from `offset` on: all, or `size` of them if there are as many."""
+        """Read up to `size` bytes at `offset`. If `size` is None, read to the end of the file."""
         with self.open(path, "rb", 0) as file:
             file.seek(offset)
             return file.read(-1 if size is None else number_of(size, "size"))
 
     def write(self, path: Path, data: "ReadableBuffer", offset: int | None = None) -> int:
-        """Without an offset the same as put(): the file holds just these bytes. With one they go into the file as it
-        is, which is made if it is missing. Returns how many."""
+        """Write `data` at `offset`, and return the number of bytes written. A missing file is created. Without an
+        offset, replace the whole file, like put()."""
         if offset is None:
             return self.put(path, data)
         written: int = call("write", self._use(), path_of(path), number_of(offset, "offset"), *bytes_of(data))
         return written
 
     def put(self, path: Path, data: "ReadableBuffer | os.PathLike[str] | transfer.Readable") -> int:
-        """A whole file, which takes the place of the one there in one step: nobody ever sees a part of it. `data`:
-        bytes, the pathlib.Path of a local file, or a file object. Returns their number."""
+        """Create or atomically replace a whole file, so that readers never see partial contents. `data` is bytes, the
+        pathlib.Path of a local file, or a file object. Return the number of bytes written."""
         if isinstance(data, os.PathLike):
             with open(data, "rb") as source:
                 return self.put(path, source)
@@ -184,8 +185,8 @@ class Client:
         return size
 
     def get(self, path: Path, target: str | os.PathLike[str] | transfer.Writable) -> int:
-        """Copies a file to a local one, which appears when it is complete, or into a file object. Returns the number of
-        bytes. read() gives them instead."""
+        """Download a file to a local path or into a file object, and return the number of bytes. A local file appears
+        only when it is complete. Use read() to get the contents as bytes."""
         if not isinstance(target, (str, os.PathLike, transfer.Writable)):
             raise TypeError(f"{target!r} is neither a local path nor a file object")
         with self.open(path, "rb", 0) as source:
@@ -212,16 +213,16 @@ class Client:
 
     def open(self, path: Path, mode: str = "r", buffering: int = -1, encoding: str | None = None,
              errors: str | None = None, newline: str | None = None) -> Any:
-        """A file object, with the arguments of the built-in open(). Text is UTF-8 unless `encoding` says otherwise.
+        """Open a file, with the same arguments as the built-in open(). The default encoding is UTF-8.
 
-        r   shows the file as it was when it was opened
-        w   a new file, which takes the place of the one there when it is closed: nobody sees a part of it, and if the
-            `with` block ends with an exception the old one stays
-        x   a new file; FileExistsError if it is there
-        a   writes at the end. For one writer: many use append()
-        r+  reads and writes the file that is there
+        r   Reads the file as it was when it was opened.
+        w   Writes a new file, which atomically replaces any existing file when it is closed. If the `with` block
+            raises an exception, the existing file is kept.
+        x   Creates a file, and raises FileExistsError if it exists.
+        a   Writes at the end. This mode is for a single writer; use append() for concurrent writers.
+        r+  Reads and writes an existing file.
 
-        What is written in the last three is there for others after flush(), and on the disks after sync() or close().
+        In modes x, a and r+, data is visible to other clients after flush(), and durable after sync() or close().
         """
         found = modes.mode_of(mode)
         if found.binary and (encoding, errors, newline) != (None, None, None):
@@ -239,27 +240,28 @@ class Client:
     # ---- Records and events
 
     def append(self, path: Path, record: "ReadableBuffer") -> int:
-        """Appends a record, whole and once; the file is made if it is missing. Returns its offset. follow() and
-        consume() give the records: such a file is no text file. After an error with may_have_happened a second call may
-        append it a second time."""
+        """Append a record atomically and exactly once, and return its offset. A missing file is created. Records are
+        framed for follow() and consume(), so the file is not plain text. After an error with may_have_happened, calling
+        this again may create a duplicate."""
         offset: int = call("append", self._use(), path_of(path), *bytes_of(record))
         return offset
 
     def follow(self, path: Path, offset: int = 0) -> Stream[Record]:
-        """The records of a file from `offset` on (0, or the `after` of a record), then new ones as they come."""
+        """Return a stream of existing and future records, starting at `offset` (0, or the `after` of a record)."""
         handle = Handle("follow", "close", self._use(), path_of(path), number_of(offset, "offset"))
         return Stream(f"follow {text_of(path_of(path))}", record_of, handle)
 
     def consume(self, path: Path, group: str) -> Stream[Record]:
-        """The records of a file, shared with all who use the same group: each goes to one of them, and again to any of
-        them until done()."""
+        """Consume a file as a work queue. Each record is delivered to one consumer of `group`, and can be redelivered
+        to any of them until it is acknowledged with done()."""
         if not group:
             raise ValueError("a group needs a name")
         handle = Handle("consume", "close", self._use(), path_of(path), encoded(group))
         return Stream(f"consume {text_of(path_of(path))} as {group}", record_of, handle)
 
     def watch(self, path: Path = "/", cursor: str | None = None) -> Stream[Event]:
-        """What happens at a path and below. `cursor`: a name under which the cluster keeps how far done() has come, for
-        the next start; None: new events only."""
+        """Return a stream of the events at or below `path`. `cursor` is a name under which the cluster stores the
+        position acknowledged with done(), so that a later watch resumes there. Without a cursor, only new events are
+        delivered."""
         handle = Handle("watch", "close", self._use(), path_of(path), given(cursor))
         return Stream(f"watch {text_of(path_of(path))}", event_of, handle)

@@ -1,4 +1,4 @@
-"""What can go wrong, as exceptions. Each is an OSError, and the built-in one of its kind where there is one:
+"""Exceptions. Each is an OSError, and also a subclass of the matching built-in exception if one exists:
 
     try:
         client.read("/none")
@@ -19,9 +19,9 @@ class Reason(NamedTuple):
 class Error(OSError):
     """A call to the cluster that failed.
 
-    code     its name: "not_found", "deadline", ... (those of gfs-cli --json)
-    outcome  "did_not_happen": it may be tried again as it is. "may_have_happened": look before you repeat it
-    reasons  the steps that failed, the oldest first
+    code     The error code, such as "not_found" or "deadline". gfs-cli --json uses the same codes.
+    outcome  "did_not_happen" if the call is safe to retry, or "may_have_happened" if you must check its effect first.
+    reasons  The steps that failed, oldest first.
     """
     __module__ = "gfs"
 
@@ -67,22 +67,22 @@ class IsADirectory(Error, IsADirectoryError):
 
 
 class NotAllowed(Error, PermissionError):
-    """No key, or not for this."""
+    """The client has no key, or its key does not permit the operation."""
     __module__ = "gfs"
 
 
 class Unreachable(Error, ConnectionError):
-    """Nobody answers at the address, or the connection broke."""
+    """No server responds at the address, or the connection was lost."""
     __module__ = "gfs"
 
 
 class Deadline(Error, TimeoutError):
-    """No answer in time."""
+    """The request timed out."""
     __module__ = "gfs"
 
 
 class InvalidArgument(Error, ValueError):
-    """The request makes no sense."""
+    """The request is invalid."""
     __module__ = "gfs"
 
 

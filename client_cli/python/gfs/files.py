@@ -1,4 +1,4 @@
-"""Files as Python has them: a raw one over libgfs, and io's buffers and text over that."""
+"""File objects: a raw file on top of libgfs, with the buffered and text layers of the io module."""
 
 import contextlib
 import ctypes
@@ -32,7 +32,7 @@ def fetch(handle: Handle, offset: int, size: int) -> bytes:
 
 
 class RawFile(io.RawIOBase):
-    """An open file without a buffer: each read and write asks the servers."""
+    """An unbuffered file. Every read and write is a request to the servers."""
     reads_too = False
 
     def __init__(self, client: Handle, path: bytes, mode: Mode, shown_mode: str) -> None:
@@ -125,7 +125,7 @@ class RawFile(io.RawIOBase):
             return wanted
 
     def sync(self) -> None:
-        """Returns when all that was written is on the disks."""
+        """Wait until all written data is synced to disk."""
         with self._lock:
             call("file_sync", self._use(True, ""))
 
@@ -143,7 +143,7 @@ class RawFile(io.RawIOBase):
             self.discard()
 
     def discard(self) -> None:
-        """With mode "w": close() will leave the file that is there as it is."""
+        """In mode "w", discard the new contents, so that close() keeps the existing file."""
         self._discarded = self._mode.how == REPLACE
 
     def close(self) -> None:
@@ -203,7 +203,7 @@ class Ending:
         self.close()
 
     def close(self: Any) -> None:
-        """With mode "w" the file that is there stays if not all can be written."""
+        """Close the file. In mode "w", the existing file is kept if any data could not be written."""
         try:
             if not self.closed:
                 self.flush()
@@ -222,7 +222,7 @@ class Ending:
         super().__del__()  # type: ignore[misc]
 
     def sync(self: Any) -> None:
-        """Returns when all that was written is on the disks."""
+        """Wait until all written data is synced to disk."""
         self.flush()
         self.file.sync()
 

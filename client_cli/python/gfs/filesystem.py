@@ -1,9 +1,9 @@
-"""gfs:// for fsspec, and so for pandas, dask, pyarrow and others:
+"""An fsspec backend, which lets pandas, dask, pyarrow and other libraries use gfs:// URLs:
 
     pandas.read_csv("gfs://10.0.0.1:7500/measured.csv")
     fsspec.filesystem("gfs", masters="tcp://10.0.0.1:7500").ls("/")
 
-gfs:///measured.csv asks the masters in $GFS_MASTER. Needs fsspec, which the rest of this package does not.
+gfs:///measured.csv uses the masters in $GFS_MASTER. Only this module requires fsspec.
 """
 
 import posixpath
@@ -27,7 +27,7 @@ def details(info: Info) -> dict[str, Any]:
 
 
 class GfsFile(AbstractBufferedFile):
-    """Reads blocks. What is written appears when the file is closed, or its transaction ends."""
+    """A file that is read in blocks. Written data appears when the file is closed or its transaction ends."""
 
     def __init__(self, fs: "GfsFileSystem", path: str, mode: str, block_size: int | None, **more: Any) -> None:
         self.raw: RawFile = fs.client.open(path, mode, 0)
@@ -62,7 +62,7 @@ class GfsFile(AbstractBufferedFile):
 
 
 class GfsFileSystem(AbstractFileSystem):
-    """`masters`, `key`, `shadows` and `timeout` are those of gfs.Client."""
+    """An fsspec file system. `masters`, `key`, `shadows` and `timeout` are passed to gfs.Client."""
     protocol = "gfs"
     root_marker = "/"
 

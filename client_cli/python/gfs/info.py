@@ -1,4 +1,4 @@
-"""What a directory says of its entries."""
+"""The metadata of directory entries."""
 
 import posixpath
 from dataclasses import dataclass
@@ -19,7 +19,7 @@ class Info:
     mtime_ns: int
     inode: int
     replicas: int
-    mode: int | None  # None: nobody has set it
+    mode: int | None  # None if not set
     uid: int | None
     gid: int | None
 

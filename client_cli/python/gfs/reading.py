@@ -1,4 +1,4 @@
-"""A file for reading bytes."""
+"""A binary file that is open for reading."""
 
 import io
 from typing import TYPE_CHECKING, BinaryIO
@@ -13,7 +13,7 @@ else:
 
 
 class ReadFile(Base):
-    """An io.BufferedReader inside, but no instance of it: numpy takes those for files with a descriptor."""
+    """Wraps an io.BufferedReader without subclassing it, because numpy assumes that those have a descriptor."""
 
     def __init__(self, file: io.RawIOBase, size: int) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""Records and events as they come."""
+"""Streams of records and events."""
 
 import asyncio
 import ctypes
@@ -20,13 +20,13 @@ CUT, REMOVED = 2, 3  # gfs_what
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """A record of a file. bytes(record) are its data."""
+    """A record of a file. bytes(record) returns its data."""
     data: bytes
-    offset: int  # where it begins in the file
-    after: int  # where the next one may begin: follow() goes on there
-    missed: int = 0  # so many bytes before it are not kept any more
-    cut: bool = False  # the file was cut short before it
-    tries: int = 0  # of consume(): 1, if nobody has begun it before
+    offset: int  # the offset of the record in the file
+    after: int  # pass this to follow() to resume after the record
+    missed: int = 0  # the number of preceding bytes that are no longer retained
+    cut: bool = False  # the file was truncated before this record
+    tries: int = 0  # with consume(): the number of this attempt, starting at 1
     id: int = field(default=0, repr=False)
 
     def __bytes__(self) -> bytes:
@@ -35,12 +35,12 @@ class Record:
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """Something that happened in the cluster."""
+    """An event in the cluster."""
     kind: str  # "file.created"
-    path: str  # "": it has none
+    path: str  # "" if the event has no path
     time: float  # seconds since 1970
-    position: str  # in the log of the cluster
-    fields: dict[str, Any]  # all of them, as gfs-cli watch --json prints them
+    position: str  # the position in the cluster's log
+    fields: dict[str, Any]  # all fields, as gfs-cli watch --json prints them
     id: int = field(default=0, repr=False)
 
 
@@ -95,10 +95,10 @@ class Readiness:
 
 
 class Stream(Generic[Message]):
-    """Messages as they come, for `for` and `async for`. Any thread may take some.
+    """A thread-safe stream of messages, for use with `for` and `async for`.
 
-    The loop ends when the stream is closed, on any thread, or when its file is removed. After an error it may be begun
-    again. A message that a cancelled task has waited for stays in the stream.
+    Iteration ends when any thread closes the stream, or when its file is removed. After an error, you can iterate
+    again. Cancelling a task that is waiting for a message does not lose the message.
     """
 
     def __init__(self, name: str, make: Callable[[CMessage, bool], Message], handle: Handle) -> None:
@@ -149,7 +149,7 @@ class Stream(Generic[Message]):
         raise StopAsyncIteration
 
     def next(self, timeout: float | None = None) -> Message | None:
-        """The next message. None: none came within `timeout` seconds, or the stream was closed meanwhile."""
+        """Return the next message, or None if `timeout` seconds pass or the stream is closed while waiting."""
         until = None if timeout is None else time.monotonic() + timeout
         while True:
             handle = self._open()
@@ -172,27 +172,27 @@ class Stream(Generic[Message]):
                 return None
 
     def done(self, message: Message) -> None:
-        """It is processed: a record of consume(), or, with a cursor, this event and all before it. The cluster hears of
-        records some milliseconds later."""
+        """Acknowledge a record from consume() or, with a cursor, this event and all earlier events. Acknowledgements of
+        records reach the cluster a few milliseconds later."""
         call("done", self._open(), CMessage(id=message.id))
 
     def again(self, message: Message) -> None:
-        """Of consume(): somebody gets the record again, after a pause of a second."""
+        """Return a record from consume() to its group, which redelivers it after one second."""
         call("again", self._open(), CMessage(id=message.id))
 
     def flush(self) -> None:
-        """Returns when the cluster knows all that done() and again() said."""
+        """Wait until the cluster has recorded all earlier done() and again() calls."""
         call("flush", self._open())
 
     def close(self) -> None:
-        """Somebody else gets what was consumed and is not done."""
+        """Close the stream. Unacknowledged records are redelivered to the group."""
         handle, self._handle = self._handle, None
         if handle:
             self._readiness.close()  # threads that wait leave now; the last one that holds the handle closes it
 
     def fileno(self) -> int:
-        """For select() and other event loops: readable when there is something. Call next(0) until it returns None,
-        then wait for it."""
+        """Return a descriptor for select() and event loops that is readable when a message is available. Call next(0)
+        until it returns None before you wait on the descriptor."""
         return self._readiness.either.fileno()
 
     @property
