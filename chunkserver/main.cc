@@ -30,18 +30,19 @@ std::string_view advice_for(Code code) {
     case Code::in_use:
       return "stop the other process, or choose another --data or --listen";
     case Code::wrong_cluster:
-      return "start it with the --master of its own cluster, or give it an empty --data directory";
+      return "set --master to a master of this server's own cluster, or use an empty --data directory";
     case Code::conflict:
-      return "give each server its own directories: the first --data is the one with the file 'identity'";
+      return "give each server its own directories; the first --data must be the directory that contains the file "
+             "'identity'";
     case Code::corrupt:
     case Code::not_formatted:
-      return "the chunks here have copies elsewhere: move the directory away and start with an empty one";
+      return "move the directory away and start with an empty one; its chunks have replicas on other servers";
     case Code::read_only:
       return "check the disk and the directory's owner and mode";
     case Code::refused:
       return "listen on tcp://127.0.0.1:PORT, or add --insecure on a network you trust";
     case Code::invalid_argument:
-      return "see gfs-chunkserver --help";
+      return "see `gfs-chunkserver --help`";
     default:
       return {};
   }
@@ -84,8 +85,9 @@ int run(const Options& options, Settings settings) {
   }
   Result<std::optional<bus::KeyFile>> key = bus::node_key(first, options.join, bus::kChunkserver);
   if (!key)
-    return gfs::complain(kProgram, "has no key to start with", key.error(),
-                         "gfs-cli key invite --role chunkserver gives another token (docs/operations/security.md)");
+    return gfs::complain(
+        kProgram, "has no key to start with", key.error(),
+        "create a new token with `gfs-cli key invite --role chunkserver` (see docs/operations/security.md)");
   // --master may name only a member of the group that is down, or gone.
   if (*key && (options.masters.empty() || (*key)->masters.size() > 1)) {
     for (const bus::KnownMaster& one : (*key)->masters) {
@@ -104,7 +106,7 @@ int run(const Options& options, Settings settings) {
   if (!started && started.error().code == Code::cancelled) return 0;  // stopped by a signal during the start
   if (!started && started.error().code == Code::refused)
     return gfs::complain(kProgram, "cannot start in " + first, started.error(),
-                         "mount its disk; or add --format, for this start only, if a new server is to take its place");
+                         "mount its disk, or add --format for this start only to replace it with a new server");
   if (!started) return complain("cannot start in " + first, started.error());
   log::info("listening", {{"control", server.listening().control}, {"data", server.listening().data}});
   for (const std::unique_ptr<PosixDisk>& disk : opened) monitor.add_pool(disk->buffers());
@@ -125,37 +127,41 @@ int run(const Options& options, Settings settings) {
 }
 
 int parse_and_run(int argc, char** argv) {
-  CLI::App app{"Keeps chunks of gfs files in directories, one per disk, and serves them.", std::string(kProgram)};
+  CLI::App app{"Stores and serves the chunks of gfs files, using one directory per disk.", std::string(kProgram)};
   app.set_version_flag("--version", "gfs-chunkserver " GFS_VERSION);
   Options options;
   std::string file;
   app.add_option("--data", options.data,
-                 "data directory; an empty one is formatted. Repeat for each further disk: the directory must "
-                 "exist at first, and may be missing later")
+                 "data directory; an empty directory is formatted. Repeat the flag for each additional disk, whose "
+                 "directory must exist on first use but may be missing later")
       ->allow_extra_args(false);
   app.add_option(
          "--forget-disk", options.forget_disks,
-         "a --data directory whose disk will not come back; an empty directory in its place counts as a new disk")
+         "a --data directory whose disk is permanently lost; an empty directory at that path is treated as a new disk")
       ->allow_extra_args(false);
   app.add_flag("--format", options.format,
-               "make a new server in an empty or missing directory, even if the master knows another one at this "
+               "create a new server in an empty or missing directory, even if the master knows another server at this "
                "address. Use it for one start only");
   app.add_option("--master", options.masters,
-                 "control address of the master, several with commas: HOST[:PORT] (port 7500)");
-  app.add_option("--listen", options.listen, "control address; data uses the next port, gossip the third after it");
-  app.add_option("--advertise", options.advertise, "control address that others connect to (default: as bound)");
+                 "control addresses of the masters, separated by commas: HOST[:PORT] (default port 7500)");
+  app.add_option("--listen", options.listen, "control address: tcp://HOST:PORT (data uses PORT+1, gossip PORT+3)");
+  app.add_option("--advertise", options.advertise,
+                 "control address that other nodes and clients connect to (default: the bound address)");
   app.add_option("--rack", options.rack, "rack of this server; replicas are spread over racks (default: default)");
-  app.add_option("--name", options.name, "name of this server for people (default: that of the machine)");
-  app.add_option("--config", file, "TOML file with the same names; flags override it");
+  app.add_option("--name", options.name, "display name of this server (default: the machine's name)");
+  app.add_option("--config", file,
+                 "TOML file with these and further settings (see docs/reference/settings.md); flags override it");
   bool check = false;
   app.add_flag("--check-config", check,
-               "only say what is wrong with the settings and flags; exit code 0: nothing, 2: something");
-  app.add_option("--http", options.http,
-                 "HOST:PORT for /metrics, /status, /healthz and /readyz, or off (default: control + 4, if it is free)");
-  app.add_flag("--insecure", options.insecure, "listen beyond loopback without keys");
+               "validate the settings and flags, then exit with status 0 if they are valid or 2 if not");
+  app.add_option(
+      "--http", options.http,
+      "HOST:PORT for /metrics, /status, /healthz and /readyz, or off (default: control port + 4, if it is free)");
+  app.add_flag("--insecure", options.insecure,
+               "allow a non-loopback address without keys, and thus without authentication or encryption");
   app.add_option("--join", options.join,
-                 "in a cluster with keys: the token that `gfs-cli key invite --role chunkserver` prints; later starts "
-                 "use it only if the key was revoked, and need no --master");
+                 "in a cluster with keys: the token from `gfs-cli key invite --role chunkserver`. Later starts need no "
+                 "--master, and use a token only if the server's key was revoked");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -36,7 +36,7 @@ namespace gfs::master {
 
 namespace {
 
-constexpr std::string_view kNoKey = "gfs-cli key invite gives another token (docs/operations/security.md)";
+constexpr std::string_view kNoKey = "create a new token with `gfs-cli key invite` (see docs/operations/security.md)";
 
 char** given_arguments = nullptr;
 
@@ -45,13 +45,13 @@ std::string_view advice_for(Code code) {
     case Code::in_use:
       return "stop the other process, or choose another --data or --listen";
     case Code::not_formatted:
-      return "--format makes a new cluster in an empty directory; or check --data";
+      return "check --data, or use --format to create a new cluster in an empty directory";
     case Code::corrupt:
     case Code::wrong_cluster:
-      return "restore this file from a copy (a whole directory: docs/operations/master_directory.md); nothing in the "
-             "directory was changed";
+      return "restore this file from a copy (for a whole directory, see docs/operations/master_directory.md); nothing "
+             "in the directory was changed";
     case Code::wrong_version:
-      return "start the newer program that wrote it";
+      return "use the newer version of gfs-master that wrote this directory";
     case Code::read_only:
       return "check the disk and the directory's owner and mode";
     case Code::no_space:
@@ -61,7 +61,7 @@ std::string_view advice_for(Code code) {
              "address for --listen, or add --insecure on a network you trust";
     case Code::invalid_argument:
     case Code::malformed:
-      return "see gfs-master --help";
+      return "see `gfs-master --help`";
     default:
       return {};
   }
@@ -349,67 +349,68 @@ int run(const Options& options, Settings settings) {
 }
 
 int parse_and_run(int argc, char** argv) {
-  CLI::App app{"Keeps the namespace of a gfs cluster and knows where its chunks are.", "gfs-master"};
+  CLI::App app{"Stores the namespace of a gfs cluster and tracks the locations of its chunks.", "gfs-master"};
   app.set_version_flag("--version", "gfs-master " GFS_VERSION);
   Options options;
   std::string file;
-  app.add_option("--data", options.data, "directory of the log; one master at a time")->type_name("DIR");
+  app.add_option("--data", options.data,
+                 "data directory for the log and checkpoints; only one master can use it at a time")
+      ->type_name("DIR");
   app.add_option("--listen", options.listen,
-                 "control address: tcp://HOST:PORT (events use PORT+2, gossip PORT+3), ipc://PATH")
+                 "control address: tcp://HOST:PORT (events use PORT+2, gossip PORT+3) or ipc://PATH")
       ->type_name("ADDR");
-  app.add_flag("--format", options.format, "make a new cluster in an empty or missing directory, then serve it");
+  app.add_flag("--format", options.format, "create a new cluster in an empty or missing directory, then serve it");
   app.add_option("--restore", options.restore,
-                 "make an empty or missing directory from a backup (gfs-cli backup), then serve it: the master that it "
-                 "was made of is lost")
+                 "replace a lost master: restore this backup (from `gfs-cli backup`) into an empty or missing "
+                 "directory, then serve it")
       ->type_name("FILE");
-  app.add_flag(
-      "--master-is-off", options.master_is_off,
-      "with --restore: you know that the lost master's machine is off, or dead. Needed if most chunkservers do "
-      "not say that they have no master");
+  app.add_flag("--master-is-off", options.master_is_off,
+               "with --restore: confirm that the lost master's machine is off or dead. Required unless a majority of "
+               "the chunkservers confirm that they have no master");
   CLI::Option* adopt =
       app.add_option("--adopt-new-epoch", options.epoch,
-                     "adopt a directory that was restored from a copy, or whose log was cut: continue in the next log "
-                     "epoch, or in this one (2 to 1024). Use it for one start only")
+                     "adopt a directory that was restored from a copy or whose log was truncated, and continue in the "
+                     "next log epoch, or in EPOCH (2 to 1024). Use it for one start only")
           ->expected(0, 1)
           ->type_name("[=EPOCH]");
-  app.add_option("--config", file, "TOML file with the same names and more (docs/reference/settings.md); flags win")
+  app.add_option("--config", file,
+                 "TOML file with these and further settings (see docs/reference/settings.md); flags override it")
       ->type_name("FILE");
   bool check = false;
   app.add_flag("--check-config", check,
-               "only say what is wrong with the settings and flags; exit code 0: nothing, 2: something");
-  app.add_option("--advertise", options.advertise, "control address that others use (default: the bound address)")
+               "validate the settings and flags, then exit with status 0 if they are valid or 2 if not");
+  app.add_option("--advertise", options.advertise,
+                 "control address that other nodes and clients connect to (default: the bound address)")
       ->type_name("ADDR");
-  app.add_option(
-         "--http", options.http,
-         "address of the page, /metrics, /status, /healthz and /readyz, or off (default: control + 4, if it is free)")
+  app.add_option("--http", options.http,
+                 "address for the web page, /metrics, /status, /healthz and /readyz, or off (default: control port + "
+                 "4, if it is free)")
       ->type_name("HOST:PORT");
-  app.add_flag("--insecure", options.insecure, "allow addresses beyond loopback, without keys");
+  app.add_flag("--insecure", options.insecure,
+               "allow a non-loopback address without keys, and thus without authentication or encryption");
   app.add_flag("--keys", options.keys,
-               "with --format: a cluster that only lets in who has a key; so is each that begins beyond loopback");
+               "with --format: require keys (the default on a non-loopback address, unless --insecure is given)");
   app.add_option("--follow", options.follow,
-                 "run as a shadow of this master, or of this one's group: answers reads, which may be a moment old, "
-                 "and refuses changes. With --data it keeps its copy there, and gfs-cli master promote makes it the "
-                 "master; later starts then ignore --follow. Any master of the group is enough; with several addresses "
-                 "one of them may be down at the start")
+                 "run as a shadow of this master or its group. A shadow serves reads, which may be slightly stale, and "
+                 "rejects changes. With --data it is a standby: it stores its state there, and `gfs-cli master "
+                 "promote` can make it the master, after which --follow is ignored. One master of the group is enough; "
+                 "if you list several, one may be down at startup")
       ->type_name("ADDR[,ADDR]");
-  app.add_flag(
-      "--new-admin", options.new_admin,
-      "in a cluster with keys: makes another admin.key in the directory, as all others are lost. Use it for one "
-      "start only");
-  app.add_option(
-         "--key", options.key,
-         "with --follow, in a cluster with keys: a file that gfs-cli join has written, of the role shadow; with "
-         "--data, for the first start: a backup, for the master's own key")
+  app.add_flag("--new-admin", options.new_admin,
+               "in a cluster with keys: create a new admin.key in the data directory, if all admin keys are lost. Use "
+               "it for one start only");
+  app.add_option("--key", options.key,
+                 "with --follow, in a cluster with keys: a key file with the role shadow, from `gfs-cli join`. For the "
+                 "first start with --data, give a backup instead, which contains the master's own key")
       ->type_name("FILE");
-  app.add_option(
-         "--join", options.join,
-         "become a member of this master's group, with an empty or missing directory; for a member, where to look for "
-         "the others if they have moved. "
-         "In a cluster with keys: the token that `gfs-cli key invite --role master` prints")
+  app.add_option("--join", options.join,
+                 "join this master's group, starting from an empty or missing directory. In a cluster with keys, give "
+                 "the token from `gfs-cli key invite --role master`. An existing member uses this address to find the "
+                 "other masters if they have moved")
       ->type_name("ADDR|TOKEN");
   app.add_flag("--recover-alone", options.recover_alone,
-               "all other masters of the group are lost for good: go on alone, in the next log epoch. Use it for one "
-               "start only");
+               "recover from loss of quorum when all other masters are permanently lost: continue as the only master, "
+               "in the next log epoch. Use it for one start only");
   app.footer(
       "Example: gfs-master --data ./master --listen tcp://127.0.0.1:7500 --format\n"
       "From a backup: gfs-master --data ./master --listen tcp://127.0.0.1:7500 --restore ./gfs.backup\n"
