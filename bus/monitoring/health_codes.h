@@ -13,71 +13,86 @@ struct HealthCode {
 
 inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_MASTER_BEHIND",
-               "Chunkservers have seen more of the log than this master has: its directory is older than the truth\n"
-               "(a restored copy?). They refuse this master and delete nothing. Start the master from the right\n"
-               "directory or, if that is lost, from this one with --adopt-new-epoch. The master's log names the\n"
-               "servers and the index."},
+               "This master's log is behind what the chunkservers have seen. Was its data directory restored from an\n"
+               "old copy? The chunkservers reject this master and delete nothing. Start the master from the correct\n"
+               "directory or, if that is lost, from this directory with --adopt-new-epoch. The master's log names\n"
+               "the servers and the index."},
+    HealthCode{"GFS_OTHER_MASTER",
+               "chunkservers follow another master of this cluster, so this master rejects all changes; its log has "
+               "the other master's address"},
     HealthCode{
-        "GFS_OTHER_MASTER",
-        "chunkservers follow another master of this cluster: this one changes nothing (its log has the address)"},
-    HealthCode{"GFS_MASTERS_AWAY",
-               "masters of the group do not answer (master ls): start them, or replace them (help master add)"},
+        "GFS_MASTERS_AWAY",
+        "some masters are unreachable; find them with `master ls`, then start or replace them (see `help master add`)"},
     HealthCode{"GFS_MASTERS_LAGGING",
                "a master does not keep up with the log, or a new one makes no progress: find it with `master ls`, and "
                "check its disk and its log"},
-    HealthCode{"GFS_MASTERS_NO_SPARE", "if one more master fails, the cluster stops (master ls)"},
+    HealthCode{"GFS_MASTERS_NO_SPARE",
+               "the cluster loses quorum and stops if one more master fails; check the masters with `master ls`"},
     HealthCode{"GFS_MASTER_DISK_FULL",
-               "the master's disk is full: only removing works until there is free space again"},
+               "the master's disk is full, so only deletions are accepted; free some space on that disk"},
     HealthCode{"GFS_MASTER_DISK_NEARLY_FULL",
-               "the master's disk will soon be full: make room there, or no file can be made or changed"},
-    HealthCode{
-        "GFS_CLUSTER_FULL",
-        "too few servers have room for a new chunk, so new files cannot be written: rm files, empty the trash and "
-        "the quarantine (trash purge, gc purge), or add disks"},
+               "the master's disk is nearly full; free some space on it, or creating and changing files will fail"},
+    HealthCode{"GFS_CLUSTER_FULL",
+               "too few servers have space for a new chunk, so new files cannot be written; remove files, run `trash "
+               "purge` and `gc purge`, or add disks"},
     HealthCode{"GFS_CLUSTER_NEARLY_FULL",
-               "most servers are nearly full, and what was deleted has given way: rm files or add disks, before writes "
-               "fail"},
-    HealthCode{"GFS_SERVERS_FULL",
-               "disks of servers are full (server ls): their chunks go on without them where others have room"},
-    HealthCode{"GFS_SERVERS_NEARLY_FULL", "servers have less than 5 % of their disks free (server ls)"},
-    HealthCode{"GFS_CHUNKS_LOST", "no replica of some chunks can be reached: bring their servers back (server ls)"},
-    HealthCode{"GFS_CHUNKS_CORRUPT", "some replicas have bad blocks: good ones replace them (repair ls)"},
-    HealthCode{"GFS_CHUNKS_SUSPECT", "some replicas may have lost bytes in a power cut: they are being compared"},
+               "most servers are nearly full, even after purging deleted data early; remove files or add disks before "
+               "writes fail"},
+    HealthCode{
+        "GFS_SERVERS_FULL",
+        "some servers have full disks (see `server ls`); their chunks continue on other servers that have space"},
+    HealthCode{"GFS_SERVERS_NEARLY_FULL", "some servers have less than 5 % free disk space; see `server ls`"},
+    HealthCode{"GFS_CHUNKS_LOST",
+               "some chunks have no reachable replica; find their servers with `server ls` and bring them back"},
+    HealthCode{"GFS_CHUNKS_CORRUPT",
+               "some replicas have corrupt blocks and are being replaced from healthy replicas; see `repair ls`"},
+    HealthCode{"GFS_CHUNKS_SUSPECT",
+               "some replicas may have lost data in a power failure and are being compared with the other replicas"},
     HealthCode{"GFS_CHUNKS_UNDER_REPLICATED",
-               "some chunks have fewer replicas than they should: repair ls shows what repair waits for"},
-    HealthCode{"GFS_SERVERS_LOST", "servers do not answer: server ls names them; forget those that never come back"},
+               "some chunks have too few replicas; `repair ls` shows what repair is waiting for"},
     HealthCode{
-        "GFS_SERVERS_UNREACHABLE",
-        "servers send heartbeats, but no other server can reach them: they get nothing new (why server says why)"},
-    HealthCode{"GFS_SERVERS_REFUSED",
-               "servers ask to register and may not: the master's log and theirs say why, and what to set"},
-    HealthCode{"GFS_SERVERS_MAINT", "servers are in maintenance: their chunks are not copied until it is over"},
-    HealthCode{"GFS_SERVERS_DRAIN", "servers drain: their chunks are copied elsewhere (server ok-to-stop)"},
-    HealthCode{"GFS_SERVERS_SLOW",
-               "servers are much slower than the others: they get no new chunks for a while (why server gives the "
-               "reason)"},
+        "GFS_SERVERS_LOST",
+        "some servers are down (see `server ls`); restart them, or run `server forget` for those that will not return"},
+    HealthCode{"GFS_SERVERS_UNREACHABLE",
+               "some servers send heartbeats but are unreachable from other servers, so they get no new chunks; `why "
+               "server` shows the reason"},
+    HealthCode{
+        "GFS_SERVERS_REFUSED",
+        "the master refuses to register some servers; its log and theirs give the reason and the setting to change"},
+    HealthCode{"GFS_SERVERS_MAINT",
+               "some servers are in maintenance; their chunks are not re-replicated until it ends"},
+    HealthCode{"GFS_SERVERS_DRAIN",
+               "some servers are draining; `server ok-to-stop` reports when all their chunks have moved"},
+    HealthCode{
+        "GFS_SERVERS_SLOW",
+        "some servers are much slower than the rest and temporarily get no new chunks; `why server` shows the reason"},
     HealthCode{"GFS_SERVERS_FLAPPING",
-               "servers keep coming and going, or their disks do: look at their power, link and log (why server)"},
-    HealthCode{"GFS_VERSIONS_DIFFER",
-               "nodes run programs of different versions (gossip shows them): finish the update"},
+               "some servers or their disks repeatedly fail and return; check their power, network and log, and run "
+               "`why server`"},
+    HealthCode{"GFS_VERSIONS_DIFFER", "nodes run different versions of gfs (see `gossip`); finish the upgrade"},
     HealthCode{"GFS_CLOCKS_DIFFER",
-               "the clocks of some boards are wrong by more than a minute (why server names them): set them right"},
+               "some machines' clocks are off by more than a minute; find them with `why server` and correct them"},
     HealthCode{"GFS_KEYS_NOT_REQUIRED",
-               "the cluster has keys, and still lets in everybody: key require turns away who has none"},
-    HealthCode{"GFS_BALANCE_STOPPED", "an operator stopped balancing: rebalance start continues it"},
-    HealthCode{"GFS_DISKS_BAD",
-               "disks of servers are gone or take no writes (server info names them and the reason): replace them"},
-    HealthCode{"GFS_DISKS_SLOW", "disks are much slower than they used to be: new chunks go elsewhere (server info)"},
-    HealthCode{"GFS_FEW_SERVERS", "fewer servers are up than a file has replicas: start or add chunkservers"},
-    HealthCode{"GFS_REPAIR_PAUSED", "an operator paused repair: repair resume continues it"},
-    HealthCode{"GFS_REPAIR_HELD_BACK",
-               "very many servers were lost together: copies wait 5 minutes, except of chunks with one replica left"},
-    HealthCode{"GFS_TRASH_FULL", "the trash is full: the oldest items are purged early (trash ls, trash purge)"},
+               "keys are enabled but not enforced; run `gfs-cli key require` to reject connections without a key"},
+    HealthCode{"GFS_BALANCE_STOPPED", "an operator stopped rebalancing; run `rebalance start` to resume it"},
     HealthCode{
-        "GFS_COLLECTION_REFUSED",
-        "servers refuse to quarantine so many deleted chunks at once: gc status shows them, gc allow permits it"},
-    HealthCode{"GFS_UNKNOWN_CHUNKS",
-               "servers have chunks that this master never created: its log may be older than the truth (gc status)"},
+        "GFS_DISKS_BAD",
+        "some disks are missing or reject writes; find them and the reason with `server info`, and replace them"},
+    HealthCode{"GFS_DISKS_SLOW",
+               "some disks have become much slower, so new chunks are placed elsewhere; see `server info`"},
+    HealthCode{"GFS_FEW_SERVERS", "fewer servers are up than the replica count requires; start or add chunkservers"},
+    HealthCode{"GFS_REPAIR_PAUSED", "an operator paused repair; run `repair resume` to resume it"},
+    HealthCode{"GFS_REPAIR_HELD_BACK",
+               "many servers were lost at the same time, so re-replication waits 5 minutes, except for chunks with "
+               "only one replica left"},
+    HealthCode{"GFS_TRASH_FULL",
+               "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
+    HealthCode{"GFS_COLLECTION_REFUSED",
+               "some servers have reached their limit for quarantining deleted chunks; check `gc status`, and run `gc "
+               "allow` if the deletions are intended"},
+    HealthCode{
+        "GFS_UNKNOWN_CHUNKS",
+        "some servers have chunks that this master never created, so its log may be out of date; see `gc status`"},
 };
 
 // Empty for an unknown code (of a newer master).

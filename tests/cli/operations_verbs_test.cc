@@ -101,7 +101,7 @@ TEST_F(CliOperations, BalanceIsShownStoppedAndStarted) {
 TEST_F(CliOperations, RepairIsPausedAndLimited) {
   ok({"repair", "pause"});
   EXPECT_EQ(gfs({"health", "--check"}).code, kFailed);
-  EXPECT_THAT(gfs({"health", "detail"}).out, HasSubstr("repair resume continues it"));
+  EXPECT_THAT(gfs({"health", "detail"}).out, HasSubstr("run `repair resume`"));
   EXPECT_THAT(gfs({"repair", "ls"}).err, HasSubstr("an operator paused it"));
   ok({"repair", "resume"});
   ok({"repair", "limit", "--server", "8MiB", "--cluster", "none"});
