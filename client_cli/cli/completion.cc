@@ -84,8 +84,11 @@ Offer offer_known(const std::string& word, const Things& things, bool (*first)(c
 
 Offer offer_argument(const std::string& word, Takes takes, const Directories& directories) {
   switch (takes) {
-    case Takes::verb:
-      return fitting("", word, next_words_of_verbs({}));
+    case Takes::verb: {
+      std::vector<std::string> topics = next_words_of_verbs({});
+      topics.emplace_back("all");
+      return fitting("", word, std::move(topics));
+    }
     case Takes::server:
       return offer_known(word, directories.servers, [](const std::string& name) { return name.contains("://"); });
     case Takes::trashed:

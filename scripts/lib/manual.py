@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """manual.py BIN FOLDER: writes the manual pages of the programs in BIN to FOLDER.
 
-What a program says with --help is in its page, word for word; exit codes and variables come from docs/reference.
+Each page contains the program's help text verbatim. Exit statuses and variables come from docs/reference.
 """
 
 import re
@@ -10,10 +10,10 @@ import sys
 from pathlib import Path
 
 REFERENCE = Path(__file__).parents[2] / "docs/reference"
-DAEMON = """The program is ready when it logs "event=ready". SIGTERM stops it cleanly. SIGHUP opens its log anew.
+DAEMON = """The program is ready when it logs "event=ready". SIGTERM stops it cleanly. SIGHUP reopens its log.
 
-Debian's package starts it as the service {name}.service, with the settings in {file}, where each has a comment."""
-CLI = "Data goes to standard output, everything else to standard error."
+The Debian package runs it as {name}.service. Its settings are in {file}, which documents each setting."""
+CLI = "Data is written to standard output, and all other messages to standard error."
 
 
 def said(program: Path, *arguments: str) -> str:
@@ -71,14 +71,14 @@ def daemon(program: Path, settings: str, relative: str) -> str:
     sections += section("OPTIONS", "\n".join(entry(one[0], one[-1]) for one in entries))
     if examples:
         sections += section("EXAMPLES", as_it_is(examples))
-    sections += section("FILES", entry(file, "the settings")) + exit_status(2)
+    sections += section("FILES", entry(file, "The settings file.")) + exit_status(2)
     sections += section("SEE ALSO", f"{relative},\n.BR gfs\\-cli (1)")
     short = summary[0].lower() + summary[1:].rstrip(".")
     return page(program.name, 8, short, said(program, "--version").split()[-1], sections)
 
 
 def help_of(program: Path, words: list[str]) -> str:
-    """Of a verb, which has one or two words."""
+    """Returns the help of a command, whose name has one or two words."""
     try:
         return said(program, "help", *words)
     except subprocess.CalledProcessError:
@@ -86,24 +86,24 @@ def help_of(program: Path, words: list[str]) -> str:
 
 
 def cli(program: Path) -> str:
-    head, *groups = said(program, "--help").split("\n\n")
+    head, _options, *groups = said(program, "help", "all").split("\n\n")
     usage, text = re.split(r"\n(?=\S)", head, maxsplit=1)
     sections = section("SYNOPSIS", as_it_is(usage)) + section("DESCRIPTION", paragraphs(f"{text}\n\n{CLI}"))
     rows = table("settings.md", "option | variable")
-    sections += section("OPTIONS", "\n".join(entry(row[0], row[3] or f"without it: {row[2]}") for row in rows))
+    sections += section("OPTIONS", "\n".join(entry(row[0], row[3] or f"Default: {row[2]}") for row in rows))
     for group in groups:
         title, *lines = group.splitlines()
         if not lines:
             continue  # the last sentence
-        sections += f".SH VERBS: {title.upper()}\n"
+        sections += f".SH COMMANDS: {title.upper()}\n"
         for line in lines:
             if re.match(r"  \w", line):
                 head, _, body = help_of(program, line.split()[:2]).partition("\n")
                 sections += f".SS {escaped(head)}\n{as_it_is(body)}\n"
-    variables = [(row[1].split("=")[0], f"as {row[0].split()[0]}") for row in rows if row[1]]
+    variables = [(row[1].split("=")[0], f"The default for {row[0].split()[0]}.") for row in rows if row[1]]
     sections += section("ENVIRONMENT", "\n".join(entry(*one) for one in variables)) + exit_status(1)
     sections += section("SEE ALSO", ".BR gfs\\-master (8),\n.BR gfs\\-chunkserver (8)")
-    summary = "shell for the files in a gfs cluster, and for its operation"
+    summary = "access the files of a gfs cluster and administer it"
     return page(program.name, 1, summary, said(program, "--version").split()[-1], sections)
 
 

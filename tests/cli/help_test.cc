@@ -1,6 +1,9 @@
 // Help fits a terminal of 80 columns, and what is suggested is what was probably meant.
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <map>
+
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/meant_verb.h"
 #include "client_cli/cli/output/table.h"
@@ -22,9 +25,32 @@ class CliHelp : public CliTest {};
 TEST_F(CliHelp, Fits80Columns) {
   expect_fits(ok({"help"}), "help");
   expect_fits(ok({"-c", "help"}), "help in a shell");
+  expect_fits(ok({"help", "all"}), "help all");
   for (const Command* command : commands()) expect_fits(help_of(*command), command->name);
   EXPECT_EQ(ok({"-h"}), ok({"help"}));
   EXPECT_EQ(ok({"put", "-h"}), ok({"help", "put"}));
+}
+
+TEST_F(CliHelp, OverviewFitsOnOneScreen) {
+  for (const std::string& text : {ok({"help"}), ok({"-c", "help"})}) {
+    EXPECT_LT(std::ranges::count(text, '\n'), 24) << "the prompt needs a line too";
+    EXPECT_THAT(text, testing::HasSubstr("\n  put "));
+    EXPECT_THAT(text, testing::HasSubstr("`help all`"));
+  }
+}
+
+TEST_F(CliHelp, AllListsEveryCommandUnderItsSubject) {
+  const std::string text = "\n" + ok({"-c", "help all"});
+  std::map<std::string_view, int> sizes;
+  for (const Command* command : commands()) {
+    const std::string title = fmt::format("\n{}\n", command->group);
+    const std::size_t begin = text.find(title);
+    ASSERT_NE(begin, std::string::npos) << command->group;
+    EXPECT_EQ(begin, text.rfind(title)) << command->group;
+    EXPECT_THAT(text.substr(begin, text.find("\n\n", begin) - begin),
+                testing::HasSubstr(fmt::format("\n  {} ", command->name)));
+    EXPECT_LT(++sizes[command->group], 24) << command->group << " no longer fits on a screen";
+  }
 }
 
 TEST(MeantVerb, IsTheOneThatDoesIt) {

@@ -38,11 +38,11 @@ TEST(ErrorText, ThreeLines) {
   EXPECT_EQ(error_text(error, {"put", "tcp://m", request}),
             "gfs-cli: put: write of /a: no answer in time\n"
             "  why: cs1: refused; cs2: deadline (it may have happened) req=00000000-0000-0000-0000-000000000000:7\n"
-            "  try: repeat it with a longer --timeout; status shows which servers are up");
+            "  try: retry with a longer --timeout; `status` shows which servers are up");
   Error missing{Code::not_found, "/a does not exist", {}};
   EXPECT_EQ(error_text(missing, {"cat", "tcp://m", {}}),
-            "gfs-cli: cat: /a does not exist\n  why: tcp://m: not_found\n  try: ls the directory above it to see what "
-            "is there");
+            "gfs-cli: cat: /a does not exist\n  why: tcp://m: not_found\n  try: run `ls` on the parent directory to "
+            "check the name");
 }
 
 TEST(ErrorText, AFullDiskIsNamedWithWhatHelps) {
@@ -51,11 +51,11 @@ TEST(ErrorText, AFullDiskIsNamedWithWhatHelps) {
   for (const Error& error : {refused, Error{Code::no_space, "disk full", {}}}) {
     const std::string text = error_text(error, {"put", "tcp://m", {}});
     EXPECT_NE(text.find("try: disks are full"), std::string::npos) << text;
-    EXPECT_NE(text.find("trash purge, gc purge"), std::string::npos) << text;
+    EXPECT_NE(text.find("`trash purge` and `gc purge`"), std::string::npos) << text;
   }
   ErrorContext context{"append", "tcp://m", RequestId{{}, 7}, true};
   EXPECT_TRUE(
-      error_text(refused, context).ends_with("then repeat it with --req 00000000-0000-0000-0000-000000000000:7"));
+      error_text(refused, context).ends_with("then retry with --req 00000000-0000-0000-0000-000000000000:7"));
 }
 
 TEST(ErrorText, AdviceIsForTheSideThatFailed) {

@@ -155,7 +155,7 @@ TEST(ErrorTexts, AVerbWithReqSuggestsToRepeatTheRequest) {
   Error error{Code::deadline, "no answer", {{"cs1", "deadline"}}};
   RequestId request{{}, 7};
   std::string text = error_text(error, {"mkdir", "tcp://m", request, true});
-  EXPECT_THAT(text, HasSubstr("try: repeat it with --req 00000000-0000-0000-0000-000000000000:7"));
+  EXPECT_THAT(text, HasSubstr("try: retry with --req 00000000-0000-0000-0000-000000000000:7"));
   error.code = Code::unreachable;
   EXPECT_THAT(error_text(error, {"mkdir", "tcp://m", request, true}), HasSubstr("start gfs-master"));
 }

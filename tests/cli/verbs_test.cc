@@ -252,7 +252,7 @@ TEST_F(CliTest, GlobalOptionsAreChecked) {
   ok({"--timeout", "5", "ls", "/"});
   EXPECT_EQ(plain({"--nonsense"}).code, 2);
   EXPECT_EQ(plain({"version"}).out, "gfs-cli " GFS_VERSION "\n");
-  EXPECT_THAT(plain({"help"}).out, HasSubstr("checksum"));
+  EXPECT_THAT(plain({"help", "all"}).out, HasSubstr("checksum"));
   EXPECT_THAT(plain({"--help"}).out, HasSubstr("--master"));
   EXPECT_THAT(plain({"help", "server", "ls"}).out, HasSubstr("Example"));
 }

@@ -26,7 +26,8 @@ class Manual(unittest.TestCase):
     def test_every_flag_and_verb_is_there(self) -> None:
         for page in self.pages.iterdir():
             text = page.read_text(encoding="utf-8").replace("\\-", "-")
-            said = subprocess.run([BIN / page.stem, "--help"], check=True, capture_output=True, text=True).stdout
+            arguments = ["help", "all"] if page.stem == "gfs-cli" else ["--help"]
+            said = subprocess.run([BIN / page.stem, *arguments], check=True, capture_output=True, text=True).stdout
             wanted = re.findall(r"--[a-z][a-z-]+", said) + re.findall(r"^  ([a-z]+)", said, re.M)
             self.assertGreater(len(wanted), 10)
             self.assertEqual([one for one in wanted if one not in text], [], page.name)

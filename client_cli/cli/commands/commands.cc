@@ -16,8 +16,8 @@ namespace {
 std::vector<Option> with_common_options(const Command& command) {
   std::vector<Option> options = command.options;
   const bool has_h = std::ranges::find(options, 'h', &Option::letter) != options.end();
-  options.push_back({.name = "json", .help = "print one JSON object, or one a line"});
-  options.push_back({.name = "help", .help = "print this text"});
+  options.push_back({.name = "json", .help = "print JSON, one object per line"});
+  options.push_back({.name = "help", .help = "print this help"});
   if (!has_h) options.back().letter = 'h';
   return options;
 }
@@ -241,7 +241,7 @@ int execute(Session& session, const Words& words, const Words& patterns) {
   if (!session.request()) return kFailed;  // as in `cat PATH | head`: there is nothing to report
   Error error = std::move(code).error();
   error.message += "; what was changed is changed";
-  return session.report(command.name, error, "look at what is there before doing it again");
+  return session.report(command.name, error, "check the current state before you run the command again");
 }
 
 std::string usage_of(const Command& command) {

@@ -28,7 +28,7 @@ extern const Command kGcStatus, kGcLs, kGcAllow, kGcRestore, kGcPurge;
 extern const Command kBenchRead, kBenchWrite, kBenchAppend, kBenchMeta;
 extern const Command kHelp, kVersion, kCd, kPwd, kHistory, kQuit, kExit;
 
-// All of them, in groups, in the order in which help shows them.
+// All commands. `help all` lists each subject where its first command is, and keeps this order within a subject.
 const std::vector<const Command*>& commands();
 
 // The command at the start of `words`, and how many words its name has; null if there is none.

@@ -85,16 +85,16 @@ bool is_local(const Error& error) { return !error.why.empty() && error.why.front
 std::string_view local_advice(Code code) {
   switch (code) {
     case Code::no_space:
-      return "free some space on this machine's disk (df -h), or choose another directory; then repeat it";
+      return "free some space on this machine's disk (`df -h`) or choose another directory, then retry";
     case Code::not_found:
-      return "ls the directory above it on this machine to see what is there";
+      return "list the parent directory on this machine to check the name";
     case Code::not_a_directory:
-      return "check this path on this machine: there can be nothing below a file";
+      return "check this path on this machine: one of its parents is not a directory";
     case Code::not_allowed:
     case Code::read_only:
-      return "check its owner and mode on this machine (ls -l), or choose another directory";
+      return "check the owner and mode on this machine (`ls -l`), or choose another directory";
     case Code::io_error:
-      return "check this machine's disk (dmesg)";
+      return "check this machine's disk for errors (`dmesg`)";
     default:
       return {};
   }
@@ -106,13 +106,12 @@ std::string advice(const Error& error, const ErrorContext& context) {
   if (is_local(error) && !local_advice(error.code).empty()) return std::string(local_advice(error.code));
   if (lacks_space(error)) {
     std::string room =
-        "disks are full (health detail): rm files, empty the trash and the quarantine (trash purge, gc purge), or add "
-        "a disk";
+        "disks are full (see `health detail`): remove files, run `trash purge` and `gc purge`, or add a disk";
     if (!context.repeatable || !context.request) return room;
-    return fmt::format("{}; then repeat it with --req {}", room, context.request->text());
+    return fmt::format("{}; then retry with --req {}", room, context.request->text());
   }
   if (context.repeatable && context.request && error.code != Code::unreachable && error.code != Code::record_expired) {
-    return fmt::format("repeat it with --req {}: it is done only once, whatever happened before",
+    return fmt::format("retry with --req {}: the request is applied only once, even if it already succeeded",
                        context.request->text());
   }
   switch (error.code) {
@@ -120,63 +119,68 @@ std::string advice(const Error& error, const ErrorContext& context) {
     case Code::too_large:
       return verb.empty() ? "gfs-cli help" : fmt::format("help {}", verb);
     case Code::not_found:
-      return "ls the directory above it to see what is there";
+      return "run `ls` on the parent directory to check the name";
     case Code::not_a_directory:
-      return "stat the path above it: there can be nothing below a file";
+      return "run `stat` on the parents of this path: one of them is not a directory";
     case Code::is_a_directory:
-      return verb == "rm" || verb == "cp" || verb == "get" || verb == "put" ? fmt::format("{} -r for a directory", verb)
-                                                                            : "name a file, or ls the directory";
+      return verb == "rm" || verb == "cp" || verb == "get" || verb == "put"
+                 ? fmt::format("use `{} -r` for a directory", verb)
+                 : "give the path of a file, or run `ls` on the directory";
     case Code::already_exists:
-      return verb == "put" || verb == "get" || verb == "cp" || verb == "mv" ? fmt::format("{} -f to replace it", verb)
-                                                                            : "use another name, or rm it first";
+      return verb == "put" || verb == "get" || verb == "cp" || verb == "mv"
+                 ? fmt::format("use `{} -f` to replace it", verb)
+                 : "choose another name, or remove the existing entry with `rm`";
     case Code::not_empty:
-      return verb == "rm" ? "rm -r to remove everything in it too" : "rm everything in it first";
+      return verb == "rm" ? "use `rm -r` to remove the directory and its contents"
+                          : "remove the directory's contents first";
     case Code::conflict:
-      return "look at it again and repeat: another client changed it";
+      return "another client changed it; check its current state and retry";
     case Code::wrong_cluster:
-      return "check --master and GFS_MASTER: this is another cluster";
+      return "check --master and GFS_MASTER: the address belongs to a different cluster";
     case Code::not_allowed:
-      return "use a key that may do this (--key FILE); an admin makes one with key invite";
+      return "use a key that permits this operation (--key FILE); an admin can create one with `key invite`";
     case Code::not_formatted:
-      return "gfs-master --format on an empty directory";
+      return "run `gfs-master --format` on an empty directory";
     case Code::unreachable:
-      return "start gfs-master there, or check --master and GFS_MASTER";
+      return "start gfs-master at that address, or check --master and GFS_MASTER";
     case Code::deadline:
     case Code::expired:
-      return "repeat it with a longer --timeout; status shows which servers are up";
+      return "retry with a longer --timeout; `status` shows which servers are up";
     case Code::in_use:
-      return "stop the other process that uses it, or connect to that one with --master";
+      return "stop the other process, or connect to it with --master";
     case Code::not_enough_servers:
-      return "server ls shows which servers are up; start more of them";
+      return "start more chunkservers; `server ls` shows which are up";
     case Code::quota_exceeded:
-      return "rm something there, or setpolicy DIR --quota-files/--quota-bytes; getpolicy DIR shows how much is in it";
+      return "remove files, or raise the quota with `setpolicy DIR --quota-files/--quota-bytes`; `getpolicy DIR` shows "
+             "the usage";
     case Code::events_lapsed:
-      return "--from beginning for the oldest events that are kept; older changes show only in the files themselves";
+      return "use --from beginning for the oldest retained events; for earlier changes, inspect the files";
     case Code::not_kept:
-      return "cat --offset N reads from the byte that the text names; records and tail do so by themselves";
+      return "use `cat --offset N` with the offset in the message; `records` and `tail` skip expired data "
+             "automatically";
     case Code::read_only:
-      return "check whether --master is a shadow; else the permissions of the directory";
+      return "check whether --master is a shadow, and check the permissions of the directory";
     case Code::refused:
-      return "do as the first line says; nothing was changed";
+      return "follow the instructions in the first line; nothing was changed";
     case Code::corrupt:
-      return "chunk ls PATH shows the replicas; the servers' logs name the damaged block";
+      return "run `chunk ls PATH` to list the replicas; the servers' logs name the damaged block";
     case Code::out_of_sequence:
-      return "repeat the writer's earlier records first, or continue with a higher sequence";
+      return "resend the writer's earlier records first, or continue with a higher sequence number";
     case Code::sealed:
-      return "append to it: it has appended records there, and takes no writes";
+      return "append instead: this part of the file holds appended records and cannot be overwritten";
     case Code::record_expired:
-      return "look whether it was done: the request is too old to be repeated";
+      return "check whether the request was applied; it is too old to be retried safely";
     case Code::suspect:
-      return "start the chunk's other servers: one that lost nothing repairs the others";
+      return "start the chunk's other servers, so that an intact replica can repair the rest";
     case Code::wrong_version:
       return "use the same version of gfs on both sides";
     case Code::cancelled:
-      return verb == "put" || verb == "cp" || verb == "get" ? "repeat it; incomplete files were removed" : "repeat it";
+      return verb == "put" || verb == "cp" || verb == "get" ? "retry; incomplete files were removed" : "retry";
     case Code::io_error:
     case Code::internal:
-      return "look at the servers' logs; then repeat it";
+      return "check the servers' logs, then retry";
     default:
-      return "repeat it; status shows the cluster's health";
+      return "retry; `status` shows the cluster's health";
   }
 }
 

@@ -5,7 +5,7 @@
 namespace gfs::cli {
 
 std::vector<Option> with_request_options(std::vector<Option> options) {
-  options.push_back({0, "req", "CLIENT:SEQ", "repeat the request with this id; it is still done only once"});
+  options.push_back({0, "req", "CLIENT:SEQ", "retry the request with this id; it is applied at most once"});
   options.push_back({0, "show-req", "", "print the request's id"});
   return options;
 }

@@ -49,7 +49,7 @@ struct State {
     std::string advice;
     if (error.code == Code::no_space && is_local(error)) {
       if (std::exchange(disk_full, true)) return;  // those that were under way say the same
-      advice = "make room on this machine's disk, or choose another one";
+      advice = "free some space on this machine's disk, or choose another disk";
     }
     failures.push_back({std::move(error), std::move(advice)});
   }

@@ -27,12 +27,14 @@ const Command kChmod{
     .name = "chmod",
     .group = "Files",
     .usage = "[-R] MODE PATH...",
-    .summary = "sets permission bits",
+    .summary = "change permission bits",
     .help =
-        "The cluster keeps them for get; it does not act on them. MODE is octal, or\n"
-        "changes as u+x,go-w. Where none was set, they change 0644 and 0755.\n"
+        "The cluster stores the permission bits so that `get` can restore them, but it\n"
+        "does not enforce them. MODE is an octal number or a list of changes such as\n"
+        "u+x,go-w. If no mode was set before, changes apply to 0644 for a file and 0755\n"
+        "for a directory.\n"
         "Example: chmod -R go-rwx /keys",
-    .options = with_request_options({{'R', "recursive", "", "directories with everything in them"}}),
+    .options = with_request_options({{'R', "recursive", "", "include directories and their contents"}}),
     .arguments_min = 2,
     .arguments_max = kSourcesMax,
     .run = run_chmod,

@@ -20,12 +20,13 @@ const Command kChown{
     .name = "chown",
     .group = "Files",
     .usage = "[-R] USER[:GROUP] PATH...",
-    .summary = "sets owner and group",
+    .summary = "change the owner and group",
     .help =
-        "The cluster keeps their numbers for a get by root; it does not act on them.\n"
-        "Names are those of this machine; :GROUP sets only the group.\n"
+        "The cluster stores the numeric ids so that `get` can restore them when run as\n"
+        "root, but it does not enforce them. Names are resolved on this machine. Use\n"
+        ":GROUP to change only the group.\n"
         "Example: chown -R www-data:www-data /site",
-    .options = with_request_options({{'R', "recursive", "", "directories with everything in them"}}),
+    .options = with_request_options({{'R', "recursive", "", "include directories and their contents"}}),
     .arguments_min = 2,
     .arguments_max = kSourcesMax,
     .run = run_chown,

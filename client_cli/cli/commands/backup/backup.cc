@@ -167,19 +167,20 @@ Result<int> run_backup(Session& session, const Arguments& arguments) {
 
 const Command kBackup{
     .name = "backup",
-    .group = "Cluster",
+    .group = "Backup and recovery",
     .usage = "[-f] FILE",
-    .summary = "saves the state of the master in a file",
+    .summary = "save the master's metadata to a file",
     .help =
-        "All names, and where their chunks are; the bytes of the files stay on the\n"
-        "chunkservers. Everything goes on meanwhile, and what was acknowledged before the\n"
-        "command is in it. The file appears when it is complete and on the disk. FILE may\n"
-        "be - for standard output.\n"
-        "In a cluster with keys it has the master's secret key: keep it where you keep\n"
-        "other secrets. restore FILE makes a master of it.\n"
+        "The backup contains the namespace and the locations of all chunks. File contents\n"
+        "stay on the chunkservers and are not included. The cluster remains available,\n"
+        "and the backup includes every change that was acknowledged before the command\n"
+        "started. FILE appears only when it is complete and synced to disk. Use - for\n"
+        "standard output.\n"
+        "In a cluster with keys, the backup contains the master's secret key, so store it\n"
+        "securely. Use `restore FILE` to create a master from it.\n"
         "Example: backup /mnt/usb/gfs.backup",
-    .options = {{'f', "force", "", "replace FILE"},
-                {0, "check", "", "only read FILE, and say what it is and whether it is whole"}},
+    .options = {{'f', "force", "", "overwrite FILE"},
+                {0, "check", "", "only read FILE, describe it and verify its integrity"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_backup,

@@ -31,16 +31,17 @@ Result<int> run_promote(Session& session, const Arguments& arguments) {
 
 const Command kMasterPromote{
     .name = "master promote",
-    .group = "Cluster",
+    .group = "Backup and recovery",
     .usage = "[--master-is-off] SHADOW",
-    .summary = "makes a shadow the master, whose machine is lost",
+    .summary = "promote a shadow to replace a lost master",
     .help =
-        "SHADOW: the address of one that keeps its copy on disk (gfs-master --follow ADDR\n"
-        "--data DIR). Chunkservers follow it within seconds, never again the lost one.\n"
-        "Refused while a master answers, or if half of the chunkservers are away and\n"
-        "could still have one.\n"
+        "SHADOW is the address of a standby, which is a shadow that stores its state on\n"
+        "disk (`gfs-master --follow ADDR --data DIR`). Chunkservers switch to it within\n"
+        "seconds and never return to the lost master. The command is refused while a\n"
+        "master responds, or if half of the chunkservers are unreachable and might still\n"
+        "have a master.\n"
         "Example: master promote --master-is-off pi2",
-    .options = {{0, "master-is-off", "", "you know that its machine is off, or dead"}},
+    .options = {{0, "master-is-off", "", "confirm that the old master's machine is off or dead"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_promote,

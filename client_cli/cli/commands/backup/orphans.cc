@@ -211,15 +211,16 @@ Result<int> run_rm(Session& session, const Arguments& arguments) {
 
 const Command kOrphanLs{
     .name = "orphan ls",
-    .group = "Cluster",
+    .group = "Backup and recovery",
     .usage = "",
-    .summary = "lists chunks that lost their names in a restore",
+    .summary = "list chunks orphaned by a restore",
     .help =
-        "After the master was restored from a backup, the chunks of files that were\n"
-        "written since are still on the servers, but no name leads there. They are kept\n"
-        "for 30 days (orphans_kept). A file of more than 64 MiB has several, with\n"
-        "ascending handles. In a pipe: tab-separated, bytes. Ends with 7 if a server did\n"
-        "not answer.\n"
+        "After the master is restored from a backup, the chunks of files written since\n"
+        "that backup remain on the servers, but no file refers to them. These orphans are\n"
+        "kept for 30 days (orphans_kept). A file larger than 64 MiB has several chunks,\n"
+        "with ascending handles.\n"
+        "Piped output is tab-separated, with sizes in bytes. Exits with status 7 if a\n"
+        "server did not respond.\n"
         "Example: orphan ls",
     .options = {},
     .run = run_ls,
@@ -227,14 +228,14 @@ const Command kOrphanLs{
 
 const Command kOrphanGet{
     .name = "orphan get",
-    .group = "Cluster",
+    .group = "Backup and recovery",
     .usage = "[-f] HANDLE LOCAL",
-    .summary = "fetches a chunk without a name to this machine",
+    .summary = "download an orphan chunk",
     .help =
-        "LOCAL may be - for standard output. The bytes are verified, and come from the\n"
-        "server with the newest version. `put` makes a file of them again.\n"
+        "The data is read from the server with the newest version and is verified. Use -\n"
+        "as LOCAL for standard output. Use `put` to store the data as a file again.\n"
         "Example: orphan get 00010000000000a1 found.bin",
-    .options = {{'f', "force", "", "replace LOCAL"}},
+    .options = {{'f', "force", "", "overwrite LOCAL"}},
     .arguments_min = 2,
     .arguments_max = 2,
     .run = run_get,
@@ -243,14 +244,14 @@ const Command kOrphanGet{
 
 const Command kOrphanRm{
     .name = "orphan rm",
-    .group = "Cluster",
+    .group = "Backup and recovery",
     .usage = "HANDLE...|--all",
-    .summary = "gives up chunks without a name",
+    .summary = "discard orphan chunks",
     .help =
-        "Their servers put them into quarantine, from where `gc restore` brings them back\n"
-        "for 3 days. Then their space is free.\n"
+        "The servers move the chunks to quarantine, where `gc restore` can recover them\n"
+        "for 3 days. Their space is freed after that.\n"
         "Example: orphan rm --all",
-    .options = {{0, "all", "", "all that orphan ls shows"}},
+    .options = {{0, "all", "", "discard every chunk that `orphan ls` lists"}},
     .arguments_min = 0,
     .arguments_max = 1000,
     .run = run_rm,

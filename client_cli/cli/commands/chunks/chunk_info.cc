@@ -119,12 +119,12 @@ Result<int> run_chunk_info(Session& session, const Arguments& arguments) {
 
 const Command kChunkInfo{
     .name = "chunk info",
-    .group = "Cluster",
+    .group = "Chunks and leases",
     .usage = "HANDLE",
-    .summary = "shows everything about a chunk",
+    .summary = "show the details of a chunk",
     .help =
-        "Shows each member's own answer next to what the master knows. For a member that\n"
-        "does not answer, it shows the error.\n"
+        "Shows the master's view of the chunk next to the state that each member reports.\n"
+        "If a member does not respond, its error is shown instead.\n"
         "Example: chunk info 00000000000000a1",
     .options = {},
     .arguments_min = 1,

@@ -61,11 +61,11 @@ Result<int> run_chunk_ls(Session& session, const Arguments& arguments) {
 
 const Command kChunkLs{
     .name = "chunk ls",
-    .group = "Cluster",
+    .group = "Chunks and leases",
     .usage = "PATH",
-    .summary = "lists a file's chunks and their servers",
+    .summary = "list a file's chunks and their servers",
     .help =
-        "Chunks that were never written are not listed: they read as zeros.\n"
+        "Chunks that were never written are not listed. They read as zeros.\n"
         "Example: chunk ls /logs/today",
     .options = {},
     .arguments_min = 1,

@@ -41,13 +41,13 @@ Result<int> run_lease_ls(Session& session, const Arguments&) {
 
 const Command kLeaseLs{
     .name = "lease ls",
-    .group = "Cluster",
+    .group = "Chunks and leases",
     .usage = "",
-    .summary = "lists the primaries of chunks",
+    .summary = "list chunk leases and their primaries",
     .help =
-        "Shows which server orders the writes to which chunk, and for how long. A lease\n"
-        "is extended while the master hears the server. In a pipe: tab-separated,\n"
-        "milliseconds.\n"
+        "Shows which server orders the writes to each chunk, and how long its lease\n"
+        "lasts. A lease is extended as long as the master receives the server's\n"
+        "heartbeats. Piped output is tab-separated, with times in milliseconds.\n"
         "Example: lease ls",
     .options = {},
     .run = run_lease_ls,

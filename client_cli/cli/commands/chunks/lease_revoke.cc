@@ -25,13 +25,13 @@ Result<int> run_lease_revoke(Session& session, const Arguments& arguments) {
 
 const Command kLeaseRevoke{
     .name = "lease revoke",
-    .group = "Cluster",
+    .group = "Chunks and leases",
     .usage = "HANDLE",
-    .summary = "takes a chunk's lease from its primary",
+    .summary = "revoke the lease of a chunk's primary",
     .help =
-        "The primary loses the lease at once. The chunk gets its next version, with\n"
-        "another primary if there is one; the old primary cannot apply anything more.\n"
-        "Clients repeat running writes at the new one.\n"
+        "The primary loses its lease immediately and cannot apply further writes. The\n"
+        "chunk gets a new version, and a different primary if one is available. Clients\n"
+        "retry their writes in progress at the new primary.\n"
         "Example: lease revoke 00000000000000a1",
     .options = with_request_options(),
     .arguments_min = 1,

@@ -221,19 +221,19 @@ Result<int> run_write(Session& session, const Arguments& arguments) { return ben
 Result<int> run_append(Session& session, const Arguments& arguments) { return bench(session, arguments, What::append); }
 Result<int> run_meta(Session& session, const Arguments& arguments) { return bench(session, arguments, What::meta); }
 
-const std::vector<Option> kDataOptions{{0, "size", "SIZE", "of each file (64MiB)"},
-                                       {0, "count", "N", "files (4)"},
-                                       {0, "in-flight", "N", "files at once (4)"}};
+const std::vector<Option> kDataOptions{{0, "size", "SIZE", "size of each file (default 64MiB)"},
+                                       {0, "count", "N", "number of files (default 4)"},
+                                       {0, "in-flight", "N", "number of concurrent transfers (default 4)"}};
 
 }  // namespace
 
 const Command kBenchRead{
     .name = "bench read",
-    .group = "Cluster",
+    .group = "Benchmarks",
     .usage = "[--size S] [--count N] ...",
-    .summary = "measures reading",
+    .summary = "measure read throughput",
     .help =
-        "It reads files that it writes first.\n"
+        "Writes test files first, and then reads them.\n"
         "Example: bench read --size 256MiB --count 2",
     .options = kDataOptions,
     .run = run_read,
@@ -241,9 +241,9 @@ const Command kBenchRead{
 
 const Command kBenchWrite{
     .name = "bench write",
-    .group = "Cluster",
+    .group = "Benchmarks",
     .usage = "[--size S] [--count N] ...",
-    .summary = "measures writing, until all is on disk",
+    .summary = "measure write throughput, including sync",
     .help = "Example: bench write --size 4KiB --count 5000 --in-flight 16",
     .options = kDataOptions,
     .run = run_write,
@@ -251,29 +251,30 @@ const Command kBenchWrite{
 
 const Command kBenchAppend{
     .name = "bench append",
-    .group = "Cluster",
+    .group = "Benchmarks",
     .usage = "[--size S] [--count N] ...",
-    .summary = "measures appending records to one file",
+    .summary = "measure record appends to one file",
     .help =
-        "Each writer waits for its record before it sends the next one, or has\n"
-        "--in-flight records on their way.\n"
+        "By default, each writer waits for a record to be acknowledged before it sends\n"
+        "the next. Use --in-flight to pipeline several records per writer.\n"
         "Example: bench append --size 4KiB --count 100000 --writers 1 --in-flight 512",
-    .options = {{0, "size", "SIZE", "of each record (4KiB)"},
-                {0, "count", "N", "records of all writers (10000)"},
-                {0, "writers", "N", "writers at once (16)"},
-                {0, "in-flight", "N", "records of one writer at once (1)"}},
+    .options = {{0, "size", "SIZE", "size of each record (default 4KiB)"},
+                {0, "count", "N", "total number of records (default 10000)"},
+                {0, "writers", "N", "number of concurrent writers (default 16)"},
+                {0, "in-flight", "N", "records in flight per writer (default 1)"}},
     .run = run_append,
 };
 
 const Command kBenchMeta{
     .name = "bench meta",
-    .group = "Cluster",
+    .group = "Benchmarks",
     .usage = "[--count N] ...",
-    .summary = "measures the master",
+    .summary = "measure metadata operations",
     .help =
-        "Measures creating, stating and removing names.\n"
+        "Measures how fast the master creates, stats and removes names.\n"
         "Example: bench meta --count 20000 --in-flight 64",
-    .options = {{0, "count", "N", "names (10000)"}, {0, "in-flight", "N", "requests at once (16)"}},
+    .options = {{0, "count", "N", "number of names (default 10000)"},
+                {0, "in-flight", "N", "number of concurrent requests (default 16)"}},
     .run = run_meta,
 };
 

@@ -29,13 +29,13 @@ Result<int> run_df(Session& session, const Arguments& arguments) {
 
 const Command kDf{
     .name = "df",
-    .group = "Cluster",
+    .group = "Monitoring",
     .usage = "[-h]",
-    .summary = "shows how full the servers' disks are",
+    .summary = "show used and free disk space",
     .help =
-        "Counts raw bytes of all servers: a file takes its size once for each replica.\n"
+        "Counts raw bytes on all servers, so a file counts once for each replica.\n"
         "Example: df -h",
-    .options = {{'h', "human", "", "sizes as 1.2 MiB"}},
+    .options = {{'h', "human", "", "print sizes with units, such as 1.2 MiB"}},
     .run = run_df,
 };
 

@@ -116,16 +116,16 @@ Result<int> run_gossip(Session& session, const Arguments& arguments) {
 
 const Command kGossip{
     .name = "gossip",
-    .group = "Cluster",
+    .group = "Monitoring",
     .usage = "[SERVER]",
-    .summary = "shows which nodes are alive",
+    .summary = "show which nodes are alive",
     .help =
-        "Shows the nodes as the master, or one chunkserver, hears of them. SERVER: its\n"
-        "name, its address, or four digits of its id; default: the master.\n"
-        "STATUS is what the members believe of one another, VERDICT the decision of the\n"
-        "master. NEWS: the time since the member last said something new, to any node.\n"
-        "LOAD: requests in the last second. In a pipe: tab-separated, bytes and\n"
-        "milliseconds.\n"
+        "Shows the nodes as seen by the master (the default) or by one chunkserver.\n"
+        "SERVER is a name, an address, or four digits of an id.\n"
+        "STATUS is the state according to the gossip members, and VERDICT is the master's\n"
+        "decision. NEWS is the time since any node received an update from the member.\n"
+        "LOAD is the number of requests in the last second. Piped output is\n"
+        "tab-separated, in bytes and milliseconds.\n"
         "Example: gossip",
     .options = {},
     .arguments_min = 0,

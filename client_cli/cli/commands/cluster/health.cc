@@ -50,14 +50,14 @@ Result<int> run_health(Session& session, const Arguments& arguments) {
 
 const Command kHealth{
     .name = "health",
-    .group = "Cluster",
+    .group = "Monitoring",
     .usage = "[detail] [--check]",
-    .summary = "OK, WARN or ERROR, and the reasons",
+    .summary = "show OK, WARN or ERROR, with health codes",
     .help =
-        "The codes are stable, so alarms may rely on them. `detail` adds what each code\n"
-        "means and what to do.\n"
-        "Example: health --check || echo look at it",
-    .options = {{0, "check", "", "exit code 1 if it is not OK"}},
+        "Health codes are stable, so alerts can rely on them. `health detail` also\n"
+        "explains each code and what to do about it.\n"
+        "Example: health --check || echo unhealthy",
+    .options = {{0, "check", "", "exit with status 1 unless the health is OK"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run_health,

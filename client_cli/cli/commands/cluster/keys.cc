@@ -176,12 +176,13 @@ Result<int> join(Session& session, const Arguments& arguments) {
 
 const Command kKeyInit{
     .name = "key init",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "",
-    .summary = "gives a cluster without keys its first ones, while it runs",
+    .summary = "enable keys on a running cluster",
     .help =
-        "Prints where the first key for people is. Servers and masters get theirs by\n"
-        "themselves, and everybody is let in as before until `key require`.\n"
+        "Creates the first admin key and prints its location. Chunkservers and masters\n"
+        "obtain their keys automatically. Connections without a key are still accepted\n"
+        "until you run `key require`.\n"
         "Example: key init",
     .options = {},
     .run = init,
@@ -189,12 +190,13 @@ const Command kKeyInit{
 
 const Command kKeyRequire{
     .name = "key require",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "",
-    .summary = "ends `key init`: lets in only who has a key",
+    .summary = "reject connections without a key",
     .help =
-        "Needs an admin's key, and waits until all servers that are up have theirs.\n"
-        "Programs without a key are turned away from now on.\n"
+        "Completes the migration that `key init` started. The command needs an admin key,\n"
+        "and waits until every server that is up has its key. From then on, all\n"
+        "connections must authenticate.\n"
         "Example: key require",
     .options = {},
     .run = require,
@@ -202,30 +204,32 @@ const Command kKeyRequire{
 
 const Command kKeyInvite{
     .name = "key invite",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "[--role ROLE] [--name NAME] [--for TIME] [--path DIR]",
-    .summary = "prints a token that lets one machine or person in",
+    .summary = "create a token for a new machine or user",
     .help =
-        "ROLE: master, shadow, chunkserver, client (the default), reader (changes\n"
-        "nothing), admin or metrics. The token works once. Whoever has it gets in: send\n"
-        "it as you would send a password. With --path a client or reader sees and reaches\n"
-        "only what is in DIR. One for metrics is shown over HTTP, again and again.\n"
+        "ROLE is master, shadow, chunkserver, client (the default), reader (read-only),\n"
+        "admin or metrics. A token can be used once. Anyone who has it can obtain a key,\n"
+        "so send it as you would send a password. With --path, a client or reader key can\n"
+        "see and access only the contents of DIR.\n"
+        "A metrics token is different: it is a reusable bearer token for HTTP.\n"
         "Example: key invite --role chunkserver --name pi3 --for 1h",
-    .options = {{0, "role", "ROLE", "what the key may do (default client)"},
-                {0, "name", "NAME", "letters, digits and . _ -"},
-                {0, "for", "TIME", "how long the token is good (default 1h, at most 30d)"},
-                {0, "path", "DIR", "limits the key to this directory of the cluster"}},
+    .options = {{0, "role", "ROLE", "role of the new key (default client)"},
+                {0, "name", "NAME", "name of the key: letters, digits and . _ -"},
+                {0, "for", "TIME", "how long the token is valid (default 1h, at most 30d)"},
+                {0, "path", "DIR", "restrict the key to this directory of the cluster"}},
     .run = invite,
 };
 
 const Command kKeyLs{
     .name = "key ls",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "",
-    .summary = "lists who is let in",
+    .summary = "list the authorized keys",
     .help =
-        "UNTIL: in a pipe the ms that are left, -1: for good. NODE: the server or master\n"
-        "that has the key. PATH: it reaches only what is in this directory.\n"
+        "UNTIL shows when the key expires; in piped output it is the remaining time in\n"
+        "milliseconds, or -1 for no expiry. NODE is the chunkserver or master that uses\n"
+        "the key. PATH is the directory to which the key is restricted.\n"
         "Example: key ls",
     .options = {},
     .run = ls,
@@ -233,11 +237,11 @@ const Command kKeyLs{
 
 const Command kKeyRevoke{
     .name = "key revoke",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "NAME|KEY",
-    .summary = "ends the keys of a name, or one key",
+    .summary = "revoke one key, or all keys with a name",
     .help =
-        "Within two seconds nothing answers them any more.\n"
+        "All nodes reject a revoked key within two seconds.\n"
         "Example: key revoke pi3",
     .options = {},
     .arguments_min = 1,
@@ -247,11 +251,11 @@ const Command kKeyRevoke{
 
 const Command kKeyRenew{
     .name = "key renew",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "",
-    .summary = "replaces the key that this command uses",
+    .summary = "rotate the key that this command uses",
     .help =
-        "The old one is good for ten more minutes, for programs that run with it.\n"
+        "The old key stays valid for ten more minutes, for programs that still use it.\n"
         "Example: key renew",
     .options = {},
     .run = renew,
@@ -259,14 +263,14 @@ const Command kKeyRenew{
 
 const Command kJoin{
     .name = "join",
-    .group = "Cluster",
+    .group = "Keys and authentication",
     .usage = "TOKEN [-f]",
-    .summary = "gets a key with a token, and keeps it",
+    .summary = "exchange a token for a key",
     .help =
-        "The key is kept in ~/.config/gfs/key, or where --key says. From then on gfs-cli\n"
-        "needs no --master.\n"
+        "The key is saved in ~/.config/gfs/key, or in the file given with --key. After\n"
+        "that, gfs-cli no longer needs --master.\n"
         "Example: join gfs1.c2VjcmV0...",
-    .options = {{'f', "force", "", "replace the key that is there"}},
+    .options = {{'f', "force", "", "overwrite an existing key"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = join,

@@ -137,12 +137,13 @@ Result<int> transfer(Session& session, const Arguments& arguments) {
 
 const Command kMasterLs{
     .name = "master ls",
-    .group = "Cluster",
+    .group = "Masters",
     .usage = "",
-    .summary = "lists the masters, and which one leads",
+    .summary = "list the masters and show the leader",
     .help =
-        "LAG: entries of the log that a master lacks. SEEN: since it answered the leader,\n"
-        "in a pipe in milliseconds (-1: not yet).\n"
+        "LAG is the number of log entries that a master is missing. SEEN is the time\n"
+        "since it last replied to the leader; in piped output it is in milliseconds, or\n"
+        "-1 if it has not replied yet.\n"
         "Example: master ls",
     .options = {},
     .run = ls,
@@ -150,12 +151,13 @@ const Command kMasterLs{
 
 const Command kMasterAdd{
     .name = "master add",
-    .group = "Cluster",
+    .group = "Masters",
     .usage = "ADDRESS",
-    .summary = "says how a master joins, and waits until it has",
+    .summary = "show how to add a master, and wait for it",
     .help =
-        "With three masters one may fail, with five two. The new one fetches the state\n"
-        "and then votes by itself. This command only waits for that.\n"
+        "A group of three masters tolerates one failure, and a group of five tolerates\n"
+        "two. The new master fetches the state and then becomes a voter automatically.\n"
+        "This command only prints the instructions and waits for that to happen.\n"
         "Example: master add pi2",
     .options = {},
     .arguments_min = 1,
@@ -165,12 +167,13 @@ const Command kMasterAdd{
 
 const Command kMasterRemove{
     .name = "master remove",
-    .group = "Cluster",
+    .group = "Masters",
     .usage = "MASTER",
-    .summary = "removes a master from the group",
+    .summary = "remove a master from the group",
     .help =
-        "By its address or its id. Stop the master then; its directory is of no use any\n"
-        "more. Refused if too few of the others answer.\n"
+        "MASTER is an address or an id. Stop that master afterwards; its data directory\n"
+        "can no longer be used. The command is refused if too few of the other masters\n"
+        "respond.\n"
         "Example: master remove pi2",
     .options = {},
     .arguments_min = 1,
@@ -180,11 +183,12 @@ const Command kMasterRemove{
 
 const Command kMasterTransfer{
     .name = "master transfer",
-    .group = "Cluster",
+    .group = "Masters",
     .usage = "[MASTER]",
-    .summary = "makes another master the leader",
+    .summary = "transfer leadership to another master",
     .help =
-        "Before work on the machine of the one that leads. A clean stop does it, too.\n"
+        "Use this before maintenance on the leader's machine. A leader that is stopped\n"
+        "cleanly also transfers its leadership.\n"
         "Example: master transfer pi2",
     .options = {},
     .arguments_max = 1,

@@ -56,13 +56,14 @@ Result<int> run_server_info(Session& session, const Arguments& arguments) {
 
 const Command kServerInfo{
     .name = "server info",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "SERVER",
-    .summary = "shows one server in detail",
+    .summary = "show the details of a chunkserver",
     .help =
-        "Shows its state and disks, and the latest decisions about it. SERVER: its\n"
-        "name, its address, or four or more digits of its id. `why server` shows more\n"
-        "decisions. Disks are ok, full, slow, read-only or failed, with the reason.\n"
+        "Shows the server's state, its disks and the master's latest decisions about it.\n"
+        "SERVER is a name, an address, or four or more digits of an id. Each disk is ok,\n"
+        "full, slow, read-only or failed, and the reason is shown. Use `why server` to\n"
+        "see more decisions.\n"
         "Example: server info 3f2a",
     .options = {},
     .arguments_min = 1,

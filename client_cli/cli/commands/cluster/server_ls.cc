@@ -52,15 +52,16 @@ Result<int> run_server_ls(Session& session, const Arguments& arguments) {
 
 const Command kServerLs{
     .name = "server ls",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "[--bytes]",
-    .summary = "lists the chunkservers",
+    .summary = "list the chunkservers",
     .help =
-        "Servers have the names of their machines, or what gfs-chunkserver --name says.\n"
-        "In a pipe: tab-separated, the whole id first and the name last, sizes in bytes,\n"
-        "SEEN in milliseconds ago (-1: not since the master started).\n"
+        "A server is named after its machine, unless `gfs-chunkserver --name` is set.\n"
+        "Piped output is tab-separated, with the full id first, the name last and sizes\n"
+        "in bytes. SEEN is then in milliseconds, or -1 if the server has not been seen\n"
+        "since the master started.\n"
         "Example: server ls",
-    .options = {{0, "bytes", "", "exact numbers on a terminal too"}},
+    .options = {{0, "bytes", "", "print exact numbers on a terminal too"}},
     .run = run_server_ls,
 };
 

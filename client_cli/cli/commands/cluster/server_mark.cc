@@ -77,14 +77,14 @@ Result<int> forget(Session& session, const Arguments& arguments) {
 
 const Command kServerDrain{
     .name = "server drain",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "SERVER",
-    .summary = "copies a server's chunks elsewhere",
+    .summary = "move all chunks off a server",
     .help =
-        "Afterwards the server can be removed. The server gets no new chunks. Each of its\n"
-        "chunks first gets another member, then leaves this one. Reads and writes\n"
-        "continue. `server ok-to-stop` says when the server has no chunks left; `server\n"
-        "undrain` cancels the drain.\n"
+        "Use this to decommission a server. The server gets no new chunks, and each of\n"
+        "its chunks is copied to another server before it is removed from this server.\n"
+        "Reads and writes continue. `server ok-to-stop` reports when no chunks are left,\n"
+        "and `server undrain` cancels the drain.\n"
         "Example: server drain 3f2a",
     .options = with_request_options(),
     .arguments_min = 1,
@@ -95,11 +95,11 @@ const Command kServerDrain{
 
 const Command kServerUndrain{
     .name = "server undrain",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "SERVER",
-    .summary = "cancels drain, maint or replace",
+    .summary = "cancel a drain, maint or replace",
     .help =
-        "Chunks that have left the server do not come back by themselves.\n"
+        "Chunks that have already left the server are not moved back automatically.\n"
         "Example: server undrain 3f2a",
     .options = with_request_options(),
     .arguments_min = 1,
@@ -110,17 +110,17 @@ const Command kServerUndrain{
 
 const Command kServerMaint{
     .name = "server maint",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "SERVER [--for TIME|--end]",
-    .summary = "allows a server to be away for a while",
+    .summary = "put a server into maintenance mode",
     .help =
-        "Its chunks are not repaired meanwhile. For 30 minutes, or --for. Chunks with\n"
-        "only one replica left are copied all the same. The server gets no new chunks\n"
-        "meanwhile. After a clean stop the cluster waits for a server for 10 minutes even\n"
-        "without this command.\n"
+        "While the server is in maintenance, it gets no new chunks and its chunks are not\n"
+        "re-replicated, except those with only one replica left. Maintenance lasts 30\n"
+        "minutes unless you give --for. After a clean stop, the cluster waits 10 minutes\n"
+        "for a server even without this command.\n"
         "Example: server maint 3f2a --for 2h",
     .options = with_request_options(
-        {{0, "for", "TIME", "how long (default 30min, at most 30d)"}, {0, "end", "", "end the maintenance"}}),
+        {{0, "for", "TIME", "duration (default 30min, at most 30d)"}, {0, "end", "", "end the maintenance"}}),
     .arguments_min = 1,
     .arguments_max = 1,
     .run = maint,
@@ -129,12 +129,11 @@ const Command kServerMaint{
 
 const Command kServerReplace{
     .name = "server replace",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "OLD NEW",
-    .summary = "drains a server into another one",
+    .summary = "drain a server into another server",
     .help =
-        "The chunks go to the new server, as far as it has space. Otherwise the same as\n"
-        "server drain.\n"
+        "Works like `server drain`, but moves the chunks to NEW as long as it has space.\n"
         "Example: server replace 3f2a 90b1",
     .options = with_request_options(),
     .arguments_min = 2,
@@ -145,17 +144,18 @@ const Command kServerReplace{
 
 const Command kServerForget{
     .name = "server forget",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "SERVER [--give-up]",
-    .summary = "removes a dead server from the cluster",
+    .summary = "remove a dead server from the cluster",
     .help =
-        "Says that a lost or stopped server will not come back. The cluster does not wait\n"
-        "for it any more, and goes on at once with what the others have. After a power\n"
-        "cut of all servers that may lack the last bytes that were not synced. Refused\n"
-        "if chunks have no other replica, unless --give-up. If it comes back, it counts\n"
-        "as a new server.\n"
+        "Declares that a lost or stopped server will not return. The cluster stops\n"
+        "waiting for it and immediately continues with the remaining replicas. After a\n"
+        "power failure of all servers, those replicas may lack the last unsynced bytes.\n"
+        "The command is refused if a chunk has no other replica, unless you give\n"
+        "--give-up. If the server does return, it is treated as a new server.\n"
         "Example: server forget 3f2a",
-    .options = with_request_options({{0, "give-up", "", "even if chunks have no other replica: their files are lost"}}),
+    .options = with_request_options(
+        {{0, "give-up", "", "proceed even if chunks have no other replica; their files are lost"}}),
     .arguments_min = 1,
     .arguments_max = 1,
     .run = forget,

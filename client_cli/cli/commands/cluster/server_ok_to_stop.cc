@@ -46,14 +46,15 @@ Result<int> run_server_ok_to_stop(Session& session, const Arguments& arguments) 
 
 const Command kServerOkToStop{
     .name = "server ok-to-stop",
-    .group = "Cluster",
+    .group = "Chunkservers",
     .usage = "SERVER...",
-    .summary = "says whether servers may be stopped",
+    .summary = "check whether servers are safe to stop",
     .help =
-        "Answers for all named servers together. Exit code 0: yes, 1: no. Yes means:\n"
-        "every chunk can be read and written without these servers, and those that drain\n"
-        "have no chunks left.\n"
-        "Example: server ok-to-stop 3f2a && ssh board2 poweroff",
+        "Checks whether all of the given servers can be stopped at the same time. That is\n"
+        "safe if every chunk remains readable and writable without them, and if those\n"
+        "that are draining have no chunks left. Exits with status 0 if it is safe, and 1\n"
+        "if it is not.\n"
+        "Example: server ok-to-stop 3f2a && ssh node2 poweroff",
     .options = {},
     .arguments_min = 1,
     .arguments_max = 256,

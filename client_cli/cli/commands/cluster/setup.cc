@@ -324,16 +324,16 @@ Result<int> restore_master(Session& session, const Arguments& arguments) {
 
 const Command kSetup{
     .name = "setup",
-    .group = "Cluster",
+    .group = "Installation and upgrade",
     .usage = "[master | join TOKEN] [--listen ADDR] [--rack NAME]",
-    .summary = "makes this machine a master or a chunkserver",
+    .summary = "set up a master or chunkserver here",
     .help =
-        "For machines with the Debian package. Writes the settings in /etc/gfs, starts\n"
-        "the service now and at every boot, and waits until it serves. Without arguments\n"
-        "it asks.\n"
+        "Requires the Debian package. Writes the settings to /etc/gfs, starts the\n"
+        "service, enables it at boot, and waits until it is ready. Without arguments, the\n"
+        "command prompts for what it needs.\n"
         "Example: setup join gfs1.c2VjcmV0...",
-    .options = {{0, "listen", "ADDR", "where this machine is reached (default: its address)"},
-                {0, "rack", "NAME", "of a chunkserver (default: the machine's name)"}},
+    .options = {{0, "listen", "ADDR", "address to listen on (default: this machine's address)"},
+                {0, "rack", "NAME", "rack of the chunkserver (default: this machine's name)"}},
     .arguments_max = 2,
     .run = setup,
     .takes = {Takes::text},
@@ -341,17 +341,18 @@ const Command kSetup{
 
 const Command kRestore{
     .name = "restore",
-    .group = "Cluster",
+    .group = "Backup and recovery",
     .usage = "FILE [--listen ADDR] [--master-is-off]",
-    .summary = "makes this machine the master, from a backup",
+    .summary = "restore the master here from a backup",
     .help =
-        "For machines with the Debian package, when the master is lost for good. Does\n"
-        "what setup master does, with the names and keys of the backup, and makes a new\n"
-        "key of an admin. Without the package: gfs-master --restore FILE. For removed\n"
-        "files: trash restore.\n"
+        "Use this when the master is permanently lost. It works like `setup master`, but\n"
+        "takes the namespace and keys from the backup, and creates a new admin key. It\n"
+        "requires the Debian package; without the package, run\n"
+        "`gfs-master --restore FILE`. To recover deleted files, use `trash restore`\n"
+        "instead.\n"
         "Example: restore /mnt/usb/gfs.backup",
-    .options = {{0, "listen", "ADDR", "where this machine is reached (default: its address)"},
-                {0, "master-is-off", "", "you know that the lost master's machine is off"}},
+    .options = {{0, "listen", "ADDR", "address to listen on (default: this machine's address)"},
+                {0, "master-is-off", "", "confirm that the lost master's machine is off"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = restore_master,

@@ -72,9 +72,9 @@ Result<int> run_status(Session& session, const Arguments&) {
 
 const Command kStatus{
     .name = "status",
-    .group = "Cluster",
+    .group = "Monitoring",
     .usage = "",
-    .summary = "the cluster's health on one screen",
+    .summary = "show an overview of the cluster",
     .help = "Example: status",
     .options = {},
     .run = run_status,

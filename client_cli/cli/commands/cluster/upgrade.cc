@@ -18,13 +18,14 @@ Result<int> finalize(Session& session, const Arguments& arguments) {
 
 const Command kUpgradeFinalize{
     .name = "upgrade finalize",
-    .group = "Cluster",
+    .group = "Installation and upgrade",
     .usage = "",
-    .summary = "ends the time in which an update can be undone",
+    .summary = "finish an upgrade and disable rollback",
     .help =
-        "After an update the master writes only what the program before can read, so\n"
-        "that one can go back to it. Until this command, changes that it could not read\n"
-        "are refused, or done in the old way. All masters must have been updated.\n"
+        "After an upgrade, the master writes only what the previous version can read, so\n"
+        "that you can roll back. Until you run this command, changes that the previous\n"
+        "version could not read are refused or are made in the old way. Upgrade all\n"
+        "masters first.\n"
         "Example: upgrade finalize",
     .options = with_request_options(),
     .run = finalize,

@@ -70,16 +70,16 @@ Result<int> run_why(Session& session, const Arguments& arguments) {
 
 const Command kWhy{
     .name = "why",
-    .group = "Cluster",
+    .group = "Monitoring",
     .usage = "chunk HANDLE|server SERVER|not-replicating [--limit N]",
-    .summary = "explains the state of a chunk or server",
+    .summary = "explain the state of a chunk or server",
     .help =
-        "Shows the state, and the latest decisions about it. The master remembers its\n"
-        "latest decisions, some thousands of each kind, since it started: where a new\n"
-        "chunk was placed and why, which member left a chunk, what was copied, what\n"
-        "waits. Newest first.\n"
+        "Shows the current state and the master's latest decisions about it, newest\n"
+        "first. These include where a new chunk was placed and why, which member left a\n"
+        "chunk, which replicas were copied and which copies are waiting. The master keeps\n"
+        "a few thousand decisions of each kind, made since it started.\n"
         "Example: why chunk 0000000000000a2b",
-    .options = {{0, "limit", "N", "decisions (default 50, at most 1000)"}},
+    .options = {{0, "limit", "N", "number of decisions (default 50, at most 1000)"}},
     .arguments_min = 1,
     .arguments_max = 2,
     .run = run_why,

@@ -60,11 +60,11 @@ const Command kCursorLs{
     .name = "cursor ls",
     .group = "Events",
     .usage = "",
-    .summary = "lists consumers of events",
+    .summary = "list event cursors",
     .help =
-        "Lists the consumers that the master remembers, and their positions. BEHIND:\n"
-        "entries of the log that the consumer has not seen. A cursor is lapsed when the\n"
-        "events after it are no longer kept.\n"
+        "Lists the named event consumers that the master tracks, with their positions.\n"
+        "BEHIND is the number of log entries that the consumer has not seen. A cursor is\n"
+        "lapsed if the events after it are no longer retained.\n"
         "Example: cursor ls",
     .options = {},
     .run = list,
@@ -74,7 +74,7 @@ const Command kCursorSet{
     .name = "cursor set",
     .group = "Events",
     .usage = "NAME now|beginning|POSITION",
-    .summary = "creates a cursor, or moves it",
+    .summary = "create or move a cursor",
     .help = "Example: cursor set camera beginning",
     .options = {},
     .arguments_min = 2,
@@ -87,9 +87,9 @@ const Command kCursorRm{
     .name = "cursor rm",
     .group = "Events",
     .usage = "NAME",
-    .summary = "forgets a consumer of events",
+    .summary = "remove a cursor",
     .help =
-        "Events are no longer kept for it.\n"
+        "The master no longer retains events for this cursor.\n"
         "Example: cursor rm camera",
     .options = {},
     .arguments_min = 1,

@@ -55,9 +55,11 @@ const Command kEventsTail{
     .name = "events tail",
     .group = "Events",
     .usage = "[-n N]",
-    .summary = "shows the latest events of the cluster",
-    .help = "To follow new events, use watch.\nExample: events tail -n 50",
-    .options = {{'n', "lines", "N", "how many (10)"}},
+    .summary = "show the most recent events",
+    .help =
+        "To follow new events, use `watch`.\n"
+        "Example: events tail -n 50",
+    .options = {{'n', "lines", "N", "number of events (default 10)"}},
     .run = run,
 };
 

@@ -115,18 +115,19 @@ const Command kWatch{
     .name = "watch",
     .group = "Events",
     .usage = "[PATH] [--from now|beginning|POSITION] [--name CURSOR] ...",
-    .summary = "shows changes as they happen",
+    .summary = "print changes as they happen",
     .help =
-        "Shows changes of a path and everything below it, until Ctrl-C. Shows every\n"
-        "change in order and misses none, whatever happens to the connection or the\n"
-        "master meanwhile. With --name the master remembers the position: the next watch\n"
-        "with that name continues there. In a pipe: position, ms, kind, path, details,\n"
-        "tab-separated. docs/guide/events.md lists the kinds.\n"
+        "Prints changes at or below PATH until you press Ctrl-C. Changes are printed in\n"
+        "order, and none is missed if the connection or the master fails. With --name,\n"
+        "the master stores the position, and the next watch with that name resumes there.\n"
+        "Piped output is tab-separated: position, time in milliseconds, kind, path and\n"
+        "details. docs/guide/events.md lists the kinds of events.\n"
         "Example: watch /logs --kind chunk.sealed --json",
-    .options = {{0, "from", "now|beginning|POSITION", "now, beginning, or after a position that watch printed (now)"},
-                {0, "name", "CURSOR", "let the master keep the position under this name"},
-                {0, "kind", "KIND", "one kind, such as chunk.sealed, or a group, such as chunk."},
-                {'n', "count", "N", "end after this many events"}},
+    .options = {{0, "from", "now|beginning|POSITION",
+                 "start now (the default), at the beginning, or after a position that watch printed"},
+                {0, "name", "CURSOR", "store the position on the master under this name"},
+                {0, "kind", "KIND", "show only one kind (chunk.sealed) or one family of kinds (chunk.)"},
+                {'n', "count", "N", "exit after N events"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run,

@@ -33,9 +33,11 @@ const Command kCat{
     .name = "cat",
     .group = "Files",
     .usage = "PATH... [--offset N]",
-    .summary = "writes files to standard output",
-    .help = "Writes the bytes as they are, nothing else.\nExample: cat /logs/today | grep error",
-    .options = {{0, "offset", "N", "begin at this byte"}},
+    .summary = "write files to standard output",
+    .help =
+        "Writes the bytes unchanged and adds nothing.\n"
+        "Example: cat /logs/today | grep error",
+    .options = {{0, "offset", "N", "start at this byte offset"}},
     .arguments_min = 1,
     .arguments_max = 1000,
     .run = run_cat,

@@ -44,8 +44,10 @@ const Command kChecksum{
     .name = "checksum",
     .group = "Files",
     .usage = "PATH...",
-    .summary = "computes the CRC32C of files",
-    .help = "Reads the whole files, and verifies every block.\nExample: checksum /backup/disk.img",
+    .summary = "compute the CRC32C of files",
+    .help =
+        "Reads each file completely and verifies every block.\n"
+        "Example: checksum /backup/disk.img",
     .options = {},
     .arguments_min = 1,
     .arguments_max = 1000,

@@ -90,13 +90,14 @@ const Command kCp{
     .name = "cp",
     .group = "Files",
     .usage = "[-f] [-r] SOURCE... TARGET",
-    .summary = "copies within the cluster",
+    .summary = "copy files within the cluster",
     .help =
-        "The bytes go through this machine. If TARGET is a directory, the copies go into\n"
-        "it. They have the replicas, modes, owners and times of their originals.\n"
+        "The data passes through this machine. If TARGET is a directory, the copies are\n"
+        "placed in it. Each copy keeps the replica count, mode, owner and modification\n"
+        "time of its source.\n"
         "Example: cp /logs/today /backup/",
-    .options = {{'f', "force", "", "replace existing files"},
-                {'r', "recursive", "", "directories with everything in them"}},
+    .options = {{'f', "force", "", "overwrite existing files"},
+                {'r', "recursive", "", "copy directories and their contents"}},
     .arguments_min = 2,
     .arguments_max = kSourcesMax,
     .run = run_cp,

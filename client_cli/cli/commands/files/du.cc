@@ -60,9 +60,12 @@ const Command kDu{
     .name = "du",
     .group = "Files",
     .usage = "[-s] [-h] [PATH...]",
-    .summary = "adds up the sizes of files by directory",
-    .help = "Counts the sizes of files once, not once for each replica.\nExample: du -sh /logs",
-    .options = {{'s', "summary", "", "only the total of each PATH"}, {'h', "human", "", "sizes as 1.2 MiB"}},
+    .summary = "show total file sizes by directory",
+    .help =
+        "Each file counts once, regardless of its number of replicas.\n"
+        "Example: du -sh /logs",
+    .options = {{'s', "summary", "", "print only the total for each PATH"},
+                {'h', "human", "", "print sizes with units, such as 1.2 MiB"}},
     .arguments_max = 1000,
     .run = run_du,
     .takes = {Takes::path},

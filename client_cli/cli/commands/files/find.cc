@@ -131,18 +131,19 @@ const Command kFind{
     .name = "find",
     .group = "Files",
     .usage = "[PATH...] [-name PATTERN] ...",
-    .summary = "searches directories and everything below them",
+    .summary = "search a directory tree",
     .help =
-        "Prints the paths for which everything given holds. + means more, - less: -size\n"
-        "+10M for files over 10 MiB, -mtime -2h for what was changed in the last two\n"
-        "hours; without a unit, sizes are bytes and times are days.\n"
+        "Prints the paths that match all of the given conditions. A leading + means more\n"
+        "and a leading - means less: -size +10M matches files over 10 MiB, and -mtime -2h\n"
+        "matches entries modified in the last two hours. Without a unit, sizes are in\n"
+        "bytes and times are in days.\n"
         "Example: find /logs -name '*.old' -type f -mtime +30",
-    .options = {{0, "name", "PATTERN", "the name fits it: * ? [a-z]"},
-                {0, "type", "f|d|l", "file, directory or link"},
-                {0, "size", "SIZE", "files of more (+), less (-) or exactly this size"},
-                {0, "mtime", "TIME", "changed longer ago than this (+), or since then (-)"},
-                {0, "newer", "PATH", "changed after this file"},
-                {'0', "print0", "", "ends each path with a zero byte instead of a line end, for xargs -0"}},
+    .options = {{0, "name", "PATTERN", "the name matches this pattern: * ? [a-z]"},
+                {0, "type", "f|d|l", "the entry is a file, directory or link"},
+                {0, "size", "SIZE", "the file is larger (+), smaller (-) or exactly this size"},
+                {0, "mtime", "TIME", "modified more (+) or less (-) than this long ago"},
+                {0, "newer", "PATH", "modified more recently than this file"},
+                {'0', "print0", "", "end each path with a NUL byte instead of a newline, for xargs -0"}},
     .arguments_max = 1000,
     .run = run_find,
     .takes = {Takes::path},

@@ -231,24 +231,26 @@ const Command kGet{
     .name = "get",
     .group = "Files",
     .usage = "[-f] [-r [--update [--delete]]] [--dry-run] [--salvage] PATH... [LOCAL]",
-    .summary = "fetches files and trees to this machine",
+    .summary = "download files and directories",
     .help =
-        "LOCAL may be - for standard output. If it is a directory, everything goes into\n"
-        "it; PATH/. means what is in the directory. The default is the current directory.\n"
-        "A file appears when it is on the disk, with its mode, time and, for root, owner.\n"
-        "One that is there is replaced only with -f; a device or fifo is written into.\n"
-        "--update fetches only what differs in type, size or time, so it also goes on\n"
-        "after an interruption. If most names in the directory LOCAL are in PATH, too,\n"
-        "LOCAL is then taken for its earlier copy; PATH/. or LOCAL/ leave no doubt.\n"
-        "--salvage fetches a file although blocks of it are damaged in every replica. It\n"
-        "writes zeros in their place, lists where they are, and ends with 7.\n"
+        "LOCAL defaults to the current directory; use - for standard output. If LOCAL is\n"
+        "a directory, the files are placed in it. PATH/. means the contents of PATH.\n"
+        "A file appears once it is synced to disk, with its mode, modification time and\n"
+        "(for root) owner. An existing file is overwritten only with -f. If the target is\n"
+        "a device or a FIFO, the data is written into it.\n"
+        "--update downloads only entries whose type, size or time differs, so it also\n"
+        "resumes an interrupted transfer. If most names in the directory LOCAL also exist\n"
+        "in PATH, --update treats LOCAL as an earlier copy of PATH. Write PATH/. or\n"
+        "LOCAL/ to avoid this guess.\n"
+        "--salvage downloads a file even if some blocks are damaged in every replica. It\n"
+        "writes zeros in their place, lists their positions, and exits with status 7.\n"
         "Example: get -r --update /photos ./photos-back",
-    .options = {{'f', "force", "", "replace existing files"},
-                {'r', "recursive", "", "directories with everything in them"},
-                {'u', "update", "", "only what differs; replaces without -f"},
-                {0, "delete", "", "with --update: deletes what PATH does not have, for good"},
-                {'n', "dry-run", "", "only print what would be done"},
-                {0, "salvage", "", "fetch the intact parts of a damaged file"}},
+    .options = {{'f', "force", "", "overwrite existing files"},
+                {'r', "recursive", "", "download directories and their contents"},
+                {'u', "update", "", "download only what differs; overwrites without -f"},
+                {0, "delete", "", "with --update: permanently delete local entries that are not in PATH"},
+                {'n', "dry-run", "", "print the planned actions without performing them"},
+                {0, "salvage", "", "download the intact parts of a damaged file"}},
     .arguments_min = 1,
     .arguments_max = kSourcesMax,
     .run = run_get,

@@ -80,14 +80,15 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
 
 const Command kGetpolicy{
     .name = "getpolicy",
-    .group = "Files",
+    .group = "Policies and quotas",
     .usage = "[PATH]",
-    .summary = "shows the rules and use of a path",
+    .summary = "show the policy and usage of a path",
     .help =
-        "Shows the rules that hold for a file or directory, and how much is in it. files:\n"
-        "the number of files and directories below it, as quota-files counts them; bytes:\n"
-        "as quota-bytes counts them. keep-...: how much appended files keep, and the path\n"
-        "where that was set. begin: the first byte that a file keeps.\n"
+        "Shows the policy that applies to a file or directory, and its usage. `files` is\n"
+        "the number of files and directories below it, and `bytes` is their size, both as\n"
+        "the quotas count them. The keep-... fields show the retention of appended files\n"
+        "and the path where it was set. `begin` is the offset of the first byte that a\n"
+        "file still retains.\n"
         "Example: getpolicy /metrics",
     .options = {},
     .arguments_max = 1,

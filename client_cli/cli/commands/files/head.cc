@@ -68,13 +68,13 @@ const Command kHead{
     .name = "head",
     .group = "Files",
     .usage = "[-n LINES | -c BYTES] PATH...",
-    .summary = "writes the beginning of files",
+    .summary = "print the beginning of files",
     .help =
-        "Writes the bytes as they are. Before each of several files comes a line with its\n"
-        "name.\n"
+        "Writes the bytes unchanged. With several files, each is preceded by a line with\n"
+        "its name.\n"
         "Example: head -5 /logs/today",
-    .options = {{'n', "lines", "N", "this many lines (10)", true},
-                {'c', "bytes", "SIZE", "this many bytes instead, such as 4096 or 64KiB"}},
+    .options = {{'n', "lines", "N", "print the first N lines (default 10)", true},
+                {'c', "bytes", "SIZE", "print this many bytes instead, such as 4096 or 64KiB"}},
     .arguments_min = 1,
     .arguments_max = 1000,
     .run = run_head,

@@ -36,13 +36,13 @@ const Command kLn{
     .name = "ln",
     .group = "Files",
     .usage = "-s [-f] TARGET PATH",
-    .summary = "makes a symbolic link",
+    .summary = "create a symbolic link",
     .help =
-        "TARGET is kept as it is given. Without a leading slash it is relative to the\n"
-        "directory of the link. If PATH is a directory, the link goes into it.\n"
+        "TARGET is stored exactly as given. Without a leading slash, it is relative to\n"
+        "the directory of the link. If PATH is a directory, the link is created in it.\n"
         "Example: ln -s releases/7 /site/current",
-    .options = with_request_options(
-        {{'s', "symbolic", "", "the only kind there is"}, {'f', "force", "", "replace a file or link that is there"}}),
+    .options = with_request_options({{'s', "symbolic", "", "create a symbolic link (hard links are not supported)"},
+                                     {'f', "force", "", "replace an existing file or link"}}),
     .arguments_min = 2,
     .arguments_max = 2,
     .run = run_ln,

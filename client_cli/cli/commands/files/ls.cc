@@ -211,25 +211,26 @@ const Command kLs{
     .name = "ls",
     .group = "Files",
     .usage = "[-lhRtSrd1] [PATH...]",
-    .summary = "lists directories",
+    .summary = "list directory contents",
     .help =
-        "In a pipe: one name a line; with -l type, size, replicas, mtime and name,\n"
-        "tab-separated; with -R the paths below PATH; of several PATHs whole paths, which\n"
-        "other verbs take. Names that begin with a dot are always shown.\n"
+        "Names that begin with a dot are always shown. Piped output has one name per\n"
+        "line. With -l, it has tab-separated columns: type, size, replicas, mtime and\n"
+        "name. With -R, it has the paths below PATH. With several PATHs, it has full\n"
+        "paths, which you can pass to other commands.\n"
         "Example: ls -lS /logs\n"
         "         ls -0 /a /b | xargs -0 gfs-cli checksum",
-    .options = {{'l', "long", "", "mode, owner, size, replicas, time (UTC) and name"},
-                {'h', "human", "", "sizes as 1.2 MiB"},
-                {'R', "recursive", "", "all directories below, too"},
-                {'t', "time", "", "newest first"},
-                {'S', "size", "", "largest first"},
-                {'r', "reverse", "", "in the opposite order"},
-                {'d', "directory", "", "a directory itself, not what is in it"},
-                {'1', "one", "", "one name a line, also on a terminal"},
-                {'0', "null", "", "a zero byte after each name, for xargs -0"},
-                {'F', "classify", "", "a slash after directories, also in a pipe"},
-                {'a', "all", "", "changes nothing: all names are shown anyway"},
-                {'A', "almost-all", "", "the same"}},
+    .options = {{'l', "long", "", "show mode, owner, size, replicas, time (UTC) and name"},
+                {'h', "human", "", "print sizes with units, such as 1.2 MiB"},
+                {'R', "recursive", "", "list subdirectories recursively"},
+                {'t', "time", "", "sort by time, newest first"},
+                {'S', "size", "", "sort by size, largest first"},
+                {'r', "reverse", "", "reverse the sort order"},
+                {'d', "directory", "", "list a directory itself, not its contents"},
+                {'1', "one", "", "print one name per line, even on a terminal"},
+                {'0', "null", "", "end each name with a NUL byte, for xargs -0"},
+                {'F', "classify", "", "append a slash to directories, even in a pipe"},
+                {'a', "all", "", "ignored, because all names are always shown"},
+                {'A', "almost-all", "", "ignored, like --all"}},
     .arguments_max = 1000,
     .run = run_ls,
     .takes = {Takes::path},

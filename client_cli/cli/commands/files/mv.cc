@@ -76,10 +76,10 @@ const Command kMv{
     .name = "mv",
     .group = "Files",
     .usage = "[-f] SOURCE... TARGET",
-    .summary = "renames files and directories, each atomically",
+    .summary = "move or rename files and directories",
     .help =
-        "If TARGET is a directory, the sources move into it. What -f replaces goes to the\n"
-        "trash.\n"
+        "Each rename is atomic. If TARGET is a directory, the sources are moved into it.\n"
+        "A file that -f replaces is moved to the trash.\n"
         "Example: mv /logs/today /logs/2026-11-24",
     .options = with_request_options({{'f', "force", "", "replace an existing file"}}),
     .arguments_min = 2,

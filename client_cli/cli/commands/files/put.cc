@@ -191,22 +191,25 @@ const Command kPut{
     .name = "put",
     .group = "Files",
     .usage = "[-f] [-r [--update [--delete]]] [--dry-run] [--rep N] LOCAL... PATH",
-    .summary = "stores local files and trees",
+    .summary = "upload files and directories",
     .help =
-        "LOCAL may be - for standard input. If PATH is a directory, everything goes into\n"
-        "it; LOCAL/ means what is in the directory. A file appears when it is complete,\n"
-        "with its mode, time and, for root, owner. One that is there is replaced only\n"
-        "with -f, and goes to the trash. Links in a tree stay links.\n"
-        "--update sends only what differs in type, size or time, so it also goes on after\n"
-        "an interruption. If most names in the directory PATH are in LOCAL, too, PATH is\n"
-        "then taken for its earlier copy; LOCAL/ or PATH/ leave no doubt.\n"
+        "Use - as LOCAL for standard input. If PATH is a directory, the files are placed\n"
+        "in it. LOCAL/ means the contents of LOCAL. Symbolic links in a tree are stored\n"
+        "as links.\n"
+        "A file appears once it is complete, with its mode, modification time and (for\n"
+        "root) owner. An existing file is replaced only with -f, and is then moved to the\n"
+        "trash.\n"
+        "--update uploads only entries whose type, size or time differs, so it also\n"
+        "resumes an interrupted transfer. If most names in the directory PATH also exist\n"
+        "in LOCAL, --update treats PATH as an earlier copy of LOCAL. Write LOCAL/ or\n"
+        "PATH/ to avoid this guess.\n"
         "Example: put -r --update ./photos/ /photos",
     .options = {{'f', "force", "", "replace existing files"},
-                {'r', "recursive", "", "directories with everything in them"},
-                {'u', "update", "", "only what differs; replaces without -f"},
-                {0, "delete", "", "with --update: what LOCAL does not have goes to the trash"},
-                {'n', "dry-run", "", "only print what would be done"},
-                {0, "rep", "N", "this many replicas instead of the cluster's default"}},
+                {'r', "recursive", "", "upload directories and their contents"},
+                {'u', "update", "", "upload only what differs; replaces without -f"},
+                {0, "delete", "", "with --update: move entries that are not in LOCAL to the trash"},
+                {'n', "dry-run", "", "print the planned actions without performing them"},
+                {0, "rep", "N", "store N replicas instead of the cluster's default"}},
     .arguments_min = 2,
     .arguments_max = kSourcesMax,
     .run = run_put,

@@ -63,14 +63,15 @@ const Command kRm{
     .name = "rm",
     .group = "Files",
     .usage = "[-r] [-f] [--now] PATH...",
-    .summary = "removes files and empty directories",
+    .summary = "remove files and directories",
     .help =
-        "Removed files stay in the trash for a while (3 days, or what setpolicy --trash\n"
-        "says for their directory): trash ls lists them, trash restore brings them back.\n"
+        "Without -r, a directory must be empty. Removed files stay in the trash for 3\n"
+        "days, or for the time that `setpolicy --trash` sets for their directory. Use\n"
+        "`trash ls` to list them and `trash restore` to recover them.\n"
         "Example: rm -r /logs/2025 /logs/*.old",
-    .options = with_request_options({{'r', "recursive", "", "directories with everything in them"},
-                                     {'f', "force", "", "no error if there is nothing to remove"},
-                                     {0, "now", "", "delete for good, not into the trash"}}),
+    .options = with_request_options({{'r', "recursive", "", "remove directories and their contents"},
+                                     {'f', "force", "", "do not fail if there is nothing to remove"},
+                                     {0, "now", "", "delete permanently, bypassing the trash"}}),
     .arguments_min = 1,
     .arguments_max = 1000,
     .run = run_rm,
@@ -82,8 +83,10 @@ const Command kRmdir{
     .name = "rmdir",
     .group = "Files",
     .usage = "PATH...",
-    .summary = "removes empty directories",
-    .help = "Never removes a file, or a directory with something in it.\nExample: rmdir /logs/2025",
+    .summary = "remove empty directories",
+    .help =
+        "Never removes a file or a directory that is not empty.\n"
+        "Example: rmdir /logs/2025",
     .options = with_request_options(),
     .arguments_min = 1,
     .arguments_max = 1000,

@@ -164,33 +164,38 @@ Result<int> run_setpolicy(Session& session, const Arguments& arguments) {
 
 const Command kSetpolicy{
     .name = "setpolicy",
-    .group = "Files",
+    .group = "Policies and quotas",
     .usage =
         "PATH [--ack MODE] [--replicas N] [--min N] [--trash TIME] [--quota-files N] [--quota-bytes SIZE] [--keep HOW]",
-    .summary = "sets rules of a directory or file",
+    .summary = "set replication, quotas and retention",
     .help =
-        "A directory's rules hold for everything below it, until a directory further down\n"
-        "has its own. For a file only --ack and --keep can be set. Replicas and ack hold\n"
-        "for files that are created from now on (setrep changes existing files). A quota\n"
-        "limits everything below its directory;\n"
-        "bytes are counted as of a file's last fsync or close, or a minute after they\n"
-        "were written, and checked when a file gets another chunk. \"inherit\" removes a\n"
-        "rule, \"none\" a quota.\n"
-        "ack all (the default): a write is done when every replica has it. ack primary: a\n"
-        "write is done when the first replica has it; the others follow in order. This is\n"
-        "faster, but bytes that only the primary had can be lost with it although they\n"
-        "were acknowledged, and an append that is repeated then may be there twice.\n"
-        "--keep lets appended files go at their heads, in parts of a chunk (64 MiB): what\n"
-        "is older than a time, or before the last bytes. Offsets stay. It is given alone.\n"
+        "A directory's policy applies to everything below it, unless a subdirectory\n"
+        "overrides it. On a file, only --ack and --keep can be set. --replicas and --ack\n"
+        "apply to files created from now on; use `setrep` for existing files. The value\n"
+        "\"inherit\" removes a setting, and \"none\" removes a quota.\n"
+        "\n"
+        "A quota limits everything below its directory. Bytes are counted at a file's\n"
+        "last fsync or close, or a minute after they were written. The byte quota is\n"
+        "checked when a file needs another chunk.\n"
+        "\n"
+        "With --ack all (the default), a write is acknowledged when every replica has it.\n"
+        "With --ack primary, it is acknowledged when the first replica has it, and the\n"
+        "other replicas follow in order. This is faster, but acknowledged data can be\n"
+        "lost if the primary fails, and a retried append may then be stored twice.\n"
+        "\n"
+        "--keep sets the retention of appended files. Data older than the given time, or\n"
+        "before the most recent bytes of the given size, is deleted from the start of the\n"
+        "file in whole chunks (64 MiB). Offsets do not change. --keep cannot be combined\n"
+        "with other options.\n"
         "Example: setpolicy /logs --keep 7d\n"
         "Example: setpolicy /metrics --ack primary --trash off --quota-bytes 200GiB",
-    .options = with_request_options({{0, "ack", "primary|all", "when a write counts as done"},
-                                     {0, "replicas", "N", "replicas of new files"},
-                                     {0, "min", "N", "replicas that a chunk needs for writes"},
-                                     {0, "trash", "TIME", "how long removed files are kept (3d), or off"},
-                                     {0, "quota-files", "N", "at most this many files and directories"},
-                                     {0, "quota-bytes", "SIZE", "at most this many bytes, without replicas"},
-                                     {0, "keep", "HOW", "appended files: 7d, 10GiB, 7d,10GiB, all, or inherit"}}),
+    .options = with_request_options({{0, "ack", "primary|all", "when a write is acknowledged"},
+                                     {0, "replicas", "N", "number of replicas for new files"},
+                                     {0, "min", "N", "minimum number of replicas that a chunk needs for writes"},
+                                     {0, "trash", "TIME", "how long removed files are kept (default 3d), or off"},
+                                     {0, "quota-files", "N", "maximum number of files and directories"},
+                                     {0, "quota-bytes", "SIZE", "maximum size, counting each file once"},
+                                     {0, "keep", "HOW", "retention: 7d, 10GiB, 7d,10GiB, all, or inherit"}}),
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_setpolicy,

@@ -62,13 +62,14 @@ Result<int> run_setrep(Session& session, const Arguments& arguments) {
 
 const Command kSetrep{
     .name = "setrep",
-    .group = "Files",
+    .group = "Policies and quotas",
     .usage = "[-R] N PATH...",
-    .summary = "sets how many replicas files have",
+    .summary = "change the replica count of files",
     .help =
-        "The chunks follow in the background, one by one: chunk ls shows the progress.\n"
+        "The chunks are adjusted one by one in the background. Use `chunk ls` to see the\n"
+        "progress.\n"
         "Example: setrep -R 2 /logs/2025",
-    .options = with_request_options({{'R', "recursive", "", "all files of directories"}}),
+    .options = with_request_options({{'R', "recursive", "", "include all files below directories"}}),
     .arguments_min = 2,
     .arguments_max = 1000,
     .run = run_setrep,

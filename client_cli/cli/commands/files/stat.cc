@@ -49,7 +49,7 @@ const Command kStat{
     .name = "stat",
     .group = "Files",
     .usage = "PATH...",
-    .summary = "shows what the master knows of a path",
+    .summary = "show the metadata of a path",
     .help = "Example: stat /logs/today",
     .options = {},
     .arguments_min = 1,

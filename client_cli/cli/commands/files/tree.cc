@@ -45,7 +45,7 @@ const Command kTree{
     .name = "tree",
     .group = "Files",
     .usage = "[PATH]",
-    .summary = "draws a directory and everything below it",
+    .summary = "show a directory tree",
     .help = "Example: tree /logs",
     .options = {},
     .arguments_max = 1,

@@ -26,9 +26,10 @@ const Command kTruncate{
     .name = "truncate",
     .group = "Files",
     .usage = "PATH SIZE",
-    .summary = "makes a file shorter or longer",
+    .summary = "shrink or extend a file",
     .help =
-        "Bytes that are added are zeros. Ordered with the writes to the file.\n"
+        "An extended file is padded with zeros. The operation is ordered with the writes\n"
+        "to the file.\n"
         "Example: truncate /logs/today 64MiB",
     .options = with_request_options(),
     .arguments_min = 2,

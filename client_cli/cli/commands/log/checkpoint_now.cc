@@ -31,14 +31,16 @@ Result<int> run_checkpoint_now(Session& session, const Arguments&) {
 
 const Command kCheckpointNow{
     .name = "checkpoint now",
-    .group = "Cluster",
+    .group = "Master log",
     .usage = "",
-    .summary = "lets the master write a checkpoint",
+    .summary = "write a checkpoint of the master's state",
     .help =
-        "A restart then needs no older log. Otherwise this happens whenever the log has\n"
-        "grown by checkpoint_after (256MiB). The last two checkpoints are kept, and the\n"
-        "log after the older one. In a pipe: index, bytes, milliseconds, first index of\n"
-        "the log; tab-separated.\n"
+        "After a checkpoint, a restart does not need to replay the earlier log. The\n"
+        "master also writes one automatically whenever the log has grown by\n"
+        "checkpoint_after (256MiB). It keeps the last two checkpoints, and the log since\n"
+        "the older of them.\n"
+        "Piped output is tab-separated: index, bytes, milliseconds and the first index of\n"
+        "the log.\n"
         "Example: checkpoint now",
     .options = {},
     .run = run_checkpoint_now,

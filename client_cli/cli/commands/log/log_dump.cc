@@ -115,17 +115,19 @@ Result<int> run_log_dump(Session& session, const Arguments& arguments) {
 
 const Command kLogDump{
     .name = "log dump",
-    .group = "Cluster",
+    .group = "Master log",
     .usage = "[DIR]",
-    .summary = "prints the changes in a master's log",
+    .summary = "print the entries of a master's log",
     .help =
-        "Prints one change a line. Prints what the running master's log still has or,\n"
-        "with a directory, what is in there; that needs no master. Index, change, time in\n"
-        "ms, request (-: the master's own) and its content, tab-separated. Nothing of a\n"
-        "damaged segment is printed; it continues with what can be read after it, and\n"
-        "ends with 8.\n"
+        "Prints the entries that the running master still has. With DIR, it reads that\n"
+        "data directory instead and needs no master. Each line has tab-separated columns:\n"
+        "index, operation, time in milliseconds, request (- for the master's own changes)\n"
+        "and content.\n"
+        "A damaged segment is skipped entirely. The command then continues with the next\n"
+        "readable entry and exits with status 8.\n"
         "Example: log dump --from 1000 --count 10 /var/lib/gfs/master",
-    .options = {{0, "from", "INDEX", "from this index on (1)"}, {0, "count", "N", "at most this many (all)"}},
+    .options = {{0, "from", "INDEX", "start at this index (default 1)"},
+                {0, "count", "N", "print at most N entries (default: all)"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run_log_dump,

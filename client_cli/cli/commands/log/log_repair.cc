@@ -37,11 +37,11 @@ void print(Output& out, const master::LogCut& cut, bool done) {
 std::string advice(const Error& error, const std::string& directory) {
   switch (error.code) {
     case Code::corrupt:
-      return fmt::format("log stat {} shows the damage; give an index before it", directory);
+      return fmt::format("run `log stat {}` to locate the damage, and give an index before it", directory);
     case Code::refused:
-      return "without --yes-discard it shows what would be removed, and changes nothing";
+      return "run the command without --yes-discard to see what it would remove";
     case Code::in_use:
-      return "stop the master that uses it";
+      return "stop the master that uses this directory";
     case Code::not_found:
     case Code::not_formatted:
       return "give the directory that gfs-master has as --data";
@@ -73,20 +73,21 @@ Result<int> run_log_repair(Session& session, const Arguments& arguments) {
 
 const Command kLogRepair{
     .name = "log repair",
-    .group = "Cluster",
+    .group = "Master log",
     .usage = "DIR",
-    .summary = "cuts the damaged log of a master",
+    .summary = "truncate a master's damaged log",
     .help =
-        "Use it if damage in the middle of the log keeps a master from starting. The\n"
-        "master must be stopped. This is the last resort: look for a copy of the\n"
-        "directory first. Every change after the index is given up: it moves to DIR/lost,\n"
-        "and the master continues in a new log epoch, which chunkservers follow. Without\n"
-        "--yes-discard nothing is changed; it only shows what would be done. After a\n"
-        "crash, run it again to finish.\n"
+        "Use this if damage in the middle of the log prevents a master from starting. It\n"
+        "is a last resort, so look for a copy of the data directory first. The master\n"
+        "must be stopped.\n"
+        "Every change after the given index is discarded and moved to DIR/lost. The\n"
+        "master then continues in a new log epoch, which the chunkservers follow. Without\n"
+        "--yes-discard, the command only shows what it would do. If it crashes, run it\n"
+        "again to finish.\n"
         "Example: log repair /var/lib/gfs/master --cut-at 41200",
-    .options = {{0, "cut-at", "INDEX", "the last change to keep (a master that does not start names it)"},
+    .options = {{0, "cut-at", "INDEX", "last entry to keep (the master reports it when it fails to start)"},
                 {0, "checkpoints-too", "", "also remove checkpoints that include later changes"},
-                {0, "yes-discard", "", "do it"}},
+                {0, "yes-discard", "", "confirm that the later changes are to be discarded"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_log_repair,

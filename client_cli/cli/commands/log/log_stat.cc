@@ -137,21 +137,22 @@ Result<int> run_log_stat(Session& session, const Arguments& arguments) {
 
 const Command kLogStat{
     .name = "log stat",
-    .group = "Cluster",
+    .group = "Master log",
     .usage = "[DIR]",
-    .summary = "shows the files of a master's log",
+    .summary = "list a master's log and checkpoint files",
     .help =
-        "For a directory, it also says whether they are intact. Without a directory it\n"
-        "asks the running master, and verifies nothing. With one, it reads every\n"
-        "checkpoint and log segment there and changes nothing; no master is needed. Ends\n"
-        "with 8 if something is damaged. A checkpoint has everything up to its last\n"
-        "index. In a pipe: tab-separated, sizes in bytes.\n"
-        "A log epoch begins where a directory was adopted (gfs-master --adopt-new-epoch)\n"
-        "or its log was cut (log repair).\n"
-        "With --state it prints index, hash, files, directories and chunks of the state\n"
-        "that a master would start with there; equal states have equal hashes.\n"
+        "Without DIR, the command queries the running master and verifies nothing. With\n"
+        "DIR, it needs no master: it reads and verifies every checkpoint and log segment\n"
+        "there without changing them, and exits with status 8 if any is damaged. Piped\n"
+        "output is tab-separated, with sizes in bytes.\n"
+        "A checkpoint contains all changes up to its last index. A new log epoch begins\n"
+        "when a directory is adopted (`gfs-master --adopt-new-epoch`) or its log is\n"
+        "truncated (`log repair`).\n"
+        "--state prints the index, the hash and the numbers of files, directories and\n"
+        "chunks of the state that a master would load from DIR. Equal states have equal\n"
+        "hashes.\n"
         "Example: log stat /var/lib/gfs/master",
-    .options = {{0, "state", "", "show the state that the directory leads to, instead"}},
+    .options = {{0, "state", "", "show the resulting state instead of the files"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run_log_stat,

@@ -42,10 +42,11 @@ const Command kHealthMute{
     .name = "health mute",
     .group = "Monitoring",
     .usage = "CODE TIME",
-    .summary = "stops the alerts of a health code for a time",
+    .summary = "silence the alerts for a health code",
     .help =
-        "`health` still shows the code. When the time is over, an alert says what has\n"
-        "changed meanwhile. All masters know of it, also after a restart.\n"
+        "`health` still shows the code. When the mute expires, an alert reports any\n"
+        "change that happened in the meantime. The mute applies to all masters and\n"
+        "survives restarts.\n"
         "Example: health mute GFS_SERVERS_LOST 4h",
     .options = with_request_options(),
     .arguments_min = 2,
@@ -58,7 +59,7 @@ const Command kHealthUnmute{
     .name = "health unmute",
     .group = "Monitoring",
     .usage = "CODE",
-    .summary = "ends that time now",
+    .summary = "resume the alerts for a health code",
     .help = "Example: health unmute GFS_SERVERS_LOST",
     .options = with_request_options(),
     .arguments_min = 1,
@@ -71,10 +72,10 @@ const Command kHealthTest{
     .name = "health test",
     .group = "Monitoring",
     .usage = "",
-    .summary = "sends an alert, to see whether alerts arrive",
+    .summary = "send a test alert",
     .help =
-        "The master that leads gives the code GFS_TEST to the webhook or command of its\n"
-        "setting `alert`, once. If that fails, the error says why.\n"
+        "The leader sends the code GFS_TEST once to the webhook or command in its `alert`\n"
+        "setting. If delivery fails, the error gives the reason.\n"
         "Example: health test",
     .run = run_test_alert,
 };

@@ -45,11 +45,11 @@ const Command kLogLevel{
     .name = "log level",
     .group = "Monitoring",
     .usage = "[LEVEL [NODE...]]",
-    .summary = "shows or sets what the daemons log",
+    .summary = "show or set the daemons' log level",
     .help =
-        "LEVEL is debug, info, warn or error. It holds until the daemon starts again;\n"
-        "the setting log_level lasts. NODE is a server's name, or any HOST:PORT.\n"
-        "Without one, all masters and chunkservers are meant.\n"
+        "LEVEL is debug, info, warn or error. It applies until the daemon restarts; use\n"
+        "the setting log_level for a permanent change. NODE is a server's name or any\n"
+        "HOST:PORT. The default is all masters and chunkservers.\n"
         "Example: log level debug pi2",
     .arguments_max = kManyArguments,
     .run = run_log_level,

@@ -154,14 +154,15 @@ const Command kSupport{
     .name = "support",
     .group = "Monitoring",
     .usage = "[-f] FILE [HOST:PORT...]",
-    .summary = "collects what a report of a fault needs",
+    .summary = "collect diagnostics for a bug report",
     .help =
-        "Writes a tar archive, compressed as its name says: the cluster's status, and of\n"
-        "each master and chunkserver its version, settings without secrets, recent log\n"
-        "and metrics. Addresses add other nodes: shadows, or servers while no master\n"
-        "answers. Exit code 7: it is written, but some nodes are missing.\n"
+        "Writes a tar archive, compressed according to its file extension. It contains\n"
+        "the cluster's status and, for each master and chunkserver, the version, settings\n"
+        "(without secrets), recent log and metrics. Give addresses to include other\n"
+        "nodes, such as shadows, or chunkservers while no master responds. Exits with\n"
+        "status 7 if the archive was written but some nodes are missing from it.\n"
         "Example: support report.tar.gz",
-    .options = {{'f', "force", "", "replace FILE"}},
+    .options = {{'f', "force", "", "overwrite FILE"}},
     .arguments_min = 1,
     .arguments_max = kManyArguments,
     .run = run_support,

@@ -142,12 +142,14 @@ const Command kTop{
     .name = "top",
     .group = "Monitoring",
     .usage = "[-n COUNT] [--every TIME]",
-    .summary = "rates and latencies by node and by kind, live",
+    .summary = "show live request rates and latencies",
     .help =
-        "The nodes' lines count what clients ask; a write counts at its primary. The\n"
-        "kinds also have what nodes ask each other. In a pipe it prints the kinds once.\n"
+        "The table of nodes counts client requests, and a write counts at its primary.\n"
+        "The table of request kinds also includes requests between nodes. In a pipe, the\n"
+        "command prints the table of request kinds once.\n"
         "Example: top --every 5s",
-    .options = {{'n', "count", "COUNT", "end after so many"}, {0, "every", "TIME", "between two (default 1s)"}},
+    .options = {{'n', "count", "COUNT", "exit after COUNT updates"},
+                {0, "every", "TIME", "interval between updates (default 1s)"}},
     .run = run_top,
 };
 

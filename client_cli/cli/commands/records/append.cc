@@ -67,14 +67,14 @@ Result<int> run_append(Session& session, const Arguments& arguments) {
 
 const Command kAppend{
     .name = "append",
-    .group = "Files",
+    .group = "Records and queues",
     .usage = "PATH [FILE|-]",
-    .summary = "appends bytes as one atomic record",
+    .summary = "append bytes as one atomic record",
     .help =
-        "Prints the offset of the record. Appends at most 16 MiB from FILE or standard\n"
-        "input, as they are. The file is created if it is missing. All replicas have the\n"
-        "bytes at the same offset, once, whatever fails on the way. For records that can\n"
-        "be read back one by one, see rappend.\n"
+        "Appends up to 16 MiB from FILE or standard input, without framing, and prints\n"
+        "the offset. A missing file is created. The bytes are stored exactly once and at\n"
+        "the same offset on all replicas, even if failures occur. Use `rappend` for\n"
+        "records that can be read back individually.\n"
         "Example: append /logs/today entry.txt",
     .options = with_request_options(),
     .arguments_min = 1,

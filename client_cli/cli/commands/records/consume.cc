@@ -151,29 +151,31 @@ Result<int> remove(Session& session, const Arguments& arguments) {
 
 const Command kConsume{
     .name = "consume",
-    .group = "Events",
+    .group = "Records and queues",
     .usage = "PATH [--group NAME] ...",
-    .summary = "shares records with other consumers",
+    .summary = "process a file's records as a work queue",
     .help =
-        "Takes records that no other consumer of the group gets, until Ctrl-C. Several\n"
-        "consumers share the records of a file, and new ones as they come. A record is\n"
-        "done when it is printed; if a consumer dies, its open records go to another one\n"
-        "after its lease, and if it is stopped, at once.\n"
-        "With --exec each record goes to a shell command, on standard input, and is done\n"
-        "when the command ends with 0. Otherwise it comes again, after a second, then\n"
-        "after longer pauses up to five minutes. GFS_TRIES is 1 in the first try; GFS_JOB\n"
-        "is an id of the record that is the same in every try.\n"
+        "The consumers of a group share the existing and new records of a file, and each\n"
+        "record is delivered to one of them. The command runs until you press Ctrl-C. A\n"
+        "record is acknowledged once it is printed. If a consumer dies, its\n"
+        "unacknowledged records are redelivered when its lease expires. If it is stopped\n"
+        "cleanly, they are redelivered immediately.\n"
+        "With --exec, each record is passed to a shell command on standard input, and is\n"
+        "acknowledged when the command exits with status 0. Otherwise it is retried after\n"
+        "one second, and then after longer delays of up to five minutes. GFS_TRIES is the\n"
+        "number of the attempt, starting at 1. GFS_JOB identifies the record and is the\n"
+        "same in every attempt.\n"
         "Example: consume /queue --group workers --exec './resize.sh' --dead /failed",
-    .options = {{0, "group", "NAME", "the group's name (default)"},
-                {0, "lease", "TIME", "after this time another one gets a dead consumer's records (30s)"},
-                {0, "batch", "N", "take at most this many records at once (64)"},
+    .options = {{0, "group", "NAME", "name of the consumer group (default: default)"},
+                {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
+                {0, "batch", "N", "fetch at most N records at a time (default 64)"},
                 {'n', "count", "N",
-                 "end after this many records, or a few more: a dead consumer's records come together"},
-                {0, "exec", "CMD", "give each record to this command, by sh -c"},
-                {0, "jobs", "N", "with --exec: commands at the same time (1)"},
-                {0, "dead", "PATH", "with --exec: append records here that failed too often"},
-                {0, "tries", "N", "with --dead: after this many (10)"},
-                {0, "length-prefixed", "", "instead of lines: 4 bytes of length, big-endian, then the record"}},
+                 "exit after N records, or slightly more, because a dead consumer's records arrive together"},
+                {0, "exec", "CMD", "pass each record to this command, run with sh -c"},
+                {0, "jobs", "N", "with --exec: number of concurrent commands (default 1)"},
+                {0, "dead", "PATH", "with --exec: dead-letter file for records that fail too often"},
+                {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"},
+                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run,
@@ -182,11 +184,12 @@ const Command kConsume{
 
 const Command kGroupLs{
     .name = "group ls",
-    .group = "Events",
+    .group = "Records and queues",
     .usage = "",
-    .summary = "lists the groups of consumers",
+    .summary = "list consumer groups",
     .help =
-        "Shows file, name, offset taken so far, and open ranges.\n"
+        "Shows each group's file, its name, the offset up to which records have been\n"
+        "delivered, and the ranges that are not yet acknowledged.\n"
         "Example: group ls",
     .options = {},
     .run = list,
@@ -194,11 +197,11 @@ const Command kGroupLs{
 
 const Command kGroupRm{
     .name = "group rm",
-    .group = "Events",
+    .group = "Records and queues",
     .usage = "PATH NAME",
-    .summary = "forgets a group of consumers",
+    .summary = "remove a consumer group",
     .help =
-        "The group's next consumer starts at the file's first record.\n"
+        "The next consumer that uses this group name starts at the file's first record.\n"
         "Example: group rm /queue workers",
     .options = {},
     .arguments_min = 2,

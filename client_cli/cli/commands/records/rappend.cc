@@ -185,7 +185,9 @@ std::string advice(const Done& done, const Error& error, const client::AppendOpt
   const std::uint64_t next = done.leading + 1, sequence = options.next_sequence + done.leading;
   if (options.client.nil() && (done.unknown || done.behind > 0)) {
     return fmt::format(
-        "use records to see which are there from record {} on: a repeat without --client may append one twice", next);
+        "run `records` to see which records from record {} on were appended; a retry without --client may create "
+        "duplicates",
+        next);
   }
   if (options.client.nil()) return fmt::format("continue with the input from record {}", next);
   if (error.code == Code::conflict) {
@@ -193,13 +195,13 @@ std::string advice(const Done& done, const Error& error, const client::AppendOpt
   }
   if (error.code == Code::record_expired && sequence <= options.repeats_to) {
     return fmt::format(
-        "use records to count how many from record {} on are there (an earlier run appended them in order, without "
+        "run `records` to count how many from record {} on are there (an earlier run appended them in order, without "
         "gaps); if K are there, continue with --client {} --first {}+K and the input from record {}+K, without --since",
         next, options.client, sequence, next);
   }
   if (error.code == Code::record_expired) {
     return fmt::format(
-        "use records to see whether record {} is there; then continue with --client {} --first {} and the "
+        "run `records` to see whether record {} is there; then continue with --client {} --first {} and the "
         "input from record {}",
         next, options.client, sequence + 1, next + 1);
   }
@@ -260,7 +262,7 @@ Result<int> run_rappend(Session& session, const Arguments& arguments) {
   if (closed) return kOk;
   Error error = std::move(closed).error();
   error.message += fmt::format("; {} done, but perhaps not on every disk", records_text(appended.leading));
-  int code = session.report("rappend", error, "do not send anything again; status shows the cluster's health");
+  int code = session.report("rappend", error, "do not resend any records; run `status` to check the cluster's health");
   return code == kInterrupted || appended.leading == 0 ? code : kPartly;
 }
 
@@ -268,29 +270,31 @@ Result<int> run_rappend(Session& session, const Arguments& arguments) {
 
 const Command kRappend{
     .name = "rappend",
-    .group = "Files",
+    .group = "Records and queues",
     .usage = "PATH [--client ID] ...",
-    .summary = "appends records from standard input",
+    .summary = "append records from standard input",
     .help =
-        "Prints the records' offsets. Each line is a record, framed so that `records` can\n"
-        "read it back. The offsets come in the same order. The file is created if it is\n"
-        "missing.\n"
-        "It stops at the first record that fails, and says how many are done; it has\n"
-        "printed the offsets of those. With --client it can then continue at the record\n"
-        "that failed, with --first as the message says: if that record was appended after\n"
-        "all, it is not appended twice. The last 64 records of an id are remembered, for\n"
-        "an hour; so continue there, not at the beginning.\n"
-        "With --since, as the message says too, the first 64 records may be repeats: if\n"
-        "they are no longer remembered, they are refused, never appended twice.\n"
-        "Ends with 7 if some records are done and some are not.\n"
+        "Appends each line as a record, framed so that `records` can read it back, and\n"
+        "prints the offsets in input order. A missing file is created.\n"
+        "The command stops at the first record that fails and reports how many were\n"
+        "appended; their offsets have been printed. It exits with status 7 if only some\n"
+        "records were appended.\n"
+        "With --client, you can resume at the failed record by passing the --first value\n"
+        "from the error message. If that record was in fact appended, it is not\n"
+        "duplicated. The cluster remembers the last 64 records of each id for an hour, so\n"
+        "resume at the failed record, not at the beginning.\n"
+        "Also pass the --since value from the message. The first 64 records are then\n"
+        "treated as possible retries: if the cluster no longer remembers them, they are\n"
+        "refused instead of being appended twice.\n"
         "Example: rappend /logs/today < lines.txt",
-    .options = {{0, "length-prefixed", "", "instead of lines: 4 bytes of length, big-endian, then the record"},
-                {0, "client", "ID", "the writer's id, the same in every run"},
-                {0, "first", "N", "sequence of the first record (1)"},
+    .options = {{0, "length-prefixed", "",
+                 "each record starts with a 4-byte big-endian length instead of ending with a newline"},
+                {0, "client", "ID", "id of the writer; use the same id in every run"},
+                {0, "first", "N", "sequence number of the first record (default 1)"},
                 {0, "since", "MS",
-                 "an earlier run may have sent the first records, not before this time (default: they are new)"},
-                {0, "crlf", "", "lines end with CR LF, as Windows writes them: leave out the CR"},
-                {0, "raw", "", "append the bytes without a frame: `records` cannot read them"}},
+                 "an earlier run may have sent the first records, but not before this time (default: they are new)"},
+                {0, "crlf", "", "strip the CR from lines that end with CR LF"},
+                {0, "raw", "", "append without framing; `records` cannot read such data"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_rappend,

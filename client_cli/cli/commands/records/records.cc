@@ -83,19 +83,19 @@ Result<int> run_records(Session& session, const Arguments& arguments) {
 
 const Command kRecords{
     .name = "records",
-    .group = "Files",
+    .group = "Records and queues",
     .usage = "PATH [--from OFFSET] [--follow] ...",
-    .summary = "reads back what rappend wrote",
+    .summary = "read the records that rappend wrote",
     .help =
-        "Prints one record a line. Skips gaps between chunks, and anything that is not a\n"
-        "record. With --json, bytes that are not UTF-8 are shown as base64, with\n"
-        "\"base64\":true.\n"
-        "With --follow it continues with new records until Ctrl-C, or until the file is\n"
-        "removed.\n"
+        "Prints one record per line, and skips gaps between chunks and any data that is\n"
+        "not a record. With --json, a record that is not valid UTF-8 is encoded as base64\n"
+        "and marked with \"base64\":true.\n"
+        "With --follow, the command keeps printing new records until you press Ctrl-C or\n"
+        "the file is removed.\n"
         "Example: records /logs/today --from 65536",
-    .options = {{0, "from", "OFFSET", "start at this record's offset, as rappend or --json printed it"},
-                {'f', "follow", "", "continue with new records"},
-                {0, "length-prefixed", "", "instead of lines: 4 bytes of length, big-endian, then the record"}},
+    .options = {{0, "from", "OFFSET", "start at this offset, as printed by rappend or --json"},
+                {'f', "follow", "", "keep printing new records"},
+                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_records,

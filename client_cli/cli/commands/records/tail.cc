@@ -124,16 +124,16 @@ const Command kTail{
     .name = "tail",
     .group = "Files",
     .usage = "PATH [-n LINES | -c BYTES] [-f]",
-    .summary = "writes the end of a file; -f follows it",
+    .summary = "print the end of a file, or follow it",
     .help =
-        "With -f it continues with what is appended, until Ctrl-C. Writes the bytes as\n"
-        "they are, nothing else. -f continues through new chunks, restarts of servers and\n"
-        "renames, and ends when the file is removed. It does not poll:\n"
-        "docs/guide/records.md.\n"
+        "Writes the bytes unchanged and adds nothing. With -f, the command keeps printing\n"
+        "appended data until you press Ctrl-C or the file is removed. It continues across\n"
+        "new chunks, server restarts and renames, and it does not poll (see\n"
+        "docs/guide/records.md).\n"
         "Example: tail -n 100 -f /logs/today",
-    .options = {{'n', "lines", "N", "this many lines (10); -5 is short for -n 5", true},
-                {'c', "bytes", "SIZE", "this many bytes instead, such as 4096 or 64KiB"},
-                {'f', "follow", "", "continue with new bytes"}},
+    .options = {{'n', "lines", "N", "print the last N lines (default 10); -5 means -n 5", true},
+                {'c', "bytes", "SIZE", "print this many bytes instead, such as 4096 or 64KiB"},
+                {'f', "follow", "", "keep printing appended data"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run,

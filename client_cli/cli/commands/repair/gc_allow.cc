@@ -43,19 +43,19 @@ Result<int> run_gc_allow(Session& session, const Arguments& arguments) {
 
 const Command kGcAllow{
     .name = "gc allow",
-    .group = "Cluster",
+    .group = "Garbage collection",
     .usage = "[SERVER|all] --up-to N [--for TIME]",
-    .summary = "lets servers quarantine more replicas",
+    .summary = "raise the quarantine limit temporarily",
     .help =
-        "Whatever the master says, a server quarantines at most 100 replicas an hour, or\n"
-        "5 % of its own: a master that is wrong about garbage is wrong about all of it.\n"
-        "If so much was really deleted, this command allows it: N more on each server,\n"
-        "within an hour (--for). It replaces what was allowed before; 0 cancels it; a\n"
-        "server that restarts forgets it. Quarantined replicas can be restored for 3 days\n"
-        "(gc restore).\n"
+        "To limit the damage from a master with wrong metadata, each server quarantines\n"
+        "at most 100 replicas per hour, or 5 % of its replicas if that is more. If you\n"
+        "really deleted that much data, this command allows N more replicas on each\n"
+        "server for one hour (see --for).\n"
+        "The allowance replaces any earlier allowance, and 0 cancels it. A server forgets\n"
+        "it on restart. `gc restore` can recover quarantined replicas for 3 days.\n"
         "Example: gc allow all --up-to 5000",
-    .options = {{0, "up-to", "N", "this many replicas on each server"},
-                {0, "for", "TIME", "how long this holds (default 1h, at most 7d)"}},
+    .options = {{0, "up-to", "N", "number of additional replicas per server"},
+                {0, "for", "TIME", "how long the allowance lasts (default 1h, at most 7d)"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run_gc_allow,

@@ -55,12 +55,13 @@ Result<int> run_gc_ls(Session& session, const Arguments& arguments) {
 
 const Command kGcLs{
     .name = "gc ls",
-    .group = "Cluster",
+    .group = "Garbage collection",
     .usage = "SERVER",
-    .summary = "lists a server's quarantine",
+    .summary = "list a server's quarantined replicas",
     .help =
-        "SERVER: its id, four or more of its first digits, or its address. LEFT: the time\n"
-        "until it is deleted. In a pipe: tab-separated, bytes and milliseconds.\n"
+        "SERVER is an address, an id, or the first four or more digits of an id. LEFT is\n"
+        "the time until the replica is deleted. Piped output is tab-separated, in bytes\n"
+        "and milliseconds.\n"
         "Example: gc ls tcp://127.0.0.1:7510",
     .options = {},
     .arguments_min = 1,

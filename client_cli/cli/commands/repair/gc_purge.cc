@@ -48,14 +48,14 @@ Result<int> run_gc_purge(Session& session, const Arguments& arguments) {
 
 const Command kGcPurge{
     .name = "gc purge",
-    .group = "Cluster",
+    .group = "Garbage collection",
     .usage = "[SERVER|all] --older-than TIME",
-    .summary = "deletes quarantined replicas for good",
+    .summary = "permanently delete quarantined replicas",
     .help =
-        "Otherwise this happens by itself after 3 days. It cannot be undone. In a pipe:\n"
-        "replicas and bytes, tab-separated.\n"
+        "This cannot be undone. Without this command, quarantined replicas are deleted\n"
+        "automatically after 3 days. Piped output is tab-separated: replicas and bytes.\n"
         "Example: gc purge all --older-than 1d",
-    .options = {{0, "older-than", "TIME", "only replicas there for longer than this; 0s: all"}},
+    .options = {{0, "older-than", "TIME", "only replicas quarantined for longer than this; 0s means all"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run_gc_purge,

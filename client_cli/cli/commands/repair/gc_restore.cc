@@ -35,14 +35,15 @@ Result<int> run_gc_restore(Session& session, const Arguments& arguments) {
 
 const Command kGcRestore{
     .name = "gc restore",
-    .group = "Cluster",
+    .group = "Garbage collection",
     .usage = "HANDLE SERVER",
-    .summary = "takes a replica out of quarantine",
+    .summary = "restore a replica from quarantine",
     .help =
-        "The replica comes back as it was; if there are several of the chunk, the latest\n"
-        "one. The server then keeps it for as long as its quarantine lasts, or until it\n"
-        "restarts. It belongs to a file only if the master knows the chunk. An old copy\n"
-        "does no harm, because its version shows that it is old.\n"
+        "The replica is restored unchanged. If the quarantine holds several replicas of\n"
+        "the chunk, the latest is restored. The server then keeps it for one quarantine\n"
+        "period, or until the server restarts. It becomes part of a file only if the\n"
+        "master knows the chunk. Restoring an outdated replica is harmless, because its\n"
+        "version marks it as stale.\n"
         "Example: gc restore 00010000000000a1 tcp://127.0.0.1:7510",
     .options = {},
     .arguments_min = 2,

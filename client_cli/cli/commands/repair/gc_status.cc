@@ -54,16 +54,18 @@ Result<int> run_gc_status(Session& session, const Arguments&) {
 
 const Command kGcStatus{
     .name = "gc status",
-    .group = "Cluster",
+    .group = "Garbage collection",
     .usage = "",
-    .summary = "replicas that no file needs",
+    .summary = "show the status of garbage collection",
     .help =
-        "Shows those that were found, quarantined and refused. GARBAGE: found and still\n"
-        "on the server. REFUSED: the part of it that is more than the server quarantines\n"
-        "by itself in an hour (100 replicas, or 5 % of its own); it waits for gc allow.\n"
-        "QUARANTINED: gc restore can bring it back until it is deleted (3 days). UNKNOWN:\n"
-        "chunks that this master never created; its log may be older than the truth. In a\n"
-        "pipe: tab-separated, bytes, the oldest in milliseconds (-1: there is none).\n"
+        "Counts the replicas that no file needs. GARBAGE replicas have been found and are\n"
+        "still on the server. REFUSED is the part of them that exceeds the server's\n"
+        "hourly quarantine limit (100 replicas, or 5 % of its replicas) and waits for\n"
+        "`gc allow`. QUARANTINED replicas can be recovered with `gc restore` until they\n"
+        "are deleted after 3 days. UNKNOWN chunks were never created by this master, so\n"
+        "its log may be out of date.\n"
+        "Piped output is tab-separated, with sizes in bytes and the age of the oldest\n"
+        "replica in milliseconds (-1 if there is none).\n"
         "Example: gc status",
     .options = {},
     .run = run_gc_status,

@@ -74,13 +74,13 @@ Result<int> stop(Session& session, const Arguments& arguments) { return set(sess
 
 const Command kRebalanceStatus{
     .name = "rebalance status",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "",
-    .summary = "how evenly full the servers are",
+    .summary = "show how evenly the servers are filled",
     .help =
-        "Shows how full the servers are, what moves between them, and what delays moves.\n"
-        "FULL: the used share of the capacity, without replicas that moved away and are\n"
-        "not yet deleted. Counts since the master started.\n"
+        "Shows how full each server is, which replicas are moving, and what delays the\n"
+        "moves. FULL is the used share of the capacity, excluding replicas that have\n"
+        "moved away but are not yet deleted. The counters start when the master starts.\n"
         "Example: rebalance status",
     .options = {},
     .run = status,
@@ -88,13 +88,14 @@ const Command kRebalanceStatus{
 
 const Command kRebalanceStart{
     .name = "rebalance start",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "",
-    .summary = "moves replicas to even out servers",
+    .summary = "enable rebalancing",
     .help =
-        "This is the default. Moves replicas from servers that are fuller than the mean\n"
-        "to emptier ones, and into racks that have no replica of a chunk. It moves a few\n"
-        "at a time, at half the speed of repair, and only while nothing needs repair.\n"
+        "Rebalancing is enabled by default. It moves replicas from servers that are\n"
+        "fuller than average to emptier servers, and into racks that have no replica of a\n"
+        "chunk. It moves a few replicas at a time, at half the repair rate, and only\n"
+        "while no chunk needs repair.\n"
         "Example: rebalance start",
     .options = with_request_options(),
     .run = start,
@@ -102,11 +103,12 @@ const Command kRebalanceStart{
 
 const Command kRebalanceStop{
     .name = "rebalance stop",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "",
-    .summary = "moves nothing until rebalance start",
+    .summary = "disable rebalancing",
     .help =
-        "This holds even if the master restarts. Moves that run are finished.\n"
+        "Moves in progress are completed. Rebalancing stays disabled until you run\n"
+        "`rebalance start`, even if the master restarts.\n"
         "Example: rebalance stop",
     .options = with_request_options(),
     .run = stop,

@@ -117,12 +117,12 @@ Result<int> limit(Session& session, const Arguments& arguments) {
 
 const Command kRepairStatus{
     .name = "repair status",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "",
-    .summary = "how much repair there is to do",
+    .summary = "show the progress of repair",
     .help =
-        "Shows how many chunks need repair, what was copied, and what delays copies.\n"
-        "Counts since the master started.\n"
+        "Shows how many chunks need repair, how much has been copied, and what delays the\n"
+        "copies. The counters start when the master starts.\n"
         "Example: repair status",
     .options = {},
     .run = status,
@@ -130,27 +130,28 @@ const Command kRepairStatus{
 
 const Command kRepairLs{
     .name = "repair ls",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "[--limit N]",
-    .summary = "lists the chunks that need repair",
+    .summary = "list the chunks that need repair",
     .help =
-        "Shows running copies first, then waiting ones and what they wait for, the most\n"
-        "endangered chunks first. SOUND: intact replicas. NEED is settle (the chunk needs\n"
-        "a new configuration) or copy (it needs another replica).\n"
+        "Lists the copies in progress, and then the waiting copies with the reason for\n"
+        "each. The chunks at greatest risk come first. SOUND is the number of healthy\n"
+        "replicas. NEED is settle if the chunk needs a new configuration, or copy if it\n"
+        "needs another replica.\n"
         "Example: repair ls",
-    .options = {{0, "limit", "N", "at most this many chunks (default 100, at most 1000)"}},
+    .options = {{0, "limit", "N", "list at most N chunks (default 100, at most 1000)"}},
     .run = list,
 };
 
 const Command kRepairPause{
     .name = "repair pause",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "",
-    .summary = "starts no copies until repair resume",
+    .summary = "pause re-replication",
     .help =
-        "The pause holds even if the master restarts. Lost members are still removed from\n"
-        "their chunks, so that writers can continue, and chunks that writers wait for are\n"
-        "still copied.\n"
+        "No new copies start until you run `repair resume`, even if the master restarts.\n"
+        "To keep writes available, lost members are still removed from their chunks, and\n"
+        "chunks that writers are waiting for are still copied.\n"
         "Example: repair pause",
     .options = with_request_options(),
     .run = pause,
@@ -158,9 +159,9 @@ const Command kRepairPause{
 
 const Command kRepairResume{
     .name = "repair resume",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "",
-    .summary = "starts copies again",
+    .summary = "resume re-replication",
     .help = "Example: repair resume",
     .options = with_request_options(),
     .run = resume,
@@ -168,16 +169,16 @@ const Command kRepairResume{
 
 const Command kRepairLimit{
     .name = "repair limit",
-    .group = "Cluster",
+    .group = "Repair and rebalancing",
     .usage = "[--server RATE] [--cluster RATE]",
-    .summary = "limits the speed of copies",
+    .summary = "limit the bandwidth of repair",
     .help =
-        "A limit holds until the next repair limit. RATE: bytes a second, none, or\n"
-        "default (the master's repair_rate_server and repair_rate_cluster). --server:\n"
-        "into each server, and as much out of it. Running copies keep their speed.\n"
+        "RATE is a number of bytes per second, none, or default (the master's settings\n"
+        "repair_rate_server and repair_rate_cluster). A limit applies until the next\n"
+        "`repair limit`. Copies in progress keep their rate.\n"
         "Example: repair limit --server 8MiB --cluster 64MiB",
-    .options = with_request_options(
-        {{0, "server", "RATE", "into a server, and out of it"}, {0, "cluster", "RATE", "in the whole cluster"}}),
+    .options = with_request_options({{0, "server", "RATE", "limit for each server, inbound and outbound separately"},
+                                     {0, "cluster", "RATE", "limit for the whole cluster"}}),
     .run = limit,
 };
 

@@ -122,15 +122,15 @@ Result<int> resume(Session& session, const Arguments& arguments) {
 
 const Command kScrubStatus{
     .name = "scrub status",
-    .group = "Cluster",
+    .group = "Scrubbing",
     .usage = "[SERVER|all]",
-    .summary = "what the servers have verified",
+    .summary = "show scrubbing progress and findings",
     .help =
-        "Shows how much of their data the chunkservers have verified, and what they\n"
-        "found. Every server reads all its data once in 14 days. BAD: replicas with a\n"
-        "block that does not match its checksum. DIFFERING: replicas that are intact, but\n"
-        "not equal to the others. Both are replaced by good ones (repair ls). LAST: the\n"
-        "end of the latest complete pass.\n"
+        "Shows how much of its data each chunkserver has verified, and what it found.\n"
+        "Every server reads all of its data once every 14 days. BAD replicas have a block\n"
+        "that does not match its checksum. DIFFERING replicas are intact but differ from\n"
+        "the other replicas. Both are replaced from healthy replicas (see `repair ls`).\n"
+        "LAST is the time at which the latest complete pass ended.\n"
         "Example: scrub status",
     .options = {},
     .arguments_min = 0,
@@ -141,10 +141,12 @@ const Command kScrubStatus{
 
 const Command kScrubStart{
     .name = "scrub start",
-    .group = "Cluster",
+    .group = "Scrubbing",
     .usage = "[SERVER|all]",
-    .summary = "verifies all data now",
-    .help = "Starts from the beginning, at the servers' scrub_rate.\nExample: scrub start",
+    .summary = "start verifying all data now",
+    .help =
+        "Starts a new pass from the beginning, at each server's scrub_rate.\n"
+        "Example: scrub start",
     .options = {},
     .arguments_min = 0,
     .arguments_max = 1,
@@ -154,11 +156,11 @@ const Command kScrubStart{
 
 const Command kScrubPause{
     .name = "scrub pause",
-    .group = "Cluster",
+    .group = "Scrubbing",
     .usage = "[SERVER|all]",
-    .summary = "pauses scrubbing until scrub resume",
+    .summary = "pause scrubbing",
     .help =
-        "The pause holds even if servers restart.\n"
+        "Scrubbing stays paused until you run `scrub resume`, even if servers restart.\n"
         "Example: scrub pause all",
     .options = {},
     .arguments_min = 0,
@@ -169,9 +171,9 @@ const Command kScrubPause{
 
 const Command kScrubResume{
     .name = "scrub resume",
-    .group = "Cluster",
+    .group = "Scrubbing",
     .usage = "[SERVER|all]",
-    .summary = "continues scrubbing where it was paused",
+    .summary = "resume scrubbing where it was paused",
     .help = "Example: scrub resume all",
     .options = {},
     .arguments_min = 0,

@@ -25,10 +25,10 @@ const Command kCd{
     .name = "cd",
     .group = "Shell",
     .usage = "[PATH|-]",
-    .summary = "changes the current directory (to /)",
+    .summary = "change the current directory (default /)",
     .help =
-        "Paths without a leading slash start at the current directory. - is the directory\n"
-        "before the last cd. lcd changes the directory of this machine.\n"
+        "Paths without a leading slash are relative to the current directory. `cd -`\n"
+        "returns to the previous directory. Use `lcd` to change the local directory.\n"
         "Example: cd ../logs",
     .options = {},
     .arguments_max = 1,

@@ -17,7 +17,7 @@ const Command kClear{
     .name = "clear",
     .group = "Shell",
     .usage = "",
-    .summary = "clears the screen (as Ctrl-L)",
+    .summary = "clear the screen (also Ctrl-L)",
     .help = "Example: clear",
     .options = {},
     .run = run_clear,

@@ -50,12 +50,12 @@ Result<int> run_completion(Session& session, const Arguments& arguments) {
 
 const Command kCompletion{
     .name = "completion",
-    .group = "Others",
+    .group = "Help",
     .usage = "bash|zsh|fish",
-    .summary = "prints a script that completes gfs-cli's arguments",
+    .summary = "print a tab completion script",
     .help =
-        "With it Tab completes verbs, options, paths in the cluster, servers and more, as\n"
-        "in the shell of gfs-cli. For bash, write into ~/.bashrc:\n"
+        "The script completes commands, options, cluster paths, servers and more, as the\n"
+        "gfs-cli shell does. For bash, add this line to ~/.bashrc:\n"
         "  source <(gfs-cli completion bash)\n"
         "Example: completion bash",
     .options = {},

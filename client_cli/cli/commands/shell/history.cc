@@ -24,10 +24,10 @@ const Command kHistory{
     .name = "history",
     .group = "Shell",
     .usage = "",
-    .summary = "lists the typed lines, the oldest first",
+    .summary = "list the command history, oldest first",
     .help =
-        "They are stored in ~/.local/state/gfs-cli/history, except lines that begin with\n"
-        "a space.\n"
+        "The history is stored in ~/.local/state/gfs-cli/history. Lines that begin with a\n"
+        "space are not stored.\n"
         "Example: history",
     .options = {},
     .run = run_history,

@@ -48,8 +48,11 @@ const Command kLcd{
     .name = "lcd",
     .group = "Shell",
     .usage = "[LOCAL]",
-    .summary = "changes this machine's directory (to ~)",
-    .help = "put and get look for local files there, and programs after | and ! run there.\nExample: lcd ~/photos",
+    .summary = "change the local directory (default ~)",
+    .help =
+        "`put` and `get` resolve local paths in this directory, and programs after | and\n"
+        "! run in it.\n"
+        "Example: lcd ~/photos",
     .options = {},
     .arguments_max = 1,
     .run = run_lcd,
@@ -61,7 +64,7 @@ const Command kLpwd{
     .name = "lpwd",
     .group = "Shell",
     .usage = "",
-    .summary = "prints this machine's directory",
+    .summary = "print the local directory",
     .help = "Example: lpwd",
     .options = {},
     .run = run_lpwd,

@@ -20,7 +20,7 @@ const Command kPwd{
     .name = "pwd",
     .group = "Shell",
     .usage = "",
-    .summary = "prints the current directory",
+    .summary = "print the current directory",
     .help = "Example: pwd",
     .options = {},
     .run = run_pwd,

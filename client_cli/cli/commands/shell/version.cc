@@ -18,9 +18,9 @@ Result<int> run_version(Session& session, const Arguments&) {
 
 const Command kVersion{
     .name = "version",
-    .group = "Others",
+    .group = "Help",
     .usage = "",
-    .summary = "this program's version",
+    .summary = "print the version of gfs-cli",
     .help = "Example: version",
     .options = {},
     .run = run_version,

@@ -22,12 +22,13 @@ const Command kSnapshotCreate{
     .name = "snapshot create",
     .group = "Snapshots",
     .usage = "SOURCE NAME|PATH",
-    .summary = "keeps a file or tree as it is now",
+    .summary = "snapshot or clone a file or directory",
     .help =
-        "NAME makes a read-only snapshot, readable in /.snapshots/NAME. PATH (with a\n"
-        "leading slash, in the shell too) makes a writable copy. Writers to SOURCE are\n"
-        "halted for a moment. A chunk is copied only when one side writes to it.\n"
-        "In a pipe: path, files, directories, chunks; tab-separated.\n"
+        "With NAME, creates a read-only snapshot at /.snapshots/NAME. With PATH, creates\n"
+        "a writable copy; PATH needs a leading slash, even in the shell. Writes to SOURCE\n"
+        "pause briefly. Chunks are shared until either side writes to them\n"
+        "(copy-on-write).\n"
+        "Piped output is tab-separated: path, files, directories and chunks.\n"
         "Example: snapshot create /logs monday",
     .options = with_request_options(),
     .arguments_min = 2,

@@ -105,13 +105,13 @@ const Command kSnapshotDiff{
     .name = "snapshot diff",
     .group = "Snapshots",
     .usage = "NAME [NAME|PATH]",
-    .summary = "shows changes since a snapshot",
+    .summary = "show the changes since a snapshot",
     .help =
-        "Compares with another snapshot or with a path (with a leading slash); without\n"
-        "either, with the snapshot's source. + was added, - was removed, M is another\n"
-        "file, or the same file with other chunks or another size as of its last fsync.\n"
-        "No file is read. Directories end with a slash.\n"
-        "In a pipe: sign, path, size before, size now; tab-separated.\n"
+        "Compares a snapshot with another snapshot, with a path (which needs a leading\n"
+        "slash), or by default with its source. + marks an added entry and - a removed\n"
+        "entry. M marks a file that was replaced, or whose chunks or size changed as of\n"
+        "its last fsync. File contents are not read. Directories end with a slash.\n"
+        "Piped output is tab-separated: sign, path, old size and new size.\n"
         "Example: snapshot diff monday tuesday",
     .options = {},
     .arguments_min = 1,

@@ -44,10 +44,10 @@ const Command kSnapshotLs{
     .name = "snapshot ls",
     .group = "Snapshots",
     .usage = "",
-    .summary = "lists the snapshots, by name",
+    .summary = "list the snapshots by name",
     .help =
-        "To see what is in a snapshot: ls /.snapshots/NAME. In a pipe: name, time in\n"
-        "milliseconds, files, directories, bytes, source; tab-separated.\n"
+        "Use `ls /.snapshots/NAME` to see the contents of a snapshot. Piped output is\n"
+        "tab-separated: name, time in milliseconds, files, directories, bytes and source.\n"
         "Example: snapshot ls",
     .options = {},
     .run = run_snapshot_ls,

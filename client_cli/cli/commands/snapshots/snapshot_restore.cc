@@ -27,10 +27,11 @@ const Command kSnapshotRestore{
     .name = "snapshot restore",
     .group = "Snapshots",
     .usage = "NAME[/PATH] TARGET",
-    .summary = "makes a writable copy of a snapshot",
+    .summary = "create a writable copy of a snapshot",
     .help =
-        "Also works for one file or directory in it. TARGET must be a free path: nothing\n"
-        "is replaced. The snapshot stays. In a pipe: as snapshot create.\n"
+        "You can also restore a single file or directory from the snapshot. TARGET must\n"
+        "not exist, so nothing is overwritten. The snapshot is kept. Piped output is the\n"
+        "same as for `snapshot create`.\n"
         "Example: snapshot restore monday /logs-of-monday",
     .options = with_request_options(),
     .arguments_min = 2,

@@ -32,10 +32,10 @@ const Command kSnapshotRm{
     .name = "snapshot rm",
     .group = "Snapshots",
     .usage = "NAME...",
-    .summary = "removes snapshots, for good",
+    .summary = "permanently delete snapshots",
     .help =
-        "Snapshots do not go into the trash. Chunks that only this snapshot uses are\n"
-        "deleted; chunks that files share stay.\n"
+        "Snapshots are not moved to the trash. Chunks that only this snapshot uses are\n"
+        "deleted, and shared chunks are kept.\n"
         "Example: snapshot rm monday",
     .options = with_request_options(),
     .arguments_min = 1,

@@ -52,11 +52,13 @@ const Command kTrashLs{
     .name = "trash ls",
     .group = "Trash",
     .usage = "[PATH]",
-    .summary = "lists the trash",
+    .summary = "list the contents of the trash",
     .help =
-        "Lists removed files and directories that can be restored; first those that will\n"
-        "be purged first. PATH: only what was at this path or below it. In a pipe: item,\n"
-        "removed, kept until (both in milliseconds), files, bytes, path; tab-separated.\n"
+        "Lists the removed files and directories that can be restored, in the order in\n"
+        "which they will be purged. With PATH, lists only items that were at or below\n"
+        "that path.\n"
+        "Piped output is tab-separated: item, time of removal, time of expiry (both in\n"
+        "milliseconds), files, bytes and path.\n"
         "Example: trash ls /logs",
     .options = {},
     .arguments_max = 1,

@@ -56,11 +56,12 @@ const Command kTrashPurge{
     .name = "trash purge",
     .group = "Trash",
     .usage = "ITEM|PATH... | --older-than TIME | --all",
-    .summary = "deletes things in the trash for good",
+    .summary = "permanently delete items in the trash",
     .help =
-        "The servers free the space later, as for every deleted file.\n"
+        "The servers free the space later, as they do for every deleted file.\n"
         "Example: trash purge --older-than 12h",
-    .options = {{0, "older-than", "TIME", "what was removed at least this long ago"}, {0, "all", "", "everything"}},
+    .options = {{0, "older-than", "TIME", "purge items removed at least this long ago"},
+                {0, "all", "", "purge all items"}},
     .arguments_max = 1000,
     .run = run_trash_purge,
     .takes = {Takes::trashed},

@@ -29,11 +29,11 @@ const Command kTrashRestore{
     .name = "trash restore",
     .group = "Trash",
     .usage = "[-p] ITEM|PATH [TARGET]",
-    .summary = "restores something from the trash",
+    .summary = "restore an item from the trash",
     .help =
-        "It can also get another name. ITEM: as trash ls shows it (@1f3). PATH: the old\n"
-        "path; if it was removed several times, the latest one is restored. An existing\n"
-        "file is never replaced: give a TARGET instead.\n"
+        "ITEM is an id from `trash ls`, such as @1f3. PATH is the original path; if it\n"
+        "was removed several times, the latest item is restored. An existing file is\n"
+        "never replaced. Give TARGET to restore the item under another name.\n"
         "Example: trash restore /logs/today /logs/yesterday",
     .options = with_request_options({{'p', "parents", "", "create missing parents"}}),
     .arguments_min = 1,
