@@ -101,8 +101,6 @@ Task<> Replica::join(Newcomer newcomer) {
   newcomer.chunk_size = settings.chunk_size;
   // It listens already, and without the key list it would tell clients that their keys are revoked.
   if (trust && settings.keys->used()) (void)trust->watch.refresh();
-  // It listens already, and without the key list it would tell clients that their keys are revoked.
-  if (trust && settings.keys->used()) (void)trust->watch.refresh();
   identity = co_await join_group(environment.disk, votes, log, endpoint, std::move(newcomer));
 }
 
