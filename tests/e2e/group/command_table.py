@@ -27,7 +27,7 @@ class Row(NamedTuple):
 
 # A key that is limited to a directory above {data} and {work} may run these commands.
 UNRESTRICTED = [
-    Row("help", "Snapshots"),
+    Row("help all", "Snapshots"),
     Row("version", r"\d+\.\d+"),
     Row("completion bash", "gfs-cli"),
     Row("status", "servers"),

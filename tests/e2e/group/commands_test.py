@@ -25,7 +25,7 @@ DATA = "/site/data"
 class Coverage(unittest.TestCase):
 
     def test_the_table_has_every_command_of_the_help(self):
-        text = subprocess.run([program("gfs-cli"), "help"], capture_output=True, text=True, check=True).stdout
+        text = subprocess.run([program("gfs-cli"), "help", "all"], capture_output=True, text=True, check=True).stdout
         listed = set(re.findall(r"^  ([a-z]+(?: [a-z][a-z-]+(?= |$))?)", text, re.MULTILINE))
         listed = {"why" if name.startswith("why ") else name.removesuffix(" bash") for name in listed}
         self.assertGreater(len(listed), 90, "the format of the help has changed")
