@@ -4,6 +4,9 @@ A new `gfs-cli put` starts every 200 ms with a read-only copy of the first admin
 loses power. The second machine is replaced at a new address, the others at their old addresses. The script prints the
 number of failed commands and the longest command. scripts/campaign runs it; it takes some minutes.
 
+The files of each round are verified and removed after the replacement. With slow disks, repair copies fewer files per
+second than the loop creates, so each round would otherwise take several times as long as the round before.
+
 GFS_E2E_SYNC_MS adds to the time of each sync, and GFS_E2E_ROUND_TRIP_MS to the round trip between any two machines.
 """
 
@@ -34,6 +37,7 @@ def content_of(number):
 
 class Put(NamedTuple):
     number: int
+    directory: str
     phase: str  # at its start
     seconds: float
     error: str  # empty after a success
@@ -46,6 +50,8 @@ class PutLoop(threading.Thread):
         super().__init__()
         self.site = site
         self.phase = "start"
+        self.directory = "/kept"
+        self.started = []  # the directory of each command
         self.finished = []
         self.stopping = threading.Event()
 
@@ -54,23 +60,37 @@ class PutLoop(threading.Thread):
         for number in range(PUTS_MAX):
             if self.stopping.wait(began + number * INTERVAL - time.monotonic()):
                 break
-            threads.append(threading.Thread(target=self.put, args=(number, self.phase)))
+            self.started.append(self.directory)
+            threads.append(threading.Thread(target=self.put, args=(number, self.started[-1], self.phase)))
             threads[-1].start()
         for thread in threads:
             thread.join()
 
-    def put(self, number, phase):
+    def put(self, number, directory, phase):
         began = time.monotonic()
         try:
-            done = self.site.cli("put", "-", f"/files/{number}", stdin=content_of(number), check=False)
+            done = self.site.cli("put", "-", f"{directory}/{number}", stdin=content_of(number), check=False)
             error = f"exit status {done.returncode}: {done.stderr.decode()}" if done.returncode else ""
         except (OSError, subprocess.TimeoutExpired) as failure:
             error = str(failure)
-        self.finished.append(Put(number, phase, time.monotonic() - began, error))
+        self.finished.append(Put(number, directory, phase, time.monotonic() - began, error))
 
     def wait_for_puts(self, count):
         """Waits until so many commands of the current phase have finished."""
         wait_for(f"{count} puts", lambda: sum(put.phase == self.phase for put in self.finished) >= count, 120)
+
+    def move_to(self, directory):
+        """Directs new commands to a new directory, and waits for those that use the previous directory."""
+        self.site.cli("mkdir", directory)
+        previous, self.directory = self.directory, directory
+
+        def moved():
+            return self.started[-1] == directory and self.started.count(previous) == len(self.puts_in(previous))
+
+        wait_for(f"the puts into {previous} to finish", moved, 120)
+
+    def puts_in(self, directory):
+        return [put for put in self.finished if put.directory == directory]
 
     def stop(self):
         self.stopping.set()
@@ -83,7 +103,7 @@ class PowerLoss(unittest.TestCase):
         self.site = Site(SYNC_MS, ROUND_TRIP_MS)
         self.addCleanup(self.site.close)
         self.site.format_and_start()
-        self.site.cli("mkdir", "/files")
+        self.site.cli("mkdir", "/kept")
         self.loop = PutLoop(self.site)
         self.began = time.monotonic()
 
@@ -93,24 +113,38 @@ class PowerLoss(unittest.TestCase):
 
     def lose_and_replace(self, old, name, number):
         site = self.site
+        self.enter(f"{old.name} becomes the leader and loses power")
         site.make_leader(old.master)
-        self.enter(f"{old.name} is off")
+        self.loop.wait_for_puts(5)
         site.power_off(old)
         wait_for("the server to be lost", lambda: site.status()["servers"].get("lost") == 1, 120)
-        self.loop.wait_for_puts(25)
+        self.loop.wait_for_puts(30)
         self.enter(f"{name} replaces {old.name}")
         new = site.replace(old, name, number)
         self.enter(f"{name} gets its replicas")
-        wait_for("a healthy cluster", lambda: site.status().get("health") == "OK", 400)
+        wait_for("full redundancy", self.is_redundant, 600)
         self.enter(f"{name} is the leader")
         site.make_leader(new.master)
         self.loop.wait_for_puts(25)
+
+    def is_redundant(self):
+        status = self.site.status()
+        return status["servers"]["up"] == 3 and status["masters"]["spare"] == 1 and status["chunks"]["under"] == 0
+
+    def verify(self, directory):
+        fetched = Path(self.site.root + directory)
+        self.site.cli("get", "-r", directory, str(fetched))
+        differing = [put.number for put in self.loop.puts_in(directory)
+                     if not put.error and (fetched / str(put.number)).read_bytes() != content_of(put.number)]
+        self.assertEqual(differing, [])
 
     def report(self):
         puts = sorted(self.loop.finished)
         failed = [put for put in puts if put.error]
         for put in failed[:10]:
             print(f"put {put.number} ({put.phase}) failed after {put.seconds:.1f} s with {put.error}")
+        for phase in dict.fromkeys(put.phase for put in puts):
+            print(f"{phase}: longest {max(put.seconds for put in puts if put.phase == phase):.2f} s")
         longest = max(puts, key=lambda put: put.seconds)
         print(f"syncs +{SYNC_MS} ms, round trip +{ROUND_TRIP_MS} ms: {len(failed)} of {len(puts)} puts failed; "
               f"median {statistics.median(put.seconds for put in puts):.2f} s, "
@@ -121,17 +155,19 @@ class PowerLoss(unittest.TestCase):
         self.loop.start()
         try:
             self.loop.wait_for_puts(10)
+            self.loop.move_to("/first-round")
             for old, name, number in zip(self.site.machines, ("pi4", "pi5", "pi6"), (1, 5, 3)):
                 self.lose_and_replace(old, name, number)
+                directory = self.loop.directory
+                self.loop.move_to(f"/after-{old.name}")
+                self.verify(directory)
+                self.site.cli("rm", "-r", "--now", directory)
         finally:
             self.loop.stop()
             failed = self.report()
         self.assertEqual(len(failed), 0, self.site.logs())
-        fetched = Path(self.site.root, "fetched")
-        self.site.cli("get", "-r", "/files", str(fetched))
-        differing = [put.number for put in self.loop.finished
-                     if (fetched / str(put.number)).read_bytes() != content_of(put.number)]
-        self.assertEqual(differing, [])
+        for directory in ("/kept", self.loop.directory):
+            self.verify(directory)
 
 
 if __name__ == "__main__":
