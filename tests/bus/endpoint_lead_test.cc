@@ -87,6 +87,21 @@ TEST_F(EndpointLead, KeepsAnswersBackWhileItIsNotSure) {
   EXPECT_TRUE(*answer);
 }
 
+TEST_F(EndpointLead, AnswersWhatArrivedBeforeItsLeadWasConfirmed) {
+  a.endpoint.wait_while([] { return true; });
+  a.endpoint.begin_lead();
+  a.endpoint.serve<&Service::stat>(a.service);
+  const Instant before = world.now();
+  ask("/a");
+  world.run_for(100ms);
+  a.endpoint.confirm_lead(before);
+  world.run_for(100ms);
+  EXPECT_FALSE(answer) << "another leader may have acknowledged a change since then";
+  a.endpoint.confirm_lead(world.now());
+  world.run_for(100ms);
+  EXPECT_TRUE(answer);
+}
+
 TEST_F(EndpointLead, PassesOnWhatItDoesNotServe) {
   b.endpoint.serve<&Service::stat>(b.service);
   a.endpoint.set_elsewhere([this](const Peer& from, const Envelope& header, const Frames& frames) {

@@ -521,7 +521,8 @@ void each_example_message(Visit&& visit) {
                                      1234567,
                                      {GroupMessage::Members{905, {master}, {second}}},
                                      {5},
-                                     Bytes::of("entry")});
+                                     Bytes::of("entry"),
+                                     3});
   visit("master.join", JoinMasters{second, "tcp://127.0.0.1:7600", "tcp://127.0.0.1:7500", master, true});
   visit("master.join.reply", JoinMasters::Reply{cluster, 2, 64 << 20});
   visit("master.list_masters", ListMasters{});
@@ -540,7 +541,7 @@ void each_example_message(Visit&& visit) {
 
   visit("backup.begin", BeginBackup{7});
   visit("backup.begin.reply",
-        BeginBackup::Reply{7, true, cluster, 2, 905, 70000, 1767225600123, "key", "gfs-master 0.1.0"});
+        BeginBackup::Reply{7, true, cluster, 2, 905, 70000, 1767225600123, "key", "gfs-master 0.1.0", {"endorsement"}});
   visit("backup.read", ReadBackup{7, 4096});
   visit("backup.read.reply", ReadBackup::Reply{0x01020304, Bytes::of("bytes")});
   const ListOrphans::Orphan orphan{handle, version, version, 4096};
@@ -561,7 +562,7 @@ void each_example_message(Visit&& visit) {
   visit("key.invite", InviteKey{key, "pi3", kChunkserver, 3600000});
   visit("key.invite.reply", InviteKey::Reply{cluster, {leader}});
   visit("key.join", JoinCluster{key, kChunkserver});
-  visit("key.join.reply", JoinCluster::Reply{"pi3", kChunkserver, {leader}});
+  visit("key.join.reply", JoinCluster::Reply{"pi3", kChunkserver, {leader}, false, {}, 905});
   visit("key.list", ListKeys{});
   visit("key.list.reply", ListKeys::Reply{{known}, 1767225600123});
   visit("key.revoke", RevokeKeys{"pi3"});
@@ -573,7 +574,7 @@ void each_example_message(Visit&& visit) {
   visit("key.require.reply", RequireKeys::Reply{{server}});
   visit("key.adopt", AdoptKey{key, server.text()});
   visit("key.watch", WatchKeys{77, 20000});
-  visit("key.watch.reply", WatchKeys::Reply{78, {known}});
+  visit("key.watch.reply", WatchKeys::Reply{78, {known}, false, 905});
   visit("master.finish_upgrade", FinishUpgrade{});
 
   visit("node.counts", AskCounts{});
@@ -591,6 +592,11 @@ void each_example_message(Visit&& visit) {
   visit("master.test_alert.reply", TestAlert::Reply{"no answer"});
   visit("master.overview", AskOverview{true});
   visit("master.overview.reply", AskOverview::Reply{{}, Bytes::of("{}")});
+
+  visit("key.introduce", Introduce{{"endorsement"}});
+  visit("key.introduce.reply", Introduce::Reply{"node", {"endorsement"}});
+  visit("master.meet", MeetMaster{second, "tcp://127.0.0.1:7600", 1, {"endorsement"}});
+  visit("master.meet.reply", MeetMaster::Reply{master, 1, true, {{master, "tcp://127.0.0.1:7500"}}, {"endorsement"}});
 }
 
 }  // namespace gfs::bus
