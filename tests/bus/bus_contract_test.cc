@@ -337,7 +337,7 @@ TEST_P(BusContract, ASubscriptionMayHaveAnyLength) {
       for (const std::string& topic : {prefix.substr(1), prefix.substr(1) + "o", prefix + "!", std::string("mark")}) {
         EXPECT_TRUE(publisher.publish(topic, "b").has_value());
       }
-      return subscriber.topics.size() >= 2;
+      return std::set<std::string>(subscriber.topics.begin(), subscriber.topics.end()).size() >= 2;
     }));
     EXPECT_EQ(std::set<std::string>(subscriber.topics.begin(), subscriber.topics.end()),
               (std::set<std::string>{prefix + "!", "mark"}));
