@@ -203,9 +203,9 @@ TEST_F(MasterGroupTest, TwoMastersAtOneAddressAreToldApart) {
 }
 
 // In the middle of the log, which a power cut cannot explain.
-void damage_log(Node& node) {
-  for (const std::string& path : node.platter.files()) {
-    if (path.starts_with("log/")) node.platter.flip_bit(path, node.platter.read_now(path)->size() / 2, 3);
+void damage_log(SimDisk& platter) {
+  for (const std::string& path : platter.files()) {
+    if (path.starts_with("log/")) platter.flip_bit(path, platter.read_now(path)->size() / 2, 3);
   }
 }
 
@@ -215,7 +215,7 @@ TEST_F(MasterGroupTest, ADamagedMasterGetsEverythingFromTheOthers) {
   Node& damaged = leader() == nodes[2].get() ? *nodes[1] : *nodes[2];
   world.clock.run_for(2s);
   kill(damaged);
-  damage_log(damaged);
+  damage_log(damaged.platter);
   const Result<> started = start(damaged, false);
   ASSERT_TRUE(started) << started.error().text();
   ASSERT_TRUE(wait([&] { return voters() == 3; }));
@@ -230,7 +230,7 @@ TEST_F(MasterGroupTest, ADamagedMasterKeepsItsDirectoryWithoutALeader) {
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(ask(bus::CreateFile{"/f" + std::to_string(i)}));
   world.clock.run_for(2s);
   for (int i = 0; i < 3; ++i) kill(*nodes[static_cast<std::size_t>(i)]);
-  damage_log(*nodes[1]);
+  damage_log(nodes[1]->platter);
   ASSERT_TRUE(start(*nodes[2], false));
   const Result<> started = start(*nodes[1], false);
   ASSERT_FALSE(started);
@@ -250,7 +250,7 @@ TEST_F(MasterGroupTest, ADamagedMasterThatWasRemovedDoesNotComeBack) {
   world.clock.run_for(2s);
   kill(removed);
   ASSERT_TRUE(call(leader()->address, bus::RemoveMaster{removed.address}));
-  damage_log(removed);
+  damage_log(removed.platter);
   EXPECT_FALSE(start(removed, false));
   EXPECT_TRUE(removed.platter.read_now("identity"));
   EXPECT_EQ(voters(), 2u);
@@ -263,7 +263,7 @@ TEST_F(MasterGroupTest, PowerCutsInterruptNoMending) {
   for (int round = 0; round < 4; ++round) {
     world.clock.run_for(2s);
     kill(damaged);
-    damage_log(damaged);
+    damage_log(damaged.platter);
     for (int cut = 0; cut < 30; ++cut) {
       TaskGroup starting;
       starting.spawn(begin(damaged, false));
