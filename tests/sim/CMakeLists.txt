@@ -41,3 +41,13 @@ foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secon
   set_tests_properties(sim_mutant_${mutant} PROPERTIES TIMEOUT 600
     PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries): ")
 endforeach()
+
+# The same for each checker of the site simulation.
+foreach(pair key_watch_first_master:availability group_ignores_newer_epoch:cluster lagging_follower_is_spare:health
+    higher_term_is_ahead:durability removed_master_trusted:keys)
+  string(REPLACE ":" ";" pair ${pair})
+  list(GET pair 0 mutant)
+  list(GET pair 1 checker)
+  add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 50 --minutes 1 --mutant ${mutant})
+  set_tests_properties(sim_mutant_${mutant} PROPERTIES TIMEOUT 600 PASS_REGULAR_EXPRESSION "checker ${checker}: ")
+endforeach()

@@ -1,7 +1,8 @@
 // gfs-sim: runs a whole cluster in one thread and virtual time, with faults from a seed, and checks its behaviour.
 //
-//   gfs-sim --seed N --minutes M [--seeds K] [--jobs J] [--faults all|none|LIST] [--masters N] [--mutant NAME
-//   [--control]] [--probes] [--verbose]
+//   gfs-sim --seed N --minutes M [--seeds K] [--jobs J] [--faults all|none|LIST] [--masters N]
+//           [--keys on|off] [--hardware fast|slow] [--mutant NAME [--control]] [--probes] [--verbose]
+//   gfs-sim --site [--procedures LIST] --seed N --minutes M [the same options, except --faults and --masters]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
 //   gfs-sim --scenario rack|newcomer|drain|gray --seed N [--seeds K]        (--story is the same)
 //   gfs-sim --list-mutants
@@ -25,6 +26,8 @@
 #include "tests/sim/scenarios/liveness.h"
 #include "tests/sim/scenarios/operator_scenarios.h"
 #include "tests/sim/seeds.h"
+#include "tests/sim/site/procedures/catalog.h"
+#include "tests/sim/site/site_run.h"
 
 namespace {
 
@@ -38,6 +41,9 @@ struct Options {
   bool verbose = false;
   bool list_mutants = false;
   bool liveness = false;
+  bool site = false;
+  std::vector<std::string> procedures;
+  std::string keys, hardware;  // empty: the seed chooses
   std::string scenario;
   int servers = 50;
   int masters = 0;  // the seed chooses
@@ -57,7 +63,11 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
     return fmt::format("replay: gfs-sim --liveness --servers {} --seed {} --minutes {}{}\n", options.servers, seed,
                        options.minutes, options.faults.empty() ? "" : " --faults " + options.faults);
   }
-  return fmt::format("replay: gfs-sim --seed {} --minutes {}{}{}{}{}\n", seed, options.minutes,
+  std::string deployment = options.site ? " --site" : "";
+  if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
+  if (!options.keys.empty()) deployment += " --keys " + options.keys;
+  if (!options.hardware.empty()) deployment += " --hardware " + options.hardware;
+  return fmt::format("replay: gfs-sim --seed {} --minutes {}{}{}{}{}{}\n", seed, options.minutes, deployment,
                      options.masters == 0 ? "" : fmt::format(" --masters {}", options.masters),
                      options.faults.empty() ? "" : " --faults " + options.faults,
                      options.mutant.empty() ? "" : " --mutant " + options.mutant, options.control ? " --control" : "");
@@ -77,6 +87,16 @@ gfs::Result<std::set<std::string>> parse_liveness_faults(const std::string& list
   return faults;
 }
 
+// A mutant starts from a cluster without keys on fast hardware, and selects what else it needs.
+gfs::sim::Deployment deployment_of(const Options& options) {
+  gfs::sim::Deployment fixed;
+  if (!options.mutant.empty()) fixed = {.site = false, .keys = false, .slow = false};
+  if (options.site || !options.faults.empty() || options.masters != 0) fixed.site = options.site;
+  if (!options.keys.empty()) fixed.keys = options.keys == "on";
+  if (!options.hardware.empty()) fixed.slow = options.hardware == "slow";
+  return fixed;
+}
+
 gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>& faults, bool exactly,
                              std::uint64_t seed) {
   replay = replay_of(options, seed);
@@ -84,11 +104,13 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   if (!options.scenario.empty()) return gfs::sim::run_scenario(options.scenario, seed, options.seeds.count == 1);
   if (options.liveness) return gfs::sim::run_liveness({options.servers, options.minutes, faults}, seed);
   gfs::sim::Plan plan = gfs::sim::make_plan(seed, options.minutes, faults, exactly, options.mutant, options.masters);
+  gfs::sim::choose_deployment(plan, deployment_of(options));
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
+  if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
   if (options.control) plan.mutant.clear();
   if (options.verbose) fmt::print(stderr, "{}\n", plan.text());
-  gfs::sim::RunResult run = gfs::sim::run(plan);
+  gfs::sim::RunResult run = plan.site ? gfs::sim::run_site(plan) : gfs::sim::run(plan);
   gfs::sim::SeedResult result;
   result.seed = seed;
   result.violations = std::move(run.violations);
@@ -165,6 +187,17 @@ int main(int argc, char** argv) {
                  "all, none, or a comma-separated list; by default each seed chooses (a mutant has its own)");
   app.add_option("--masters", options.masters, "How many masters there are; by default each seed chooses")
       ->check(CLI::Range(1, gfs::sim::kMastersMax));
+  CLI::Option* site = app.add_flag("--site", options.site,
+                                   "Run only the site simulation: three machines, an operator and short-lived clients")
+                          ->excludes("--faults", "--masters");
+  app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
+      ->delimiter(',')
+      ->check(CLI::IsMember(gfs::sim::procedure_names()))
+      ->needs(site);
+  app.add_option("--keys", options.keys, "Whether the cluster has keys; by default each seed chooses")
+      ->check(CLI::IsMember({"on", "off"}));
+  app.add_option("--hardware", options.hardware, "The speed of disks and network; by default each seed chooses")
+      ->check(CLI::IsMember({"fast", "slow"}));
   app.add_option("--mutant", options.mutant, "A deliberate bug to switch on")->check([](const std::string& name) {
     return gfs::sim::find_mutant(name) != nullptr ? "" : name + " is not one of --list-mutants";
   });

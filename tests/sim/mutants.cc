@@ -174,6 +174,27 @@ void sleepy(Plan& plan) {
   plan.down_max = 1500ms;
 }
 
+// The site simulation, with an operator who repeats one procedure.
+void on_site(Plan& plan, const char* procedure) {
+  plan.site = true;
+  plan.procedures = {procedure};
+}
+
+void on_site_with_keys(Plan& plan, const char* procedure) {
+  on_site(plan, procedure);
+  plan.keys = true;
+}
+
+void slow_disks(Plan& plan) {
+  on_site(plan, "power_failure");
+  plan.sync = 500ms;
+}
+
+void long_links(Plan& plan) {
+  on_site(plan, "transfer");
+  plan.round_trip = 600ms;
+}
+
 }  // namespace
 
 const std::vector<Mutant>& mutants() {
@@ -318,6 +339,98 @@ const std::vector<Mutant>& mutants() {
        {"pause"},
        sleepy},
       {"layouts_kept", kClient, "layouts are never refreshed", "I18", kHalves, keeping},
+      {"group_ignores_newer_epoch",
+       kMaster,
+       "superseded masters that form a majority serve again",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "recover_alone"); }},
+      {"recover_alone_unchecked",
+       kMaster,
+       "--recover-alone does not look for a living group",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "recover_beside_group"); }},
+      {"higher_term_is_ahead",
+       kMaster,
+       "a log with a higher term counts as complete",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "disk_image_majority"); }},
+      {"follower_never_reseeded",
+       kMaster,
+       "a follower that went back in time never catches up",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "disk_image"); }},
+      {"no_introductions",
+       kClient,
+       "a key file trusts only the masters that it lists",
+       "-",
+       {},
+       [](Plan& plan) { on_site_with_keys(plan, "replace_master"); }},
+      {"key_watch_first_master",
+       kClient,
+       "keys are fetched from the first master, even if it is dead",
+       "-",
+       {},
+       [](Plan& plan) { on_site_with_keys(plan, "power_failure"); }},
+      {"own_key_list_only",
+       kMaster,
+       "a master that is behind judges others by its outdated key list",
+       "-",
+       {},
+       [](Plan& plan) { on_site_with_keys(plan, "add_master_during_outage"); }},
+      {"removed_master_trusted",
+       kClient,
+       "a client trusts a master whose removal it has seen",
+       "-",
+       {},
+       [](Plan& plan) { on_site_with_keys(plan, "replace_dead_machine"); }},
+      {"new_admin_needs_leader",
+       kMaster,
+       "--new-admin has no effect on a follower",
+       "-",
+       {},
+       [](Plan& plan) { on_site_with_keys(plan, "new_admin"); }},
+      {"join_ends_running_key",
+       kMaster,
+       "a join under the name of a running machine ends its key",
+       "-",
+       {},
+       [](Plan& plan) { on_site_with_keys(plan, "duplicate_name"); }},
+      {"fixed_election_timeout", kMaster, "election timeouts ignore slow syncs", "-", {}, slow_disks},
+      {"answers_only_with_lease", kMaster, "a leader answers only while it has a lease", "-", {}, long_links},
+      {"lagging_follower_is_spare",
+       kMaster,
+       "a follower that cannot keep up counts as a spare",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "full_master_disk"); }},
+      {"unreachable_leader_stays",
+       kMaster,
+       "a leader that only masters can reach keeps leading",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "firewalled_leader"); }},
+      {"masters_ignore_hints",
+       kMaster,
+       "masters look for each other only at their old addresses",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "all_new_addresses"); }},
+      {"forgotten_server_stays",
+       kMaster,
+       "followers keep a server that was forgotten",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "renew_machine"); }},
+      {"client_runs_ahead",
+       kClient,
+       "a client has more changes in flight than the master remembers",
+       "-",
+       {},
+       [](Plan& plan) { on_site(plan, "burst"); }},
   };
   return kMutants;
 }

@@ -16,7 +16,7 @@ struct Mutant {
   std::string name;
   std::string part;  // master, chunkserver or client
   std::string breaks;
-  std::string failure;            // its code in the failure catalogue
+  std::string failure;            // its code in the failure catalogue, or "-"
   std::set<std::string> faults;   // those that trigger it soonest; --faults overrides them
   void (*tune)(Plan&) = nullptr;  // changes the seed's settings to those that trigger it soonest
 };

@@ -109,6 +109,25 @@ Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults,
   return plan;
 }
 
+void choose_deployment(Plan& plan, const Deployment& fixed) {
+  Random random(plan.seed ^ 0x51de5eed0badcafe);
+  plan.site = fixed.site.value_or(random.below(5) < 2);
+  plan.keys = fixed.keys.value_or(random.chance(plan.site ? 0.85 : 0.6));
+  plan.limited_client = random.chance(0.5) && plan.keys;
+  if (!fixed.slow.value_or(random.chance(plan.site ? 0.4 : 0.25))) return;
+  const auto up_to = [&random](Duration most) {
+    const auto count = static_cast<double>(most.count());
+    return random.below(3) == 0 ? most : Duration(static_cast<Duration::rep>(between_log(random, count / 25, count)));
+  };
+  const std::uint64_t slow_parts = random.below(3);
+  if (slow_parts != 0) plan.sync = up_to(500ms);
+  if (slow_parts != 1) plan.round_trip = up_to(600ms);
+  // The shorter times that a seed can choose are below the defaults, and are meant for fast hardware.
+  plan.lease = 60s;
+  plan.heartbeat = plan.data_wait = 1s;
+  plan.deadline = 30s;
+}
+
 Result<std::set<std::string>> parse_faults(const std::string& text) {
   if (text == "all") return kFaultClasses;
   std::set<std::string> out;
@@ -125,6 +144,9 @@ Result<std::set<std::string>> parse_faults(const std::string& text) {
 }
 
 std::string Plan::text() const {
+  const std::string deployment =
+      fmt::format("{}, syncs {} ms, round trips {} ms", keys ? "keys" : "no keys", to_ms(sync), to_ms(round_trip));
+  if (site) return fmt::format("seed {}: site, {}{}", seed, deployment, mutant.empty() ? "" : "; mutant " + mutant);
   std::string out = fmt::format(
       "seed {}: faults [{}] every {:.1f} s down {:.1f} s loss {:.4f} repeat {:.4f} late {:.5f}/{:.4f} slow {:.3f} "
       "delay "
@@ -151,6 +173,7 @@ std::string Plan::text() const {
       log_segment, journal_segment, window, fragment, staging_max, to_ms(data_wait), to_seconds(lease),
       to_ms(heartbeat), to_seconds(layout_age), cut_max, lone, to_seconds(collect_after), to_seconds(quarantine_time));
   out += fmt::format("; {} masters{}", masters, masters > 1 && one_address ? ", one address" : "");
+  out += "; " + deployment + (limited_client ? ", one restricted key" : "");
   if (!mutant.empty()) out += "; mutant " + mutant;
   return out;
 }

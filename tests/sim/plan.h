@@ -42,6 +42,12 @@ inline constexpr int kMastersMax = 3;
 
 struct Plan {
   std::uint64_t seed = 0;
+  bool site = false;                 // the site simulation runs (site/site_run.h), and ignores faults and workload
+  std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
+  bool keys = false;
+  bool limited_client = false;  // the key of the last client is restricted to the directory of the data files
+  Duration sync{};              // the longest sync on slow disks; 0: the disks are fast
+  Duration round_trip{};        // the longest round trip on a slow network; 0: the network is fast
   int masters = 1;
   bool one_address = false;  // clients and chunkservers are told the first master only
   int chunkservers = kChunkservers;
@@ -113,6 +119,12 @@ inline Duration staleness(const Plan& plan) { return plan.layout_age + 5s; }
 // `faults`: the classes to choose from; with `exactly` all of them are on. `masters`: 0 lets the seed choose.
 Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults, bool exactly, std::string mutant,
                int masters = 0);
+// The parts of a deployment that options can fix. The seed chooses those that are empty.
+struct Deployment {
+  std::optional<bool> site, keys, slow;
+};
+// Chooses between the two simulations, keys and hardware. Without it, a plan has no keys and fast hardware.
+void choose_deployment(Plan& plan, const Deployment& fixed);
 // Parses "all", "none" or a comma-separated list.
 Result<std::set<std::string>> parse_faults(const std::string& text);
 

@@ -20,8 +20,10 @@
 #include "tests/sim/checkers/serials.h"
 #include "tests/sim/cluster/cluster.h"
 #include "tests/sim/cluster/group_operator.h"
+#include "tests/sim/cluster/hardware.h"
 #include "tests/sim/cluster/master_log.h"
 #include "tests/sim/faults/nemesis.h"
+#include "tests/sim/keys/invitations.h"
 #include "tests/sim/workload/client.h"
 #include "tests/sim/workload/trash_work.h"
 #include "tests/sim/workload/watchers.h"
@@ -38,10 +40,13 @@ class Verifier {
         cluster_(cluster),
         node_(world),
         random_(shared.plan.seed + 0x7e57),
+        keys_(load_keyring(cluster.admin_key())),
         bus_(network, node_, "verifier"),
-        filesystem_(node_, random_, bus_, patient(shared.plan)),
+        filesystem_(node_, random_, bus_, with_keys(patient(shared.plan), bus_, keys_)),
         direct_bus_(network, node_, "verifier"),
-        direct_(node_, random_, direct_bus_, {.role = bus::kClient, .program = "gfs-sim"}) {}
+        direct_(node_, random_, direct_bus_, {.role = bus::kClient, .program = "gfs-sim"}) {
+    if (keys_) direct_bus_.use_keys(*keys_);
+  }
 
   static client::Settings patient(const Plan& plan) {
     client::Settings settings = client_settings(plan);
@@ -163,36 +168,58 @@ class Verifier {
   const Cluster& cluster_;
   NodeExecutor node_;
   Random random_;
+  std::shared_ptr<bus::Keyring> keys_;
   bus::SimBus bus_;
   client::Filesystem filesystem_;
   bus::SimBus direct_bus_;
   bus::Endpoint direct_;
 };
 
-// Creates the files of the workload before any fault.
+// Creates the files of the workload and the keys of the clients, before any fault.
 class Preparer {
  public:
-  Preparer(SimExecutor& world, bus::SimNetwork& network, Shared& shared)
+  Preparer(SimExecutor& world, bus::SimNetwork& network, Shared& shared, const ClientKey& admin)
       : world_(world),
+        network_(network),
         shared_(shared),
-        node_(world),
-        random_(shared.plan.seed + 0x9e9a),
-        bus_(network, node_, "preparer"),
-        filesystem_(node_, random_, bus_, client_settings(shared.plan)) {}
+        process_(world, network, "preparer", shared.plan.seed + 0x9e9a, client_settings(shared.plan), admin) {}
 
   Task<> run() {
-    co_await prepare_files(world_, shared_, filesystem_);
-    co_await throw_away(filesystem_);
+    co_await prepare_files(world_, shared_, process_.filesystem);
+    co_await throw_away(process_.filesystem);
+    if (!shared_.plan.keys) co_return;
+    for (int i = 0; i < kClients; ++i) {
+      Invitation invitation{fmt::format("client{}", i), bus::kClient, is_limited(shared_.plan, i) ? "/data" : ""};
+      shared_.client_keys[i] = co_await issue(std::move(invitation));
+    }
+    Invitation invitation{"watchers", bus::kReader};
+    watcher_key_ = co_await issue(std::move(invitation));
   }
+  const ClientKey& watcher_key() const { return watcher_key_; }
 
  private:
+  Task<bus::KeyFile> issue(Invitation invitation) {
+    Random& random = process_.random;
+    const bus::Token token = co_await invite(process_.filesystem, random, invitation);
+    bus::KeyFile key =
+        co_await redeem(network_, process_.node, random, "preparer", token, key_pair(random), invitation.role);
+    // Half of the files look as if they had been issued before the other masters joined.
+    if (shared_.plan.one_address || random.chance(0.5)) {
+      std::erase_if(key.masters, [](const bus::KnownMaster& one) { return one.address != master_address(0); });
+      key.version = {};
+    }
+    co_return key;
+  }
+
   SimExecutor& world_;
+  bus::SimNetwork& network_;
   Shared& shared_;
-  NodeExecutor node_;
-  Random random_;
-  bus::SimBus bus_;
-  client::Filesystem filesystem_;
+  ClientProcess process_;
+  ClientKey watcher_key_;
 };
+
+// The time for servers to register, and for earlier operations to end.
+Duration recovery_time(const Plan& plan) { return allow_for(plan, kRecovery, 300); }
 
 // The whole site loses power once more, and one server does not come back for a while. The others have everything that
 // was written some time before, and know it.
@@ -215,7 +242,7 @@ void black_out(SimExecutor& world, bus::SimNetwork& network, Cluster& cluster, S
   const Result<> read = world.run(verifier.read_until(world.now() + kReadable), kPatience);
   if (!read) shared.history.found("liveness", "reading after a power cut: " + read.error().text());
   cluster.start_chunkserver(missing);
-  if (!world.run_until([&] { return cluster.whole(); }, kRecovery))
+  if (!world.run_until([&] { return cluster.whole(); }, recovery_time(shared.plan)))
     shared.history.found("liveness", "the cluster is not whole after a power cut");
 }
 
@@ -242,6 +269,7 @@ RunResult run(const Plan& plan) {
   const ScopedMutant bug(plan.mutant);
   SimExecutor world;
   bus::SimNetwork network(world, plan.seed * 31 + 17);
+  network.set_faults(healthy_network(plan));
   Shared shared(plan);
   SerialChecker serials(shared.history);
   PrimaryChecker primaries(shared.history);
@@ -262,38 +290,42 @@ RunResult run(const Plan& plan) {
   Workload workload(world, network, shared);
   Watchers watchers(world, network, plan);
   std::optional<GroupOperator> people;
-  if (plan.masters > 1) people.emplace(world, network, cluster, plan);
   TermChecker terms(shared.history);
   cluster.on_lead = [&](const std::string& machine, std::uint64_t term) { terms.leads(machine, term); };
-  Nemesis nemesis(world, network, cluster, people ? &*people : nullptr, workload, shared);
-  const auto group_is_whole = [&] { return !people || world.run(people->until_whole(), kRecovery).has_value(); };
+  const auto group_is_whole = [&] {
+    return !people || world.run(people->until_whole(), recovery_time(shared.plan)).has_value();
+  };
 
   for (int i = 0; i < plan.masters; ++i) cluster.start_master(i);
   for (int i = 0; i < kChunkservers; ++i) cluster.start_chunkserver(i);
-  if (!world.run_until([&] { return cluster.whole(); }, kRecovery) || !group_is_whole())
-    shared.history.found("liveness", "the cluster does not start");
+  const bool started = world.run_until([&] { return cluster.whole(); }, recovery_time(plan));
+  if (plan.masters > 1) people.emplace(world, network, cluster, plan);
+  if (!started || !group_is_whole()) shared.history.found("liveness", "the cluster does not start");
+  Nemesis nemesis(world, network, cluster, people ? &*people : nullptr, workload, shared);
+  ClientKey watcher_key;
   {
-    Preparer preparer(world, network, shared);
-    Result<> prepared = world.run(preparer.run(), kRecovery);
+    Preparer preparer(world, network, shared, cluster.admin_key());
+    Result<> prepared = world.run(preparer.run(), recovery_time(shared.plan));
     if (!prepared)
       shared.history.found("liveness", "nothing can be written before any fault: " + prepared.error().text());
+    watcher_key = preparer.watcher_key();
   }
   for (int i = 0; i < kClients; ++i) workload.start_client(i);
-  watchers.start();
+  watchers.start(watcher_key);
   nemesis.start();
   world.run_for(plan.faulty);
 
   nemesis.calm();
   world.run_for(5s);
   workload.stop();
-  if (!world.run_until([&] { return workload.done() && cluster.whole(); }, kRecovery)) {
+  if (!world.run_until([&] { return workload.done() && cluster.whole(); }, recovery_time(shared.plan))) {
     shared.history.found(
         "liveness", "after the calm:" + workload.under_way() + (cluster.whole() ? "" : " the cluster is not whole"));
   }
   if (!group_is_whole()) shared.history.found("liveness", "the group of masters is not whole after the calm");
   const std::uint64_t reached = committed_index(cluster.master_logs());
   watchers.stop();
-  if (!world.run_until([&] { return watchers.done(); }, kRecovery))
+  if (!world.run_until([&] { return watchers.done(); }, recovery_time(shared.plan)))
     shared.history.found("liveness", "a subscriber does not reach the end of the event log:" + watchers.under_way());
   if (plan.has("power_all") && shared.history.violations.empty()) black_out(world, network, cluster, shared);
   for (const std::string& what : cluster.broken()) shared.history.found("recovery", what);

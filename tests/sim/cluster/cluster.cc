@@ -8,6 +8,8 @@
 #include "base/encoding/crc32c.h"
 #include "bus/listen_address.h"
 #include "gossip/gossip_service.h"
+#include "tests/sim/cluster/hardware.h"
+#include "tests/sim/keys/invitations.h"
 
 namespace gfs::sim {
 
@@ -33,6 +35,13 @@ std::vector<bus::Address> known_masters(const Plan& plan) {
   return all;
 }
 
+client::Settings operator_settings(const Plan& plan) {
+  client::Settings settings;
+  for (int i = 0; i < plan.masters; ++i) settings.master += (i == 0 ? "" : ",") + master_address(i);
+  settings.deadline = allow_for(plan, 5s, 20);
+  return settings;
+}
+
 // One life of a process. Members are destroyed from the last to the first.
 struct Cluster::Life {
   Life(SimExecutor& world, bus::SimNetwork& network, const Machine& machine, std::uint64_t seed)
@@ -44,8 +53,15 @@ struct Cluster::Life {
     start_clock(node, machine.clock);
   }
 
+  void use_key(bus::KeyFile file, KeyFiles& files) {
+    keys.emplace(std::move(file), files);
+    keys->secure(bus);
+    keys->secure(gossip);
+  }
+
   NodeExecutor node;
   Random random;
+  std::optional<NodeKeys> keys;
   std::unique_ptr<Disk> disk;
   bus::SimBus bus;
   bus::SimBus gossip;
@@ -68,6 +84,7 @@ Cluster::Cluster(SimExecutor& world, bus::SimNetwork& network, const Plan& plan)
     machine.host = "cs" + std::to_string(i);
     machine.clock = clock_of(plan, machine.host);
     machine.disk = std::make_unique<SimDisk>(world, plan.seed * 1000003 + 2 + static_cast<std::uint64_t>(i));
+    machine.disk->set_faults(healthy_disk(plan));
     if (plan.disk_capacity > 0) machine.disk->set_capacity(plan.disk_capacity);
     servers_.push_back(std::move(machine));
   }
@@ -80,7 +97,7 @@ Cluster::~Cluster() {
 
 void Cluster::give_disk(Machine& machine, std::uint64_t seed) {
   machine.disk = std::make_unique<SimDisk>(world_, plan_.seed * 1000003 + seed);
-  machine.disk->set_faults({.latency_max = plan_.master_disk});
+  machine.disk->set_faults({.latency_max = plan_.master_disk, .sync_max = plan_.sync});
   machine.log = std::make_unique<KeptLog>(*machine.disk);
   ++machine.disks;
 }
@@ -111,11 +128,41 @@ void Cluster::ended(int number, std::uint64_t life, const Error& error) {
   });
 }
 
-void Cluster::start_master(int number) {
-  Machine& machine = masters_[number];
-  if (machine.life || machine.lost) return;
+void Cluster::launch(Machine& machine, bus::Role role, std::function<void()> run) {
   ++machine.lives;
   machine.life = std::make_unique<Life>(world_, network_, machine, seed_of(machine));
+  const bool founder = &machine == masters_.data() && machine.disks == 1;
+  if (!plan_.keys || founder || machine.keys.own) return run();
+  machine.life->tasks.spawn(get_key(machine, role), [run = std::move(run)](Result<>) { run(); });
+}
+
+Task<> Cluster::get_key(Machine& machine, bus::Role role) {
+  Life& life = *machine.life;
+  if (!machine.keys.next) machine.keys.next = key_pair(life.random);
+  while (!machine.keys.own) {
+    co_await life.node.sleep(100ms);
+    if (admin_key_ && !machine.token) {
+      ClientProcess admin(world_, network_, "operator", life.random.next(), operator_settings(plan_), admin_key_);
+      Invitation invitation{fmt::format("{}-{}", machine.host, machine.disks), role};
+      Result<bus::Token> token = co_await admin.run(invite(admin.filesystem, admin.random, invitation)).outcome();
+      if (token) machine.token = std::move(*token);
+      co_await life.node.sleep(Duration::zero());  // the node may be paused, unlike the operator
+    }
+    if (!machine.token) continue;
+    Result<bus::KeyFile> key =
+        co_await redeem(network_, life.node, life.random, machine.host, *machine.token, *machine.keys.next, role)
+            .outcome();
+    if (key) machine.keys.own = std::move(*key);
+  }
+}
+
+void Cluster::start_master(int number) {
+  Machine& machine = masters_[number];
+  if (!machine.life && !machine.lost) launch(machine, bus::kMaster, [this, number] { run_master(number); });
+}
+
+void Cluster::run_master(int number) {
+  Machine& machine = masters_[number];
   Life& life = *machine.life;
   master::Settings settings;
   settings.listen.control = master_address(number);
@@ -124,6 +171,11 @@ void Cluster::start_master(int number) {
   // An earlier life may have written the identity and died before start() returned.
   settings.format = founder && !formatted_ && !machine.disk->read_now("identity");
   if (!founder) settings.join = master_address(leader() >= 0 ? leader() : number == 0 ? 1 : 0);
+  if (plan_.keys) {
+    life.use_key(settings.format ? create_first_keys(machine.keys, life.random, settings) : *machine.keys.own,
+                 machine.keys);
+    life.keys->configure(settings);
+  }
   settings.log_segment = plan_.log_segment;
   settings.checkpoint_after = plan_.checkpoint_after;
   settings.trash = plan_.trash;
@@ -152,7 +204,10 @@ void Cluster::start_master(int number) {
       std::make_unique<master::Master>(life.node, life.random, life.bus, *life.disk, std::move(settings), &life.gossip);
   life.tasks.spawn(life.master->start(),
                    [this, founder, number, of = machine.lives, life = name_of_life(machine)](Result<> result) {
-                     if (result && founder) formatted_ = true;
+                     if (result && founder) {
+                       formatted_ = true;
+                       admin_key_ = masters_[0].keys.admin;
+                     }
                      if (result) masters_[number].damaged = false;
                      if (masters_[number].damaged && result.error().code == Code::corrupt)
                        return start_again(number, of);
@@ -170,12 +225,19 @@ void Cluster::start_again(int master, std::uint64_t life) {
 
 void Cluster::start_chunkserver(int number) {
   Machine& machine = servers_[number];
-  if (machine.life) return;
-  ++machine.lives;
-  machine.life = std::make_unique<Life>(world_, network_, machine, seed_of(machine));
+  if (!machine.life) launch(machine, bus::kChunkserver, [this, number] { run_chunkserver(number); });
+}
+
+void Cluster::run_chunkserver(int number) {
+  Machine& machine = servers_[number];
   Life& life = *machine.life;
   chunkserver::Settings settings;
   settings.masters = known_masters(plan_);
+  if (plan_.keys) {
+    life.use_key(*machine.keys.own, machine.keys);
+    settings.keys = &life.keys->keyring();
+    settings.keep_key = life.keys->keep();
+  }
   const std::string& host = listen_host.empty() ? machine.host : listen_host;
   settings.listen.control = "tcp://" + host + ":7510";
   settings.listen.data = "tcp://" + host + ":7511";
@@ -231,14 +293,18 @@ void Cluster::lose_master(int number) {
   kill(machine);
   lost_.emplace_back(std::move(machine.disk), std::move(machine.log));
   give_disk(machine, 20'000 + lost_.size());
+  machine.keys = {};
+  machine.token.reset();
   machine.lost = true;
 }
 
 void Cluster::damage_master(int number) {
   Machine& machine = masters_[number];
   const SimPlatter::Image image = machine.disk->image();
+  const KeyFiles keys = machine.keys;
   lose_master(number);
   machine.disk->restore(image);
+  machine.keys = keys;
   std::string longest;
   std::size_t size = 0;
   for (const std::string& path : machine.disk->files()) {
@@ -304,7 +370,7 @@ bus::BusCounters Cluster::gossip_counters(int chunkserver) const {
 
 bool Cluster::registered(int number) const {
   const Machine& machine = servers_[number];
-  return machine.life && machine.life->server->registered();
+  return machine.life && machine.life->server && machine.life->server->registered();
 }
 
 int Cluster::registered() const {
@@ -320,7 +386,7 @@ int Cluster::leader() const {
 }
 
 bool Cluster::whole() const {
-  const bool all = std::ranges::all_of(masters_, [](const Machine& one) { return one.life != nullptr; });
+  const bool all = std::ranges::all_of(masters_, [](const Machine& one) { return one.life && one.life->master; });
   return all && (plan_.masters == 1 || leader() >= 0) && registered() == plan_.chunkservers;
 }
 

@@ -2,6 +2,8 @@
 // Processes die and restart on the same disks, when the caller says so. Like the daemons, each process has a second bus
 // for gossip; faults of a machine hit both.
 //
+// With Plan::keys, the first master creates the keys of the cluster, and every other node joins with a token.
+//
 // Every node object is destroyed before the world. One thread.
 #pragma once
 
@@ -21,6 +23,8 @@
 #include "master/master.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/master_log.h"
+#include "tests/sim/keys/client_process.h"
+#include "tests/sim/keys/node_keys.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {
@@ -31,6 +35,8 @@ std::string master_host(int number);
 bus::Address master_address(int number);
 // What clients and chunkservers are told: all of them or one, by the plan.
 std::vector<bus::Address> known_masters(const Plan& plan);
+// The settings of a client that is given the addresses of all masters.
+client::Settings operator_settings(const Plan& plan);
 
 class Cluster {
  public:
@@ -86,6 +92,9 @@ class Cluster {
   // Failed starts, and processes that ended by themselves. No injected fault explains them.
   const std::vector<std::string>& broken() const { return broken_; }
 
+  // The first admin key, which lists only the first master. It exists once that master has been formatted.
+  const ClientKey& admin_key() const { return admin_key_; }
+
   SimDisk& disk(int chunkserver) { return *servers_[chunkserver].disk; }
   MasterLogs master_logs() const;
   // The chunkserver must run.
@@ -110,6 +119,8 @@ class Cluster {
     MachineClock clock;
     std::uint64_t lives = 0;
     std::unique_ptr<Life> life;
+    KeyFiles keys;
+    std::optional<bus::Token> token;
     // Of masters.
     std::size_t disks = 0;  // that it has had
     std::unique_ptr<KeptLog> log;
@@ -117,6 +128,11 @@ class Cluster {
     bool damaged = false;  // its log, and nobody could replace it yet
   };
 
+  // Starts the process once it has a key. A node without a key is invited and joins first.
+  void launch(Machine& machine, bus::Role role, std::function<void()> run);
+  Task<> get_key(Machine& machine, bus::Role role);
+  void run_master(int number);
+  void run_chunkserver(int number);
   Machine* find(const std::string& host);
   void kill(Machine& machine);
   static std::string name_of_life(const Machine& machine);
@@ -132,6 +148,7 @@ class Cluster {
   bus::SimNetwork& network_;
   const Plan& plan_;
   bool formatted_ = false;
+  ClientKey admin_key_;
   std::vector<std::string> broken_;
   std::vector<Machine> masters_;
   std::vector<std::pair<std::unique_ptr<SimDisk>, std::unique_ptr<KeptLog>>> lost_;

@@ -3,21 +3,15 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim {
 
 namespace {
 
 constexpr Duration kLook = 200ms;
-constexpr std::int64_t kHeardMs = 1000;
+constexpr Duration kHeard = 1s;
 constexpr std::uint64_t kLagMax = 100;  // there are always new entries
-
-client::Settings settings_of(const Plan& plan) {
-  client::Settings settings;
-  for (int i = 0; i < plan.masters; ++i) settings.master += (i == 0 ? "" : ",") + master_address(i);
-  settings.deadline = 5s;
-  return settings;
-}
 
 }  // namespace
 
@@ -26,15 +20,17 @@ GroupOperator::GroupOperator(SimExecutor& world, bus::SimNetwork& network, Clust
       plan_(plan),
       node_(world),
       random_(plan.seed + 0x09e7a702),
+      keys_(load_keyring(cluster.admin_key())),
       bus_(network, node_, "operator"),
-      filesystem_(node_, random_, bus_, settings_of(plan)) {}
+      filesystem_(node_, random_, bus_, with_keys(operator_settings(plan), bus_, keys_)) {}
 
 Task<bool> GroupOperator::is_whole() {
   const Result<bus::ListMasters::Reply> group = co_await filesystem_.masters().outcome();
+  const std::int64_t heard_max = to_ms(allow_for(plan_, kHeard, 2));
   co_return group && group->masters.size() == static_cast<std::size_t>(plan_.masters) &&
-      std::ranges::all_of(group->masters, [](const bus::ListMasters::Master& one) {
+      std::ranges::all_of(group->masters, [heard_max](const bus::ListMasters::Master& one) {
         return one.role == "leader" ||
-               (one.role == "follower" && one.heard_ms >= 0 && one.heard_ms < kHeardMs && one.lag <= kLagMax);
+               (one.role == "follower" && one.heard_ms >= 0 && one.heard_ms < heard_max && one.lag <= kLagMax);
       });
 }
 

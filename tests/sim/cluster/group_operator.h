@@ -16,6 +16,7 @@ namespace gfs::sim {
 
 class GroupOperator {
  public:
+  // In a cluster with keys, the first master must have been formatted.
   GroupOperator(SimExecutor& world, bus::SimNetwork& network, Cluster& cluster, const Plan& plan);
 
   // The master's disk breaks, unless another one is being replaced, or one of the masters does not vote yet or lags
@@ -34,6 +35,7 @@ class GroupOperator {
   const Plan& plan_;
   NodeExecutor node_;
   Random random_;
+  std::shared_ptr<bus::Keyring> keys_;
   bus::SimBus bus_;
   client::Filesystem filesystem_;
   bool replacing_ = false;

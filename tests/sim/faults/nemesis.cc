@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim {
 
@@ -39,8 +40,8 @@ Nemesis::Nemesis(SimExecutor& world, bus::SimNetwork& network, Cluster& cluster,
 }
 
 void Nemesis::start() {
-  bus::SimNetwork::Faults faults;
-  faults.delay_max = plan_.delay_max;
+  bus::SimNetwork::Faults faults = healthy_network(plan_);
+  faults.delay_max = plan_.round_trip / 2 + plan_.delay_max;
   faults.slow = plan_.slow;
   faults.loss = plan_.loss;
   faults.repeat = plan_.repeat;
@@ -56,7 +57,7 @@ void Nemesis::start() {
 
 void Nemesis::calm() {
   calm_ = true;
-  network_.set_faults({});
+  network_.set_faults(healthy_network(plan_));
   network_.set_message_faults({});
   network_.clear_faults();
   for (const std::string& host : hosts()) {
@@ -65,7 +66,7 @@ void Nemesis::calm() {
   }
   for (int i = 0; i < plan_.masters; ++i) cluster_.start_master(i);
   for (int i = 0; i < kChunkservers; ++i) {
-    cluster_.disk(i).set_faults({});
+    cluster_.disk(i).set_faults(healthy_disk(plan_));
     cluster_.start_chunkserver(i);
   }
   for (int i = 0; i < kClients; ++i) workload_.start_client(i);
@@ -304,14 +305,14 @@ void Nemesis::damage_disk() {
   std::vector<std::string> data = disk.files();
   std::erase_if(data, [](const std::string& path) { return !path.ends_with(".data"); });
   if (random_.chance(0.5) || data.empty()) {
-    SimDisk::Faults faults;
+    SimDisk::Faults faults = healthy_disk(plan_);
     if (random_.chance(0.5)) {
       faults.read_error = 0.05;
     } else {
       faults.sync_error = 0.05;
     }
     disk.set_faults(faults);
-    later([&disk] { disk.set_faults({}); });
+    later([this, &disk] { disk.set_faults(healthy_disk(plan_)); });
     return;
   }
   const std::string path = random_.pick(data);

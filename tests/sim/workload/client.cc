@@ -37,11 +37,13 @@ Client::Client(SimExecutor& world, bus::SimNetwork& network, Shared& shared, int
     : world_(world),
       shared_(shared),
       life_(++shared.lives),
+      limited_(is_limited(shared.plan, number)),
       node_(world, clock.up),
       choices_(seed),
       random_(seed ^ 0xabcdef1234567),
+      keys_(load_keyring(shared.client_keys[number])),
       bus_(network, node_, "client" + std::to_string(number)),
-      filesystem_(node_, random_, bus_, client_settings(shared.plan)),
+      filesystem_(node_, random_, bus_, with_keys(client_settings(shared.plan), bus_, keys_)),
       append_work_(world, shared, number, choices_, filesystem_),
       truncate_work_(world, shared, choices_, filesystem_),
       snapshot_work_(world, shared, choices_, filesystem_),
@@ -99,6 +101,7 @@ Task<> Client::run() {
 Task<> Client::prepare() {
   doing_ = "preparing";
   co_await filesystem_.make_directory("/data", true);
+  if (limited_) co_return;
   for (std::size_t group = 0; group < shared_.plan.groups + shared_.plan.shared_groups; ++group) {
     co_await filesystem_.make_directory("/g" + std::to_string(group), true);
   }
@@ -106,8 +109,10 @@ Task<> Client::prepare() {
 
 Task<> Client::one() {
   const Plan& plan = shared_.plan;
-  std::uint64_t at = choices_.below(plan.names + plan.writes + plan.appends + plan.reads + plan.kept + plan.records +
-                                    plan.scans + plan.truncates + plan.snapshots + plan.packs);
+  const std::uint32_t on_data_files = plan.writes + plan.appends + plan.reads + plan.kept;
+  std::uint64_t at = limited_ ? plan.names + choices_.below(on_data_files)
+                              : choices_.below(plan.names + on_data_files + plan.records + plan.scans + plan.truncates +
+                                               plan.snapshots + plan.packs);
   auto is = [&at, this](std::uint32_t weight, const char* name) {
     if (at >= weight) {
       at -= weight;

@@ -56,9 +56,11 @@ class Client {
   SimExecutor& world_;
   Shared& shared_;
   const std::uint64_t life_;  // unique among the lives of all clients
+  const bool limited_;
   NodeExecutor node_;
   Random choices_;
   Random random_;
+  std::shared_ptr<bus::Keyring> keys_;
   bus::SimBus bus_;
   client::Filesystem filesystem_;
   bool finished_ = false;

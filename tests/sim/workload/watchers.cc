@@ -49,15 +49,8 @@ std::vector<bus::Event> events_of_log(const MasterLogs& logs, std::uint64_t chun
 
 }  // namespace
 
-struct Watchers::Life {
-  Life(SimExecutor& world, bus::SimNetwork& network, const Plan& plan, const std::string& host, std::uint64_t seed)
-      : node(world), random(seed), bus(network, node, host), filesystem(node, random, bus, client_settings(plan)) {
-    start_clock(node, clock_of(plan, host));
-  }
-  NodeExecutor node;
-  Random random;
-  bus::SimBus bus;
-  client::Filesystem filesystem;
+struct Watchers::Life : ClientProcess {
+  using ClientProcess::ClientProcess;
   TaskGroup tasks;
 };
 
@@ -75,13 +68,15 @@ Watchers::Watchers(SimExecutor& world, bus::SimNetwork& network, const Plan& pla
 
 Watchers::~Watchers() = default;
 
-void Watchers::start() {
+void Watchers::start(ClientKey key) {
+  key_ = std::move(key);
   for (Watcher& watcher : watchers_) begin(watcher);
 }
 
 void Watchers::begin(Watcher& watcher) {
   const std::uint64_t seed = plan_.seed * 6151 + ++watcher.lives * 1299721;
-  watcher.life = std::make_unique<Life>(world_, network_, plan_, watcher.host, seed);
+  watcher.life = std::make_unique<Life>(world_, network_, watcher.host, seed, client_settings(plan_), key_);
+  start_clock(watcher.life->node, clock_of(plan_, watcher.host));
   watcher.life->tasks.spawn(watch(watcher), [&watcher](Result<> ended) {
     if (!ended) watcher.wrong = "it got the error " + ended.error().text();
     watcher.finished = true;

@@ -13,6 +13,7 @@
 #include "client_cli/client/subscriber.h"
 #include "tests/sim/cluster/master_log.h"
 #include "tests/sim/history/history.h"
+#include "tests/sim/keys/client_process.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {
@@ -22,7 +23,7 @@ class Watchers {
   Watchers(SimExecutor& world, bus::SimNetwork& network, const Plan& plan);
   ~Watchers();
 
-  void start();
+  void start(ClientKey key);
   // Each watcher reads on until there are no new events.
   void stop() { stopping_ = true; }
   bool done() const;
@@ -52,6 +53,7 @@ class Watchers {
   SimExecutor& world_;
   bus::SimNetwork& network_;
   const Plan& plan_;
+  ClientKey key_;
   Random random_;
   bool stopping_ = false;
   std::vector<Watcher> watchers_;

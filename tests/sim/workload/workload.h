@@ -9,6 +9,7 @@
 // One thread.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -24,11 +25,15 @@
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/history/append_history.h"
 #include "tests/sim/history/history.h"
+#include "tests/sim/keys/client_process.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {
 
 inline constexpr int kClients = 3;
+
+// Whether the key of this client is restricted to the directory of the data files.
+inline bool is_limited(const Plan& plan, int client) { return plan.limited_client && client == kClients - 1; }
 
 // A client's state for one append file. It survives the client's crashes.
 struct Writer {
@@ -59,6 +64,7 @@ struct Shared {
   }
 
   const Plan& plan;
+  std::array<ClientKey, kClients> client_keys;
   History history;
   AppendHistory appends;
   NameChecker names;

@@ -1,0 +1,240 @@
+#include "tests/sim/site/daemon.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/encoding/crc32c.h"
+#include "bus/listen_address.h"
+#include "chunkserver/chunkserver.h"
+#include "gossip/gossip_service.h"
+#include "master/recovery/backup_file.h"
+#include "tests/sim/cluster/clocks.h"
+#include "tests/sim/cluster/hardware.h"
+#include "tests/sim/keys/invitations.h"
+#include "tests/sim/site/site.h"
+
+namespace gfs::sim {
+
+namespace {
+
+constexpr std::uint64_t kSiteChunkSize = 1 << 20;
+constexpr Duration kRestartAfter = 3s, kStopTimeout = 30s;
+
+}  // namespace
+
+// Members are destroyed from the last to the first.
+struct Daemon::Process {
+  Process(Site& site, SimDisk& platter, const std::string& host, std::uint64_t seed)
+      : node(site.world(), clock_of(site.plan(), host).up),
+        random(seed),
+        disk(platter.mount(node)),
+        bus(site.network(), node, host),
+        gossip(site.network(), node, host, gossip::bus_limits()) {}
+
+  void use_key(bus::KeyFile file, KeyFiles& files) {
+    keys.emplace(std::move(file), files);
+    keys->secure(bus);
+    keys->secure(gossip);
+  }
+
+  NodeExecutor node;
+  Random random;
+  std::optional<NodeKeys> keys;
+  std::unique_ptr<Disk> disk;
+  bus::SimBus bus;
+  bus::SimBus gossip;
+  Promise<Error> died;
+  std::unique_ptr<master::Master> master;
+  std::unique_ptr<chunkserver::ChunkServer> server;
+  bool started = false, stopped = false;
+  TaskGroup tasks;
+};
+
+Daemon::Daemon(Site& site, Machine& machine, bus::Role role, std::string name)
+    : site_(site),
+      machine_(machine),
+      role_(role),
+      name_(std::move(name)),
+      random_(site.plan().seed * 1000003 + crc32c(name_)),
+      disk_(site.world(), random_.next()) {
+  disk_.set_faults(healthy_disk(site.plan()));
+}
+
+Daemon::~Daemon() = default;
+
+void Daemon::start(StartFlags flags) {
+  enabled_ = true;
+  exit_error_.reset();
+  if (machine_.powered && !process_) launch(std::move(flags));
+}
+
+void Daemon::kill() {
+  enabled_ = false;
+  if (machine_.powered) end_process();
+}
+
+Task<> Daemon::stop() {
+  enabled_ = false;
+  if (up()) {
+    site_.note("stop " + name_);
+    Process& process = *process_;
+    process.started = false;
+    process.tasks.spawn(is_master() ? process.master->stop() : process.server->stop(),
+                        [&process](const Result<>&) { process.stopped = true; });
+    const Instant end = site_.now() + kStopTimeout;
+    while (process_ && !process_->stopped && site_.now() < end) co_await site_.world().sleep(10ms);
+  }
+  kill();
+}
+
+void Daemon::crash() {
+  if (!machine_.powered || !process_) return;
+  end_process();
+  restart_after(random_.jitter(kRestartAfter));
+}
+
+void Daemon::stall(Duration time) {
+  if (!up()) return;
+  site_.disturb("stall " + name_);
+  process_->node.pause();
+  site_.network().pause(host());
+  site_.world().after(time, [this, changes = changes_] {
+    if (changes != changes_) return;
+    site_.network().resume(host());
+    process_->node.resume();
+  });
+}
+
+void Daemon::lose_power() {
+  ++changes_;
+  if (process_) process_->node.pause();
+}
+
+void Daemon::regain_power() {
+  end_process();
+  disk_.power_cut();
+  if (enabled_) restart_after(random_.jitter(1s));
+}
+
+bool Daemon::up() const { return machine_.powered && process_ && process_->started; }
+
+bool Daemon::leads() const { return up() && is_master() && process_->master->leads(); }
+
+bus::Address Daemon::address() const { return machine_.address(role_); }
+
+std::string Daemon::host() const { return machine_.host(role_); }
+
+void Daemon::launch(StartFlags flags) {
+  site_.note("start " + name_);
+  const bool once = flags.recover_alone || flags.restore;
+  process_ = std::make_unique<Process>(site_, disk_, host(), random_.next());
+  process_->tasks.spawn(run(std::move(flags)), [this, once, changes = ++changes_](Result<> result) {
+    // Later, because the process may be delivering a message.
+    site_.world().post([this, once, changes, error = std::move(result).error()] {
+      if (changes == changes_) exited(error, !once);
+    });
+  });
+}
+
+// Ends only with an error.
+Task<> Daemon::run(StartFlags flags) {
+  if (token && !keys.own) co_await get_key();
+  co_await (is_master() ? run_master(std::move(flags)) : run_chunkserver());
+}
+
+Task<> Daemon::get_key() {
+  if (!keys.next) keys.next = key_pair(random_);
+  keys.own = co_await redeem(site_.network(), process_->node, process_->random, host(), *token, *keys.next, role_);
+  keys.next.reset();
+}
+
+Task<> Daemon::run_master(StartFlags flags) {
+  Process& process = *process_;
+  master::Settings settings;
+  settings.listen.control = address();
+  settings.gossip = co_await bus::gossip_at(address());
+  settings.format = flags.format;
+  settings.recover_alone = flags.recover_alone;
+  settings.restore = flags.restore;
+  settings.new_admin = flags.new_admin;
+  if (!masters.empty()) settings.join = masters.front();
+  if (token) settings.join = keys.own->masters.front().address;
+  settings.chunk_size = kSiteChunkSize;
+  settings.log_segment = std::min<std::uint64_t>(site_.plan().log_segment, 64 << 10);
+  settings.log_reserve = site_.plan().log_reserve;
+  settings.checkpoint_after = std::max<std::uint64_t>(site_.plan().checkpoint_after, 32 << 10);
+  settings.repair_after = settings.repair_after_leaving = 10s;
+  settings.mass_loss_pause = 15s;
+  settings.fatal = [&process](const Error& error) { process.died.set(error); };
+  if (site_.plan().keys) {
+    if (flags.restore) {
+      keys.own = co_await bus::KeyFile::parse(flags.restore->about.key);
+      keys.own->masters = {{address(), keys.own->pair.key}};
+      keys.own->version = bus::key_version(flags.restore->about.epoch + 1, 0);
+    }
+    if (flags.new_admin) create_admin_key(keys, random_);
+    process.use_key(flags.format ? create_first_keys(keys, random_, settings) : *keys.own, keys);
+    process.keys->configure(settings);
+  }
+  process.master = std::make_unique<master::Master>(process.node, process.random, process.bus, *process.disk,
+                                                    std::move(settings), &process.gossip);
+  Future<Error> died = process.died.future();
+  co_await process.master->start();
+  process.started = true;
+  co_await fail(co_await std::move(died));
+}
+
+Task<> Daemon::run_chunkserver() {
+  Process& process = *process_;
+  chunkserver::Settings settings;
+  settings.listen = co_await bus::listen_at(address());
+  settings.gossip = co_await bus::gossip_at(address());
+  settings.masters = masters;
+  settings.name = name_;
+  settings.rack = name_;
+  settings.chunk_size = kSiteChunkSize;
+  settings.journal_segment = 2 << 20;
+  if (keys.own) {
+    for (const bus::Address& address : addresses_in(*keys.own)) {
+      if (std::ranges::count(settings.masters, address) == 0) settings.masters.push_back(address);
+    }
+    process.use_key(*keys.own, keys);
+    settings.keys = &process.keys->keyring();
+    settings.keep_key = process.keys->keep();
+  }
+  process.server = std::make_unique<chunkserver::ChunkServer>(process.node, process.random, process.bus, *process.disk,
+                                                              std::move(settings), &process.gossip);
+  co_await process.server->start();
+  process.started = true;
+  co_await fail(co_await process.server->fatal());
+}
+
+void Daemon::exited(Error error, bool restart) {
+  const std::string what = fmt::format("{} exits: {}", name_, error.text());
+  site_.note(what);
+  const bool has_key = !token || keys.own;
+  if (restart && has_key && !impaired && (membership == Membership::member || membership == Membership::joining))
+    site_.found("recovery", what);
+  exit_error_ = std::move(error);
+  end_process();
+  enabled_ = enabled_ && restart;
+  restart_after(kRestartAfter);
+}
+
+void Daemon::end_process() {
+  ++changes_;
+  if (!process_) return;
+  // A process that keeps exiting must not extend the time that a put may take.
+  if (serves() || leads()) site_.disturb("end of " + name_);
+  process_.reset();
+  site_.network().resume(host());  // it may have been stalled
+}
+
+void Daemon::restart_after(Duration wait) {
+  site_.world().after(wait, [this, changes = changes_] {
+    if (changes == changes_ && enabled_) launch({});
+  });
+}
+
+}  // namespace gfs::sim
