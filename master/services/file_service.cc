@@ -1,6 +1,8 @@
 #include "master/services/file_service.h"
 
+#include "base/mutant.h"
 #include "master/services/answers/name_answers.h"
+#include "master/state/epoch.h"
 
 namespace gfs::master {
 
@@ -68,6 +70,11 @@ Task<bus::FileInfo> FileService::begin_file(bus::BeginFile ask, bus::Caller call
 }
 
 Task<bus::FileInfo> FileService::finish_file(bus::FinishFile ask, bus::Caller caller) {
+  // The chunks of this file may have been allocated in the part of the log that was lost, and would read as zeros.
+  if (ask.inode < inodes_of(state_.epoch()) && !MUTANT("upload_outlives_epoch")) {
+    co_await fail(Code::not_found, "{}: the master was restored while this file was being written; write it again",
+                  ask.path);
+  }
   FinishFileOp op{ask.inode, ask.path, ask.size, ask.replace, 0, ask.attributes};
   auto fill_in = [this](FinishFileOp& one) { fill_in_trash(one); };
   co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);
