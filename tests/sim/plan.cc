@@ -113,6 +113,8 @@ void choose_deployment(Plan& plan, const Deployment& fixed) {
   Random random(plan.seed ^ 0x51de5eed0badcafe);
   plan.site = fixed.site.value_or(random.below(5) < 2);
   plan.keys = fixed.keys.value_or(random.chance(plan.site ? 0.85 : 0.6));
+  // A master that is still joining cannot prove its identity, so a client that knows no other master fails.
+  if (plan.keys && plan.has("replace_master")) plan.one_address = false;
   plan.limited_client = random.chance(0.5) && plan.keys;
   if (!fixed.slow.value_or(random.chance(plan.site ? 0.4 : 0.25))) return;
   const auto up_to = [&random](Duration most) {

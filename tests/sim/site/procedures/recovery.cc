@@ -110,12 +110,42 @@ Task<> recover_alone(Operator& op) {
   if (op.random.chance(0.8)) co_await bring_back(op, lost);
 }
 
+// A put that begins before the backup, writes after it, and tries to finish after the restore.
+class LongPut {
+ public:
+  explicit LongPut(Operator& op)
+      : op_(op),
+        number_(op.random.next()),
+        path_(fmt::format("{}/long{}", kFilesDirectory, number_)),
+        client_(start_client(op.site, kUserHost, op.random.next(), op.admin_key(),
+                             addresses_of(op.site.members(bus::kMaster)), put_bound(op.site.plan()))) {}
+
+  Task<> begin() { file_ = co_await client_->run(client_->filesystem.begin_file(path_)); }
+  Task<> write() { co_await client_->run(file_->write(0, file_content(number_))); }
+  // It may fail, but if it succeeds the file must be intact.
+  Task<> finish() {
+    const auto finished = co_await client_->run(client_->filesystem.finish_file(file_, path_, {})).outcome();
+    if (finished) op_.users.ledger().add({path_, number_, op_.site.now()});
+    co_await op_.pause(1ms);
+  }
+
+ private:
+  Operator& op_;
+  const std::uint64_t number_;
+  const std::string path_;
+  const std::unique_ptr<ClientProcess> client_;
+  std::shared_ptr<client::File> file_;
+};
+
 // All masters are lost, and a backup is restored at an old or a new address.
 Task<> restore_backup(Operator& op) {
   Site& site = op.site;
+  LongPut long_put(op);
+  co_await long_put.begin();
   const Instant begun = site.now();
   StartFlags flags;
   flags.restore = co_await op.back_up();
+  co_await long_put.write();
   co_await op.pause(op.random.jitter(10s));
   std::vector<Daemon*> lost = site.members(bus::kMaster);
   op.random.shuffle(lost);
@@ -129,6 +159,7 @@ Task<> restore_backup(Operator& op) {
     if (!site.plan().keys) server->masters = {restored.address()};
     co_await op.wait_for_server(*server);
   }
+  co_await long_put.finish();
   if (op.random.chance(0.8)) co_await bring_back(op, lost);
 }
 
