@@ -139,7 +139,7 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
     // The process that renamed the identity may have died before the name was durable.
     co_await environment.disk.sync_directory("");
   }
-  if (!settings.recover_alone) co_await check_not_superseded(environment.disk);
+  if (identity.grouped && !settings.recover_alone) co_await check_not_superseded(environment.disk);
   if (trust) {
     settings.keys->set_cluster(identity.cluster);
     co_await trust->endorser.load();
