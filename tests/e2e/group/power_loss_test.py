@@ -4,8 +4,9 @@ A new `gfs-cli put` starts every 200 ms with a read-only copy of the first admin
 loses power. The second machine is replaced at a new address, the others at their old addresses. The script prints the
 number of failed commands and the longest command. scripts/campaign runs it; it takes some minutes.
 
-The files of each round are verified and removed after the replacement. With slow disks, repair copies fewer files per
-second than the loop creates, so each round would otherwise take several times as long as the round before.
+The files from the start and from each outage are read back. Those that are written during a repair are only removed:
+with slow disks, repair copies fewer files per second than the loop creates, so each round would otherwise take several
+times as long as the round before.
 
 GFS_E2E_SYNC_MS adds to the time of each sync, and GFS_E2E_ROUND_TRIP_MS to the round trip between any two machines.
 """
@@ -28,6 +29,7 @@ from machines import Site  # noqa: E402
 SYNC_MS = int(os.environ.get("GFS_E2E_SYNC_MS", "0"))
 ROUND_TRIP_MS = int(os.environ.get("GFS_E2E_ROUND_TRIP_MS", "0"))
 INTERVAL = 0.2  # seconds
+KEPT = "/kept"  # its files outlive all machines
 PUTS_MAX = 9000  # half an hour
 
 
@@ -50,7 +52,7 @@ class PutLoop(threading.Thread):
         super().__init__()
         self.site = site
         self.phase = "start"
-        self.directory = "/kept"
+        self.directory = KEPT
         self.started = []  # the directory of each command
         self.finished = []
         self.stopping = threading.Event()
@@ -80,7 +82,7 @@ class PutLoop(threading.Thread):
         wait_for(f"{count} puts", lambda: sum(put.phase == self.phase for put in self.finished) >= count, 120)
 
     def move_to(self, directory):
-        """Directs new commands to a new directory, and waits for those that use the previous directory."""
+        """Directs new commands to a new directory, and returns the previous directory when it is no longer in use."""
         self.site.cli("mkdir", directory)
         previous, self.directory = self.directory, directory
 
@@ -88,6 +90,7 @@ class PutLoop(threading.Thread):
             return self.started[-1] == directory and self.started.count(previous) == len(self.puts_in(previous))
 
         wait_for(f"the puts into {previous} to finish", moved, 120)
+        return previous
 
     def puts_in(self, directory):
         return [put for put in self.finished if put.directory == directory]
@@ -103,7 +106,7 @@ class PowerLoss(unittest.TestCase):
         self.site = Site(SYNC_MS, ROUND_TRIP_MS)
         self.addCleanup(self.site.close)
         self.site.format_and_start()
-        self.site.cli("mkdir", "/kept")
+        self.site.cli("mkdir", KEPT)
         self.loop = PutLoop(self.site)
         self.began = time.monotonic()
 
@@ -114,6 +117,10 @@ class PowerLoss(unittest.TestCase):
     def lose_and_replace(self, old, name, number):
         site = self.site
         self.enter(f"{old.name} becomes the leader and loses power")
+        outage, repair = f"/without-{old.name}", f"/repair-of-{name}"
+        previous = self.loop.move_to(outage)
+        if previous != KEPT:
+            site.cli("rm", "-r", "--now", previous)
         site.make_leader(old.master)
         self.loop.wait_for_puts(5)
         site.power_off(old)
@@ -122,10 +129,13 @@ class PowerLoss(unittest.TestCase):
         self.enter(f"{name} replaces {old.name}")
         new = site.replace(old, name, number)
         self.enter(f"{name} gets its replicas")
+        self.loop.move_to(repair)
         wait_for("full redundancy", self.is_redundant, 600)
         self.enter(f"{name} is the leader")
         site.make_leader(new.master)
         self.loop.wait_for_puts(25)
+        self.verify(outage)
+        site.cli("rm", "-r", "--now", outage)
 
     def is_redundant(self):
         status = self.site.status()
@@ -155,19 +165,13 @@ class PowerLoss(unittest.TestCase):
         self.loop.start()
         try:
             self.loop.wait_for_puts(10)
-            self.loop.move_to("/first-round")
             for old, name, number in zip(self.site.machines, ("pi4", "pi5", "pi6"), (1, 5, 3)):
                 self.lose_and_replace(old, name, number)
-                directory = self.loop.directory
-                self.loop.move_to(f"/after-{old.name}")
-                self.verify(directory)
-                self.site.cli("rm", "-r", "--now", directory)
         finally:
             self.loop.stop()
             failed = self.report()
         self.assertEqual(len(failed), 0, self.site.logs())
-        for directory in ("/kept", self.loop.directory):
-            self.verify(directory)
+        self.verify(KEPT)
 
 
 if __name__ == "__main__":
