@@ -85,12 +85,12 @@ Task<> Replica::restore() {
   const std::uint64_t epoch = check.epoch;
   identity = {backup.about.cluster, epoch, false};
   (void)co_await choose_epoch(state, identity, std::nullopt);
-  identity = co_await master::restore(environment.disk, checkpoints, log, backup, epoch);
-  if (trust) {
+  if (trust) {  // before the identity, which makes the directory one that can be started
     settings.keys->set_cluster(identity.cluster);
     trust->endorser.merge(backup.about.endorsements);
     co_await trust->endorser.save();
   }
+  identity = co_await master::restore(environment.disk, checkpoints, log, backup, epoch);
   log::info("restored", {{"cluster", identity.cluster},
                          {"epoch", epoch},
                          {"index", backup.about.index},

@@ -70,6 +70,7 @@ Task<> check_empty(Disk& disk) {
   std::vector<Disk::Entry> entries = co_await disk.list("");
   for (const Disk::Entry& entry : entries) {
     if (entry.name == "LOCK" || entry.name == kTemporaryPath || entry.name == "log" || entry.name == "vote") continue;
+    if (entry.name.starts_with("endorsements")) continue;  // of an interrupted restore
     if (entry.name.starts_with("key") || entry.name.starts_with("admin.key") || entry.name.starts_with("http.pem"))
       continue;
     co_await fail(Code::refused, "the directory is not empty: {} is in it", entry.name);
