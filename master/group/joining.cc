@@ -1,6 +1,7 @@
 #include "master/group/joining.h"
 
 #include "base/log.h"
+#include "bus/dial_errors.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/cluster/masters.h"
 #include "bus/retry.h"
@@ -11,6 +12,7 @@ namespace {
 
 constexpr bus::Retry kPauses{bus::Retry::Kind::jittered, 100ms, 2s, 0};
 constexpr Duration kCallTime = 5s;
+constexpr std::size_t kRefusalsMax = 8;
 constexpr Duration kAskTime = 10s;
 
 // A later try may succeed.
@@ -76,13 +78,15 @@ Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer) {
 
 Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpoint& endpoint, Newcomer newcomer) {
   bus::Address leader = newcomer.masters.front();
-  for (std::size_t attempt = 0;; ++attempt) {
+  for (std::size_t attempt = 0, refusals = 0;; ++attempt) {
     Result<Identity> joined = co_await try_to_join(disk, votes, log, endpoint, leader, newcomer).outcome();
     if (joined) co_return std::move(*joined);
     Error& error = joined.error();
     if (error.code == Code::unknown_kind)
       co_await fail(Code::wrong_version, "the master at {} takes no other masters: {}", leader, error.message);
-    if (!may_pass(error.code)) co_await std::move(joined);
+    // A master that is behind does not know this key yet.
+    const bool too_early = bus::is_key_refused(error) && ++refusals <= kRefusalsMax;
+    if (!may_pass(error.code) && !too_early) co_await std::move(joined);
     log::write_limited(log::Level::warn, "not_joined", {{"master", leader}, {"why", error.text()}});
     bool told = false;
     leader = next_to_ask(newcomer, error, attempt, told);
