@@ -31,11 +31,12 @@ double open_files() {
   return count;
 }
 
-// Each kind costs 27 series, so those of monitoring itself share theirs.
+// Each kind costs 27 series, so those of monitoring itself share theirs, and so do those within a group of masters.
 void add_requests(Sheet& sheet, const Endpoint& endpoint) {
   std::map<std::string_view, LatenciesByEnd> by_op;
   for (const auto& [kind, served] : endpoint.served()) {
-    LatenciesByEnd& sum = by_op[kind.starts_with("node.") ? "node" : std::string_view(kind)];
+    const std::string_view op = kind == "master.meet" ? "master.group" : std::string_view(kind);
+    LatenciesByEnd& sum = by_op[op.starts_with("node.") ? "node" : op];
     sum.ok += served.ok;
     sum.refused += served.refused;
     sum.failed += served.failed;
