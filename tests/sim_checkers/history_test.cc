@@ -152,7 +152,9 @@ TEST(Mutants, HaveUniqueNamesAndExistingFaults) {
   std::set<std::string> names;
   for (const Mutant& mutant : mutants()) {
     EXPECT_TRUE(names.insert(mutant.name).second) << mutant.name;
-    EXPECT_FALSE(mutant.faults.empty()) << mutant.name;
+    Plan plan;
+    if (mutant.tune != nullptr) mutant.tune(plan);
+    EXPECT_NE(plan.site, !mutant.faults.empty()) << mutant.name << " needs either faults or the site simulation";
     for (const std::string& fault : mutant.faults) EXPECT_TRUE(kFaultClasses.contains(fault)) << fault;
     EXPECT_EQ(find_mutant(mutant.name), &mutant);
   }
