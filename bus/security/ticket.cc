@@ -79,7 +79,9 @@ Result<> check_ticket(Keyring& keys, const PublicKey& holder, std::string_view t
   if (failed != 0 || end != text.data() + text.size() || in.failed())
     return fail(Code::malformed, "chunk {}: this is no ticket", part.handle);
   const std::shared_ptr<const Identity> giver = keys.find(master);
-  if (!giver || giver->role != kMaster)
+  // Its master may have been removed since. The next layout has a ticket from the leader.
+  if (!giver) return fail(Code::stale_version, "chunk {}: the ticket is from an unknown master", part.handle);
+  if (giver->role != kMaster)
     return fail(Code::not_allowed, "chunk {}: the ticket is from nobody who may give one", part.handle);
   const std::string mine = seal(keys.shared_with(master), holder, ticket);
   bool found = false;

@@ -58,6 +58,12 @@ TEST_F(TicketTest, SaysWhichBytesAndWhetherTheyMayChange) {
 }
 
 // The holder knows every byte of it, and each server's public key.
+TEST_F(TicketTest, TheTicketOfARemovedMasterIsOutdated) {
+  const std::string text = give({.handle = chunk, .until_ms = 2000});
+  second.set({{{pair(7).key, "next", kMaster, "n"}, {}}});
+  EXPECT_EQ(check(second, text, {chunk, 0, 5}), Code::stale_version) << "so that the client asks for another";
+}
+
 TEST_F(TicketTest, NobodyElseCanMakeOrChangeOne) {
   const Ticket all{.handle = chunk, .changes = true, .until_ms = 2000};
   const std::string own = give_ticket(client, pair(5).key, all, {{id(2)}});
