@@ -337,7 +337,8 @@ RunResult run(const Plan& plan) {
   }
   serials.finish();
   if (spares_servers(plan.faults)) {
-    const std::string gone = check_membership(cluster.master_logs(), plan.chunk_size);
+    const bool slow = plan.sync > 0s || plan.round_trip > 0s;
+    const std::string gone = check_membership(cluster.master_logs(), plan.chunk_size, slow);
     if (!gone.empty()) shared.history.found("membership", gone);
   }
   if (const std::string wrong = check_collected(cluster.master_logs(), plan.chunk_size, collected); !wrong.empty()) {

@@ -94,6 +94,8 @@ Task<> Watchers::watch(Watcher& watcher) {
   while (true) {
     // At the end a single empty answer is enough: the log still grows while chunks are copied.
     if (stopping_ && std::exchange(watcher.subscription.wait, 0s) > 0s) subscriber.reset();
+    // Over a long link, small answers would take longer than the time allowed for catching up.
+    if (stopping_ && plan_.round_trip > 0s) watcher.subscription.bytes = 1 << 20;
     if (!subscriber) subscriber.emplace(watcher.life->filesystem, watcher.subscription);
     Result<std::vector<bus::Event>> events = co_await subscriber->next().outcome();
     if (!events && events.error().outcome() == Outcome::did_not_happen) {

@@ -14,7 +14,8 @@ namespace gfs::sim {
 bool spares_servers(const std::set<std::string>& faults);
 
 // Returns the first member that was dropped from a chunk; empty: none. An unwritten chunk may lose any member, and
-// other chunks may lose members that are still joining.
-std::string check_membership(const MasterLogs& logs, std::uint64_t chunk_size);
+// other chunks may lose members that are still joining. `moves`: a member may also leave after another has joined in
+// its place. On slow hardware, placement avoids servers that seem slow, and the balancer spreads those chunks later.
+std::string check_membership(const MasterLogs& logs, std::uint64_t chunk_size, bool moves);
 
 }  // namespace gfs::sim
