@@ -166,13 +166,35 @@ void MemberHealth::recall_dropped(ChunkHandle handle, const Configuration& confi
     const bool unknown = servers_.replica(server, handle, false) == ServerTable::Replica::unknown;
     return unknown || !servers_.up(server, now()) || keeps_failing(server, handle);
   });
-  if (full.empty()) return;
+  if (full.empty()) return recall_in_doubt(handle, configuration, situation);
   PROBE("dropped members were recalled");
   for (const auto& [version, server] : full) {
     auto member = std::ranges::find(situation.members, server, &MemberStatus::server);
     if (member == situation.members.end()) member = situation.members.insert(member, MemberStatus{.server = server});
     member->counts = true;
   }
+  situation.renew = true;
+}
+
+// A replica below the settled version is from a disk image, and has certainly lost data. If the members have only such
+// replicas, a dropped member that merely may have lost its last writes is the better source.
+void MemberHealth::recall_in_doubt(ChunkHandle handle, const Configuration& configuration, Situation& situation) const {
+  const bool went_back = std::ranges::all_of(situation.members, [&](const MemberStatus& one) {
+    const Held* held = servers_.held(one.server, handle);
+    return !one.counts || (held != nullptr && held->version < configuration.settled);
+  });
+  if (!went_back || situation.absent || situation.salvage) return;
+  std::vector<MemberStatus> recalled;
+  for (const ServerId server : configuration.settled_members) {
+    const Held* held = servers_.held(server, handle);
+    const MemberStatus one = status(server, handle, configuration);
+    if (held != nullptr && held->version >= configuration.settled && one.standing == Standing::in_doubt)
+      recalled.push_back(one);
+  }
+  if (recalled.empty()) return;
+  PROBE("dropped members in doubt were recalled");
+  for (MemberStatus& member : situation.members) member.counts = false;
+  situation.members.insert(situation.members.begin(), recalled.begin(), recalled.end());
   situation.renew = true;
 }
 

@@ -75,6 +75,7 @@ class MemberHealth {
   Instant now() const { return executor_.now(); }
   MemberStatus status(ServerId server, ChunkHandle handle, const Configuration& configuration) const;
   void recall_dropped(ChunkHandle handle, const Configuration& configuration, Situation& situation) const;
+  void recall_in_doubt(ChunkHandle handle, const Configuration& configuration, Situation& situation) const;
   bool wait_for_absent(ChunkHandle handle, const Situation& situation);
 
   // Set once.

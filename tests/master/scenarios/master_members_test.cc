@@ -336,6 +336,16 @@ TEST_F(RecallTest, I24_ADroppedMemberIsBetterThanOneInDoubt) {
   }
 }
 
+TEST_F(RecallTest, ADroppedMemberInDoubtIsBetterThanADiskImage) {
+  given_up();
+  stays->holding(layout.handle)->version = {};
+  for (FakeServer* one : {stays, &secondary(layout, 0), &secondary(layout, 1)}) put_in_doubt(*one, layout.handle);
+  for (FakeServer* one : {stays, &secondary(layout, 0), &secondary(layout, 1)}) restart(*one);
+  stays->configure_answers.clear();
+  ASSERT_TRUE(settled(layout.handle, 3, 120s));
+  EXPECT_NE(found(layout.handle).chunk.primary, stays->id);
+}
+
 TEST_F(RecallTest, I24_DroppedMembersGoOnWithoutTheThird) {
   given_up();
   stays->die();
