@@ -54,8 +54,7 @@ TEST(ErrorText, AFullDiskIsNamedWithWhatHelps) {
     EXPECT_NE(text.find("`trash purge` and `gc purge`"), std::string::npos) << text;
   }
   ErrorContext context{"append", "tcp://m", RequestId{{}, 7}, true};
-  EXPECT_TRUE(
-      error_text(refused, context).ends_with("then retry with --req 00000000-0000-0000-0000-000000000000:7"));
+  EXPECT_TRUE(error_text(refused, context).ends_with("then retry with --req 00000000-0000-0000-0000-000000000000:7"));
 }
 
 TEST(ErrorText, AdviceIsForTheSideThatFailed) {
