@@ -56,7 +56,8 @@ class Open(unittest.TestCase):
         self.assertEqual(value(metrics, "gfs_master_is_leader"), 1)
         self.assertEqual(value(metrics, 'gfs_servers{state="up"}'), 3)
         self.assertEqual(value(metrics, 'gfs_chunks{replicas="3_or_more"}'), 1)
-        self.assertGreater(value(metrics, 'gfs_rpc_server_duration_seconds_count{op="server.heartbeat",code="ok"}'), 0)
+        heartbeats = 'gfs_rpc_server_duration_seconds_count{op="server.heartbeat",code="ok"}'
+        harness.wait_for("a heartbeat to be counted", lambda: metric(self.cluster.master, heartbeats) > 0)
 
     def test_status(self) -> None:
         own = json.loads(get(self.nodes["master"], "/status")[1])
