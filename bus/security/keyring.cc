@@ -207,6 +207,13 @@ std::vector<Address> Keyring::masters() const {
   return all;
 }
 
+bool Keyring::is_other_node(const Address& address) const {
+  if (listed_version_ == 0) return false;
+  const std::vector<Address> all = masters();
+  return std::ranges::none_of(controls_of(address),
+                              [&](const Address& one) { return std::ranges::count(all, one) > 0; });
+}
+
 std::vector<KnownMaster> Keyring::known_masters() const {
   std::vector<KnownMaster> all;
   for (const Known& one : listed_) {

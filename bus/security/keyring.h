@@ -80,6 +80,8 @@ class Keyring {
 
   // Where masters answer.
   std::vector<Address> masters() const;
+  // Whether this process has received the key list of its cluster, and the address does not belong to a master.
+  bool is_other_node(const Address& address) const;
   // The masters of the last list, for a key file.
   std::vector<KnownMaster> known_masters() const;
   std::vector<PublicKey> master_keys() const;

@@ -19,7 +19,7 @@ LinkLoss Refusals::judge(const Address& address, LinkLoss loss, const Keyring* k
   const bool takes_none = keys != nullptr && loss.reason.starts_with(kNotLetIn);
   // Over a long link, a wrong key cannot be told from a peer that ran out of time.
   if (keys != nullptr && (closed || loss.reason.starts_with(kHandshakeSlow))) keys->note_stranger(address);
-  if (!refused && !closed && !takes_none) {
+  if ((!refused && !closed && !takes_none) || (keys != nullptr && !takes_none && keys->is_other_node(address))) {
     failing_.erase(address);
     return loss;
   }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "bus/dial_errors.h"
+#include "bus/security/keyring.h"
 
 namespace gfs::bus {
 namespace {
@@ -27,6 +28,23 @@ TEST_F(RefusalsTest, OnlyAFailureThatLastsIsARefusal) {
 
 TEST_F(RefusalsTest, ATimeoutIsNeverARefusal) {
   for (Duration at = 0s; at < 60s; at += 1s) EXPECT_FALSE(counts(kHandshakeSlow, at));
+}
+
+TEST_F(RefusalsTest, OnlyAMasterRefusesAKey) {
+  Keyring keys(KeyPair::random());
+  ASSERT_TRUE(keys.update({{{KeyPair::random().key, "master", kMaster, {}}, {"tcp://m:7500"}},
+                           {{KeyPair::random().key, "one", kChunkserver, "1"}, {"tcp://s:7510"}}},
+                          false, 1));
+  for (const std::string_view reason : {kKeyRefused, kClosedEarly}) {
+    const auto refused_at = [&](const Address& address) {
+      Refusals fresh;
+      (void)fresh.judge(address, {true, std::string(reason)}, &keys, Instant(1h));
+      return fresh.judge(address, {true, std::string(reason)}, &keys, Instant(1h) + 3s).reason.starts_with(kNotLetIn);
+    };
+    EXPECT_TRUE(refused_at("tcp://m:7500")) << reason;
+    EXPECT_FALSE(refused_at("tcp://s:7510")) << reason;
+    EXPECT_FALSE(refused_at("tcp://new:7510")) << reason;
+  }
 }
 
 }  // namespace
