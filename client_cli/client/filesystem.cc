@@ -122,13 +122,6 @@ Task<FileInfo> Filesystem::finish_file(std::shared_ptr<File> file, std::string p
     co_await fail(Code::invalid_argument, "{}: begin_file() did not give this file", path);
   MasterClient& master = parts_->context.master;
   const OpenFile::Forced forced = co_await open->force();
-  // If all members lost power before the sync, it succeeds without the lost bytes, and they would read as zeros.
-  const bool end_synced_now =
-      open->size() > 0 && forced.chunks.contains(static_cast<std::uint32_t>((open->size() - 1) / master.chunk_size()));
-  if (end_synced_now && forced.size < open->size()) {
-    co_await fail(Code::io_error, "finish {}: its chunkservers lost data before it was synced; write the file again",
-                  path);
-  }
   bus::FinishFile ask{open->info().inode, path, std::max(forced.size, open->size()), how.replace, how.attributes};
   Result<FileInfo> finished =
       co_await change_path(master, std::move(ask), "finish " + path, parts_->context.deadline()).outcome();

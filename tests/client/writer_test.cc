@@ -32,6 +32,29 @@ TEST_F(Writing, ASmallNewFileTakesFiveRequests) {
   EXPECT_EQ(servers[0].calls, (Calls{{"write", 1}, {"sync", 1}}));
 }
 
+TEST_F(Writing, AWholeFileIsReadBackAfterItsChunkChangedVersion) {
+  for (const bool lost : {false, true}) {
+    std::shared_ptr<File> file = *run(fs().begin_file("/f"));
+    ASSERT_TRUE(run(file->write(0, Bytes::of("before"))));
+    // All members lose power and return, perhaps without the write. The next write leaves a hole in its place.
+    ++master.version.value;
+    if (lost) {
+      for (ChunkServer& server : servers) server.chunks[{100}].clear();
+    }
+    ASSERT_TRUE(run(file->write(6, Bytes::of("after"))));
+    const Result<> synced = run(file->sync());
+    EXPECT_EQ(synced ? Code::ok : synced.error().code, lost ? Code::io_error : Code::ok);
+    master.created.reset();
+  }
+}
+
+TEST_F(Writing, AWholeFileIsNotReadBackWithoutAFailure) {
+  std::shared_ptr<File> file = *run(fs().begin_file("/f"));
+  ASSERT_TRUE(run(file->append(Bytes::of(some_bytes(kChunk + 100)))));
+  ASSERT_TRUE(run(file->sync()));
+  for (ChunkServer& server : servers) EXPECT_EQ(server.calls["read"], 0);
+}
+
 TEST_F(Writing, TransientFaultsAreRetriedUnderOneId) {
   const Fault faults[] = {{Code::missing_data},   {Code::replica_failed}, {Code::replica_failed, true},
                           {Code::overloaded},     {Code::stale_version},  {Code::not_primary},

@@ -40,7 +40,8 @@ Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
               layout.version, layout.members.size());
 }
 
-Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline) {
+Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
+                                         ChunkVersion* version) {
   RequestId id = context_.master.next_request();
   WriteFloors::Wanted wanted(context_.floors, {at.inode, at.index}, id.sequence);
   if (wanted.must_wait()) {
@@ -51,14 +52,16 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
                     bytes.size(), offset, at.text());  // nothing was sent
     }
   }
-  Result<ChunkHandle> written =
+  Result<ChunkVersion> written =
       co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline).outcome();
   if (written || written.error().outcome() == Outcome::did_not_happen) wanted.decided();
-  co_return std::move(written);
+  const ChunkVersion applied = co_await std::move(written);
+  if (version != nullptr) *version = applied;
+  co_return applied.handle;
 }
 
-Task<ChunkHandle> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
-                                        Bytes bytes, Instant deadline) {
+Task<ChunkVersion> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
+                                         Bytes bytes, Instant deadline) {
   bus::PushFragment fragment;
   fragment.id = id;
   fragment.offset = offset;
@@ -96,14 +99,15 @@ Task<ChunkHandle> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wante
       if (again) again = co_await departure->over(context_.executor, context_.settings.call_deadline);
       if (again) operation.deadline = context_.after_progress(operation.deadline);
     }
-    if (written) co_return operation.layout.handle;
+    if (written) co_return version_of(operation.layout);
     operation.attempts.failed_with_effect(server_text(primary), written.error());
     Error refused = std::move(written).error();
     co_await recover(operation, std::move(refused), primary.server);
   }
 }
 
-Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle written, Instant deadline) {
+Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle written, Instant deadline,
+                                                         ChunkVersion* version) {
   Operation operation{at, deadline, Attempts(fmt::format("sync of {}", at.text()))};
   operation.op = Meter::Op::sync;
   while (true) {
@@ -130,6 +134,7 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
     options.ticket = operation.layout.ticket;
     Result<bus::SyncChunk::Reply> synced =
         co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
+    if (synced && version != nullptr) *version = version_of(operation.layout);
     if (synced) co_return synced->length;
     operation.attempts.failed_with_effect(server_text(primary), synced.error());
     Error refused = std::move(synced).error();

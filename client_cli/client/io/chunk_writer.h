@@ -36,13 +36,18 @@ class ChunkWriter {
   explicit ChunkWriter(Context& context) : context_(context) {}
 
   // At most 1 MiB that ends within the chunk. Done when every member has applied it. Gives the chunk's handle.
-  Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline) {
-    return context_.meter.measure(Meter::Op::write, try_write(std::move(at), offset, std::move(bytes), deadline));
+  // `version`, if not null, receives the version that acknowledged the write.
+  Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
+                          ChunkVersion* version = nullptr) {
+    return context_.meter.measure(Meter::Op::write,
+                                  try_write(std::move(at), offset, std::move(bytes), deadline, version));
   }
   // Done when everything acknowledged so far is on every member's disk: of chunk `written` or, if a copy has replaced
-  // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away.
-  Task<std::optional<std::uint64_t>> sync(ChunkAt at, ChunkHandle written, Instant deadline) {
-    return context_.meter.measure(Meter::Op::sync, try_sync(std::move(at), written, deadline));
+  // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away. `version`, if not null,
+  // receives the version that was synced.
+  Task<std::optional<std::uint64_t>> sync(ChunkAt at, ChunkHandle written, Instant deadline,
+                                          ChunkVersion* version = nullptr) {
+    return context_.meter.measure(Meter::Op::sync, try_sync(std::move(at), written, deadline, version));
   }
   // The chunk as the master sees it now, perhaps not active; nothing if the file has none there. Never creates one.
   Task<std::optional<bus::ChunkLayout>> look(ChunkAt at, Instant deadline);
@@ -53,10 +58,10 @@ class ChunkWriter {
  private:
   struct Operation;
 
-  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline);
-  Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline);
-  Task<ChunkHandle> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
-                             Instant deadline);
+  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, ChunkVersion* version);
+  Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline, ChunkVersion* version);
+  Task<ChunkVersion> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
+                              Instant deadline);
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.
   Task<bus::Member> next_primary(Operation& operation);
   Task<bus::ChunkLayout> ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline);

@@ -2,6 +2,7 @@
 #include <cstring>
 
 #include "base/after_effects.h"
+#include "base/encoding/crc32c.h"
 #include "client_cli/client/io/open_file.h"
 
 namespace gfs::client {
@@ -254,7 +255,10 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
   InFlight::Ticket running = std::move(ticket);
   std::uint64_t end = offset + fragment.from + bytes.size();
   Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
-  ChunkHandle handle = co_await writer_.write(chunk(fragment.chunk), fragment.offset, std::move(bytes), deadline);
+  ChunkVersion version;
+  ChunkHandle handle = co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &version);
+  if (purpose_ == For::writing_unfinished || purpose_ == For::writing_hidden)
+    written_[fragment.chunk].note(version, fragment.offset, {bytes.size(), crc32c(bytes.data(), bytes.size())});
   wrote_ = context_.executor.now();
   leg.arrived(wrote_);
   unsynced_[fragment.chunk].note(++writes_, handle);
@@ -281,8 +285,7 @@ Task<OpenFile::Forced> OpenFile::force() {
   if (append_error_) co_await fail(Error(*append_error_));
   forced.chunks = unsynced_;
   std::vector<Task<std::optional<std::uint64_t>>> syncs;
-  for (const auto& [index, writes] : forced.chunks)
-    syncs.push_back(writer_.sync(chunk(index), writes.handle, forced.deadline));
+  for (const auto& [index, writes] : forced.chunks) syncs.push_back(sync_chunk(index, writes.handle, forced.deadline));
   std::vector<Result<std::optional<std::uint64_t>>> synced = co_await all_of(std::move(syncs));
   std::vector<Error> errors;
   auto length = synced.begin();
@@ -296,9 +299,39 @@ Task<OpenFile::Forced> OpenFile::force() {
   co_return forced;
 }
 
+Task<std::optional<std::uint64_t>> OpenFile::sync_chunk(std::uint32_t index, ChunkHandle handle, Instant deadline) {
+  const auto found = written_.find(index);
+  const WrittenRanges written = found == written_.end() ? WrittenRanges() : found->second;
+  ChunkVersion version;
+  const std::optional<std::uint64_t> length = co_await writer_.sync(chunk(index), handle, deadline, &version);
+  if (written.all_in(version)) co_return length;
+  reader_.forget(chunk(index));
+  for (const auto& [offset, range] : written.ranges()) {
+    if (!range.known || (offset + range.size <= length.value_or(0) && co_await reads_back(index, offset, range)))
+      continue;
+    co_await fail(Code::io_error, "the chunkservers lost data of {} before it was synced; write the file again",
+                  info_.path);
+  }
+  co_return length;
+}
+
+Task<bool> OpenFile::reads_back(std::uint32_t index, std::uint64_t offset, WrittenRanges::Range range) {
+  std::uint32_t crc = 0;
+  for (const std::uint64_t end = offset + range.size; offset < end;) {
+    const std::uint64_t size = std::min(end - offset, reading_.piece());
+    const Bytes bytes =
+        co_await read_piece(index * context_.master.chunk_size() + offset, size, Gaps::zeros, context_.deadline());
+    crc = crc32c(bytes.data(), bytes.size(), crc);
+    offset += size;
+  }
+  co_return crc == range.crc;
+}
+
 void OpenFile::reported(const Forced& forced) {
   for (const auto& [index, writes] : forced.chunks) {
-    if (unsynced_[index].latest == writes.latest) unsynced_.erase(index);  // later writes need another sync
+    if (unsynced_[index].latest != writes.latest) continue;  // later writes need another sync
+    unsynced_.erase(index);
+    written_.erase(index);
   }
 }
 

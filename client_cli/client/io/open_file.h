@@ -8,6 +8,7 @@
 //   close(): the file has a gap there, so nothing after it may count as safe. The outcome is that of these bytes.
 // * A write() of several fragments that fails in one of them may have been applied in part; its error then says that it
 //   may have happened.
+// * A file that has no name yet has no other writer. Its sync fails if the chunkservers lost unsynced bytes.
 //
 // Destroyed before the Filesystem it came from. One thread.
 #pragma once
@@ -25,6 +26,7 @@
 #include "client_cli/client/io/in_flight.h"
 #include "client_cli/client/io/pace.h"
 #include "client_cli/client/io/read_ahead.h"
+#include "client_cli/client/io/written_ranges.h"
 
 namespace gfs::client {
 
@@ -74,6 +76,9 @@ class OpenFile final : public File {
   // Forces the chunks to disk and reports the file to the master. `from`: the first byte written at a position since
   // the last report.
   Task<> save(std::uint64_t from, bool closing);
+  // Syncs one chunk, and returns its length. Code::io_error if acknowledged bytes were lost before the sync.
+  Task<std::optional<std::uint64_t>> sync_chunk(std::uint32_t index, ChunkHandle handle, Instant deadline);
+  Task<bool> reads_back(std::uint32_t index, std::uint64_t offset, WrittenRanges::Range range);
   // Tells the master from time to time that an unfinished file is still being written, however slow its source is.
   Task<> keep();
   Result<> check_open() const;
@@ -113,6 +118,7 @@ class OpenFile final : public File {
   Instant wrote_{};                                      // the latest of them
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
   std::map<std::uint32_t, Unsynced> unsynced_;           // by chunk: the writes since its last sync
+  std::map<std::uint32_t, WrittenRanges> written_;       // their checksums, if the file has no other writer
   std::optional<Error> append_error_;
   Pace reading_{kReadsMax * kFragmentMax};
   Pace writing_;
