@@ -21,57 +21,6 @@ bool newer(const ChunkInfo& one, const ChunkInfo& other) {
 
 }  // namespace
 
-std::optional<Quarantined> Quarantines::newest(ChunkHandle handle) const {
-  std::optional<Quarantined> newest;
-  for (const Quarantine* part : parts_) {
-    std::optional<Quarantined> one = part->newest(handle);
-    if (one && (!newest || std::tie(one->version, one->since) > std::tie(newest->version, newest->since))) newest = one;
-  }
-  return newest;
-}
-
-std::vector<Quarantined> Quarantines::page(ChunkHandle after, Lsn after_lsn, std::size_t limit) const {
-  std::vector<Quarantined> all;
-  for (const Quarantine* part : parts_) {
-    std::vector<Quarantined> one = part->page(after, after_lsn, limit);
-    all.insert(all.end(), one.begin(), one.end());
-  }
-  std::ranges::sort(all, {}, [](const Quarantined& one) { return std::pair(one.handle, one.lsn); });
-  if (all.size() > limit) all.resize(limit);
-  return all;
-}
-
-bool Quarantines::any_older_than(WallMs before) const {
-  return std::ranges::any_of(parts_, [&](const Quarantine* part) { return !part->older_than(before, 1).empty(); });
-}
-
-std::uint64_t Quarantines::count_since(WallMs from) const {
-  std::uint64_t sum = 0;
-  for (const Quarantine* part : parts_) sum += part->count_since(from);
-  return sum;
-}
-
-std::size_t Quarantines::size() const {
-  std::size_t sum = 0;
-  for (const Quarantine* part : parts_) sum += part->size();
-  return sum;
-}
-
-std::uint64_t Quarantines::bytes() const {
-  std::uint64_t sum = 0;
-  for (const Quarantine* part : parts_) sum += part->bytes();
-  return sum;
-}
-
-WallMs Quarantines::oldest() const {
-  WallMs oldest = 0;
-  for (const Quarantine* part : parts_) {
-    const WallMs one = part->oldest();
-    if (one != 0 && (oldest == 0 || one < oldest)) oldest = one;
-  }
-  return oldest;
-}
-
 // While one operation creates a chunk on a disk, other operations on that chunk go to the same disk.
 class DiskSet::Coming {
  public:
@@ -112,7 +61,7 @@ DiskSet::Stack* DiskSet::holder(ChunkHandle handle) const {
   for (const Slot& slot : slots_) {
     if (!alive(slot)) continue;
     if (slots_.size() == 1) return slot.stack.get();
-    std::optional<ChunkInfo> one = slot.stack->store.known(handle);
+    std::optional<ChunkInfo> one = slot.stack->store.chunks().known(handle);
     if (!one || (held && !newer(*one, *held))) continue;
     best = slot.stack.get();
     held = one;
@@ -122,7 +71,6 @@ DiskSet::Stack* DiskSet::holder(ChunkHandle handle) const {
   return arriving == coming_.end() ? nullptr : arriving->second.stack;
 }
 
-// If no disk holds the chunk, the first store answers that.
 ChunkStore& DiskSet::store_of(ChunkHandle handle) const {
   Stack* stack = holder(handle);
   return stack != nullptr ? stack->store : first().store;
@@ -150,7 +98,7 @@ Result<> DiskSet::takes_mutations(ChunkHandle handle) const {
 Result<> DiskSet::keeps_promises(ChunkHandle handle, Version version) const {
   for (const Slot& slot : slots_) {
     if (!slot.stack || alive(slot)) continue;
-    std::optional<ChunkInfo> held = slot.stack->store.known(handle);
+    std::optional<ChunkInfo> held = slot.stack->store.chunks().known(handle);
     if (!held || version >= held->fence) continue;
     PROBE("a promise that a lost disk had made was kept");
     return fail(Code::stale_version, "chunk {} version {}: version {} was promised on a disk that has failed", handle,
@@ -169,7 +117,7 @@ Result<DiskSet::Stack*> DiskSet::place(ChunkHandle handle) const {
     const std::uint64_t apart = std::max(here.available, there.available) - std::min(here.available, there.available);
     // The difference is small: the disk with fewer chunks is next.
     if (apart < std::max(here.capacity, there.capacity) / 128)
-      return one.stack->store.count() < other.stack->store.count();
+      return one.stack->store.chunks().count() < other.stack->store.chunks().count();
     return here.available > there.available;
   };
   for (const Slot& slot : slots_) {
@@ -186,15 +134,15 @@ Result<DiskSet::Stack*> DiskSet::place(ChunkHandle handle) const {
 
 std::optional<ChunkInfo> DiskSet::find(ChunkHandle handle) const {
   Stack* stack = holder(handle);
-  return stack == nullptr ? std::nullopt : stack->store.find(handle);
+  return stack == nullptr ? std::nullopt : stack->store.chunks().find(handle);
 }
 
 std::vector<ChunkInfo> DiskSet::page(ChunkHandle after, std::size_t limit) const {
-  if (slots_.size() == 1) return first().store.page(after, limit);
+  if (slots_.size() == 1) return first().store.chunks().page(after, limit);
   std::vector<ChunkInfo> all;
   for (const Slot& slot : slots_) {
     if (!alive(slot)) continue;
-    std::vector<ChunkInfo> one = slot.stack->store.page(after, limit);
+    std::vector<ChunkInfo> one = slot.stack->store.chunks().page(after, limit);
     all.insert(all.end(), one.begin(), one.end());
   }
   std::ranges::sort(all, [](const ChunkInfo& one, const ChunkInfo& other) {
@@ -208,7 +156,7 @@ std::vector<ChunkInfo> DiskSet::page(ChunkHandle after, std::size_t limit) const
 
 std::size_t DiskSet::count() const {
   std::size_t sum = 0;
-  for (const Slot& slot : slots_) sum += alive(slot) ? slot.stack->store.count() : 0;
+  for (const Slot& slot : slots_) sum += alive(slot) ? slot.stack->store.chunks().count() : 0;
   return sum;
 }
 
@@ -216,7 +164,7 @@ Task<> DiskSet::promise(ChunkHandle handle, Version version, ServerId primary) {
   co_await keeps_promises(handle, version);
   Stack* stack = co_await place(handle);
   Coming coming(*this, handle, stack);
-  co_await stack->store.promise(handle, version, primary);
+  co_await stack->store.versions().promise(handle, version, primary);
 }
 
 Task<> DiskSet::adopt(ChunkHandle handle, Version version, ServerId primary, bool create) {
@@ -227,38 +175,38 @@ Task<> DiskSet::adopt(ChunkHandle handle, Version version, ServerId primary, boo
     stack = co_await place(handle);
   }
   Coming coming(*this, handle, stack);
-  const std::optional<ChunkInfo> before = stack->store.known(handle);
-  co_await stack->store.adopt(handle, version, primary, create);
+  const std::optional<ChunkInfo> before = stack->store.chunks().known(handle);
+  co_await stack->store.versions().adopt(handle, version, primary, create);
   if (create && (!before || before->version.value == 0)) ++made_;
 }
 
 Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   co_await takes_mutations(mutation.handle);
   ChunkStore& store = store_of(mutation.handle);
-  co_return co_await store.write(std::move(mutation));
+  co_return co_await store.writes().write(std::move(mutation));
 }
 
 Task<> DiskSet::repair_block(ChunkHandle handle, std::uint32_t block, Bytes bytes) {
   co_await takes_mutations(handle);
-  co_await store_of(handle).repair_block(handle, block, std::move(bytes));
+  co_await store_of(handle).repairs().repair_block(handle, block, std::move(bytes));
 }
 
-Task<std::vector<ChunkStore::AtHand>> DiskSet::begin_copy(ChunkHandle handle) {
+Task<std::vector<BlockAtHand>> DiskSet::begin_copy(ChunkHandle handle) {
   co_await takes_mutations(handle);
   Stack* stack = co_await place(handle);
   Coming coming(*this, handle, stack);
-  co_return co_await stack->store.begin_copy(handle);
+  co_return co_await stack->store.copies().begin_copy(handle);
 }
 
 Task<> DiskSet::copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes,
                             std::vector<std::uint32_t> checksums) {
   co_await takes_mutations(handle);
-  co_await store_of(handle).copy_blocks(handle, first, std::move(bytes), std::move(checksums));
+  co_await store_of(handle).copies().copy_blocks(handle, first, std::move(bytes), std::move(checksums));
 }
 
 Task<> DiskSet::install_copy(ChunkHandle handle, Version promised, CopyTarget target) {
   co_await takes_mutations(handle);
-  co_await store_of(handle).install_copy(handle, promised, std::move(target));
+  co_await store_of(handle).copies().install_copy(handle, promised, std::move(target));
 }
 
 Task<bus::ReplicaState> DiskSet::fork(ForkSource source, ChunkHandle handle) {
@@ -269,7 +217,7 @@ Task<bus::ReplicaState> DiskSet::fork(ForkSource source, ChunkHandle handle) {
   if (there != nullptr && there != from)
     co_await fail(Code::conflict, "chunk {}: chunk {} is already held, on another disk", source.handle, handle);
   Coming coming(*this, handle, from);
-  const bus::ReplicaState forked = co_await from->store.fork(source, handle);
+  const bus::ReplicaState forked = co_await from->store.forks().fork(source, handle);
   if (there == nullptr) ++made_;
   co_return forked;
 }
@@ -286,14 +234,14 @@ Task<ChunkInfo> DiskSet::restore(ChunkHandle handle, Version at_least) {
   if (from == nullptr) from = there != nullptr ? there : &first();
   if (there != nullptr && there != from)
     co_await fail(Code::already_exists, "chunk {}: it is already held, on another disk", handle);
-  co_return co_await from->store.restore(handle, at_least);
+  co_return co_await from->store.moves().restore(handle, at_least);
 }
 
-Task<ChunkStore::Purged> DiskSet::purge(WallMs before, std::size_t limit) {
-  ChunkStore::Purged all;
+Task<Purged> DiskSet::purge(WallMs before, std::size_t limit) {
+  Purged all;
   for (std::size_t i = 0; i < slots_.size() && all.chunks < limit; ++i) {
     if (!alive(slots_[i])) continue;
-    Result<ChunkStore::Purged> one = co_await slots_[i].stack->store.purge(before, limit - all.chunks).outcome();
+    Result<Purged> one = co_await slots_[i].stack->store.moves().purge(before, limit - all.chunks).outcome();
     if (!one && slots_.size() == 1) co_await fail(std::move(one).error());
     if (!one) continue;  // this disk cannot be written now, the others can
     all.chunks += one->chunks;
@@ -302,9 +250,9 @@ Task<ChunkStore::Purged> DiskSet::purge(WallMs before, std::size_t limit) {
   co_return all;
 }
 
-Task<ChunkStore::Purged> DiskSet::make_room(Below below, WallMs from) {
+Task<Purged> DiskSet::make_room(Below below, WallMs from) {
   constexpr std::size_t kAtOnce = 512;
-  ChunkStore::Purged all;
+  Purged all;
   for (Slot& slot : slots_) {
     if (!alive(slot) || !slot.stack->health.writable(executor_.now())) continue;
     ChunkStore& store = slot.stack->store;
@@ -312,8 +260,9 @@ Task<ChunkStore::Purged> DiskSet::make_room(Below below, WallMs from) {
     const std::uint64_t due = below == Below::low || space.full() ? space.due_from_quarantine() : 0;
     if (due == 0 || store.quarantined().older_than(std::numeric_limits<WallMs>::max(), 1, from).empty()) continue;
     // Another chunk's worth, because each time costs a checkpoint.
-    Result<ChunkStore::Purged> purged =
-        co_await store.purge(std::numeric_limits<WallMs>::max(), kAtOnce, due + settings_.chunk_size, from).outcome();
+    Result<Purged> purged = co_await store.moves()
+                                .purge(std::numeric_limits<WallMs>::max(), kAtOnce, due + settings_.chunk_size, from)
+                                .outcome();
     (void)co_await store.measure_space().outcome();
     if (!purged && slots_.size() == 1) co_await fail(std::move(purged).error());
     if (!purged) continue;
@@ -339,7 +288,7 @@ Task<> DiskSet::tidy(WallMs now) {
       if (at.value != 0) co_await executor_.sleep(Duration::zero());
       if (!alive(slots_[i])) break;
       Stack* stack = slots_[i].stack.get();
-      const std::vector<ChunkInfo> page = stack->store.page(at, kPage);
+      const std::vector<ChunkInfo> page = stack->store.chunks().page(at, kPage);
       if (page.empty()) break;
       at = page.back().handle;
       for (const ChunkInfo& one : page) {
@@ -347,7 +296,7 @@ Task<> DiskSet::tidy(WallMs now) {
         if (holder(one.handle) == stack) continue;
         PROBE("an older replica on another disk went into quarantine");
         const Result<> away =
-            co_await stack->store.quarantine(one.handle, one.version, one.fence, Garbage::stale, now).outcome();
+            co_await stack->store.moves().quarantine(one.handle, one.version, one.fence, Garbage::stale, now).outcome();
         tidy_due_ = tidy_due_ || !away;
       }
     }
@@ -376,7 +325,7 @@ std::vector<bus::DiskInfo> DiskSet::disks() const {
       info.capacity = space.capacity;
       info.used = space.capacity - std::min(space.capacity, space.available);
       info.free = takes_chunks(slot) ? slot.stack->store.room() : 0;
-      info.chunks = slot.stack->store.count();
+      info.chunks = slot.stack->store.chunks().count();
     }
     out.push_back(std::move(info));
   }

@@ -35,26 +35,11 @@
 #include "chunkserver/disks/disk_health.h"
 #include "chunkserver/disks/disk_label.h"
 #include "chunkserver/disks/identity.h"
+#include "chunkserver/disks/quarantines.h"
 #include "chunkserver/disks/watched_disk.h"
 #include "chunkserver/store/chunk_store.h"
 
 namespace gfs::chunkserver {
-
-// The quarantine of all disks, with the interface of Quarantine.
-class Quarantines {
- public:
-  explicit Quarantines(std::vector<const Quarantine*> parts) : parts_(std::move(parts)) {}
-  std::optional<Quarantined> newest(ChunkHandle handle) const;
-  std::vector<Quarantined> page(ChunkHandle after, Lsn after_lsn, std::size_t limit) const;
-  bool any_older_than(WallMs before) const;
-  std::uint64_t count_since(WallMs from) const;
-  std::size_t size() const;
-  std::uint64_t bytes() const;
-  WallMs oldest() const;
-
- private:
-  std::vector<const Quarantine*> parts_;
-};
 
 class DiskSet {
  public:
@@ -100,51 +85,31 @@ class DiskSet {
   // Measures the first disk. The figures of the others are at most a few seconds old.
   Task<> measure_space();
 
+  // The store that holds the chunk. If there is none, the first store, which then answers not_found. Do not keep the
+  // reference over a co_await: the disk may fail.
+  ChunkStore& store_of(ChunkHandle handle) const;
+
+  // The operations that span disks, choose a disk, or need a writable disk.
   std::optional<ChunkInfo> find(ChunkHandle handle) const;
   std::vector<ChunkInfo> page(ChunkHandle after, std::size_t limit) const;
   std::size_t count() const;
   Task<> promise(ChunkHandle handle, Version version, ServerId primary);
   Task<> adopt(ChunkHandle handle, Version version, ServerId primary, bool create);
   Task<std::uint64_t> write(Mutation mutation);
-  Task<bus::ReplicaState> state(ChunkHandle handle) { return store_of(handle).state(handle); }
-  Task<std::vector<std::uint32_t>> checksums(ChunkHandle handle) { return store_of(handle).checksums(handle); }
-  Task<BlocksSeen> verify(ChunkHandle handle, ReadFrom from = ReadFrom::memory) {
-    return store_of(handle).verify(handle, from);
-  }
-  Task<ChunkStore::Part> verify_part(ChunkHandle handle, std::uint32_t first) {
-    return store_of(handle).verify_part(handle, first);
-  }
-  void distrust(ChunkHandle handle, std::string reason) { store_of(handle).distrust(handle, std::move(reason)); }
   Task<> repair_block(ChunkHandle handle, std::uint32_t block, Bytes bytes);
-  Task<bool> settle_damage(ChunkHandle handle) { return store_of(handle).settle_damage(handle); }
-  Task<AppendRecords> records(ChunkHandle handle) { return store_of(handle).records(handle); }
-  Task<std::optional<AppendRecord>> check_append(ChunkHandle handle, AppendRecords::Ask ask,
-                                                 std::uint64_t pending_last) {
-    return store_of(handle).check_append(handle, std::move(ask), pending_last);
-  }
-  Task<std::vector<ChunkStore::AtHand>> begin_copy(ChunkHandle handle);
+  Task<std::vector<BlockAtHand>> begin_copy(ChunkHandle handle);
   Task<> copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);
   Task<> install_copy(ChunkHandle handle, Version promised, CopyTarget target);
-  void drop_copy(ChunkHandle handle) { store_of(handle).drop_copy(handle); }
   Task<bus::ReplicaState> fork(ForkSource source, ChunkHandle handle);
-  Task<ReadBytes> read(ChunkHandle handle, std::uint64_t offset, std::uint64_t size) {
-    return store_of(handle).read(handle, offset, size);
-  }
-  Task<std::uint64_t> sync(ChunkHandle handle) { return store_of(handle).sync(handle); }
-  Task<> quarantine(ChunkHandle handle, Version version, Version fence, Garbage why, WallMs now) {
-    return store_of(handle).quarantine(handle, version, fence, why, now);
-  }
   Task<ChunkInfo> restore(ChunkHandle handle, Version at_least);
-  Task<ChunkStore::Purged> purge(WallMs before, std::size_t limit);
+  Task<Purged> purge(WallMs before, std::size_t limit);
   // Unlinks the oldest replicas in quarantine on each disk whose free space runs out (free_space.h), as many as it takes.
   // `full`: only on those that have no room for a chunk. What went there before `from` stays.
   enum class Below : std::uint8_t { low, full };
-  Task<ChunkStore::Purged> make_room(Below below, WallMs from);
+  Task<Purged> make_room(Below below, WallMs from);
   // Chunks that began here since the process started.
   std::uint64_t made() const { return made_; }
   Quarantines quarantined() const;
-  // no_space: no room on the chunk's disk.
-  Result<> room_for(ChunkHandle handle, std::uint64_t bytes) { return store_of(handle).room_for(bytes); }
 
   std::function<void(ChunkHandle, std::uint32_t block, const std::string& reason)> on_damage;
   // The process cannot go on: a sync failed, or the first directory is gone.
@@ -178,7 +143,6 @@ class DiskSet {
 
   // The disk that holds the chunk, or the only disk; null: none. The same disk as long as the chunk is held.
   Stack* holder(ChunkHandle handle) const;
-  ChunkStore& store_of(ChunkHandle handle) const;
   Stack& first() const { return *slots_.front().stack; }
   bool alive(const Slot& slot) const { return slot.stack && !slot.stack->health.failed(); }
   bus::DiskState state_of(const Slot& slot) const;

@@ -54,7 +54,8 @@ Task<> DiskSet::watch(std::size_t number) {
       co_await look_at(slot);
       if (alive(slot) && executor_.now() >= slot.settle_at) {
         slot.settle_at = executor_.now() + kSettleEvery;
-        tasks_.spawn(slot.stack->store.settle_rested());  // apart: many syncs must not look like a disk that hangs
+        tasks_.spawn(
+            slot.stack->store.syncs().settle_rested());  // apart: many syncs must not look like a disk that hangs
       }
     } else {
       co_await take_back(slot);
@@ -115,7 +116,7 @@ void DiskSet::lose(Slot& slot, std::string reason) {
   slot.stack->store.abandon(error);
   log::error("disk_failed", {{"directory", slot.given.name},
                              {"disk", slot.id},
-                             {"chunks", slot.stack->store.count()},
+                             {"chunks", slot.stack->store.chunks().count()},
                              {"reason", error.message}});
   slot.probe_at = executor_.now() + settings_.probe_every;
   if (&slot == &slots_.front()) {
@@ -157,7 +158,8 @@ Task<> DiskSet::take_back(Slot& slot) {
     co_return;
   }
   PROBE("a disk that was lost came back");
-  log::info("disk_back", {{"directory", slot.given.name}, {"disk", slot.id}, {"chunks", slot.stack->store.count()}});
+  log::info("disk_back",
+            {{"directory", slot.given.name}, {"disk", slot.id}, {"chunks", slot.stack->store.chunks().count()}});
   if (on_changed) on_changed();
 }
 

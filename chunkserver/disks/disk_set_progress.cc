@@ -22,8 +22,8 @@ std::vector<bus::DiskProgress> DiskSet::progress() const {
     all.push_back({.disk = slot.id,
                    .before = stack.generation.confirmed,
                    .generation = stack.generation.present(),
-                   .written = stack.store.kept(),
-                   .synced = stack.store.kept_on_disk(),
+                   .written = stack.store.journal().kept(),
+                   .synced = stack.store.journal().kept_on_disk(),
                    .same_boot = stack.same_boot,
                    .doubted = stack.doubted});
   }
@@ -40,10 +40,10 @@ Task<> DiskSet::doubt(std::vector<DiskId> disks) {
     PROBE("a disk was put back from an older image");
     log::error("disk_is_older", {{"directory", slot.given.name},
                                  {"disk", slot.id},
-                                 {"chunks", stack->store.count()},
+                                 {"chunks", stack->store.chunks().count()},
                                  {"why", "it lacks what the master has heard of it: an older image was put back"},
                                  {"then", "its replicas are not read until they are equal to the others"}});
-    if (!MUTANT("trust_older_disk")) co_await stack->store.doubt_all();
+    if (!MUTANT("trust_older_disk")) co_await stack->store.repairs().doubt_all();
     stack->doubted = any = true;
   }
   if (!any) co_await fail(Code::unavailable, "the master finds a disk older that this server does not use");

@@ -17,11 +17,11 @@ constexpr std::size_t kReasonMax = 256;
 
 }  // namespace
 
-HeartbeatLoop::HeartbeatLoop(bus::Endpoint& endpoint, Disk& disk, DiskSet& store, Session& session,
+HeartbeatLoop::HeartbeatLoop(bus::Endpoint& endpoint, Disk& disk, DiskSet& disks, Session& session,
                              MasterMemory& memory, Identity identity, Settings settings)
     : endpoint_(endpoint),
       disk_(disk),
-      store_(store),
+      disks_(disks),
       session_(session),
       memory_(memory),
       identity_(identity),
@@ -127,7 +127,7 @@ Task<> HeartbeatLoop::join() {
   registered_ = true;
   ever_registered_ = true;
   log::info("registered",
-            {{"master", settings_.masters[at_]}, {"server", identity_.server}, {"chunks", store_.count()}});
+            {{"master", settings_.masters[at_]}, {"server", identity_.server}, {"chunks", disks_.count()}});
   if (on_registered) on_registered();
 }
 
@@ -162,7 +162,7 @@ std::string HeartbeatLoop::host() const {
 }
 
 bus::RegisterServer HeartbeatLoop::registration() const {
-  const DiskSet::Totals totals = store_.totals();
+  const DiskSet::Totals totals = disks_.totals();
   bus::RegisterServer ask;
   ask.server = identity_.server;
   ask.session = session_.id();
@@ -178,14 +178,14 @@ bus::RegisterServer HeartbeatLoop::registration() const {
   ask.capacity = totals.capacity;
   ask.free = totals.free;
   ask.used = totals.used;
-  ask.chunks = store_.count();
+  ask.chunks = disks_.count();
   ask.seen = memory_.seen();
-  ask.progress = store_.progress();
+  ask.progress = disks_.progress();
   return ask;
 }
 
 Task<> HeartbeatLoop::register_here() {
-  co_await store_.measure_space();
+  co_await disks_.measure_space();
   told_ = host();
   bus::RegisterServer ask = registration();
   std::vector<bus::DiskProgress> asked = ask.progress;
@@ -201,17 +201,17 @@ Task<> HeartbeatLoop::register_here() {
   if (identity_.cluster.nil()) {
     Identity known = identity_;
     known.cluster = reply.cluster;
-    co_await store_.join(known.cluster);
+    co_await disks_.join(known.cluster);
     co_await save_identity(disk_, known);
     identity_ = known;
   }
   co_await follow(reply);
   if (!reply.restored.empty()) {
-    co_await store_.doubt(std::move(reply.restored));  // fails the second time
+    co_await disks_.doubt(std::move(reply.restored));  // fails the second time
     co_await register_here();
     co_return;
   }
-  co_await store_.note_compared(std::move(asked), std::move(reply.confirmed));
+  co_await disks_.note_compared(std::move(asked), std::move(reply.confirmed));
   accepted_ = true;
   lease_ = std::chrono::milliseconds(std::clamp<std::uint64_t>(reply.lease_ms, 100, 3600 * 1000));
   interval_ = std::chrono::milliseconds(std::clamp<std::uint64_t>(reply.heartbeat_ms, 10, 60 * 1000));
@@ -223,7 +223,7 @@ Task<> HeartbeatLoop::register_here() {
 Task<> HeartbeatLoop::report_chunks() {
   ChunkHandle after;
   while (true) {
-    std::vector<ChunkInfo> held = store_.page(after, page_);
+    std::vector<ChunkInfo> held = disks_.page(after, page_);
     bus::ReportChunks page;
     page.server = identity_.server;
     page.session = session_.id();
@@ -276,21 +276,21 @@ Task<> HeartbeatLoop::report_damages() {
 }
 
 bus::Heartbeat HeartbeatLoop::heartbeat() {
-  const DiskSet::Totals totals = store_.totals();
+  const DiskSet::Totals totals = disks_.totals();
   bus::Heartbeat ask;
   ask.server = identity_.server;
   ask.session = session_.id();
   ask.capacity = totals.capacity;
   ask.free = totals.free;
   ask.used = totals.used;
-  ask.disks = store_.disks();
-  ask.chunks = store_.count();
+  ask.disks = disks_.disks();
+  ask.chunks = disks_.count();
   ask.seen = memory_.seen();
-  ask.quarantined = store_.quarantined().size();
-  ask.quarantined_bytes = store_.quarantined().bytes();
-  ask.quarantined_since_ms = store_.quarantined().oldest();
+  ask.quarantined = disks_.quarantined().size();
+  ask.quarantined_bytes = disks_.quarantined().bytes();
+  ask.quarantined_since_ms = disks_.quarantined().oldest();
   ask.paces = latencies_.medians(endpoint_.executor().now());
-  ask.progress = store_.progress();
+  ask.progress = disks_.progress();
   ask.wall_ms = std::max<WallMs>(endpoint_.executor().wall_now(), 1);
   return ask;
 }
@@ -303,7 +303,7 @@ Task<bool> HeartbeatLoop::beat() {
     (void)co_await unless_taken_over(pause(std::clamp<Duration>(interval_ - gone, interval_ / 10, interval_)))
         .outcome();
   last_beat_ = endpoint_.executor().now();
-  (void)co_await store_.measure_space().outcome();  // on failure the old figures stay
+  (void)co_await disks_.measure_space().outcome();  // on failure the old figures stay
   bus::Heartbeat ask = heartbeat();
   bus::CallOptions options;
   options.deadline = std::max(interval_, beat_time_.get());  // one lost heartbeat must not make the next one late
@@ -414,14 +414,14 @@ Task<> HeartbeatLoop::leave(bool broken) {
   bus::Heartbeat ask;
   ask.server = identity_.server;
   ask.session = session_.id();
-  const DiskSet::Totals totals = store_.totals();
+  const DiskSet::Totals totals = disks_.totals();
   ask.capacity = totals.capacity;
   ask.free = totals.free;
   ask.used = totals.used;
-  ask.chunks = store_.count();
+  ask.chunks = disks_.count();
   ask.leaving = !broken;
-  ask.progress = store_.progress();
-  if (broken) ask.disks = store_.disks();
+  ask.progress = disks_.progress();
+  if (broken) ask.disks = disks_.disks();
   bus::CallOptions options;
   options.deadline = 500ms;
   (void)co_await endpoint_.call(master(), std::move(ask), options).outcome();

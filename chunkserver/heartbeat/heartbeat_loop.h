@@ -46,7 +46,7 @@ class HeartbeatLoop final : public MasterLink {
     std::string rack, name;
   };
 
-  HeartbeatLoop(bus::Endpoint& endpoint, Disk& disk, DiskSet& store, Session& session, MasterMemory& memory,
+  HeartbeatLoop(bus::Endpoint& endpoint, Disk& disk, DiskSet& disks, Session& session, MasterMemory& memory,
                 Identity identity, Settings settings);
 
   // Runs until an error that this server cannot go on with.
@@ -124,7 +124,7 @@ class HeartbeatLoop final : public MasterLink {
 
   bus::Endpoint& endpoint_;
   Disk& disk_;
-  DiskSet& store_;
+  DiskSet& disks_;
   Session& session_;
   MasterMemory& memory_;
   Identity identity_;

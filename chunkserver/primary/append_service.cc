@@ -102,7 +102,8 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     const std::uint64_t changes = chunk->changes;
     auto client = chunk->appending.find(id.client);
     const std::uint64_t last = client == chunk->appending.end() ? 0 : client->second.last;
-    Result<std::optional<AppendRecord>> known = co_await store_.check_append(ask.handle, question, last).outcome();
+    Result<std::optional<AppendRecord>> known =
+        co_await disks_.store_of(ask.handle).reads().check_append(ask.handle, question, last).outcome();
     if (chunk->ended || chunk->changes != changes) continue;  // the state may have changed: check again
     if (!known && MUTANT("order_ignored") && known.error().code != Code::invalid_argument)
       known = std::optional<AppendRecord>();
@@ -140,7 +141,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     if (!clear) co_await fail(std::move(clear));
     if (chunk->ended || chunk->changes != changes) continue;
     co_await order_.room(*chunk);
-    Result<> fits = store_.room_for(ask.handle, question.size);
+    Result<> fits = disks_.store_of(ask.handle).room_for(question.size);
     if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
     // The last check: nothing is awaited from here to order().
     co_await order_.primary_of(ask.handle, ask.version);
@@ -278,7 +279,7 @@ Task<> AppendService::sync(PrimaryOrder::Chunk chunk) {
     syncs.push_back(sync_there(other, bus::SyncReplica{chunk->handle, chunk->version, chunk->last}));
   }
   std::vector<Result<>> there = co_await all_of(std::move(syncs));
-  (void)co_await store_.sync(chunk->handle);
+  (void)co_await disks_.store_of(chunk->handle).syncs().sync(chunk->handle);
   for (Result<>& one : there) co_await std::move(one);
 }
 

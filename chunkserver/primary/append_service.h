@@ -23,8 +23,8 @@ namespace gfs::chunkserver {
 
 class AppendService {
  public:
-  AppendService(bus::Endpoint& endpoint, DiskSet& store, Staging& staging, PrimaryOrder& order, MasterLink& master)
-      : endpoint_(endpoint), store_(store), staging_(staging), order_(order), master_(master) {}
+  AppendService(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, PrimaryOrder& order, MasterLink& master)
+      : endpoint_(endpoint), disks_(disks), staging_(staging), order_(order), master_(master) {}
 
   Task<bus::AppendChunk::Reply> append(bus::AppendChunk ask, bus::Caller caller);
   // An order of the master.
@@ -55,7 +55,7 @@ class AppendService {
   static Key key_of(const PrimaryChunk& chunk) { return {chunk.handle, chunk.version}; }
 
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   Staging& staging_;
   PrimaryOrder& order_;
   MasterLink& master_;

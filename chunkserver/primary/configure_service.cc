@@ -57,7 +57,7 @@ Task<bus::Configure::Reply> ConfigureService::configure(bus::Configure ask, bus:
   }
   bus::Configure::Reply reply;
   reply.damaged = order_.damaged(handle);
-  if (std::optional<ChunkInfo> held = store_.find(handle)) reply.length = held->length;
+  if (std::optional<ChunkInfo> held = disks_.find(handle)) reply.length = held->length;
   co_return reply;
 }
 
@@ -86,7 +86,7 @@ Result<> ConfigureService::may_lead(const bus::Configure& ask) const {
   if (order_.released(ask.handle, ask.version)) {
     return fail(Code::conflict, "chunk {} version {}: server {} has released it", ask.handle, ask.version, self_);
   }
-  std::optional<ChunkInfo> held = store_.find(ask.handle);
+  std::optional<ChunkInfo> held = disks_.find(ask.handle);
   if (!held) return {};
   if (held->version > ask.version || held->fence > ask.version) {
     return fail(Code::stale_version, "chunk {} version {}: version {} is held by server {}, {} promised", ask.handle,
@@ -120,7 +120,7 @@ Task<> ConfigureService::run(bus::Configure ask) {
   }
   co_await adopt(ask, settled.state);
   // A newer version may have come meanwhile.
-  std::optional<ChunkInfo> held = store_.find(ask.handle);
+  std::optional<ChunkInfo> held = disks_.find(ask.handle);
   if (!held || held->version != ask.version || held->fence > ask.version) {
     co_await fail(Code::stale_version, "chunk {} version {}: a newer version came meanwhile", ask.handle, ask.version);
   }

@@ -37,9 +37,9 @@ namespace gfs::chunkserver {
 
 class ConfigureService {
  public:
-  ConfigureService(bus::Endpoint& endpoint, DiskSet& store, Replica& replica, Resync& copies, PrimaryOrder& order,
+  ConfigureService(bus::Endpoint& endpoint, DiskSet& disks, Replica& replica, Resync& copies, PrimaryOrder& order,
                    ServerId self)
-      : endpoint_(endpoint), store_(store), replica_(replica), copies_(copies), order_(order), self_(self) {}
+      : endpoint_(endpoint), disks_(disks), replica_(replica), copies_(copies), order_(order), self_(self) {}
 
   Task<bus::Configure::Reply> configure(bus::Configure ask, bus::Caller caller);
 
@@ -70,7 +70,7 @@ class ConfigureService {
   std::string name_of(const bus::Member& member) const;
 
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   Replica& replica_;
   Resync& copies_;
   PrimaryOrder& order_;

@@ -35,10 +35,10 @@ bool reports_itself(Code code) {
 
 }  // namespace
 
-PrimaryOrder::PrimaryOrder(bus::Endpoint& endpoint, DiskSet& store, Staging& staging, Replica& replica,
+PrimaryOrder::PrimaryOrder(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, Replica& replica,
                            Session& session, MasterLink& master, ServerId self, WriteSettings settings)
     : endpoint_(endpoint),
-      store_(store),
+      disks_(disks),
       staging_(staging),
       replica_(replica),
       session_(session),

@@ -61,7 +61,7 @@ class PrimaryOrder {
  public:
   using Chunk = std::shared_ptr<PrimaryChunk>;
 
-  PrimaryOrder(bus::Endpoint& endpoint, DiskSet& store, Staging& staging, Replica& replica, Session& session,
+  PrimaryOrder(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, Replica& replica, Session& session,
                MasterLink& master, ServerId self, WriteSettings settings);
   ~PrimaryOrder();
   PrimaryOrder(const PrimaryOrder&) = delete;
@@ -163,7 +163,7 @@ class PrimaryOrder {
 
   // Set once.
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   Staging& staging_;
   Replica& replica_;
   Session& session_;

@@ -33,7 +33,7 @@ Result<PrimaryOrder::Chunk> PrimaryOrder::primary_of(ChunkHandle handle, Version
   }
   auto found = chunks_.find(handle);
   if (found == chunks_.end() || found->second->ended) {
-    std::optional<ChunkInfo> held = store_.find(handle);
+    std::optional<ChunkInfo> held = disks_.find(handle);
     if (held && std::max(held->version, held->fence) > version) {
       return fail(Code::stale_version, "chunk {} version {}: version {} is held here, {} promised", handle, version,
                   held->version, held->fence);
@@ -132,7 +132,7 @@ void PrimaryOrder::activate(bus::Configure configuration, std::vector<ServerId> 
   chunk->frozen = configuration.frozen;
   chunk->configuration = std::move(configuration);
   chunk->damaged = std::move(damaged);
-  if (std::optional<ChunkInfo> held = store_.find(handle)) {
+  if (std::optional<ChunkInfo> held = disks_.find(handle)) {
     chunk->end = held->length;
     chunk->sealed = held->sealed;
     // The import comes before the first append and before the seal. Afterwards the chunk before may be gone.
@@ -153,7 +153,7 @@ Task<> PrimaryOrder::readable_around(Chunk chunk, std::uint64_t offset, std::uin
   for (std::uint64_t first : {offset / kBlockSize * kBlockSize, (end - 1) / kBlockSize * kBlockSize}) {
     const std::uint64_t old = std::min(chunk->end, first + kBlockSize);
     if (old <= first || (offset <= first && old <= end)) continue;  // no old bytes would stay
-    (void)co_await store_.read(chunk->handle, first, 1);
+    (void)co_await disks_.store_of(chunk->handle).reads().read(chunk->handle, first, 1);
   }
 }
 
@@ -254,7 +254,7 @@ void PrimaryOrder::end_below(ChunkHandle handle, Version version) {
 }
 
 void PrimaryOrder::release(ChunkHandle handle, Version version) {
-  std::optional<ChunkInfo> held = store_.find(handle);
+  std::optional<ChunkInfo> held = disks_.find(handle);
   if (held && std::max(held->version, held->fence) > version) {
     PROBE("a late release was ignored");
     return;

@@ -88,7 +88,7 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
     if (before) co_return *before;
     if (!chunk->pending_ids.contains(id)) {
       co_await may_begin(ask, *chunk, id);
-      Result<> fits = store_.room_for(ask.handle, ask.size);
+      Result<> fits = disks_.store_of(ask.handle).room_for(ask.size);
       if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
       Mutation mutation;
       mutation.id = id;
@@ -123,7 +123,7 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
   Promise<std::vector<Result<>>> promise;
   Future<std::vector<Result<>>> others = promise.future();
   group.spawn(std::move(all), [&promise](Result<std::vector<Result<>>> results) { promise.set(std::move(results)); });
-  Result<std::uint64_t> here = co_await store_.sync(ask.handle).outcome();
+  Result<std::uint64_t> here = co_await disks_.store_of(ask.handle).syncs().sync(ask.handle).outcome();
   std::vector<Result<>> there = co_await std::move(others);
   bus::SyncChunk::Reply reply;
   reply.length = co_await std::move(here);

@@ -19,8 +19,8 @@ namespace gfs::chunkserver {
 
 class WriteService {
  public:
-  WriteService(bus::Endpoint& endpoint, DiskSet& store, Staging& staging, PrimaryOrder& order)
-      : endpoint_(endpoint), store_(store), staging_(staging), order_(order) {}
+  WriteService(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, PrimaryOrder& order)
+      : endpoint_(endpoint), disks_(disks), staging_(staging), order_(order) {}
 
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
@@ -33,7 +33,7 @@ class WriteService {
   Task<> sync_there(bus::Member member, bus::SyncReplica ask, Instant deadline);
 
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   Staging& staging_;
   PrimaryOrder& order_;
 };

@@ -18,7 +18,7 @@ constexpr Duration kReadTime = 5s;
 
 Task<> BlockRepairer::run() {
   for (ChunkHandle at;;) {
-    const std::vector<ChunkInfo> page = store_.page(at, kPage);
+    const std::vector<ChunkInfo> page = disks_.page(at, kPage);
     if (page.empty()) break;
     at = page.back().handle;
     for (const ChunkInfo& one : page) {
@@ -36,7 +36,7 @@ Task<> BlockRepairer::run() {
       looking.push_back(handle);
     }
     for (ChunkHandle handle : looking) {
-      const std::optional<ChunkInfo> held = store_.find(handle);
+      const std::optional<ChunkInfo> held = disks_.find(handle);
       if (!held || !held->damaged) {
         damaged_.erase(handle);
         continue;
@@ -64,8 +64,8 @@ Task<> BlockRepairer::repair(ChunkHandle handle) {
     if (holder.server != self_) others.push_back(holder);
   }
   if (!member) co_return;
-  const BlocksSeen seen = co_await store_.verify(handle, ReadFrom::disk);
-  const bus::ReplicaState state = co_await store_.state(handle);
+  const BlocksSeen seen = co_await disks_.store_of(handle).reads().verify(handle, ReadFrom::disk);
+  const bus::ReplicaState state = co_await disks_.store_of(handle).reads().state(handle);
   std::size_t left = 0;
   for (std::uint32_t block : seen.bad) {
     const std::uint32_t size = bytes_in_block(state.length, block);
@@ -76,7 +76,7 @@ Task<> BlockRepairer::repair(ChunkHandle handle) {
   }
   if (left > 0 && others.empty()) co_return;
   if (left > 0) co_await fail(Code::corrupt, "chunk {}: {} blocks are bad in every replica", handle, left);
-  const bool good = co_await store_.settle_damage(handle);
+  const bool good = co_await disks_.store_of(handle).repairs().settle_damage(handle);
   if (!good) co_return;
   if (seen.bad.empty()) {
     PROBE("a replica that could not be read for a while is sound again");
@@ -89,9 +89,10 @@ Task<> BlockRepairer::repair(ChunkHandle handle) {
 
 // The disk has lost what the machine's memory still has.
 Task<bool> BlockRepairer::write_from_memory(ChunkHandle handle, std::uint32_t block, std::uint32_t size) {
-  Result<ReadBytes> got = co_await store_.read(handle, std::uint64_t{block} * kBlockSize, size).outcome();
+  Result<ReadBytes> got =
+      co_await disks_.store_of(handle).reads().read(handle, std::uint64_t{block} * kBlockSize, size).outcome();
   if (!got) co_return false;
-  Result<> put = co_await store_.repair_block(handle, block, std::move(got->bytes)).outcome();
+  Result<> put = co_await disks_.repair_block(handle, block, std::move(got->bytes)).outcome();
   if (put) PROBE("a block that was bad on the disk was written again from memory");
   co_return put.has_value();
 }
@@ -109,7 +110,7 @@ Task<bool> BlockRepairer::fetch(ChunkHandle handle, std::uint32_t block, std::ui
     Result<bus::ReadReplica::Reply> got =
         co_await endpoint_.call(bus::Peer::at(one.address), std::move(ask), options).outcome();
     if (!got) continue;
-    Result<> put = co_await store_.repair_block(handle, block, std::move(got->payload)).outcome();
+    Result<> put = co_await disks_.repair_block(handle, block, std::move(got->payload)).outcome();
     if (put) co_return true;
   }
   co_return false;

@@ -24,8 +24,8 @@ class BlockRepairer {
  public:
   static constexpr Duration kEvery = 10s, kSeldom = 1h;
 
-  BlockRepairer(bus::Endpoint& endpoint, DiskSet& store, MasterLink& master, ServerId self)
-      : endpoint_(endpoint), store_(store), master_(master), self_(self) {}
+  BlockRepairer(bus::Endpoint& endpoint, DiskSet& disks, MasterLink& master, ServerId self)
+      : endpoint_(endpoint), disks_(disks), master_(master), self_(self) {}
 
   // Repairs damaged replicas from time to time. Runs until it is cancelled.
   Task<> run();
@@ -41,7 +41,7 @@ class BlockRepairer {
                    std::vector<bus::ListChunks::Holder> from);
 
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   MasterLink& master_;
   const ServerId self_;
   // The damaged replicas. The pause after each failed repair is longer, because each try reads the whole replica.

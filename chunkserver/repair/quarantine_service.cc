@@ -45,8 +45,8 @@ Task<> QuarantineService::turn() {
   const std::int64_t now_ms = master_.master_now();
   if (now_ms == 0) co_return;
   remember_earlier_lives(now_ms);
-  const std::uint64_t made = store_.made();
-  limit_.came(made - std::exchange(made_, made), store_.count(), executor_.now());
+  const std::uint64_t made = disks_.made();
+  limit_.came(made - std::exchange(made_, made), disks_.count(), executor_.now());
   if (jumped_ahead(now_ms)) {
     put_off_until_ = executor_.now() + settings_.quarantine;
     log::warn("purge_put_off", {{"reason", "the master's time jumped ahead"}});
@@ -54,11 +54,11 @@ Task<> QuarantineService::turn() {
   // Files of the new epoch may need replicas that went into quarantine before it began.
   const bool new_epoch = now_ms < master_.epoch_since() + to_ms(settings_.quarantine);
   if (executor_.now() >= put_off_until_ && !new_epoch) {
-    (void)co_await store_.purge(now_ms - to_ms(settings_.quarantine), kPurgedPerTurn);
+    (void)co_await disks_.purge(now_ms - to_ms(settings_.quarantine), kPurgedPerTurn);
   }
-  ChunkStore::Purged early = co_await store_.make_room(DiskSet::Below::low, new_epoch ? master_.epoch_since() : 0);
+  Purged early = co_await disks_.make_room(DiskSet::Below::low, new_epoch ? master_.epoch_since() : 0);
   if (new_epoch && settings_.purge_when_full && early.chunks == 0)
-    early = co_await store_.make_room(DiskSet::Below::full, 0);
+    early = co_await disks_.make_room(DiskSet::Below::full, 0);
   if (early.chunks == 0) co_return;
   PROBE("a full disk's quarantine was purged");
   log::write_limited(log::Level::info, "quarantine_gives_way", {{"chunks", early.chunks}, {"bytes", early.bytes}});
@@ -87,7 +87,7 @@ Result<std::int64_t> QuarantineService::time() const {
 Task<bus::ListHeld::Reply> QuarantineService::list_held(bus::ListHeld ask, bus::Caller) {
   const std::size_t limit = std::clamp<std::uint32_t>(ask.limit, 1, kHeldMax);
   bus::ListHeld::Reply reply;
-  for (const ChunkInfo& chunk : store_.page(ask.after, limit)) {
+  for (const ChunkInfo& chunk : disks_.page(ask.after, limit)) {
     reply.chunks.push_back({chunk.handle, chunk.version, chunk.fence, chunk.length});
   }
   reply.last = reply.chunks.size() < limit;
@@ -117,10 +117,10 @@ Task<bus::CollectChunks::Reply> QuarantineService::collect_now(bus::CollectChunk
 Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks::Item item, std::uint64_t index,
                                                              bool ordered) {
   const std::int64_t now_ms = co_await time();
-  if (!store_.find(item.handle)) co_return Done::gone;
+  if (!disks_.find(item.handle)) co_return Done::gone;
   if (restored_.contains(item.handle)) co_return Done::busy;
   remember_earlier_lives(now_ms);
-  if (!ordered && limit_.left(store_.count(), store_.quarantined().size(), executor_.now()) == 0) {
+  if (!ordered && limit_.left(disks_.count(), disks_.quarantined().size(), executor_.now()) == 0) {
     PROBE("a server refused to collect more");
     log::write_limited(
         log::Level::warn, "collection_refused",
@@ -128,10 +128,13 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
          {"reason", "more replicas than the limit allows in this time: an operator must allow it (gfs-cli gc allow)"}});
     co_return Done::refused;
   }
-  Result<> done = co_await store_.quarantine(item.handle, item.version, item.fence, item.why, now_ms).outcome();
+  Result<> done = co_await disks_.store_of(item.handle)
+                      .moves()
+                      .quarantine(item.handle, item.version, item.fence, item.why, now_ms)
+                      .outcome();
   if (done) {
     if (!ordered) limit_.took(1, executor_.now());
-    const std::optional<Quarantined> away = store_.quarantined().newest(item.handle);
+    const std::optional<Quarantined> away = disks_.quarantined().newest(item.handle);
     if (on_collected && away) on_collected(item.handle, away->version, item.why, index);
     co_return Done::quarantined;
   }
@@ -153,7 +156,7 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
 
 void QuarantineService::remember_earlier_lives(std::int64_t now_ms) {
   if (std::exchange(remembered_, true)) return;
-  limit_.took(store_.quarantined().count_since(now_ms - to_ms(settings_.limit.window)), executor_.now());
+  limit_.took(disks_.quarantined().count_since(now_ms - to_ms(settings_.limit.window)), executor_.now());
 }
 
 Task<bus::AllowCollection::Reply> QuarantineService::allow(bus::AllowCollection ask, bus::Caller caller) {
@@ -169,7 +172,7 @@ Task<bus::AllowCollection::Reply> QuarantineService::allow(bus::AllowCollection 
 
 Task<bus::RestoreChunk::Reply> QuarantineService::restore(bus::RestoreChunk ask, bus::Caller caller) {
   co_await check_sender(caller);
-  const ChunkInfo chunk = co_await store_.restore(ask.handle, ask.at_least);
+  const ChunkInfo chunk = co_await disks_.restore(ask.handle, ask.at_least);
   if (restored_.size() >= kRestoredMax) restored_.erase(restored_.begin());
   restored_[ask.handle] = executor_.now() + settings_.quarantine;
   co_return bus::RestoreChunk::Reply{chunk.version, chunk.length};
@@ -182,14 +185,14 @@ Task<bus::PurgeQuarantine::Reply> QuarantineService::purge(bus::PurgeQuarantine 
   const std::size_t limit = std::clamp<std::uint32_t>(ask.limit, 1, kPurgedMax);
   // If no minimum age is given, replicas that went into quarantine in this millisecond count, too.
   const std::int64_t before = now_ms - age + 1;
-  const ChunkStore::Purged purged = co_await store_.purge(before, limit);
-  co_return bus::PurgeQuarantine::Reply{purged.chunks, purged.bytes, store_.quarantined().any_older_than(before)};
+  const Purged purged = co_await disks_.purge(before, limit);
+  co_return bus::PurgeQuarantine::Reply{purged.chunks, purged.bytes, disks_.quarantined().any_older_than(before)};
 }
 
 Task<bus::ListQuarantine::Reply> QuarantineService::list_quarantine(bus::ListQuarantine ask, bus::Caller) {
   const std::size_t limit = std::clamp<std::uint32_t>(ask.limit, 1, kListedMax);
   bus::ListQuarantine::Reply reply;
-  for (const Quarantined& one : store_.quarantined().page(ask.after, ask.after_number, limit)) {
+  for (const Quarantined& one : disks_.quarantined().page(ask.after, ask.after_number, limit)) {
     reply.entries.push_back({one.handle, one.lsn, one.version, one.since, one.bytes, one.why});
   }
   reply.last = reply.entries.size() < limit;

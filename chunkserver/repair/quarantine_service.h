@@ -28,8 +28,8 @@ class QuarantineService {
     bool purge_when_full = false;
   };
 
-  QuarantineService(Executor& executor, DiskSet& store, MasterLink& master, Settings settings)
-      : executor_(executor), store_(store), master_(master), settings_(settings), limit_(settings.limit) {}
+  QuarantineService(Executor& executor, DiskSet& disks, MasterLink& master, Settings settings)
+      : executor_(executor), disks_(disks), master_(master), settings_(settings), limit_(settings.limit) {}
 
   void serve(bus::Endpoint& endpoint);
   // Unlinks old replicas. Runs until it is cancelled.
@@ -61,7 +61,7 @@ class QuarantineService {
 
   // Set once.
   Executor& executor_;
-  DiskSet& store_;
+  DiskSet& disks_;
   MasterLink& master_;
   const Settings settings_;
 

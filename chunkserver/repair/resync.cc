@@ -78,7 +78,7 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
   if (!ahead) there.hashes.resize(there.checksums.size());
   forget_old_copies();
   Gathering gathering(*this, handle);
-  std::vector<ChunkStore::AtHand> here = co_await store_.begin_copy(handle);
+  std::vector<BlockAtHand> here = co_await disks_.begin_copy(handle);
   std::vector<std::uint32_t> lost = Resync::lost(there, here);
   bus::MakeEqual::Reply reply;
   Fetching fetching{handle, version, source, there.length, rate, begun};
@@ -102,13 +102,14 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
       state_digest(target.state.length, target.state.sealed, target.checksums, target.records.digest());
   if (!lost.empty()) PROBE("a replica with bad blocks was copied because there was no better one");
   target.lost = std::move(lost);
-  co_await store_.install_copy(handle, version, std::move(target));
+  co_await disks_.install_copy(handle, version, std::move(target));
   gathering.forget();
-  if (there.distrusted) store_.distrust(handle, "it is a copy of a replica that differed from the others");
+  if (there.distrusted)
+    disks_.store_of(handle).repairs().distrust(handle, "it is a copy of a replica that differed from the others");
   PROBE("a replica was resynced");
   log::info("made_equal",
             {{"chunk", handle}, {"version", version}, {"source", source.control}, {"copied", reply.copied}});
-  reply.state = co_await store_.state(handle);
+  reply.state = co_await disks_.store_of(handle).reads().state(handle);
   co_return reply;
 }
 
@@ -125,7 +126,7 @@ Task<bus::InspectChunk::Reply> Resync::inspect(ChunkHandle handle, bus::Member s
   }
 }
 
-std::vector<std::uint32_t> Resync::lost(bus::InspectChunk::Reply& source, const std::vector<ChunkStore::AtHand>& here) {
+std::vector<std::uint32_t> Resync::lost(bus::InspectChunk::Reply& source, const std::vector<BlockAtHand>& here) {
   std::vector<std::uint32_t> lost;
   std::ranges::sort(source.bad);
   for (std::uint32_t block : source.bad) {
@@ -141,8 +142,7 @@ std::vector<std::uint32_t> Resync::lost(bus::InspectChunk::Reply& source, const 
   return lost;
 }
 
-std::vector<Resync::Run> Resync::missing(const bus::InspectChunk::Reply& source,
-                                         const std::vector<ChunkStore::AtHand>& here,
+std::vector<Resync::Run> Resync::missing(const bus::InspectChunk::Reply& source, const std::vector<BlockAtHand>& here,
                                          const std::vector<std::uint32_t>& lost, std::uint32_t at_most) {
   std::vector<Run> runs;
   for (std::uint32_t block = 0; block < source.checksums.size(); ++block) {
@@ -203,7 +203,7 @@ Task<> Resync::fetch(Fetching* fetching, Run run) {
   for (int attempt = 1;; ++attempt) {
     // The whole copy has failed: leave the slots to other copies.
     if (fetching->failed) co_await fail(Code::cancelled, "chunk {}: another part of it could not be copied", handle);
-    std::optional<ChunkInfo> here = store_.find(handle);
+    std::optional<ChunkInfo> here = disks_.find(handle);
     if (fetching->version.value != 0 && (!here || here->fence != fetching->version)) {
       co_await fail(Code::stale_version, "chunk {} version {}: another version was promised meanwhile", handle,
                     fetching->version);
@@ -238,7 +238,7 @@ Task<> Resync::fetch(Fetching* fetching, Run run) {
     if (got) done = verify_wire(begin, got->payload, got->crcs);
     if (!done) ++counted.bad_clones;
     if (got && done)
-      done = co_await store_.copy_blocks(handle, run.first, std::move(got->payload), std::move(got->crcs)).outcome();
+      done = co_await disks_.copy_blocks(handle, run.first, std::move(got->payload), std::move(got->crcs)).outcome();
     if (got && done) {
       fetching->copied += size;
       counted.cloned_bytes += size;
@@ -256,7 +256,7 @@ void Resync::forget_old_copies() {
   std::erase_if(gathered_, [&](const auto& one) {
     const bool copying = copies_.flies_between({one.first, Version{}}, {one.first, kLastVersion});
     if (copying || now - one.second < kGatheredKept) return false;
-    store_.drop_copy(one.first);
+    disks_.store_of(one.first).copies().drop_copy(one.first);
     return true;
   });
 }

@@ -33,8 +33,8 @@ namespace gfs::chunkserver {
 
 class Resync {
  public:
-  Resync(bus::Endpoint& endpoint, DiskSet& store, MasterLink& master, BackgroundPace& pace)
-      : endpoint_(endpoint), store_(store), master_(master), pace_(pace) {}
+  Resync(bus::Endpoint& endpoint, DiskSet& disks, MasterLink& master, BackgroundPace& pace)
+      : endpoint_(endpoint), disks_(disks), master_(master), pace_(pace) {}
 
   // Bus handlers, for primaries and for the master.
   Task<bus::MakeEqual::Reply> make_equal(bus::MakeEqual ask, bus::Caller caller);
@@ -58,9 +58,9 @@ class Resync {
   Task<bus::MakeEqual::Reply> copy(bus::MakeEqual order, std::uint64_t rate);
   // The bad blocks of the source that are not at hand here, either. For the others, the source's hash is replaced with
   // ours.
-  static std::vector<std::uint32_t> lost(bus::InspectChunk::Reply& source, const std::vector<ChunkStore::AtHand>& here);
+  static std::vector<std::uint32_t> lost(bus::InspectChunk::Reply& source, const std::vector<BlockAtHand>& here);
   Task<bus::InspectChunk::Reply> inspect(ChunkHandle handle, bus::Member source, bool verify);
-  static std::vector<Run> missing(const bus::InspectChunk::Reply& source, const std::vector<ChunkStore::AtHand>& here,
+  static std::vector<Run> missing(const bus::InspectChunk::Reply& source, const std::vector<BlockAtHand>& here,
                                   const std::vector<std::uint32_t>& lost, std::uint32_t at_most);
   // What all fetches of one copy share.
   struct Fetching {
@@ -104,7 +104,7 @@ class Resync {
   Task<> fetch(Fetching* fetching, Run run);
 
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   MasterLink& master_;
   BackgroundPace& pace_;
   std::map<ChunkHandle, Instant> gathered_;  // copies that are not installed, and when they were last worked on

@@ -73,7 +73,7 @@ Task<> Scrubber::save() {
 Task<> Scrubber::measure() {
   std::uint64_t bytes = 0;
   for (ChunkHandle at;;) {
-    const std::vector<ChunkInfo> page = store_.page(at, kPage);
+    const std::vector<ChunkInfo> page = disks_.page(at, kPage);
     for (const ChunkInfo& one : page) bytes += one.length;
     if (page.size() < kPage) break;
     at = page.back().handle;
@@ -84,7 +84,7 @@ Task<> Scrubber::measure() {
 
 Duration Scrubber::unverified_for() const {
   const WallMs since = cursor_.ended != 0 ? cursor_.ended : cursor_.begun;
-  return std::chrono::milliseconds(since == 0 || store_.count() == 0 ? 0 : std::max<WallMs>(wall() - since, 0));
+  return std::chrono::milliseconds(since == 0 || disks_.count() == 0 ? 0 : std::max<WallMs>(wall() - since, 0));
 }
 
 void Scrubber::begin_pass() {
@@ -114,11 +114,11 @@ Task<bool> Scrubber::step() {
     // If the clock went back, a pass begins early, which does no harm.
     const bool due = cursor_.ended == 0 || cursor_.hurried || wall() < cursor_.ended ||
                      wall() - cursor_.ended >= to_ms(settings_.pass) / 10;
-    if (!due || store_.count() == 0) co_return false;
+    if (!due || disks_.count() == 0) co_return false;
     begin_pass();
     co_await measure();
   }
-  const std::vector<ChunkInfo> next = store_.page(cursor_.at, 1);
+  const std::vector<ChunkInfo> next = disks_.page(cursor_.at, 1);
   if (next.empty()) {
     log::info(
         "scrub_pass_ended",
@@ -145,7 +145,7 @@ Task<bool> Scrubber::step() {
 Task<> Scrubber::read_all(ChunkHandle handle) {
   const WallMs pass = cursor_.begun;
   for (std::uint32_t first = 0;;) {
-    Result<ChunkStore::Part> part = co_await store_.verify_part(handle, first).outcome();
+    Result<VerifiedPart> part = co_await disks_.store_of(handle).reads().verify_part(handle, first).outcome();
     if (!part) {
       // The chunk is gone, or cannot be read, which the store has reported.
       if (part.error().code == Code::corrupt && cursor_.begun == pass) ++cursor_.bad;  // its metadata file is damaged
@@ -175,7 +175,7 @@ Task<> Scrubber::read_all(ChunkHandle handle) {
 }
 
 Task<std::optional<Scrubber::Difference>> Scrubber::difference(ChunkHandle handle) {
-  const bus::ReplicaState here = co_await store_.state(handle);
+  const bus::ReplicaState here = co_await disks_.store_of(handle).reads().state(handle);
   bus::FindChunk::Reply found = co_await master_.find_chunk(handle);
   Difference seen;
   seen.own = {here.version, here.serial, here.digest};
@@ -220,9 +220,10 @@ Task<> Scrubber::compare(ChunkHandle handle) {
   // A replica that is ahead has what the others lack. Check also that nothing has changed here since the comparison.
   const bool lacks =
       other.serial > again->own.serial || (other.serial == again->own.serial && again->others.size() > 1);
-  const bus::ReplicaState here = co_await store_.state(handle);
+  const bus::ReplicaState here = co_await disks_.store_of(handle).reads().state(handle);
   if (alike && lacks && Content{here.version, here.serial, here.digest} == again->own) {
-    store_.distrust(handle, "it verifies, but the other replicas agree on other content: a write was lost");
+    disks_.store_of(handle).repairs().distrust(
+        handle, "it verifies, but the other replicas agree on other content: a write was lost");
   }
 }
 
@@ -246,7 +247,7 @@ Task<bus::ScrubStatus::Reply> Scrubber::status(bus::ScrubStatus, bus::Caller) {
   reply.bytes = cursor_.bytes;
   reply.bad = cursor_.bad;
   reply.differing = cursor_.differing;
-  reply.chunks_held = store_.count();
+  reply.chunks_held = disks_.count();
   reply.bytes_held = bytes_held_;
   reply.ended_ms = cursor_.ended;
   reply.last_bad = cursor_.last_bad;

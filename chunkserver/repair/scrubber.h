@@ -41,11 +41,11 @@ class Scrubber {
   static constexpr Duration kBetween = 5s;  // pause when there is nothing to do
   static constexpr std::uint64_t kRateLeast = 64 << 10;
 
-  Scrubber(bus::Endpoint& endpoint, Disk& disk, DiskSet& store, MasterLink& master, const BackgroundPace& pace,
+  Scrubber(bus::Endpoint& endpoint, Disk& disk, DiskSet& disks, MasterLink& master, const BackgroundPace& pace,
            ServerId self, Settings settings)
       : endpoint_(endpoint),
         disk_(disk),
-        store_(store),
+        disks_(disks),
         master_(master),
         pace_(pace),
         self_(self),
@@ -89,7 +89,7 @@ class Scrubber {
   // Set once.
   bus::Endpoint& endpoint_;
   Disk& disk_;
-  DiskSet& store_;
+  DiskSet& disks_;
   MasterLink& master_;
   const BackgroundPace& pace_;
   const ServerId self_;

@@ -12,12 +12,12 @@ namespace gfs::chunkserver {
 
 class ForkService {
  public:
-  explicit ForkService(DiskSet& store) : store_(store) {}
+  explicit ForkService(DiskSet& disks) : disks_(disks) {}
 
   Task<bus::CopyChunk::Reply> copy(bus::CopyChunk ask, bus::Caller caller);
 
  private:
-  DiskSet& store_;
+  DiskSet& disks_;
 };
 
 }  // namespace gfs::chunkserver

@@ -73,7 +73,7 @@ void GrowthNotifier::notify(ChunkHandle handle) {
 }
 
 void GrowthNotifier::publish(ChunkHandle handle) const {
-  const std::optional<ChunkInfo> held = store_.find(handle);
+  const std::optional<ChunkInfo> held = disks_.find(handle);
   if (!held || held->primary != self_) return;
   std::optional<std::uint64_t> length = held->length;
   if (held->appended && !held->sealed) length = marks_.readable(handle, held->version, held->serial, held->length);

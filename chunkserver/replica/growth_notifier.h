@@ -51,9 +51,9 @@ class GrowthNotifier {
     TimerId timer_ = 0;
   };
 
-  GrowthNotifier(bus::Endpoint& endpoint, const DiskSet& store, const CommitMarks& marks, const MasterLink& master,
+  GrowthNotifier(bus::Endpoint& endpoint, const DiskSet& disks, const CommitMarks& marks, const MasterLink& master,
                  ServerId self, Settings settings)
-      : endpoint_(endpoint), store_(store), marks_(marks), master_(master), self_(self), settings_(settings) {}
+      : endpoint_(endpoint), disks_(disks), marks_(marks), master_(master), self_(self), settings_(settings) {}
   ~GrowthNotifier();
   GrowthNotifier(const GrowthNotifier&) = delete;
   GrowthNotifier& operator=(const GrowthNotifier&) = delete;
@@ -73,7 +73,7 @@ class GrowthNotifier {
 
   // Set once.
   bus::Endpoint& endpoint_;
-  const DiskSet& store_;
+  const DiskSet& disks_;
   const CommitMarks& marks_;
   const MasterLink& master_;
   const ServerId self_;

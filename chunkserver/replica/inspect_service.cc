@@ -13,22 +13,22 @@ bool same_moment(const ChunkInfo& one, const ChunkInfo& other) {
 }  // namespace
 
 Task<bus::InspectChunk::Reply> InspectService::inspect(bus::InspectChunk ask, bus::Caller) {
-  if (!store_.find(ask.handle))
+  if (!disks_.find(ask.handle))
     co_await fail(Code::not_found, "server {}: chunk {} is not held here", self_, ask.handle);
   bus::InspectChunk::Reply reply;
   for (int attempt = 0; ask.verify && attempt < kTries && reply.hashes.empty(); ++attempt) {
-    const std::optional<ChunkInfo> before = store_.find(ask.handle);
-    BlocksSeen seen = co_await store_.verify(ask.handle);
-    const std::optional<ChunkInfo> after = store_.find(ask.handle);
+    const std::optional<ChunkInfo> before = disks_.find(ask.handle);
+    BlocksSeen seen = co_await disks_.store_of(ask.handle).reads().verify(ask.handle);
+    const std::optional<ChunkInfo> after = disks_.find(ask.handle);
     reply.bad = std::move(seen.bad);
     if (before && after && same_moment(*before, *after)) reply.hashes = std::move(seen.hashes);
   }
   // The rest must describe one moment. These calls do not wait once the chunk's metadata is in memory.
-  std::optional<ChunkInfo> held = store_.find(ask.handle);
+  std::optional<ChunkInfo> held = disks_.find(ask.handle);
   while (true) {
-    AppendRecords records = co_await store_.records(ask.handle);
-    reply.checksums = co_await store_.checksums(ask.handle);
-    std::optional<ChunkInfo> now = store_.find(ask.handle);
+    AppendRecords records = co_await disks_.store_of(ask.handle).reads().records(ask.handle);
+    reply.checksums = co_await disks_.store_of(ask.handle).reads().checksums(ask.handle);
+    std::optional<ChunkInfo> now = disks_.find(ask.handle);
     if (!held || !now) co_await fail(Code::not_found, "server {}: chunk {} is not held here", self_, ask.handle);
     const bool settled = same_moment(*held, *now);
     held = now;
@@ -52,7 +52,7 @@ Task<bus::ReadReplica::Reply> InspectService::read(bus::ReadReplica ask, bus::Ca
   if (ask.size == 0 || ask.size > kFragmentMax || ask.offset > kChunkSize - ask.size) {
     co_await fail(Code::invalid_argument, "chunk {}: a read of {} bytes at {}", ask.handle, ask.size, ask.offset);
   }
-  Result<ReadBytes> got = co_await store_.read(ask.handle, ask.offset, ask.size).outcome();
+  Result<ReadBytes> got = co_await disks_.store_of(ask.handle).reads().read(ask.handle, ask.offset, ask.size).outcome();
   if (!got) {
     Error error = std::move(got).error();
     error.message = fmt::format("server {}: {}", self_, error.message);

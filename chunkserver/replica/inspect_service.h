@@ -14,14 +14,14 @@ namespace gfs::chunkserver {
 
 class InspectService {
  public:
-  InspectService(DiskSet& store, ServerId self) : store_(store), self_(self) {}
+  InspectService(DiskSet& disks, ServerId self) : disks_(disks), self_(self) {}
 
   Task<bus::InspectChunk::Reply> inspect(bus::InspectChunk ask, bus::Caller caller);
   Task<bus::ReadReplica::Reply> read(bus::ReadReplica ask, bus::Caller caller);
   Task<bus::ReadOrphan::Reply> read_orphan(bus::ReadOrphan ask, bus::Caller caller);
 
  private:
-  DiskSet& store_;
+  DiskSet& disks_;
   ServerId self_;
 };
 

@@ -26,7 +26,7 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok);
   const std::uint64_t length = co_await committed_length(held);
   const std::uint64_t size = ask.offset >= length ? 0 : std::min(ask.size, length - ask.offset);
-  Result<ReadBytes> got = co_await store_.read(ask.handle, ask.offset, size).outcome();
+  Result<ReadBytes> got = co_await disks_.store_of(ask.handle).reads().read(ask.handle, ask.offset, size).outcome();
   if (!got) {
     if (got.error().code == Code::corrupt) ++counted.bad_reads;
     Error error = std::move(got).error();
@@ -55,7 +55,7 @@ Task<bus::ChunkLength::Reply> ReadService::length(bus::ChunkLength ask, bus::Cal
     if (reply.length > ask.known || reply.sealed || executor.now() >= until) co_return reply;
     co_await watch.change(until);
     // The committed length of another version may not be known yet, but it is not less than this one.
-    const std::optional<ChunkInfo> held = store_.find(ask.handle);
+    const std::optional<ChunkInfo> held = disks_.find(ask.handle);
     if (!held || held->version == reply.version) continue;
     reply.version = held->version;
     co_return reply;
@@ -74,12 +74,12 @@ Task<bus::ChunkLength::Reply> ReadService::length_now(bus::ChunkLength ask) {
 Result<ChunkInfo> ReadService::readable(ChunkHandle handle, Version version, bool stale_ok) const {
   Result<> session = session_.check(endpoint_.executor().now());
   if (!session && !stale_ok) return fail(std::move(session));
-  std::optional<ChunkInfo> held = store_.find(handle);
+  std::optional<ChunkInfo> held = disks_.find(handle);
   if (!held || held->version.value == 0) {
     return fail(Code::not_found, "server {}: chunk {} is not held here", self_, handle);
   }
   // Its disk has come back, or this server has only just started.
-  if (!stale_ok && !store_.compared(handle)) {
+  if (!stale_ok && !disks_.compared(handle)) {
     return fail(Code::unavailable, "server {}: chunk {}: no master has registered this server with its disk yet", self_,
                 handle);
   }
@@ -111,7 +111,7 @@ Task<std::uint64_t> ReadService::committed_length(ChunkInfo held) {
     co_await fail(Code::unavailable, "server {}: the committed length of chunk {} version {} is not known: {}", self_,
                   held.handle, held.version, answer.error().text());
   }
-  const std::optional<ChunkInfo> now = store_.find(held.handle);
+  const std::optional<ChunkInfo> now = disks_.find(held.handle);
   if (!now || now->version != held.version) {
     co_await fail(Code::unavailable, "server {}: chunk {} version {}: another version is held now", self_, held.handle,
                   held.version);

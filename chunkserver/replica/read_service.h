@@ -29,10 +29,10 @@ namespace gfs::chunkserver {
 
 class ReadService {
  public:
-  ReadService(bus::Endpoint& endpoint, DiskSet& store, CommitMarks& marks, GrowthNotifier& growth, Session& session,
+  ReadService(bus::Endpoint& endpoint, DiskSet& disks, CommitMarks& marks, GrowthNotifier& growth, Session& session,
               MasterLink& master, BackgroundPace& pace, ServerId self)
       : endpoint_(endpoint),
-        store_(store),
+        disks_(disks),
         marks_(marks),
         growth_(growth),
         session_(session),
@@ -52,7 +52,7 @@ class ReadService {
   Task<bus::Address> address_of_primary(ChunkInfo held);
 
   bus::Endpoint& endpoint_;
-  DiskSet& store_;
+  DiskSet& disks_;
   CommitMarks& marks_;
   GrowthNotifier& growth_;
   Session& session_;

@@ -18,16 +18,16 @@ constexpr Duration kRegisteredWithin = 2s;  // the disk of a primary's own repli
 
 }  // namespace
 
-Replica::Replica(Executor& executor, DiskSet& store, Staging& staging, BackgroundPace& pace, ReplicaSettings settings)
+Replica::Replica(Executor& executor, DiskSet& disks, Staging& staging, BackgroundPace& pace, ReplicaSettings settings)
     : executor_(executor),
-      store_(store),
+      disks_(disks),
       staging_(staging),
       pace_(pace),
       settings_(settings),
       marks_(settings.marks_max) {}
 
 Task<> Replica::compared(ChunkHandle handle, Instant until) {
-  while (!store_.compared(handle)) {
+  while (!disks_.compared(handle)) {
     if (executor_.now() >= until)
       co_await fail(Code::overloaded, "chunk {}: this server has started, and no master has registered it yet", handle);
     co_await executor_.sleep(kLookAgain);
@@ -39,11 +39,11 @@ Task<bus::PrepareVersion::Reply> Replica::prepare_version(bus::PrepareVersion as
     co_await fail(Code::invalid_argument, "preparation of chunk {} version {}: a field is missing", ask.handle,
                   ask.version);
   }
-  if (!store_.compared(ask.handle))
+  if (!disks_.compared(ask.handle))
     co_await compared(ask.handle, executor_.now() + (caller.deadline - executor_.now()) / 2);
   if (MUTANT("no_fence")) {
     bus::PrepareVersion::Reply reply;
-    Result<bus::ReplicaState> state = co_await store_.state(ask.handle).outcome();
+    Result<bus::ReplicaState> state = co_await disks_.store_of(ask.handle).reads().state(ask.handle).outcome();
     reply.held = state.has_value();
     if (state) reply.state = *state;
     co_return reply;
@@ -53,12 +53,12 @@ Task<bus::PrepareVersion::Reply> Replica::prepare_version(bus::PrepareVersion as
 
 Task<bus::PrepareVersion::Reply> Replica::prepare(ChunkHandle handle, Version version, ServerId primary) {
   co_await compared(handle, executor_.now() + kRegisteredWithin);
-  co_await store_.promise(handle, version, primary);
+  co_await disks_.promise(handle, version, primary);
   if (on_fenced) on_fenced(handle, version);  // also for a repeat: the first call may have been cancelled before this
   bus::PrepareVersion::Reply reply;
-  std::optional<ChunkInfo> held = store_.find(handle);
+  std::optional<ChunkInfo> held = disks_.find(handle);
   if (held && held->version.value != 0) {
-    Result<bus::ReplicaState> state = co_await store_.state(handle).outcome();
+    Result<bus::ReplicaState> state = co_await disks_.store_of(handle).reads().state(handle).outcome();
     if (!state && state.error().code != Code::corrupt) co_await fail(std::move(state));
     reply.held = state.has_value();  // without its metadata the replica is useless as a base
     if (state) reply.state = *state;
@@ -79,7 +79,7 @@ Task<bus::AdoptVersion::Reply> Replica::adopt_version(bus::AdoptVersion ask, bus
 Task<std::uint64_t> Replica::adopt(bus::AdoptVersion ask) {
   const ChunkHandle handle = ask.handle;
   const Version version = ask.version;
-  std::optional<ChunkInfo> before = store_.find(handle);
+  std::optional<ChunkInfo> before = disks_.find(handle);
   if (before && before->version == version) {
     if (before->primary != ask.primary) {
       co_await fail(Code::conflict, "chunk {} version {}: held here from primary {}, not {}", handle, version,
@@ -89,15 +89,15 @@ Task<std::uint64_t> Replica::adopt(bus::AdoptVersion ask) {
     co_return before->length;  // a repeat
   }
   if (!ask.virgin && before && before->version < version) {
-    bus::ReplicaState state = co_await store_.state(handle);
+    bus::ReplicaState state = co_await disks_.store_of(handle).reads().state(handle);
     const bool equal = same_content(state, ask.base) && !state.suspect && (!state.damaged || ask.base.damaged);
     if (!equal && !MUTANT("skip_reconcile")) {
       co_await fail(Code::conflict, "chunk {} version {}: the replica here differs from the base", handle, version);
     }
   }
-  co_await store_.adopt(handle, version, ask.primary, ask.virgin);
+  co_await disks_.adopt(handle, version, ask.primary, ask.virgin);
   if (on_fenced) on_fenced(handle, version);
-  std::optional<ChunkInfo> held = store_.find(handle);
+  std::optional<ChunkInfo> held = disks_.find(handle);
   if (!held || held->version != version) {
     co_await fail(Code::stale_version, "chunk {} version {}: a newer one came meanwhile", handle, version);
   }
@@ -106,7 +106,7 @@ Task<std::uint64_t> Replica::adopt(bus::AdoptVersion ask) {
 }
 
 Result<ChunkInfo> Replica::current(ChunkHandle handle, Version version) const {
-  std::optional<ChunkInfo> held = store_.find(handle);
+  std::optional<ChunkInfo> held = disks_.find(handle);
   if (!held) return fail(Code::not_found, "chunk {}: not held here", handle);
   if (held->version != version || held->fence > version) {
     return fail(Code::stale_version, "chunk {} version {}: version {} is held here, {} promised", handle, version,
@@ -116,7 +116,7 @@ Result<ChunkInfo> Replica::current(ChunkHandle handle, Version version) const {
 }
 
 Task<bus::ApplyWrite::Reply> Replica::apply_write(bus::ApplyWrite ask, bus::Caller caller) {
-  if (!store_.compared(ask.handle))
+  if (!disks_.compared(ask.handle))
     co_await compared(ask.handle, executor_.now() + (caller.deadline - executor_.now()) / 2);
   ChunkInfo held = co_await current(ask.handle, ask.version);
   if (held.primary != ask.primary) {
@@ -216,7 +216,7 @@ Task<bus::SyncReplica::Reply> Replica::sync_replica(bus::SyncReplica ask, bus::C
   if (held.suspect) co_await fail(Code::suspect, "chunk {}: bytes may have been lost here in a power cut", ask.handle);
   marks_.committed(ask.handle, ask.version, ask.serial);  // the primary syncs only committed mutations
   bus::SyncReplica::Reply reply;
-  reply.length = co_await store_.sync(ask.handle);
+  reply.length = co_await disks_.store_of(ask.handle).syncs().sync(ask.handle);
   co_return reply;
 }
 
@@ -240,12 +240,12 @@ Task<std::uint64_t> Replica::apply(Mutation mutation, Instant until, StagedFor s
   pace_.note_client(executor_.now());
   if (!mutation.in_order) {
     const Mutation named = mutation;
-    const std::uint64_t reached = co_await store_.write(std::move(mutation));
+    const std::uint64_t reached = co_await disks_.write(std::move(mutation));
     if (on_applied) on_applied(named.handle, named.version, named.serial, named.id);
     co_return reached;
   }
   co_await wait_for_turn(mutation.handle, mutation.version, mutation.serial, until);
-  std::optional<ChunkInfo> held = store_.find(mutation.handle);
+  std::optional<ChunkInfo> held = disks_.find(mutation.handle);
   if (!held || held->version != mutation.version || held->fence > mutation.version) {
     co_await fail(Code::stale_version, "chunk {} version {}: it is no longer held", mutation.handle, mutation.version);
   }
@@ -262,7 +262,7 @@ Task<std::uint64_t> Replica::apply(Mutation mutation, Instant until, StagedFor s
     const RequestId id = mutation.id;
     if (staged_for == StagedFor::secondary) staging_.pin(id);
     const std::size_t size = mutation.bytes.size();
-    tasks_.spawn(trace::within(trace::Span::child("store.write"), store_.write(std::move(mutation))),
+    tasks_.spawn(trace::within(trace::Span::child("store.write"), disks_.write(std::move(mutation))),
                  [this, handle, version, serial, id, staged_for, size](Result<std::uint64_t> done) {
                    if (done)
                      (staged_for == StagedFor::primary ? counted.primary_bytes : counted.secondary_bytes) += size;
@@ -275,7 +275,7 @@ Task<std::uint64_t> Replica::apply(Mutation mutation, Instant until, StagedFor s
 
 Task<> Replica::wait_for_turn(ChunkHandle handle, Version version, Serial serial, Instant until) {
   while (true) {
-    std::optional<ChunkInfo> held = store_.find(handle);
+    std::optional<ChunkInfo> held = disks_.find(handle);
     if (!held || held->version != version || held->fence > version) {
       co_await fail(Code::stale_version, "chunk {} version {}: another version is held here", handle, version);
     }

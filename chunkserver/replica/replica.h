@@ -35,7 +35,7 @@ struct ReplicaSettings {
 
 class Replica {
  public:
-  Replica(Executor& executor, DiskSet& store, Staging& staging, BackgroundPace& pace, ReplicaSettings settings);
+  Replica(Executor& executor, DiskSet& disks, Staging& staging, BackgroundPace& pace, ReplicaSettings settings);
 
   // Bus handlers for orders of primaries.
   Task<bus::PrepareVersion::Reply> prepare_version(bus::PrepareVersion ask, bus::Caller caller);
@@ -86,7 +86,7 @@ class Replica {
                 Result<std::uint64_t> length);
 
   Executor& executor_;
-  DiskSet& store_;
+  DiskSet& disks_;
   Staging& staging_;
   BackgroundPace& pace_;
   ReplicaSettings settings_;

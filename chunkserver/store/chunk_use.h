@@ -1,15 +1,15 @@
-// ChunkStore::Use: held by a coroutine while it works on a chunk, so that the chunk's checksums and activity stay in
+// ChunkUse: held by a coroutine while it works on a chunk, so that the chunk's checksums and activity stay in
 // memory. The last one frees the activity, unless the next user needs its contents. So a chunk at rest uses no memory
 // for it.
 #pragma once
 
-#include "chunkserver/store/chunk_store.h"
+#include "chunkserver/store/chunk.h"
 
 namespace gfs::chunkserver {
 
-class ChunkStore::Use {
+class ChunkUse {
  public:
-  explicit Use(Chunk* chunk) : chunk_(chunk) {
+  explicit ChunkUse(Chunk* chunk) : chunk_(chunk) {
     if (!chunk_->activity) {
       chunk_->activity = std::make_unique<Activity>();
       chunk_->activity->plan_serial = chunk_->serial;
@@ -17,9 +17,9 @@ class ChunkStore::Use {
     }
     ++chunk_->activity->users;
   }
-  Use(const Use&) = delete;
-  Use& operator=(const Use&) = delete;
-  ~Use() {
+  ChunkUse(const ChunkUse&) = delete;
+  ChunkUse& operator=(const ChunkUse&) = delete;
+  ~ChunkUse() {
     Activity& activity = *chunk_->activity;
     if (--activity.users == 0 && !activity.tail_garbage) chunk_->activity.reset();
   }
@@ -27,5 +27,11 @@ class ChunkStore::Use {
  private:
   Chunk* chunk_;
 };
+
+// Waits until no mutation of the chunk is in flight. The caller holds the gate, so no new one begins.
+inline Task<> drained(Chunk* chunk) {
+  if (chunk->activity->in_flight.empty()) co_return;
+  co_await chunk->activity->drained.wait();
+}
 
 }  // namespace gfs::chunkserver

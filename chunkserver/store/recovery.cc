@@ -25,34 +25,34 @@ Task<> Recovery::run() {
   co_await read_journal();
   take_doubts();
   co_await finish_quarantine();
-  co_await store_.journal_.open(last_lsn_ + 1, segments_);
+  co_await store_.core_.journal.open(last_lsn_ + 1, segments_);
   co_await settle_all();
   co_await note_suspects();
   co_await remove_copies();
-  for (auto& [handle, chunk] : store_.chunks_) {
-    if (chunk->dirty()) store_.dirty_.insert(handle);
+  for (auto& [handle, chunk] : store_.chunks_.all()) {
+    if (chunk->dirty()) store_.chunks_.dirty().insert(handle);
     if (MUTANT("records_not_persisted")) chunk->records = {};
   }
-  log::info("store_recovered", {{"chunks", store_.chunks_.size()},
+  log::info("store_recovered", {{"chunks", store_.chunks_.all().size()},
                                 {"settled_chunks", tails_.size()},
                                 {"suspect_chunks", suspects_.size()},
                                 {"last_lsn", last_lsn_}});
 }
 
 Task<> Recovery::list_segments() {
-  std::vector<Disk::Entry> entries = co_await store_.disk_.list("journal");
+  std::vector<Disk::Entry> entries = co_await store_.core_.disk.list("journal");
   for (const Disk::Entry& entry : entries) {
     std::optional<ChunkHandle> number = handle_in_name(entry.name, ".log");
     if (number && !entry.is_directory) {
       first_segment_ = first_segment_ == 0 ? number->value : std::min(first_segment_, number->value);
       std::string path = journal_path(number->value);
-      std::shared_ptr<File> file = co_await store_.disk_.open(path, Disk::Mode::read);
+      std::shared_ptr<File> file = co_await store_.core_.disk.open(path, Disk::Mode::read);
       Bytes header = co_await file->read(0, kSegmentHeaderSize);
       file.reset();
       if (entry.size <= kSegmentHeaderSize && never_begun(number->value, header)) {
         // This may be any segment, not only the last one: the journal may continue in the segment before it.
         last_lsn_ = std::max(last_lsn_, number->value - 1);
-        co_await store_.disk_.remove(path);
+        co_await store_.core_.disk.remove(path);
         continue;
       }
       segments_.push_back(number->value);
@@ -67,11 +67,11 @@ Task<> Recovery::read_journal() {
   for (std::size_t i = 0; i < segments_.size(); ++i) {
     const Lsn first = segments_[i];
     std::string path = journal_path(first);
-    std::shared_ptr<File> file = co_await store_.disk_.open(path, Disk::Mode::read);
+    std::shared_ptr<File> file = co_await store_.core_.disk.open(path, Disk::Mode::read);
     const std::uint64_t size = co_await file->size();
     Bytes bytes = co_await file->read(0, size);
     SegmentContents contents =
-        co_await read_segment(path, first, bytes, store_.disk_.boot_id(), i + 1 == segments_.size());
+        co_await read_segment(path, first, bytes, store_.core_.disk.boot_id(), i + 1 == segments_.size());
     if (contents.torn) log::warn("journal_end_torn", {{"path", path}, {"offset", contents.end}});
     last_lsn_ = std::max(last_lsn_, first - 1);
     if (!contents.entries.empty()) last_lsn_ = std::max(last_lsn_, contents.entries.back().lsn);
@@ -80,13 +80,13 @@ Task<> Recovery::read_journal() {
     if (i + 1 == segments_.size()) {
       if (contents.torn && contents.entries.empty() && contents.marks_synced) {
         file.reset();
-        co_await store_.disk_.remove(path);
+        co_await store_.core_.disk.remove(path);
         segments_.pop_back();
         break;
       }
       // The previous process may have ended before it synced these records, or because a sync failed. From now on they
       // count as durable. A segment that is followed by another one must not have a torn end.
-      std::shared_ptr<File> end = co_await store_.disk_.open(path, Disk::Mode::write);
+      std::shared_ptr<File> end = co_await store_.core_.disk.open(path, Disk::Mode::write);
       if (contents.torn) co_await end->truncate(contents.end);
       const std::uint64_t unsure = contents.durable - contents.durable % kRewriteBorder;
       Bytes again = bytes.slice(unsure, contents.end - std::min(unsure, contents.end));
@@ -101,7 +101,7 @@ void Recovery::take(SegmentContents contents) {
   if (!contents.marks_synced) synced_.clear();
   for (SegmentContents::Entry& entry : contents.entries) {
     const ChunkHandle handle = std::visit([](const auto& record) { return record.handle; }, entry.record);
-    if (entry.lsn <= store_.quarantine_.void_through(handle)) continue;
+    if (entry.lsn <= store_.core_.quarantine.void_through(handle)) continue;
     if (auto* adopt = std::get_if<AdoptRecord>(&entry.record)) {
       take_version(entry.lsn, *adopt, contents.this_boot);
     } else if (auto* promise = std::get_if<PromiseRecord>(&entry.record)) {
@@ -122,23 +122,23 @@ void Recovery::take(SegmentContents contents) {
     } else if (auto* synced = std::get_if<SyncedRecord>(&entry.record)) {
       synced_[synced->handle] = std::max(synced_[synced->handle], synced->through);
     } else if (auto* damage = std::get_if<DamageRecord>(&entry.record)) {
-      auto found = store_.chunks_.find(damage->handle);
-      if (found == store_.chunks_.end() || entry.lsn <= found->second->lsn) continue;
+      auto found = store_.chunks_.all().find(damage->handle);
+      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
       found->second->damaged = true;
       found->second->lsn = entry.lsn;
     } else if (auto* distrust = std::get_if<DistrustRecord>(&entry.record)) {
-      auto found = store_.chunks_.find(distrust->handle);
-      if (found == store_.chunks_.end() || entry.lsn <= found->second->lsn) continue;
+      auto found = store_.chunks_.all().find(distrust->handle);
+      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
       found->second->damaged = found->second->distrusted = true;
       found->second->lsn = entry.lsn;
     } else if (auto* repair = std::get_if<RepairRecord>(&entry.record)) {
-      auto found = store_.chunks_.find(repair->handle);
-      if (found == store_.chunks_.end() || entry.lsn <= found->second->lsn) continue;
+      auto found = store_.chunks_.all().find(repair->handle);
+      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
       found->second->damaged = false;
       found->second->lsn = entry.lsn;
     } else if (auto* suspect = std::get_if<SuspectRecord>(&entry.record)) {
-      auto found = store_.chunks_.find(suspect->handle);
-      if (found == store_.chunks_.end() || entry.lsn <= found->second->lsn) continue;
+      auto found = store_.chunks_.all().find(suspect->handle);
+      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
       found->second->suspect = true;
       found->second->lsn = entry.lsn;
     }
@@ -148,12 +148,12 @@ void Recovery::take(SegmentContents contents) {
 template <class Record>
 void Recovery::take_version(Lsn lsn, const Record& record, bool this_boot) {
   if (broken_meta_.contains(record.handle)) return;
-  if (!record.created && !store_.chunks_.contains(record.handle)) {
+  if (!record.created && !store_.chunks_.all().contains(record.handle)) {
     const Error missing{Code::corrupt, "its metadata file is missing", {}};
     lose(record.handle, missing);
     return;
   }
-  store_.entry(record.handle);
+  store_.chunks_.entry(record.handle);
   Chunk* chunk = take_change(record.handle, lsn, record.previous, this_boot);
   if (chunk == nullptr) return;
   chunk->fence = chunk->promised = record.version;
@@ -165,7 +165,7 @@ void Recovery::take_version(Lsn lsn, const Record& record, bool this_boot) {
 // writes a record to the disk.
 void Recovery::take_fork(Lsn lsn, InstallRecord fork) {
   if (broken_meta_.contains(fork.handle)) return;
-  store_.entry(fork.handle);
+  store_.chunks_.entry(fork.handle);
   Chunk* chunk = take_change(fork.handle, lsn, 0, true);
   if (chunk == nullptr) return;
   chunk->mark_after = lsn;
@@ -175,8 +175,8 @@ void Recovery::take_fork(Lsn lsn, InstallRecord fork) {
 
 // Returns the chunk if the record is newer than its state. Intents after `previous` had failed and are dropped.
 Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool this_boot) {
-  auto found = store_.chunks_.find(handle);
-  if (found == store_.chunks_.end() || lsn <= found->second->lsn) return nullptr;
+  auto found = store_.chunks_.all().find(handle);
+  if (found == store_.chunks_.all().end() || lsn <= found->second->lsn) return nullptr;
   Chunk* chunk = found->second.get();
   std::erase_if(tails_[handle], [previous](const Tail& before) {
     return before.lsn > previous && std::holds_alternative<IntentRecord>(before.record);
@@ -188,13 +188,13 @@ Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool thi
 
 void Recovery::take_doubts() {
   for (const auto& [handle, through] : synced_) {
-    auto found = store_.chunks_.find(handle);
-    if (found != store_.chunks_.end()) found->second->mark_after = std::max(found->second->mark_after, through);
+    auto found = store_.chunks_.all().find(handle);
+    if (found != store_.chunks_.all().end()) found->second->mark_after = std::max(found->second->mark_after, through);
   }
   for (const auto& [handle, lsn] : changed_earlier_) {
-    auto found = store_.chunks_.find(handle);
+    auto found = store_.chunks_.all().find(handle);
     auto synced = synced_.find(handle);
-    if (found == store_.chunks_.end() || (synced != synced_.end() && synced->second >= lsn)) continue;
+    if (found == store_.chunks_.all().end() || (synced != synced_.end() && synced->second >= lsn)) continue;
     found->second->suspect = true;
     suspects_.insert(handle);
   }
@@ -202,8 +202,8 @@ void Recovery::take_doubts() {
 
 void Recovery::lose(ChunkHandle handle, const Error& error) {
   broken_meta_.insert(handle);
-  store_.chunks_.erase(handle);
-  store_.dirty_.erase(handle);
+  store_.chunks_.all().erase(handle);
+  store_.chunks_.dirty().erase(handle);
   log::error("metadata_damaged", {{"path", meta_path(handle)}, {"reason", error.text()}});
 }
 
@@ -216,7 +216,7 @@ void Recovery::apply(Chunk* chunk, Lsn lsn, const IntentRecord& intent) {
     CHECK(imported, "an import was decoded when its record was read");
     entry.imported = std::make_unique<AppendRecords>(std::move(*imported));
   }
-  store_.commit(chunk, entry);
+  store_.writes_.commit(chunk, entry);
 }
 
 // Metadata files are read in parallel, because a cold disk may take long for each.
@@ -225,9 +225,9 @@ Task<> Recovery::settle_all() {
     std::vector<Task<>> batch;
     auto end = next;
     for (; end != tails_.end() && batch.size() < kFilesAtOnce; ++end) {
-      auto found = store_.chunks_.find(end->first);
-      if (found != store_.chunks_.end() && !found->second->loaded)
-        batch.push_back(store_.read_meta(found->second.get()));
+      auto found = store_.chunks_.all().find(end->first);
+      if (found != store_.chunks_.all().end() && !found->second->loaded)
+        batch.push_back(store_.chunks_.read_meta(found->second.get()));
     }
     (void)co_await all_of(std::move(batch));  // settle() tries a failed one again and handles the error
     for (; next != end; ++next) co_await settle(next->first);
@@ -235,8 +235,8 @@ Task<> Recovery::settle_all() {
 }
 
 Task<> Recovery::settle(ChunkHandle handle) {
-  auto found = store_.chunks_.find(handle);
-  if (found == store_.chunks_.end()) co_return;
+  auto found = store_.chunks_.all().find(handle);
+  if (found == store_.chunks_.all().end()) co_return;
   Chunk* chunk = found->second.get();
   std::vector<Tail>& tails = tails_[handle];
   Lsn durable = durable_.contains(handle) ? durable_[handle] : 0;
@@ -245,19 +245,19 @@ Task<> Recovery::settle(ChunkHandle handle) {
     const bool cut = intent != nullptr && intent->what == MutationKind::truncate;
     // The file that replaced the data file contains nothing from before.
     const auto* install = std::get_if<InstallRecord>(&tails[i + 1].record);
-    const bool replaced = install != nullptr && !install->created && ChunkStore::is_whole(*install);
+    const bool replaced = install != nullptr && !install->created && ChunkCopies::is_whole(*install);
     if (cut || replaced || std::holds_alternative<InstallRecord>(tails[i].record))
       durable = std::max(durable, tails[i].lsn);
   }
-  Result<> loaded = co_await store_.load(chunk).outcome();
+  Result<> loaded = co_await store_.chunks_.load(chunk).outcome();
   if (!loaded && loaded.error().code == Code::overloaded) co_await std::move(loaded);
   if (!loaded) {  // the records build on the contents of the metadata file
     std::vector<ChunkHandle> lost_one{handle};
-    co_await store_.strike(std::move(lost_one));
+    co_await store_.checkpoints_.strike(std::move(lost_one));
     lose(handle, loaded.error());
     co_return;
   }
-  ChunkStore::Use use(chunk);
+  ChunkUse use(chunk);
   std::size_t lost = 0;
   for (Tail& tail : tails) {
     if (auto* adopt = std::get_if<AdoptRecord>(&tail.record)) {
@@ -276,7 +276,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
     }
   }
   if (lost > 0) log::warn("intents_not_applied", {{"chunk", handle}, {"count", lost}, {"length", chunk->length}});
-  Result<std::shared_ptr<File>> file = co_await store_.files_.open(handle, false).outcome();
+  Result<std::shared_ptr<File>> file = co_await store_.core_.files.open(handle, false).outcome();
   if (file) {
     const std::uint64_t size = co_await (*file)->size();
     if (size > chunk->length) co_await (*file)->truncate(chunk->length);
@@ -286,7 +286,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
   for (std::uint32_t block : touched_[handle]) {
     if (block >= blocks_of(chunk->length)) continue;
     // A failed check marks the chunk as damaged. It is held all the same.
-    (void)co_await store_.verified_blocks(chunk, block, block, chunk->length).outcome();
+    (void)co_await store_.reads_.verified_blocks(chunk, block, block, chunk->length).outcome();
   }
 }
 
@@ -302,11 +302,11 @@ Task<bool> Recovery::settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, b
   const bool grounded = intent.offset <= chunk->length || intent.first_block <= chunk->length / kBlockSize;
   if (puts && !grounded) co_return false;
   if (puts && intent.carries_bytes) {
-    co_await store_.put_bytes(chunk, intent.offset, intent.bytes);
+    co_await store_.core_.put_bytes(chunk, intent.offset, intent.bytes);
   } else if (puts && !co_await append_is_there(chunk, intent)) {
     co_return false;
   } else if (intent.what == MutationKind::truncate) {
-    co_await store_.cut_file(chunk, intent.length, lsn);
+    co_await store_.writes_.cut_file(chunk, intent.length, lsn);
   }
   apply(chunk, lsn, intent);
   for (std::uint32_t i = 0; i < intent.checksums.size(); ++i) {
@@ -323,27 +323,27 @@ Task<> Recovery::settle_install(Chunk* chunk, Lsn lsn, InstallRecord install, bo
   Result<> done;
   if (!durable) {
     std::string path = copy_path(chunk->handle);
-    Result<std::shared_ptr<File>> from = co_await store_.disk_.open(path, Disk::Mode::read).outcome();
+    Result<std::shared_ptr<File>> from = co_await store_.core_.disk.open(path, Disk::Mode::read).outcome();
     // The copy's file is removed only when the data file has all of its blocks.
-    const bool whole = ChunkStore::is_whole(install);
+    const bool whole = ChunkCopies::is_whole(install);
     Result<bool> verifies = false;
-    if (from && whole) verifies = co_await store_.copy_verifies(*from, &install).outcome();
+    if (from && whole) verifies = co_await store_.copies_.copy_verifies(*from, &install).outcome();
     if (verifies && *verifies) {
-      done = co_await store_.put_copy_in_place(chunk).outcome();
+      done = co_await store_.copies_.put_copy_in_place(chunk).outcome();
       if (!done) copies_.erase(chunk->handle);  // it has the chunk's bytes: keep it
     } else if (from) {
-      done = co_await store_.bring_over(chunk, std::move(*from), install).outcome();
+      done = co_await store_.copies_.bring_over(chunk, std::move(*from), install).outcome();
     } else if (whole) {
       // The previous process may have ended between the rename and the sync of the folder.
-      done = co_await store_.sync_names(chunk).outcome();
+      done = co_await store_.syncs_.sync_names(chunk).outcome();
     }
     if (!from && from.error().code != Code::not_found) done = fail(from.error());
-    if (done) done = co_await store_.sync_data_file(chunk, lsn).outcome();
+    if (done) done = co_await store_.syncs_.sync_data_file(chunk, lsn).outcome();
     for (std::uint32_t block = 0; block < install.copied.size(); ++block) {
       if (install.copied[block]) touched_[chunk->handle].insert(block);
     }
   }
-  store_.commit_install(chunk, install, std::move(*records), lsn);
+  store_.chunks_.commit_install(chunk, install, std::move(*records), lsn);
   chunk->suspect = suspect;
   chunk->damaged = damaged;
   chunk->distrusted = distrusted;
@@ -364,8 +364,8 @@ Task<> Recovery::settle_fork(Chunk* chunk, Lsn lsn, InstallRecord fork) {
   const bool suspect = chunk->suspect;
   const bool damaged = chunk->damaged, distrusted = chunk->distrusted;
   Result<> named;
-  if (forks_.contains(chunk->handle)) named = co_await store_.name_fork(chunk->handle).outcome();
-  store_.commit_install(chunk, fork, std::move(*records), lsn);
+  if (forks_.contains(chunk->handle)) named = co_await store_.forks_.name_fork(chunk->handle).outcome();
+  store_.chunks_.commit_install(chunk, fork, std::move(*records), lsn);
   chunk->durable_length = chunk->length;
   chunk->suspect = suspect;
   chunk->damaged = damaged;
@@ -378,7 +378,7 @@ Task<> Recovery::settle_fork(Chunk* chunk, Lsn lsn, InstallRecord fork) {
 }
 
 Task<bool> Recovery::append_is_there(Chunk* chunk, const IntentRecord& intent) {
-  Result<std::shared_ptr<File>> file = co_await store_.files_.open(chunk->handle, false).outcome();
+  Result<std::shared_ptr<File>> file = co_await store_.core_.files.open(chunk->handle, false).outcome();
   if (!file && file.error().code == Code::not_found) co_return false;
   if (!file && file.error().code == Code::io_error) co_return true;  // see below
   const std::shared_ptr<File> data = co_await std::move(file);
@@ -400,22 +400,22 @@ Task<bool> Recovery::append_is_there(Chunk* chunk, const IntentRecord& intent) {
 // chunk are synced.
 Task<> Recovery::note_suspects() {
   for (ChunkHandle handle : suspects_) {
-    auto found = store_.chunks_.find(handle);
-    if (found == store_.chunks_.end()) continue;
+    auto found = store_.chunks_.all().find(handle);
+    if (found == store_.chunks_.all().end()) continue;
     Chunk* chunk = found->second.get();
     if (chunk->version.value == 0 || MUTANT("ignore_suspect")) {
       chunk->suspect = false;
     } else {
-      store_.suspect(chunk);
+      store_.chunks_.suspect(chunk);
     }
   }
-  co_await store_.journal_.sync();
+  co_await store_.core_.journal.sync();
 }
 
 // Removes files of copies and forks that did not take effect, or whose blocks are in the data file now.
 Task<> Recovery::remove_copies() {
-  for (ChunkHandle handle : copies_) co_await remove_if_there(store_.disk_, copy_path(handle));
-  for (ChunkHandle handle : forks_) co_await remove_if_there(store_.disk_, fork_path(handle));
+  for (ChunkHandle handle : copies_) co_await remove_if_there(store_.core_.disk, copy_path(handle));
+  for (ChunkHandle handle : forks_) co_await remove_if_there(store_.core_.disk, fork_path(handle));
 }
 
 }  // namespace gfs::chunkserver

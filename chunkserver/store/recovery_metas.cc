@@ -20,18 +20,18 @@ Task<> Recovery::read_index() {
   if (taken.error().code == Code::overloaded) co_await std::move(taken);  // says nothing about the index
   // Without the index in memory, later changes could not be struck from the file.
   log::warn("index_ignored", {{"reason", taken.error().text()}, {"then", "all metadata files are read"}});
-  store_.chunks_.clear();
-  co_await store_.index_.remove();
+  store_.chunks_.all().clear();
+  co_await store_.core_.index.remove();
 }
 
 Task<> Recovery::take_index() {
-  const bool there = co_await store_.index_.open();
+  const bool there = co_await store_.core_.index.open();
   if (!there) co_return;
   Lsn through = 0;
-  while (std::optional<IndexPage> page = co_await store_.index_.read()) {
+  while (std::optional<IndexPage> page = co_await store_.core_.index.read()) {
     through = std::max(through, page->through);
     take_page(*page);
-    co_await store_.executor_.sleep(Duration::zero());
+    co_await store_.core_.executor.sleep(Duration::zero());
   }
   if (unaware_ > through)
     co_await fail(Code::wrong_version, "index: an older program without an index has changed the directory since");
@@ -41,15 +41,15 @@ Task<> Recovery::take_index() {
 }
 
 void Recovery::take_page(const IndexPage& page) {
-  for (ChunkHandle handle : page.struck) store_.chunks_.erase(handle);
+  for (ChunkHandle handle : page.struck) store_.chunks_.all().erase(handle);
   for (const IndexedChunk& chunk : page.chunks) {
     last_lsn_ = std::max(last_lsn_, chunk.meta.lsn);
-    store_.chunks_.insert_or_assign(store_.chunks_.end(), chunk.meta.handle, chunk_of(chunk));
+    store_.chunks_.all().insert_or_assign(store_.chunks_.all().end(), chunk.meta.handle, chunk_of(chunk));
   }
 }
 
 Task<> Recovery::read_metas() {
-  std::vector<Disk::Entry> folders = co_await store_.disk_.list("chunks");
+  std::vector<Disk::Entry> folders = co_await store_.core_.disk.list("chunks");
   std::vector<std::string> paths;
   for (const Disk::Entry& folder : folders) {
     const bool ours = folder.is_directory && folder.name.size() == 2 &&
@@ -67,7 +67,7 @@ Task<> Recovery::read_metas() {
     for (Result<>& one : done) co_await std::move(one);
   }
   const std::vector<MetaFile> files = co_await not_indexed();
-  if (store_.index_.there() && !files.empty()) PROBE("a start read metadata files that the index did not have");
+  if (store_.core_.index.there() && !files.empty()) PROBE("a start read metadata files that the index did not have");
   for (std::size_t i = 0; i < files.size(); i += kFilesAtOnce) {
     std::vector<Task<>> batch;
     for (std::size_t j = i; j < std::min(files.size(), i + kFilesAtOnce); ++j) batch.push_back(read_meta(files[j]));
@@ -78,15 +78,16 @@ Task<> Recovery::read_metas() {
 
 Task<> Recovery::list_folder(std::string folder) {
   // Only files that will be read need their sizes, and getting a size costs a system call.
-  const bool indexed = store_.index_.there();
-  std::vector<Disk::Entry> entries = co_await (indexed ? store_.disk_.list_names(folder) : store_.disk_.list(folder));
+  const bool indexed = store_.core_.index.there();
+  std::vector<Disk::Entry> entries =
+      co_await (indexed ? store_.core_.disk.list_names(folder) : store_.core_.disk.list(folder));
   for (const Disk::Entry& entry : entries) {
     std::optional<ChunkHandle> handle = handle_in_name(entry.name, ".meta");
     if (handle && !entry.is_directory && chunk_folder(*handle) == folder) {
       metas_.push_back({*handle, indexed ? kMetaSizeMax + 1 : entry.size});
     } else if (std::optional<ChunkHandle> rest = handle_in_name(entry.name, ".meta.tmp"); rest && !entry.is_directory) {
       std::string path = folder + "/" + entry.name;
-      co_await store_.disk_.remove(path);
+      co_await store_.core_.disk.remove(path);
     } else if (std::optional<ChunkHandle> copy = handle_in_name(entry.name, ".copy"); copy && !entry.is_directory) {
       if (chunk_folder(*copy) == folder) copies_.insert(*copy);
     } else if (std::optional<ChunkHandle> fork = handle_in_name(entry.name, ".fork"); fork && !entry.is_directory) {
@@ -100,21 +101,21 @@ Task<> Recovery::list_folder(std::string folder) {
 // The metadata files to read, sorted by folder. Chunks that are in the index but have no file are dropped.
 Task<std::vector<Recovery::MetaFile>> Recovery::not_indexed() {
   std::vector<MetaFile> files = std::move(metas_);
-  if (store_.chunks_.empty()) co_return files;
+  if (store_.chunks_.all().empty()) co_return files;
   std::ranges::sort(files, {}, &MetaFile::handle);
   std::vector<MetaFile> unknown;
-  auto held = store_.chunks_.begin();
+  auto held = store_.chunks_.all().begin();
   std::size_t seen = 0;
   for (const MetaFile& file : files) {
-    while (held != store_.chunks_.end() && held->first < file.handle) held = store_.chunks_.erase(held);
-    if (held != store_.chunks_.end() && held->first == file.handle) {
+    while (held != store_.chunks_.all().end() && held->first < file.handle) held = store_.chunks_.all().erase(held);
+    if (held != store_.chunks_.all().end() && held->first == file.handle) {
       ++held;
     } else {
       unknown.push_back(file);
     }
-    if (++seen % kChunksAtOnce == 0) co_await store_.executor_.sleep(Duration::zero());
+    if (++seen % kChunksAtOnce == 0) co_await store_.core_.executor.sleep(Duration::zero());
   }
-  store_.chunks_.erase(held, store_.chunks_.end());
+  store_.chunks_.all().erase(held, store_.chunks_.all().end());
   std::ranges::sort(unknown, {}, [](const MetaFile& file) { return std::pair(file.handle.value & 0xff, file.handle); });
   co_return unknown;
 }
@@ -124,11 +125,11 @@ Task<std::vector<Recovery::MetaFile>> Recovery::not_indexed() {
 Task<> Recovery::read_meta(MetaFile named) {
   const ChunkHandle handle = named.handle;
   std::string path = meta_path(handle);
-  Result<std::shared_ptr<File>> file = co_await store_.disk_.open(path, Disk::Mode::read).outcome();
+  Result<std::shared_ptr<File>> file = co_await store_.core_.disk.open(path, Disk::Mode::read).outcome();
   Result<Bytes> bytes;
   if (file) bytes = co_await (*file)->read(0, std::min<std::uint64_t>(named.size, kMetaSizeMax + 1)).outcome();
   if (!file) bytes = fail(std::move(file).error());
-  const bool keep = store_.loaded_ < store_.settings_.loaded_chunks;
+  const bool keep = store_.chunks_.has_room_for_checksums();
   const MetaPart part = keep ? MetaPart::all : MetaPart::without_checksums;
   Result<ChunkMeta> meta = bytes ? decode_meta(*bytes, handle, part) : Result<ChunkMeta>(fail(bytes.error()));
   // Not a loss: the file was written by a newer program, or could not be read now.
@@ -144,12 +145,12 @@ Task<> Recovery::read_meta(MetaFile named) {
     chunk->checksums = std::move(meta->checksums);
     chunk->records = std::move(meta->records);
     chunk->loaded = true;
-    ++store_.loaded_;
+    store_.chunks_.note_loaded();
   }
-  store_.chunks_[handle] = std::move(chunk);
+  store_.chunks_.all()[handle] = std::move(chunk);
   // The previous process may have ended between the file's rename and the sync of its folder.
-  store_.unsynced_folders_.insert(chunk_folder(handle));
-  if (store_.index_.there()) store_.index_.missing().insert(handle);
+  store_.checkpoints_.note_unsynced(chunk_folder(handle));
+  if (store_.core_.index.there()) store_.core_.index.missing().insert(handle);
 }
 
 }  // namespace gfs::chunkserver

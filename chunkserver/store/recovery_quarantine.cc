@@ -9,7 +9,7 @@
 namespace gfs::chunkserver {
 
 Task<> Recovery::read_quarantine() {
-  std::vector<Disk::Entry> entries = co_await store_.disk_.list(kQuarantineFolder);
+  std::vector<Disk::Entry> entries = co_await store_.core_.disk.list(kQuarantineFolder);
   std::map<std::string, std::uint64_t> data;  // size by path, without suffix
   std::vector<Quarantined> found;
   for (const Disk::Entry& entry : entries) {
@@ -26,26 +26,26 @@ Task<> Recovery::read_quarantine() {
     last_lsn_ = std::max(last_lsn_, entry.lsn);
     auto file = data.find(entry.path());
     const bool has_data = file != data.end();
-    auto held = store_.chunks_.find(entry.handle);
-    if (held != store_.chunks_.end() && held->second->meta_lsn <= entry.lsn) {
+    auto held = store_.chunks_.all().find(entry.handle);
+    if (held != store_.chunks_.all().end() && held->second->meta_lsn <= entry.lsn) {
       co_await undo_quarantine(entry, has_data);
     } else {
       if (has_data) entry.bytes = file->second;
       if (!has_data) without_data_.push_back(entry);
-      store_.quarantine_.add(entry);
+      store_.core_.quarantine.add(entry);
     }
     if (has_data) data.erase(file);
   }
   for (const auto& [path, size] : data) {
     Quarantined alone = *quarantined_of(path.substr(kQuarantineFolder.size() + 1), "");
-    auto held = store_.chunks_.find(alone.handle);
-    if (held != store_.chunks_.end() && held->second->meta_lsn <= alone.lsn) {
+    auto held = store_.chunks_.all().find(alone.handle);
+    if (held != store_.chunks_.all().end() && held->second->meta_lsn <= alone.lsn) {
       co_await undo_quarantine(alone, true);
     } else if (broken_meta_.contains(alone.handle)) {
       log::warn("foreign_file_ignored", {{"path", path + ".data"}});
     } else {
       std::string rest = path + ".data";
-      co_await store_.disk_.remove(rest);
+      co_await store_.core_.disk.remove(rest);
     }
   }
 }
@@ -55,34 +55,34 @@ Task<> Recovery::undo_quarantine(Quarantined entry, bool has_data) {
   std::string data = entry.path() + ".data";
   std::string place = data_path(entry.handle);
   if (has_data) {
-    const bool there = co_await store_.disk_.exists(place);
+    const bool there = co_await store_.core_.disk.exists(place);
     // An interrupted rename may have left the file with two names.
     if (there) {
-      co_await store_.disk_.remove(data);
+      co_await store_.core_.disk.remove(data);
     } else {
-      co_await store_.disk_.rename(data, place);
+      co_await store_.core_.disk.rename(data, place);
     }
   }
-  co_await remove_if_there(store_.disk_, std::move(meta));
+  co_await remove_if_there(store_.core_.disk, std::move(meta));
   std::string folder = chunk_folder(entry.handle);
-  co_await store_.sync_folders(folder);
+  co_await store_.moves_.sync_folders(folder);
 }
 
 // The move out of quarantine was interrupted after the data file. The chunk is not held, so its data file goes back.
 Task<> Recovery::finish_quarantine() {
   for (Quarantined& entry : without_data_) {
-    if (store_.chunks_.contains(entry.handle) || broken_meta_.contains(entry.handle)) continue;
-    if (store_.quarantine_.void_through(entry.handle) != entry.lsn) continue;
+    if (store_.chunks_.all().contains(entry.handle) || broken_meta_.contains(entry.handle)) continue;
+    if (store_.core_.quarantine.void_through(entry.handle) != entry.lsn) continue;
     std::string place = data_path(entry.handle);
-    const bool there = co_await store_.disk_.exists(place);
+    const bool there = co_await store_.core_.disk.exists(place);
     if (!there) continue;
     std::string data = entry.path() + ".data";
     std::string folder = chunk_folder(entry.handle);
-    co_await store_.move(place, data, folder);
-    std::shared_ptr<File> file = co_await store_.disk_.open(data, Disk::Mode::read);
-    store_.quarantine_.remove(entry);
+    co_await store_.moves_.move(place, data, folder);
+    std::shared_ptr<File> file = co_await store_.core_.disk.open(data, Disk::Mode::read);
+    store_.core_.quarantine.remove(entry);
     entry.bytes = co_await file->size();
-    store_.quarantine_.add(entry);
+    store_.core_.quarantine.add(entry);
   }
 }
 

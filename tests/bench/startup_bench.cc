@@ -83,8 +83,8 @@ void open(const std::string& directory, const char* how) {
     fmt::print(stderr, "startup_bench: {}\n", opened.error().text());
     std::exit(1);
   }
-  fmt::print("startup  {} chunks, {}: {:.2f} s, {:.2f} s of CPU, the loop was busy for {} ms at most\n", store.count(),
-             how, took.count(), cpu_seconds() - cpu, to_ms(longest));
+  fmt::print("startup  {} chunks, {}: {:.2f} s, {:.2f} s of CPU, the loop was busy for {} ms at most\n",
+             store.chunks().count(), how, took.count(), cpu_seconds() - cpu, to_ms(longest));
   longest = {};
   const auto closing = std::chrono::steady_clock::now();
   (void)loop.run(store.close());

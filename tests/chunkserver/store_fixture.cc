@@ -33,11 +33,11 @@ void StoreTest::checkpoint_and_reopen() {
 }
 
 Result<> StoreTest::adopt(ChunkHandle handle, std::uint64_t version) {
-  return world.run(store().adopt(handle, Version{version}, primary, true));
+  return world.run(store().versions().adopt(handle, Version{version}, primary, true));
 }
 
 Result<> StoreTest::promise(std::uint64_t version, ServerId to, ChunkHandle handle) {
-  return world.run(store().promise(handle, Version{version}, to));
+  return world.run(store().versions().promise(handle, Version{version}, to));
 }
 
 Mutation StoreTest::mutation(ChunkHandle handle, std::uint64_t version, std::uint64_t serial, std::uint64_t offset,
@@ -80,14 +80,14 @@ Result<std::uint64_t> StoreTest::write(std::uint64_t serial, std::uint64_t offse
 }
 
 Result<std::string> StoreTest::read(std::uint64_t offset, std::uint64_t size) {
-  Result<ReadBytes> got = world.run(store().read(kChunk, offset, size));
+  Result<ReadBytes> got = world.run(store().reads().read(kChunk, offset, size));
   if (!got) return fail(std::move(got).error());
   return got->bytes.str();
 }
 
 Result<std::string> StoreTest::read_all() {
   std::string all;
-  const std::uint64_t length = store().find(kChunk)->length;
+  const std::uint64_t length = store().chunks().find(kChunk)->length;
   while (all.size() < length) {
     Result<std::string> part = read(all.size(), kFragmentMax);
     if (!part) return part;
@@ -97,7 +97,7 @@ Result<std::string> StoreTest::read_all() {
 }
 
 bus::ReplicaState StoreTest::state(ChunkHandle handle) {
-  Result<bus::ReplicaState> state = world.run(store().state(handle));
+  Result<bus::ReplicaState> state = world.run(store().reads().state(handle));
   EXPECT_TRUE(state) << state.error().text();
   return state.value_or(bus::ReplicaState{});
 }
@@ -118,11 +118,11 @@ CopyTarget StoreTest::target_of(const std::string& text, std::uint64_t version, 
 Result<> StoreTest::copy_from(const std::string& text, std::uint32_t first, std::uint32_t blocks) {
   Bytes bytes = Bytes::of(text.substr(std::size_t{first} * kBlockSize, std::size_t{blocks} * kBlockSize));
   std::vector<std::uint32_t> checksums = wire_checksums(0, bytes);
-  return world.run(store().copy_blocks(kChunk, first, bytes, checksums));
+  return world.run(store().copies().copy_blocks(kChunk, first, bytes, checksums));
 }
 
 Result<> StoreTest::make_equal(const std::string& text, std::uint64_t promised, CopyTarget target) {
-  Result<std::vector<BlockAtHand>> here = world.run(store().begin_copy(kChunk));
+  Result<std::vector<BlockAtHand>> here = world.run(store().copies().begin_copy(kChunk));
   if (!here) return fail(std::move(here).error());
   for (std::uint32_t block = 0; block < target.checksums.size(); ++block) {
     const bool at_hand = block < here->size() && (*here)[block].hash == target.hashes[block] &&
@@ -131,7 +131,7 @@ Result<> StoreTest::make_equal(const std::string& text, std::uint64_t promised, 
     Result<> copied = copy_from(text, block, 1);
     if (!copied) return copied;
   }
-  return world.run(store().install_copy(kChunk, Version{promised}, std::move(target)));
+  return world.run(store().copies().install_copy(kChunk, Version{promised}, std::move(target)));
 }
 
 std::vector<std::string> StoreTest::journals() {

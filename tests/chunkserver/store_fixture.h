@@ -35,7 +35,7 @@ class StoreTest : public ::testing::Test {
   void fresh(std::uint64_t seed);
   void checkpoint_and_reopen();
   ChunkStore& store() { return *life->store; }
-  ChunkInfo info() { return store().find(kChunk).value_or(ChunkInfo{}); }
+  ChunkInfo info() { return store().chunks().find(kChunk).value_or(ChunkInfo{}); }
 
   Result<> adopt(ChunkHandle handle, std::uint64_t version);
   Result<> promise(std::uint64_t version, ServerId to = {}, ChunkHandle handle = kChunk);
@@ -44,9 +44,9 @@ class StoreTest : public ::testing::Test {
   Mutation append_of(std::uint64_t version, std::uint64_t serial, std::uint64_t offset, std::string text,
                      std::uint64_t sequence, std::uint32_t count = 1);
   Mutation mutation_of(MutationKind what, std::uint64_t version, std::uint64_t serial, std::uint64_t offset = 0);
-  Result<std::uint64_t> put(Mutation mutation) { return world.run(store().write(std::move(mutation))); }
+  Result<std::uint64_t> put(Mutation mutation) { return world.run(store().writes().write(std::move(mutation))); }
   Result<std::uint64_t> write(std::uint64_t serial, std::uint64_t offset, std::string text, std::uint64_t version = 1);
-  Result<std::uint64_t> sync() { return world.run(store().sync(kChunk)); }
+  Result<std::uint64_t> sync() { return world.run(store().syncs().sync(kChunk)); }
   Result<std::string> read(std::uint64_t offset, std::uint64_t size);
   // Reads the whole chunk, 1 MiB at a time.
   Result<std::string> read_all();

@@ -54,7 +54,7 @@ class IndexTest : public StoreTest {
     const std::string good = file(kMeta);
     EXPECT_TRUE(platter->flip_bit(kMeta, 20, 0));
     open();
-    const bool held = store().find(kChunk).has_value();
+    const bool held = store().chunks().find(kChunk).has_value();
     EXPECT_TRUE(platter->flip_bit(kMeta, 20, 0));
     EXPECT_EQ(file(kMeta), good);
     return held;
@@ -63,13 +63,13 @@ class IndexTest : public StoreTest {
   std::string describe() {
     std::string all;
     for (std::uint64_t value = 1; value <= kHandles; ++value) {
-      const std::optional<ChunkInfo> info = store().known({value});
+      const std::optional<ChunkInfo> info = store().chunks().known({value});
       if (!info) continue;
       all += fmt::format("{}: version {} of {} serial {} length {}, promised {} to {}{}{}{}{}", info->handle,
                          info->version, info->primary, info->serial, info->length, info->fence, info->fenced_primary,
                          info->damaged ? " damaged" : "", info->sealed ? " sealed" : "",
                          info->suspect ? " suspect" : "", info->appended ? " appended" : "");
-      Result<bus::ReplicaState> state = world.run(store().state({value}));
+      Result<bus::ReplicaState> state = world.run(store().reads().state({value}));
       all += state ? fmt::format(" {:x}\n", state->digest) : " " + state.error().text() + "\n";
     }
     for (const Quarantined& one : store().quarantined().page({}, 0, 1000)) all += one.path() + "\n";
@@ -77,7 +77,7 @@ class IndexTest : public StoreTest {
   }
   void do_something() {
     const ChunkHandle handle{1 + random.below(kHandles)};
-    const std::optional<ChunkInfo> held = store().find(handle);
+    const std::optional<ChunkInfo> held = store().chunks().find(handle);
     const std::uint64_t version = held ? held->version.value : 0;
     const std::uint64_t serial = held ? held->serial.value + 1 : 1;
     const std::uint64_t length = held ? held->length : 0;
@@ -93,16 +93,16 @@ class IndexTest : public StoreTest {
         (void)adopt(handle, std::max(version + 1, held ? held->fence.value : 1));
         break;
       case 3:
-        (void)world.run(store().quarantine(handle, {version}, {version + 9}, Garbage::stale, 1000));
+        (void)world.run(store().moves().quarantine(handle, {version}, {version + 9}, Garbage::stale, 1000));
         break;
       case 4:
-        (void)world.run(store().restore(handle));
+        (void)world.run(store().moves().restore(handle));
         break;
       case 5:
-        (void)world.run(store().fork({{1 + random.below(kHandles)}, {version}, {}}, handle));
+        (void)world.run(store().forks().fork({{1 + random.below(kHandles)}, {version}, {}}, handle));
         break;
       case 6:
-        if (held && random.chance(0.2)) store().distrust(handle, "a test says so");
+        if (held && random.chance(0.2)) store().repairs().distrust(handle, "a test says so");
         break;
       case 7:
         change.what = MutationKind::seal;
@@ -112,7 +112,7 @@ class IndexTest : public StoreTest {
         if (random.chance(0.2)) (void)put(std::move(change));
         break;
       case 8:
-        (void)world.run(store().purge(random.chance(0.5) ? 2000 : 0, 1));
+        (void)world.run(store().moves().purge(random.chance(0.5) ? 2000 : 0, 1));
         break;
       case 9:
         change.what = MutationKind::append;
@@ -168,7 +168,7 @@ TEST_F(IndexTest, C16_StartFromIndexEqualsStartFromFiles) {
 TEST_F(IndexTest, C16_CheckpointCanBeInterruptedAtAnyStep) {
   const ChunkHandle other{0xac};
   auto as_acknowledged = [&] {
-    return info().fence == Version{4} && read(0, 10).value_or("") == "text" && store().find(other);
+    return info().fence == Version{4} && read(0, 10).value_or("") == "text" && store().chunks().find(other);
   };
   // True: it was completed before.
   auto close_for = [&](std::uint64_t steps) {
@@ -216,9 +216,10 @@ TEST_F(IndexTest, C16_DamagedMetadataFileIsFoundWhenNeeded) {
   open();
   int told = 0;
   store().on_damage = [&told](ChunkHandle, std::uint32_t, const std::string&) { ++told; };
-  ASSERT_TRUE(store().find(kChunk));
+  ASSERT_TRUE(store().chunks().find(kChunk));
   EXPECT_FALSE(info().damaged);
-  EXPECT_EQ(world.run(store().verify_part(kChunk, 0)).error().code, Code::corrupt) << "like a read of the scrubber";
+  EXPECT_EQ(world.run(store().reads().verify_part(kChunk, 0)).error().code, Code::corrupt)
+      << "like a read of the scrubber";
   EXPECT_EQ(told, 1);
   EXPECT_TRUE(info().damaged);
   // A copy repairs it.
@@ -236,9 +237,9 @@ TEST_F(IndexTest, C16_DamagedMetadataFileWithJournalRecordsIsNotHeld) {
   ASSERT_TRUE(write(2, 4, "more"));
   ASSERT_TRUE(platter->flip_bit(kMeta, 50, 3));
   open();
-  EXPECT_FALSE(store().find(kChunk));
+  EXPECT_FALSE(store().chunks().find(kChunk));
   checkpoint_and_reopen();
-  EXPECT_FALSE(store().find(kChunk));
+  EXPECT_FALSE(store().chunks().find(kChunk));
 }
 
 TEST_F(IndexTest, C16_StartInterruptedBeforeJournalCostsNothing) {
@@ -255,7 +256,7 @@ TEST_F(IndexTest, C16_UnreadableMetadataFileIsDamage) {
   int told = 0;
   store().on_damage = [&told](ChunkHandle, std::uint32_t, const std::string&) { ++told; };
   platter->set_faults({.read_error = 1});
-  EXPECT_EQ(world.run(store().verify_part(kChunk, 0)).error().code, Code::corrupt);
+  EXPECT_EQ(world.run(store().reads().verify_part(kChunk, 0)).error().code, Code::corrupt);
   EXPECT_EQ(told, 1);
   platter->set_faults({});
   checkpoint_and_reopen();
@@ -267,9 +268,9 @@ TEST_F(IndexTest, C16_FailedCheckpointDoesNotKeepOldStateInIndex) {
   rest();
   open();
   ASSERT_TRUE(platter->flip_bit(kMeta, 50, 3));
-  EXPECT_FALSE(world.run(store().verify_part(kChunk, 0)));
+  EXPECT_FALSE(world.run(store().reads().verify_part(kChunk, 0)));
   checkpoint_and_reopen();  // removes the journal, which knows of the damage
-  EXPECT_FALSE(store().find(kChunk));
+  EXPECT_FALSE(store().chunks().find(kChunk));
 }
 
 TEST_F(IndexTest, C16_ReplicaWithoutMetadataCanGoToQuarantine) {
@@ -285,16 +286,16 @@ TEST_F(IndexTest, C16_ReplicaWithoutMetadataCanGoToQuarantine) {
     } else {
       ASSERT_TRUE(platter->flip_bit(kMeta, 50, 3));
     }
-    EXPECT_FALSE(world.run(store().verify_part(kChunk, 0)));
-    EXPECT_TRUE(world.run(store().quarantine(kChunk, {1}, {1}, Garbage::stale, 1000)));
+    EXPECT_FALSE(world.run(store().reads().verify_part(kChunk, 0)));
+    EXPECT_TRUE(world.run(store().moves().quarantine(kChunk, {1}, {1}, Garbage::stale, 1000)));
     for (int lives = 0; lives < 2; ++lives) {
-      EXPECT_FALSE(store().find(kChunk));
+      EXPECT_FALSE(store().chunks().find(kChunk));
       ASSERT_EQ(store().quarantined().size(), 1u);
       EXPECT_EQ(store().quarantined().bytes() > 0, true) << "the data file is there, too";
       checkpoint_and_reopen();
     }
-    EXPECT_FALSE(world.run(store().restore(kChunk)));
-    EXPECT_EQ(world.run(store().purge(2000, 10))->chunks, 1u);
+    EXPECT_FALSE(world.run(store().moves().restore(kChunk)));
+    EXPECT_EQ(world.run(store().moves().purge(2000, 10))->chunks, 1u);
   }
 }
 
@@ -304,15 +305,15 @@ TEST_F(IndexTest, C16_FailedQuarantineDoesNotKeepOldStateInIndex) {
   rest();
   open();
   ASSERT_TRUE(platter->flip_bit(kMeta, 50, 3));
-  EXPECT_FALSE(world.run(store().verify_part(kChunk, 0)));
+  EXPECT_FALSE(world.run(store().reads().verify_part(kChunk, 0)));
   bool over = false;
   Result<> put_away;
   TaskGroup group;
   auto in_use = [&]() -> Task<> {
-    while (!over) (void)co_await store().state(kChunk).outcome();
+    while (!over) (void)co_await store().reads().state(kChunk).outcome();
   };
   for (int users = 0; users < 3; ++users) group.spawn(in_use(), [](const Result<>&) {});
-  group.spawn(store().quarantine(kChunk, {1}, {1}, Garbage::stale, 1000), [&](Result<> done) {
+  group.spawn(store().moves().quarantine(kChunk, {1}, {1}, Garbage::stale, 1000), [&](Result<> done) {
     put_away = std::move(done);
     over = true;
   });
@@ -320,7 +321,7 @@ TEST_F(IndexTest, C16_FailedQuarantineDoesNotKeepOldStateInIndex) {
   ASSERT_FALSE(put_away);
   EXPECT_EQ(put_away.error().code, Code::conflict);
   checkpoint_and_reopen();
-  EXPECT_FALSE(store().find(kChunk));
+  EXPECT_FALSE(store().chunks().find(kChunk));
 }
 
 // The next process would find pages in the page cache that may not be on the disk.
@@ -364,8 +365,8 @@ TEST_F(IndexTest, C16_ChunkWithoutMetadataFileIsNotHeld) {
   rest();
   remove_file(kMeta);
   open();
-  EXPECT_FALSE(store().find(kChunk));
-  EXPECT_EQ(store().count(), 0u);
+  EXPECT_FALSE(store().chunks().find(kChunk));
+  EXPECT_EQ(store().chunks().count(), 0u);
 }
 
 TEST_F(IndexTest, C16_UnusableIndexIsRemovedAndFilesAreRead) {
@@ -421,8 +422,8 @@ TEST_F(IndexTest, I05_OlderProgramMakesSyncedRecordsVoid) {
     fresh(1);
     ASSERT_TRUE(adopt(kChunk, 1));
     ASSERT_TRUE(write(1, 0, "text"));
-    ASSERT_TRUE(world.run(store().sync(kChunk)));
-    ASSERT_TRUE(world.run(store().settle_rested()));
+    ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
+    ASSERT_TRUE(world.run(store().syncs().settle_rested()));
     platter->power_cut();
     open();
     ASSERT_FALSE(info().suspect);
@@ -441,9 +442,9 @@ TEST_F(IndexTest, I05_OlderProgramMakesSyncedRecordsVoid) {
 TEST_F(IndexTest, C16_IndexIsRemovedIfChunksCannotBeStruckOut) {
   open();
   rest();
-  ASSERT_TRUE(world.run(store().quarantine(kChunk, {1}, {1}, Garbage::orphan, 1000)));
+  ASSERT_TRUE(world.run(store().moves().quarantine(kChunk, {1}, {1}, Garbage::orphan, 1000)));
   platter->set_faults({.write_error = 1});  // renaming and removing need no room
-  ASSERT_TRUE(world.run(store().restore(kChunk)));
+  ASSERT_TRUE(world.run(store().moves().restore(kChunk)));
   EXPECT_TRUE(file(kIndexPath).empty());
   platter->set_faults({});
   open();

@@ -43,9 +43,9 @@ TEST_F(CopyTest, NewReplicaIsCopiedFromNothing) {
     EXPECT_EQ(info().fence, Version{5});
     EXPECT_TRUE(info().sealed);
     EXPECT_EQ(state().digest, target.state.digest);
-    EXPECT_EQ(*world.run(store().records(kChunk)), target.records);
-    EXPECT_EQ(*world.run(store().checksums(kChunk)), target.checksums);
-    EXPECT_TRUE(world.run(store().verify(kChunk))->bad.empty());
+    EXPECT_EQ(*world.run(store().reads().records(kChunk)), target.records);
+    EXPECT_EQ(*world.run(store().reads().checksums(kChunk)), target.checksums);
+    EXPECT_TRUE(world.run(store().reads().verify(kChunk))->bad.empty());
     ASSERT_TRUE(*read_all() == text);
     if (life == 0) open();
     if (life == 1) platter->power_cut();
@@ -62,7 +62,7 @@ TEST_F(CopyTest, OnlyDifferentBlocksAreFetched) {
   text[3 * kBlockSize + 7] = static_cast<char>(text[3 * kBlockSize + 7] ^ 1);
   text += "tail";
   const CopyTarget target = target_of(text, 5, 0);
-  std::vector<BlockAtHand> here = *world.run(store().begin_copy(kChunk));
+  std::vector<BlockAtHand> here = *world.run(store().copies().begin_copy(kChunk));
   ASSERT_EQ(here.size(), 11u);
   std::vector<std::uint32_t> wanted;
   for (std::uint32_t block = 0; block < target.checksums.size(); ++block) {
@@ -70,22 +70,22 @@ TEST_F(CopyTest, OnlyDifferentBlocksAreFetched) {
   }
   EXPECT_EQ(wanted, (std::vector<std::uint32_t>{3, 8}));
   ASSERT_TRUE(copy_from(text, 3, 1));
-  EXPECT_EQ(world.run(store().install_copy(kChunk, Version{5}, target)).error().code, Code::conflict);
+  EXPECT_EQ(world.run(store().copies().install_copy(kChunk, Version{5}, target)).error().code, Code::conflict);
   ASSERT_TRUE(*read_all() == old);
   EXPECT_EQ(info().version, Version{2});
   ASSERT_TRUE(copy_from(text, 8, 1));
-  ASSERT_TRUE(world.run(store().install_copy(kChunk, Version{5}, target)));
+  ASSERT_TRUE(world.run(store().copies().install_copy(kChunk, Version{5}, target)));
   ASSERT_TRUE(*read_all() == text);
   EXPECT_EQ(info().primary, kOne);  // the promised version, which it holds now
   // A late order must not take back a version that this replica has adopted, if its source had not adopted it yet.
-  (void)world.run(store().begin_copy(kChunk));
-  EXPECT_EQ(world.run(store().install_copy(kChunk, Version{5}, target_of(text, 4, 2))).error().code,
+  (void)world.run(store().copies().begin_copy(kChunk));
+  EXPECT_EQ(world.run(store().copies().install_copy(kChunk, Version{5}, target_of(text, 4, 2))).error().code,
             Code::stale_version);
   EXPECT_EQ(info().version, Version{5});
   ASSERT_TRUE(write(1, text.size(), "!", 5));
   // The version is active: a late order must neither drop mutations confirmed here nor add others of the source.
-  (void)world.run(store().begin_copy(kChunk));
-  EXPECT_EQ(world.run(store().install_copy(kChunk, Version{5}, target)).error().code, Code::stale_version);
+  (void)world.run(store().copies().begin_copy(kChunk));
+  EXPECT_EQ(world.run(store().copies().install_copy(kChunk, Version{5}, target)).error().code, Code::stale_version);
   open();
   ASSERT_TRUE(*read_all() == text + "!");
 }
@@ -109,9 +109,9 @@ TEST_F(CopyTest, CopyReplacesDamagedBlocksAndEndsDamage) {
   const std::string text = text_of(random, 4 * kBlockSize);
   hold(text);
   ASSERT_TRUE(platter->flip_bit("chunks/ab/00000000000000ab.data", 2 * kBlockSize + 5, 1));
-  ASSERT_EQ(world.run(store().verify(kChunk))->bad, std::vector<std::uint32_t>{2});
+  ASSERT_EQ(world.run(store().reads().verify(kChunk))->bad, std::vector<std::uint32_t>{2});
   ASSERT_TRUE(info().damaged);
-  EXPECT_EQ((*world.run(store().begin_copy(kChunk)))[2].size, 0u);
+  EXPECT_EQ((*world.run(store().copies().begin_copy(kChunk)))[2].size, 0u);
   ASSERT_TRUE(make_equal(text, 5, target_of(text, 2, 1)));
   for (int life = 0; life < 3; ++life) {
     EXPECT_FALSE(info().damaged);
@@ -135,12 +135,12 @@ TEST_F(CopyTest, ReplicaInDoubtCanBeAcceptedAsItIs) {
   open();
   ASSERT_TRUE(info().suspect);
   ASSERT_TRUE(promise(3, kOne));
-  CopyTarget target{state(), *world.run(store().checksums(kChunk)), world.run(store().verify(kChunk))->hashes,
-                    *world.run(store().records(kChunk))};
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
-  ASSERT_TRUE(world.run(store().install_copy(kChunk, Version{3}, target)));
+  CopyTarget target{state(), *world.run(store().reads().checksums(kChunk)),
+                    world.run(store().reads().verify(kChunk))->hashes, *world.run(store().reads().records(kChunk))};
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().install_copy(kChunk, Version{3}, target)));
   EXPECT_FALSE(info().suspect);
-  ASSERT_TRUE(world.run(store().adopt(kChunk, Version{3}, kOne, false)));
+  ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{3}, kOne, false)));
   ASSERT_TRUE(*read_all() == text);
 }
 
@@ -151,14 +151,14 @@ TEST_F(CopyTest, InvalidCopyChangesNothing) {
   hold(old);
   const bus::ReplicaState before = state();
   EXPECT_EQ(copy_from(text, 0, 1).error().code, Code::not_found);
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
   Bytes bytes = Bytes::of(text);
   std::vector<std::uint32_t> wrong = wire_checksums(0, Bytes::of(old));
-  EXPECT_EQ(world.run(store().copy_blocks(kChunk, 0, bytes, wrong)).error().code, Code::corrupt);
-  EXPECT_EQ(world.run(store().copy_blocks(kChunk, 1024, bytes, wrong)).error().code, Code::invalid_argument);
+  EXPECT_EQ(world.run(store().copies().copy_blocks(kChunk, 0, bytes, wrong)).error().code, Code::corrupt);
+  EXPECT_EQ(world.run(store().copies().copy_blocks(kChunk, 1024, bytes, wrong)).error().code, Code::invalid_argument);
   ASSERT_TRUE(copy_from(text, 0, 2));
   auto install = [&](std::uint64_t promised, CopyTarget target) {
-    return world.run(store().install_copy(kChunk, Version{promised}, std::move(target))).error().code;
+    return world.run(store().copies().install_copy(kChunk, Version{promised}, std::move(target))).error().code;
   };
   EXPECT_EQ(install(4, target_of(text, 4, 1)), Code::stale_version);
   EXPECT_EQ(install(6, target_of(text, 4, 1)), Code::stale_version);
@@ -174,7 +174,7 @@ TEST_F(CopyTest, InvalidCopyChangesNothing) {
   EXPECT_EQ(install(5, target_of(text, 4, 1)), Code::stale_version);
   EXPECT_EQ(state(), before);
   ASSERT_TRUE(*read_all() == old);
-  ASSERT_TRUE(world.run(store().install_copy(kChunk, Version{6}, target_of(text, 4, 1))));
+  ASSERT_TRUE(world.run(store().copies().install_copy(kChunk, Version{6}, target_of(text, 4, 1))));
   ASSERT_TRUE(*read_all() == text);
 }
 
@@ -183,10 +183,10 @@ TEST_F(CopyTest, X03_OwnBlockThatChangedMeanwhileIsNotAtHand) {
   ASSERT_TRUE(adopt(kChunk, 2));
   ASSERT_TRUE(write(1, 0, "old", 2));
   const CopyTarget target = target_of("old", 2, 1);
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));  // a copy in advance
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));  // a copy in advance
   ASSERT_TRUE(write(2, 0, "new", 2));
   ASSERT_TRUE(promise(5, kOne));
-  EXPECT_EQ(world.run(store().install_copy(kChunk, Version{5}, target)).error().code, Code::conflict);
+  EXPECT_EQ(world.run(store().copies().install_copy(kChunk, Version{5}, target)).error().code, Code::conflict);
   EXPECT_EQ(*read(0, 10), "new");
 }
 
@@ -194,23 +194,23 @@ TEST_F(CopyTest, X01_NextCopyReusesGatheredBlocksButNotDroppedOnes) {
   Random random(6);
   const std::string text = text_of(random, 4 * kBlockSize + 9);
   open();
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
-  ASSERT_TRUE(store().find(kChunk));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
+  ASSERT_TRUE(store().chunks().find(kChunk));
   EXPECT_EQ(info().version, Version{0});
   ASSERT_TRUE(copy_from(text, 1, 2));
-  std::vector<BlockAtHand> here = *world.run(store().begin_copy(kChunk));
+  std::vector<BlockAtHand> here = *world.run(store().copies().begin_copy(kChunk));
   ASSERT_EQ(here.size(), 3u);
   EXPECT_EQ(here[0].size, 0u);
   EXPECT_EQ(here[2].size, kBlockSize);
-  store().drop_copy(kChunk);
-  here = *world.run(store().begin_copy(kChunk));  // begins while the dropped copy's file still exists
+  store().copies().drop_copy(kChunk);
+  here = *world.run(store().copies().begin_copy(kChunk));  // begins while the dropped copy's file still exists
   EXPECT_TRUE(here.empty());
   ASSERT_TRUE(copy_from(text, 0, 1));
   world.run_for(1s);
-  EXPECT_EQ(world.run(store().begin_copy(kChunk))->size(), 1u);
+  EXPECT_EQ(world.run(store().copies().begin_copy(kChunk))->size(), 1u);
   EXPECT_TRUE(side_file());
-  store().drop_copy(kChunk);
-  EXPECT_FALSE(store().find(kChunk));
+  store().copies().drop_copy(kChunk);
+  EXPECT_FALSE(store().chunks().find(kChunk));
   world.run_for(1s);
   EXPECT_FALSE(side_file());
   ASSERT_TRUE(promise(5, kOne));
@@ -222,7 +222,7 @@ TEST_F(CopyTest, X01_UnfinishedCopyIsGoneAfterRestart) {
   Random random(7);
   const std::string old = text_of(random, 2 * kBlockSize);
   hold(old);
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
   ASSERT_TRUE(copy_from(text_of(random, 2 * kBlockSize), 0, 2));
   ASSERT_TRUE(side_file());
   open();
@@ -249,10 +249,10 @@ TEST_F(CopyTest, I10_CopyTakesEffectCompletelyOrNotAtAll) {
         if (steps % 2 == 0) ASSERT_TRUE(sync() && sync());
         const bus::ReplicaState before = state();
         const CopyTarget target = target_of(text, 4, 9);
-        ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+        ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
         ASSERT_TRUE(copy_from(text, kept, blocks_of(text.size()) - kept));
         TaskGroup group;
-        group.spawn(store().install_copy(kChunk, Version{5}, target),
+        group.spawn(store().copies().install_copy(kChunk, Version{5}, target),
                     [&](Result<> done) { finished = done.has_value(); });
         for (std::uint64_t i = 0; i < steps && !finished; ++i) world.step();
         group.cancel();
@@ -297,11 +297,11 @@ TEST_F(CopyTest, I10_RecoveryOfCopyCanBeInterrupted) {
     const std::string text = old.substr(0, kept * kBlockSize) + longer;
     hold(old, seed);
     const CopyTarget target = target_of(text, 4, 9);
-    ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+    ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
     ASSERT_TRUE(copy_from(text, kept, blocks_of(text.size()) - kept));
     {
       TaskGroup group;
-      group.spawn(store().install_copy(kChunk, Version{5}, target));
+      group.spawn(store().copies().install_copy(kChunk, Version{5}, target));
       const std::uint64_t steps = 12 + random.below(14);
       for (std::uint64_t i = 0; i < steps; ++i) world.step();
     }
@@ -332,7 +332,7 @@ TEST_F(CopyTest, WritesAfterCopySurvivePowerCut) {
     hold(text_of(random, 2 * kBlockSize), seed);
     std::string text = text_of(random, 3 * kBlockSize + 5);
     ASSERT_TRUE(make_equal(text, 5, target_of(text, 4, 9)));
-    ASSERT_TRUE(world.run(store().adopt(kChunk, Version{5}, kOne, false)));
+    ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{5}, kOne, false)));
     const std::string more = text_of(random, random.between(1, 3 * kBlockSize));
     ASSERT_TRUE(write(1, text.size(), more, 5));
     text += more;
@@ -357,11 +357,11 @@ TEST_F(CopyTest, WritesAfterCopyOfTwoProcessesSurvivePowerCut) {
     hold(text_of(random, 2 * kBlockSize), 100 + steps);
     checkpoint_and_reopen();  // now the name of the data file counts as durable
     std::string text = text_of(random, 3 * kBlockSize + 5);
-    ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+    ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
     ASSERT_TRUE(copy_from(text, 0, 4));
     {
       TaskGroup group;
-      group.spawn(store().install_copy(kChunk, Version{5}, target_of(text, 4, 9)),
+      group.spawn(store().copies().install_copy(kChunk, Version{5}, target_of(text, 4, 9)),
                   [&](Result<> done) { finished = done.has_value(); });
       for (std::uint64_t i = 0; i < steps && !finished; ++i) world.step();
     }
@@ -376,7 +376,7 @@ TEST_F(CopyTest, WritesAfterCopyOfTwoProcessesSurvivePowerCut) {
     if (HasFatalFailure()) return;
     if (info().version != Version{4}) continue;
     ++news;
-    ASSERT_TRUE(world.run(store().adopt(kChunk, Version{5}, kOne, false)));
+    ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{5}, kOne, false)));
     ASSERT_TRUE(write(1, text.size(), "and more", 5));
     ASSERT_TRUE(write(2, 7, "over it", 5));
     text += "and more";
@@ -424,11 +424,11 @@ TEST_F(CopyTest, CheckpointDuringCopyLosesNothing) {
   for (std::uint64_t steps = 0; !finished; ++steps) {
     hold(old, 100 + steps);
     checkpoint_and_reopen();
-    ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+    ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
     ASSERT_TRUE(copy_from(text, 0, 6));
     TaskGroup group;
     bool installed = false, closed = false;
-    group.spawn(store().install_copy(kChunk, Version{5}, target_of(text, 4, 9)),
+    group.spawn(store().copies().install_copy(kChunk, Version{5}, target_of(text, 4, 9)),
                 [&](Result<> done) { installed = done.has_value(); });
     for (std::uint64_t i = 0; i < steps && !installed; ++i) world.step();
     finished = installed;
@@ -448,15 +448,15 @@ TEST_F(CopyTest, ReadersDuringCopySeeOldOrNewBytes) {
   const std::string old = text_of(random, 8 * kBlockSize);
   const std::string text = text_of(random, 5 * kBlockSize + 10);
   hold(old);
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
   ASSERT_TRUE(copy_from(text, 0, 6));
   TaskGroup group;
   bool installed = false;
-  group.spawn(store().install_copy(kChunk, Version{5}, target_of(text, 4, 1)),
+  group.spawn(store().copies().install_copy(kChunk, Version{5}, target_of(text, 4, 1)),
               [&](Result<> done) { installed = done.has_value(); });
   int olds = 0, news = 0;
   while (!installed) {
-    group.spawn(store().read(kChunk, 100, 6 * kBlockSize), [&](Result<ReadBytes> got) {
+    group.spawn(store().reads().read(kChunk, 100, 6 * kBlockSize), [&](Result<ReadBytes> got) {
       ASSERT_TRUE(got) << got.error().text();
       const bool is_old = got->bytes.view() == std::string_view(old).substr(100, 6 * kBlockSize);
       const bool is_new = got->bytes.view() == std::string_view(text).substr(100);
@@ -475,10 +475,10 @@ TEST_F(CopyTest, DamageInCopyFileIsNotInstalled) {
   const std::string old = text_of(random, 2 * kBlockSize);
   const std::string text = old.substr(0, kBlockSize) + text_of(random, 2 * kBlockSize);
   hold(old);
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
   ASSERT_TRUE(copy_from(text, 1, 2));
   ASSERT_TRUE(platter->flip_bit(kSide, kBlockSize + 9, 2));
-  Result<> installed = world.run(store().install_copy(kChunk, Version{5}, target_of(text, 4, 1)));
+  Result<> installed = world.run(store().copies().install_copy(kChunk, Version{5}, target_of(text, 4, 1)));
   ASSERT_FALSE(installed);
   EXPECT_EQ(installed.error().code, Code::io_error);
   for (int life = 0; life < 2; ++life) {
@@ -496,10 +496,10 @@ TEST_F(CopyTest, DamageInReplacedDataFileIsFoundByReader) {
   Random random(12);
   const std::string text = text_of(random, 3 * kBlockSize);
   hold(text_of(random, 2 * kBlockSize));
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
   ASSERT_TRUE(copy_from(text, 0, 3));
   ASSERT_TRUE(platter->flip_bit(kSide, kBlockSize + 9, 2));
-  ASSERT_TRUE(world.run(store().install_copy(kChunk, Version{5}, target_of(text, 4, 1))));
+  ASSERT_TRUE(world.run(store().copies().install_copy(kChunk, Version{5}, target_of(text, 4, 1))));
   for (int life = 0; life < 2; ++life) {
     EXPECT_EQ(read(kBlockSize, 10).error().code, Code::corrupt);
     EXPECT_TRUE(info().damaged);

@@ -29,13 +29,13 @@ class ForkTest : public StoreTest {
     source = state();
   }
   Result<bus::ReplicaState> fork(std::uint64_t version = 2, ChunkHandle handle = kNew, ChunkHandle from = kChunk) {
-    return world.run(store().fork({from, Version{version}, {}}, handle));
+    return world.run(store().forks().fork({from, Version{version}, {}}, handle));
   }
   Result<std::string> all_of_chunk(ChunkHandle handle) {
     std::string all;
-    const std::uint64_t length = store().find(handle).value_or(ChunkInfo{}).length;
+    const std::uint64_t length = store().chunks().find(handle).value_or(ChunkInfo{}).length;
     while (all.size() < length) {
-      Result<ReadBytes> part = world.run(store().read(handle, all.size(), kFragmentMax));
+      Result<ReadBytes> part = world.run(store().reads().read(handle, all.size(), kFragmentMax));
       if (!part) return fail(std::move(part).error());
       all += part->bytes.str();
     }
@@ -43,14 +43,14 @@ class ForkTest : public StoreTest {
   }
   bool there(const std::string& path) { return platter->read_now(path).has_value(); }
   void expect_nothing() {
-    EXPECT_FALSE(store().find(kNew));
-    EXPECT_EQ(store().page({}, 10).size(), 1u);
-    EXPECT_EQ(store().count(), 1u);
+    EXPECT_FALSE(store().chunks().find(kNew));
+    EXPECT_EQ(store().chunks().page({}, 10).size(), 1u);
+    EXPECT_EQ(store().chunks().count(), 1u);
     EXPECT_FALSE(there(kNewFork));
     EXPECT_FALSE(there(kNewData));
   }
   void expect_whole() {
-    const std::optional<ChunkInfo> info = store().find(kNew);
+    const std::optional<ChunkInfo> info = store().chunks().find(kNew);
     ASSERT_TRUE(info);
     EXPECT_EQ(info->version, Version{1});
     EXPECT_EQ(info->serial, Serial{0});
@@ -87,13 +87,13 @@ TEST_F(ForkTest, ForkHasTheContentOfItsSource) {
   for (int life = 0; life < 5; ++life) {
     expect_whole();
     expect_source();
-    EXPECT_EQ(*world.run(store().checksums(kNew)), *world.run(store().checksums(kChunk)));
-    EXPECT_EQ(*world.run(store().records(kNew)), *world.run(store().records(kChunk)));
+    EXPECT_EQ(*world.run(store().reads().checksums(kNew)), *world.run(store().reads().checksums(kChunk)));
+    EXPECT_EQ(*world.run(store().reads().records(kNew)), *world.run(store().reads().records(kChunk)));
     AppendRecords::Ask ask{.id = {client, 41},
                            .count = 1,
                            .size = 8,
                            .digest = digest_of(wire_checksums(3 * kBlockSize, Bytes::of(std::string("a record"))))};
-    Result<std::optional<AppendRecord>> known = world.run(store().check_append(kNew, ask, 0));
+    Result<std::optional<AppendRecord>> known = world.run(store().reads().check_append(kNew, ask, 0));
     ASSERT_TRUE(known && *known) << (known ? "" : known.error().text());
     EXPECT_EQ((*known)->offset, 3 * kBlockSize);
     if (life == 0 || life == 3) open();
@@ -107,7 +107,7 @@ TEST_F(ForkTest, APartBeginsTheNewChunk) {
   hold();
   const std::uint64_t begin = kBlockSize - 7, size = kBlockSize + 20;
   const auto part = [&](std::uint64_t offset, std::uint64_t bytes) {
-    return world.run(store().fork({kChunk, Version{2}, ForkSource::Part{offset, bytes}}, kNew));
+    return world.run(store().forks().fork({kChunk, Version{2}, ForkSource::Part{offset, bytes}}, kNew));
   };
   EXPECT_EQ(part(text.size() - 5, 6).error().code, Code::invalid_argument) << "beyond the end";
   EXPECT_EQ(part(0, kFragmentMax + 1).error().code, Code::invalid_argument);
@@ -115,8 +115,8 @@ TEST_F(ForkTest, APartBeginsTheNewChunk) {
   ASSERT_TRUE(part(begin, size));
   for (int life = 0; life < 3; ++life) {
     EXPECT_TRUE(*all_of_chunk(kNew) == text.substr(begin, size));
-    EXPECT_FALSE(store().find(kNew)->sealed) << "unlike its source";
-    EXPECT_EQ(world.run(store().verify(kNew))->bad.size(), 0u);
+    EXPECT_FALSE(store().chunks().find(kNew)->sealed) << "unlike its source";
+    EXPECT_EQ(world.run(store().reads().verify(kNew))->bad.size(), 0u);
     EXPECT_EQ(part(begin, size)->length, size) << "a repeat";
     EXPECT_EQ(part(begin + 1, size).error().code, Code::conflict);
     if (life == 0) platter->power_cut();
@@ -141,7 +141,7 @@ TEST_F(ForkTest, WritesToOneDoNotChangeTheOther) {
   for (int life = 0; life < 3; ++life) {
     EXPECT_TRUE(*read_all() == old_text);
     EXPECT_TRUE(*all_of_chunk(kNew) == new_text);
-    EXPECT_EQ(world.run(store().verify(kNew))->bad.size(), 0u);
+    EXPECT_EQ(world.run(store().reads().verify(kNew))->bad.size(), 0u);
     if (life == 0) open();
     if (life == 1) checkpoint_and_reopen();
   }
@@ -156,7 +156,7 @@ TEST_F(ForkTest, ForkWithMutationsIsInDoubtAfterPowerCut) {
     ASSERT_TRUE(put(mutation(kNew, adopted ? 2 : 1, 1, 0, "x")));
     platter->power_cut();
     open();
-    EXPECT_TRUE(store().find(kNew)->suspect);
+    EXPECT_TRUE(store().chunks().find(kNew)->suspect);
     EXPECT_FALSE(info().suspect);
   }
 }
@@ -167,8 +167,8 @@ TEST_F(ForkTest, EmptyChunkCanBeForked) {
   Result<bus::ReplicaState> made = fork();
   ASSERT_TRUE(made) << made.error().text();
   for (int life = 0; life < 3; ++life) {
-    EXPECT_EQ(store().find(kNew)->version, Version{1}) << life;
-    EXPECT_EQ(store().find(kNew)->length, 0u);
+    EXPECT_EQ(store().chunks().find(kNew)->version, Version{1}) << life;
+    EXPECT_EQ(store().chunks().find(kNew)->length, 0u);
     EXPECT_EQ(state(kNew).digest, state().digest);
     if (life == 0) checkpoint_and_reopen();
     if (life == 1) platter->power_cut();
@@ -210,7 +210,7 @@ TEST_F(ForkTest, C19_ForkExistsCompletelyOrNotAtAll) {
         if (HasFatalFailure()) return;
         {
           TaskGroup group;
-          group.spawn(store().fork({kChunk, Version{2}, {}}, kNew),
+          group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew),
                       [&](Result<bus::ReplicaState> done) { finished = done.has_value(); });
           for (std::uint64_t i = 0; i < steps && !finished; ++i) world.step();
         }
@@ -218,7 +218,7 @@ TEST_F(ForkTest, C19_ForkExistsCompletelyOrNotAtAll) {
         open();
         if (HasFatalFailure()) return;
         SCOPED_TRACE(fmt::format("seed {} steps {}{}", seed, steps, power ? " power" : ""));
-        const bool made = store().find(kNew).has_value();
+        const bool made = store().chunks().find(kNew).has_value();
         ++(made ? whole : nothing);
         if (finished) EXPECT_TRUE(made);
         if (made) expect_whole();
@@ -249,7 +249,7 @@ TEST_F(ForkTest, C19_RecoveryOfForkCanBeInterrupted) {
     hold(seed);
     {
       TaskGroup group;
-      group.spawn(store().fork({kChunk, Version{2}, {}}, kNew));
+      group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew));
       const std::uint64_t steps = 5 + random.below(14);
       for (std::uint64_t i = 0; i < steps; ++i) world.step();
     }
@@ -264,7 +264,7 @@ TEST_F(ForkTest, C19_RecoveryOfForkCanBeInterrupted) {
     }
     open();
     if (HasFatalFailure()) return;
-    const bool made = store().find(kNew).has_value();
+    const bool made = store().chunks().find(kNew).has_value();
     if (made) expect_whole();
     if (!made) expect_nothing();
     if (made) ++whole;
@@ -284,7 +284,8 @@ TEST_F(ForkTest, C19_CheckpointDuringForkLosesNothing) {
       {
         TaskGroup group;
         bool forked = false, closed = false;
-        group.spawn(store().fork({kChunk, Version{2}, {}}, kNew), [&](Result<bus::ReplicaState>) { forked = true; });
+        group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew),
+                    [&](Result<bus::ReplicaState>) { forked = true; });
         for (std::uint64_t i = 0; i < steps && !forked; ++i) world.step();
         finished = forked;
         group.spawn(store().close(), [&](Result<> done) { closed = done.has_value(); });
@@ -330,12 +331,12 @@ TEST_F(ForkTest, DiskErrorsLeaveNoPartialFork) {
     platter->set_faults({});
     ++(done ? made : failed);
     if (done) expect_whole();
-    if (!done) EXPECT_EQ(store().count(), 1u);
+    if (!done) EXPECT_EQ(store().chunks().count(), 1u);
     if (seed % 2 == 0 || store().broken()) {
       if (seed % 4 == 0) platter->power_cut();
       open();
       if (done) expect_whole();
-      if (!store().find(kNew)) expect_nothing();
+      if (!store().chunks().find(kNew)) expect_nothing();
     }
     done = fork();
     ASSERT_TRUE(done) << seed << ": " << done.error().text();
@@ -356,17 +357,17 @@ TEST_F(ForkTest, UnsoundSourceIsRefused) {
   EXPECT_EQ(fork(2, kNew, ChunkHandle{0xee}).error().code, Code::not_found);
   ASSERT_TRUE(promise(5, kOne, ChunkHandle{0xee}));
   EXPECT_EQ(fork(5, kNew, ChunkHandle{0xee}).error().code, Code::not_found);
-  EXPECT_FALSE(store().find(kNew));
-  EXPECT_EQ(store().count(), 2u);
+  EXPECT_FALSE(store().chunks().find(kNew));
+  EXPECT_EQ(store().chunks().count(), 2u);
 
   hold();
   ASSERT_TRUE(platter->flip_bit(kData, kBlockSize + 9, 3));
   // The bytes are not verified here; a reader finds the damage.
   ASSERT_TRUE(fork(2, ChunkHandle{0xce}));
-  EXPECT_EQ(world.run(store().read(ChunkHandle{0xce}, kBlockSize, 10)).error().code, Code::corrupt);
+  EXPECT_EQ(world.run(store().reads().read(ChunkHandle{0xce}, kBlockSize, 10)).error().code, Code::corrupt);
   ASSERT_EQ(read(kBlockSize, 10).error().code, Code::corrupt);
   EXPECT_EQ(fork().error().code, Code::corrupt);
-  EXPECT_FALSE(store().find(kNew));
+  EXPECT_FALSE(store().chunks().find(kNew));
 
   hold(1, false);
   ASSERT_TRUE(write(3, 0, "x", 2));
@@ -374,7 +375,7 @@ TEST_F(ForkTest, UnsoundSourceIsRefused) {
   open();
   ASSERT_TRUE(info().suspect);
   EXPECT_EQ(fork().error().code, Code::suspect);
-  EXPECT_FALSE(store().find(kNew));
+  EXPECT_FALSE(store().chunks().find(kNew));
 }
 
 Task<> remove_file(Disk& disk, std::string path) { co_await disk.remove(path); }
@@ -387,7 +388,7 @@ TEST_F(ForkTest, MissingDataFileIsReportedAsDamage) {
   EXPECT_EQ(fork().error().code, Code::corrupt);
   EXPECT_EQ(damages, 1);
   EXPECT_TRUE(info().damaged);
-  EXPECT_FALSE(store().find(kNew));
+  EXPECT_FALSE(store().chunks().find(kNew));
 }
 
 TEST_F(ForkTest, RepeatedOrderGetsTheSameAnswer) {
@@ -412,7 +413,7 @@ TEST_F(ForkTest, SimultaneousOrdersMakeOneFork) {
   TaskGroup group;
   const std::vector<std::string> journal = journals();
   for (int i = 0; i < 3; ++i) {
-    group.spawn(store().fork({kChunk, Version{2}, {}}, kNew),
+    group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew),
                 [&](Result<bus::ReplicaState> done) { answers.push_back(std::move(done)); });
     for (int step = 0; step < 2; ++step) world.step();
   }
@@ -428,7 +429,7 @@ TEST_F(ForkTest, SimultaneousOrdersMakeOneFork) {
   answers.clear();
   platter->set_capacity(platter->used() + kBlockSize);
   for (int i = 0; i < 3; ++i) {
-    group.spawn(store().fork({kChunk, Version{2}, {}}, kNew),
+    group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew),
                 [&](Result<bus::ReplicaState> done) { answers.push_back(std::move(done)); });
   }
   world.run_for(1s);
@@ -441,7 +442,7 @@ TEST_F(ForkTest, ExistingChunkIsNotReplaced) {
   hold();
   ASSERT_TRUE(promise(2, kOne, kNew));
   EXPECT_EQ(fork().error().code, Code::conflict);
-  EXPECT_EQ(store().find(kNew)->version, Version{0});
+  EXPECT_EQ(store().chunks().find(kNew)->version, Version{0});
 
   hold();
   ASSERT_TRUE(adopt(kNew, 1));
@@ -451,19 +452,19 @@ TEST_F(ForkTest, ExistingChunkIsNotReplaced) {
   EXPECT_EQ(*all_of_chunk(kNew), "something else");
 
   hold();
-  ASSERT_TRUE(world.run(store().begin_copy(kNew)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kNew)));
   EXPECT_EQ(fork().error().code, Code::conflict);
 
   hold();
   ASSERT_TRUE(fork());
-  ASSERT_TRUE(world.run(store().quarantine(kNew, Version{1}, Version{1}, Garbage::orphan, 1000)));
+  ASSERT_TRUE(world.run(store().moves().quarantine(kNew, Version{1}, Version{1}, Garbage::orphan, 1000)));
   EXPECT_EQ(fork().error().code, Code::conflict);
   for (int life = 0; life < 2; ++life) {
-    EXPECT_FALSE(store().find(kNew));
-    EXPECT_EQ(store().count(), 1u);
+    EXPECT_FALSE(store().chunks().find(kNew));
+    EXPECT_EQ(store().chunks().count(), 1u);
     open();
   }
-  ASSERT_TRUE(world.run(store().restore(kNew)));
+  ASSERT_TRUE(world.run(store().moves().restore(kNew)));
   expect_whole();
   ASSERT_TRUE(fork());
 }
@@ -477,15 +478,15 @@ TEST_F(ForkTest, PromiseDuringForkIsKept) {
     TaskGroup group;
     std::optional<Result<bus::ReplicaState>> made;
     std::optional<Result<>> promised;
-    group.spawn(store().fork({kChunk, Version{2}, {}}, kNew),
+    group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew),
                 [&](Result<bus::ReplicaState> done) { made = std::move(done); });
     for (std::uint64_t i = 0; i < steps && !made; ++i) world.step();
     finished = made.has_value();
-    group.spawn(store().promise(kNew, Version{4}, kOne), [&](Result<> done) { promised = std::move(done); });
+    group.spawn(store().versions().promise(kNew, Version{4}, kOne), [&](Result<> done) { promised = std::move(done); });
     while (!made || !promised) world.step();
     ASSERT_TRUE(*promised) << promised->error().text();
     for (int life = 0; life < 2; ++life) {
-      const std::optional<ChunkInfo> info = store().find(kNew);
+      const std::optional<ChunkInfo> info = store().chunks().find(kNew);
       ASSERT_TRUE(info);
       EXPECT_EQ(info->fence, Version{4});
       EXPECT_EQ(info->fenced_primary, kOne);
@@ -508,13 +509,13 @@ TEST_F(ForkTest, ForkCanBeResyncedLikeAnyReplica) {
   Random random(5);
   const std::string other = text_of(random, 2 * kBlockSize + 3);
   const CopyTarget target = target_of(other, 2, 7);
-  ASSERT_TRUE(world.run(store().begin_copy(kNew)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kNew)));
   Bytes bytes = Bytes::of(other);
-  ASSERT_TRUE(world.run(store().copy_blocks(kNew, 0, bytes, wire_checksums(0, bytes))));
-  ASSERT_TRUE(world.run(store().install_copy(kNew, Version{3}, target)));
+  ASSERT_TRUE(world.run(store().copies().copy_blocks(kNew, 0, bytes, wire_checksums(0, bytes))));
+  ASSERT_TRUE(world.run(store().copies().install_copy(kNew, Version{3}, target)));
   for (int life = 0; life < 3; ++life) {
     EXPECT_TRUE(*all_of_chunk(kNew) == other);
-    EXPECT_EQ(store().find(kNew)->version, Version{2});
+    EXPECT_EQ(store().chunks().find(kNew)->version, Version{2});
     if (life == 0) platter->power_cut();
     open();
   }

@@ -64,12 +64,12 @@ class MisplacedTest : public StoreTest {
     open();
   }
   Result<std::string> block(ChunkHandle handle, std::uint32_t number) {
-    Result<ReadBytes> got = world.run(store().read(handle, std::uint64_t{number} * kBlockSize, kBlockSize));
+    Result<ReadBytes> got = world.run(store().reads().read(handle, std::uint64_t{number} * kBlockSize, kBlockSize));
     if (!got) return fail(std::move(got).error());
     return got->bytes.str();
   }
   bool held_and_sound(ChunkHandle handle) {
-    const std::optional<ChunkInfo> held = store().find(handle);
+    const std::optional<ChunkInfo> held = store().chunks().find(handle);
     return held && !held->damaged;
   }
   // The number of blocks that can be read. Each must have the bytes that were written.

@@ -26,13 +26,13 @@ TEST_F(StoreTest, PromiseFencesOlderVersionsAndSurvivesPowerCut) {
     EXPECT_EQ(promise(5, kOne).error().code, Code::stale_version);
     EXPECT_EQ(promise(6, kTwo).error().code, Code::stale_version);
     EXPECT_TRUE(promise(6, kOne));
-    EXPECT_EQ(world.run(store().adopt(kChunk, Version{5}, kOne, false)).error().code, Code::stale_version);
-    EXPECT_EQ(world.run(store().adopt(kChunk, Version{6}, kTwo, false)).error().code, Code::stale_version);
+    EXPECT_EQ(world.run(store().versions().adopt(kChunk, Version{5}, kOne, false)).error().code, Code::stale_version);
+    EXPECT_EQ(world.run(store().versions().adopt(kChunk, Version{6}, kTwo, false)).error().code, Code::stale_version);
     if (life == 0) checkpoint_and_reopen();
     if (life == 1) platter->power_cut();
     open();
   }
-  ASSERT_TRUE(world.run(store().adopt(kChunk, Version{6}, kOne, false)));
+  ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{6}, kOne, false)));
   EXPECT_EQ(info().version, Version{6});
   EXPECT_EQ(info().serial, Serial{0});
   EXPECT_EQ(state().digest, digest);
@@ -43,20 +43,20 @@ TEST_F(StoreTest, PromiseIsKeptWithoutReplica) {
   open();
   ASSERT_TRUE(promise(3, kOne));
   for (int life = 0; life < 3; ++life) {
-    ASSERT_TRUE(store().find(kChunk)) << life;
+    ASSERT_TRUE(store().chunks().find(kChunk)) << life;
     EXPECT_EQ(info().version, Version{0});
     EXPECT_EQ(info().fence, Version{3});
     EXPECT_EQ(state().length, 0u);
-    EXPECT_TRUE(store().page({}, 10).empty());
-    EXPECT_EQ(world.run(store().adopt(kChunk, Version{3}, kOne, false)).error().code, Code::not_found);
+    EXPECT_TRUE(store().chunks().page({}, 10).empty());
+    EXPECT_EQ(world.run(store().versions().adopt(kChunk, Version{3}, kOne, false)).error().code, Code::not_found);
     EXPECT_EQ(write(1, 0, "x", 0).error().code, Code::not_found);
     EXPECT_FALSE(info().suspect);
     if (life == 0) platter->power_cut();
     if (life == 0) open();
     if (life == 1) checkpoint_and_reopen();
   }
-  EXPECT_EQ(world.run(store().adopt(kChunk, Version{2}, kOne, true)).error().code, Code::stale_version);
-  ASSERT_TRUE(world.run(store().adopt(kChunk, Version{3}, kOne, true)));
+  EXPECT_EQ(world.run(store().versions().adopt(kChunk, Version{2}, kOne, true)).error().code, Code::stale_version);
+  ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{3}, kOne, true)));
   ASSERT_TRUE(write(1, 0, "first", 3));
   open();
   EXPECT_EQ(info().version, Version{3});
@@ -73,9 +73,11 @@ TEST_F(StoreTest, PromiseWaitsForRunningMutations) {
     EXPECT_FALSE(promised);
     ++(written ? done : refused);
   };
-  for (std::uint64_t i = 1; i <= 3; ++i) group.spawn(store().write(mutation(kChunk, 1, i, (i - 1) * 4, "text")), count);
-  group.spawn(store().promise(kChunk, Version{2}, kOne), [&](Result<> kept) { promised = kept.has_value(); });
-  group.spawn(store().write(mutation(kChunk, 1, 4, 12, "late")), count);
+  for (std::uint64_t i = 1; i <= 3; ++i)
+    group.spawn(store().writes().write(mutation(kChunk, 1, i, (i - 1) * 4, "text")), count);
+  group.spawn(store().versions().promise(kChunk, Version{2}, kOne),
+              [&](Result<> kept) { promised = kept.has_value(); });
+  group.spawn(store().writes().write(mutation(kChunk, 1, 4, 12, "late")), count);
   world.run_for(1s);
   EXPECT_TRUE(promised);
   EXPECT_EQ(done + refused, 4);
@@ -88,8 +90,8 @@ TEST_F(StoreTest, NewerOfTwoPromisesWins) {
   open();
   ASSERT_TRUE(adopt(kChunk, 1));
   TaskGroup group;
-  group.spawn(store().promise(kChunk, Version{3}, kOne));
-  group.spawn(store().promise(kChunk, Version{4}, kTwo));
+  group.spawn(store().versions().promise(kChunk, Version{3}, kOne));
+  group.spawn(store().versions().promise(kChunk, Version{4}, kTwo));
   world.run_for(1s);
   EXPECT_EQ(info().fence, Version{4});
   EXPECT_EQ(info().fenced_primary, kTwo);
@@ -112,7 +114,7 @@ TEST_F(StoreTest, AppendRecordsSurviveRestarts) {
                            .digest = digest,
                            .previous = 0,
                            .asked_ms = 1000};
-    return world.run(store().check_append(kChunk, ask, 0));
+    return world.run(store().reads().check_append(kChunk, ask, 0));
   };
   for (int life = 0; life < 4; ++life) {
     EXPECT_EQ(state().digest, before.digest) << life;
@@ -123,7 +125,7 @@ TEST_F(StoreTest, AppendRecordsSurviveRestarts) {
     EXPECT_EQ(answer_to(2, 4, large, 3).error().code, Code::invalid_argument);
     EXPECT_EQ(answer_to(3, 1, "x", 0).error().code, Code::record_expired);
     EXPECT_FALSE(*answer_to(8, 1, "x", 0));
-    EXPECT_EQ(world.run(store().records(kChunk))->size(), 3u);
+    EXPECT_EQ(world.run(store().reads().records(kChunk))->size(), 3u);
     if (life == 0) open();
     if (life == 1) {
       ASSERT_TRUE(sync());
@@ -155,7 +157,7 @@ TEST_F(StoreTest, InvalidAppendsAreRefused) {
   EXPECT_EQ(put(append_of(1, 5, 3 + 3 * kAppendMax, largest, 5)).error().code, Code::invalid_argument);
   open();
   EXPECT_EQ(info().length, 3 + 3 * kAppendMax);
-  EXPECT_TRUE(world.run(store().verify(kChunk))->bad.empty());
+  EXPECT_TRUE(world.run(store().reads().verify(kChunk))->bad.empty());
 }
 
 TEST_F(StoreTest, SealedChunkTakesOnlyWritesBelowItsEnd) {
@@ -165,8 +167,8 @@ TEST_F(StoreTest, SealedChunkTakesOnlyWritesBelowItsEnd) {
   {
     TaskGroup group;
     std::optional<Result<std::uint64_t>> behind;
-    group.spawn(store().write(mutation_of(MutationKind::seal, 1, 2)));
-    group.spawn(store().write(append_of(1, 3, 4, "late", 2)),
+    group.spawn(store().writes().write(mutation_of(MutationKind::seal, 1, 2)));
+    group.spawn(store().writes().write(append_of(1, 3, 4, "late", 2)),
                 [&](Result<std::uint64_t> done) { behind = std::move(done); });
     world.run_for(1s);
     ASSERT_TRUE(behind);
@@ -215,11 +217,11 @@ TEST_F(StoreTest, ImportedRecordsBelongToTheChunk) {
   AppendRecords expected = earlier;
   expected.add(
       client,
-      world.run(store().records(kChunk))
+      world.run(store().reads().records(kChunk))
           ->check({.id = {client, 10}, .count = 1, .size = 4, .digest = append_of(1, 2, 0, "text", 10).digest}, 0)
           ->value());
   for (int life = 0; life < 3; ++life) {
-    EXPECT_EQ(*world.run(store().records(kChunk)), expected) << life;
+    EXPECT_EQ(*world.run(store().reads().records(kChunk)), expected) << life;
     if (life == 0) open();
     if (life == 1) checkpoint_and_reopen();
   }
@@ -231,8 +233,8 @@ TEST_F(StoreTest, ImportedRecordsBelongToTheChunk) {
   none.serial.value = 4;
   none.time_ms = 2000 + AppendRecords::kKeptMs;
   EXPECT_TRUE(put(none));
-  EXPECT_EQ(world.run(store().records(kChunk))->size(), 0u);
-  EXPECT_EQ(world.run(store().records(kChunk))->expired_ms(), 2000);
+  EXPECT_EQ(world.run(store().reads().records(kChunk))->size(), 0u);
+  EXPECT_EQ(world.run(store().reads().records(kChunk))->expired_ms(), 2000);
 }
 
 TEST_F(StoreTest, TruncationRemovesTheEndAndAppendsContinueThere) {
@@ -255,7 +257,7 @@ TEST_F(StoreTest, TruncationRemovesTheEndAndAppendsContinueThere) {
     ASSERT_TRUE(*read_all() == model) << length;
     open();
     ASSERT_TRUE(*read_all() == model) << length;
-    ASSERT_TRUE(world.run(store().sync(kChunk)));
+    ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
     platter->power_cut();
     open();
     Result<std::string> all = read_all();
@@ -281,9 +283,9 @@ TEST_F(StoreTest, ReadersDuringTruncationSeeOldOrNewBytes) {
   ASSERT_TRUE(write(1, 0, text));
   TaskGroup group;
   int right = 0;
-  group.spawn(store().write(mutation_of(MutationKind::truncate, 1, 2, 100)));
+  group.spawn(store().writes().write(mutation_of(MutationKind::truncate, 1, 2, 100)));
   for (int i = 0; i < 40; ++i) {
-    group.spawn(store().read(kChunk, 200000, 1000), [&](Result<ReadBytes> got) {
+    group.spawn(store().reads().read(kChunk, 200000, 1000), [&](Result<ReadBytes> got) {
       ASSERT_TRUE(got) << got.error().text();
       const std::uint64_t size = got->bytes.size();
       ASSERT_TRUE((got->length == 300000 && size == 1000) || (got->length == 100 && size == 0)) << got->length;

@@ -19,9 +19,9 @@ class QuarantineTest : public StoreTest {
  protected:
   Result<> put_away(std::uint64_t version, std::uint64_t fence = 0, WallMs now = kNow) {
     return world.run(
-        store().quarantine(kChunk, Version{version}, Version{std::max(version, fence)}, Garbage::orphan, now));
+        store().moves().quarantine(kChunk, Version{version}, Version{std::max(version, fence)}, Garbage::orphan, now));
   }
-  Result<ChunkInfo> restore() { return world.run(store().restore(kChunk)); }
+  Result<ChunkInfo> restore() { return world.run(store().moves().restore(kChunk)); }
   // A chunk with two writes, an append and a seal, all of them only in the journal.
   void make_chunk() {
     ASSERT_TRUE(adopt(kChunk, 3));
@@ -37,7 +37,7 @@ class QuarantineTest : public StoreTest {
     EXPECT_EQ(now.length, before.length);
     EXPECT_EQ(now.sealed, before.sealed);
     EXPECT_EQ(now.digest, before.digest);
-    Result<BlocksSeen> seen = world.run(store().verify(kChunk));
+    Result<BlocksSeen> seen = world.run(store().reads().verify(kChunk));
     ASSERT_TRUE(seen);
     EXPECT_TRUE(seen->bad.empty());
   }
@@ -74,11 +74,11 @@ TEST_F(QuarantineTest, ReplicaGoesToQuarantineAndComesBackUnchanged) {
   open();
   make_chunk();
   ASSERT_TRUE(put_away(3));
-  EXPECT_FALSE(store().find(kChunk));
-  EXPECT_TRUE(store().page({}, 10).empty());
+  EXPECT_FALSE(store().chunks().find(kChunk));
+  EXPECT_TRUE(store().chunks().page({}, 10).empty());
   EXPECT_EQ(read(0, 10).error().code, Code::not_found);
   EXPECT_EQ(write(4, 0, "x", 3).error().code, Code::not_found);
-  EXPECT_EQ(world.run(store().adopt(kChunk, Version{4}, kOne, false)).error().code, Code::not_found);
+  EXPECT_EQ(world.run(store().versions().adopt(kChunk, Version{4}, kOne, false)).error().code, Code::not_found);
   EXPECT_EQ(put_away(3).error().code, Code::not_found);
   EXPECT_EQ(store().quarantined().size(), 1u);
   EXPECT_EQ(store().quarantined().bytes(), 70006u);
@@ -105,7 +105,7 @@ TEST_F(QuarantineTest, NewerVersionIsNotCollected) {
   ASSERT_TRUE(promise(5, kOne));
   EXPECT_EQ(put_away(3).error().code, Code::stale_version) << "version 5 has been promised since";
   EXPECT_EQ(put_away(3, 4).error().code, Code::stale_version);
-  EXPECT_TRUE(store().find(kChunk));
+  EXPECT_TRUE(store().chunks().find(kChunk));
   EXPECT_TRUE(put_away(3, 5)) << "the order knows of the promise";
   EXPECT_TRUE(restore());
   EXPECT_EQ(info().fence, Version{5});
@@ -115,15 +115,15 @@ TEST_F(QuarantineTest, ReplicaInUseIsNotCollected) {
   open();
   ASSERT_TRUE(adopt(kChunk, 3));
   ASSERT_TRUE(write(1, 0, "text", 3));
-  ASSERT_TRUE(world.run(store().begin_copy(kChunk)));
+  ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
   EXPECT_EQ(put_away(3).error().code, Code::conflict);
-  store().drop_copy(kChunk);
+  store().copies().drop_copy(kChunk);
   ASSERT_TRUE(world.run_until([&] { return files_in("chunks/ab/00000000000000ab.copy").empty(); }, 1s));
 
   // A write and a read that began before; their answers do not change.
   TaskGroup group;
   Result<std::uint64_t> written = fail(Code::internal, "not answered");
-  group.spawn(store().write(mutation(kChunk, 3, 2, 4, "more")),
+  group.spawn(store().writes().write(mutation(kChunk, 3, 2, 4, "more")),
               [&](Result<std::uint64_t> result) { written = result; });
   Result<> away = put_away(3);
   ASSERT_TRUE(world.run_until([&] { return group.size() == 0; }, 1s));
@@ -137,9 +137,9 @@ TEST_F(QuarantineTest, OperationDuringMoveIsUnavailable) {
   make_chunk();
   TaskGroup group;
   Result<> away = fail(Code::internal, "not answered");
-  group.spawn(store().quarantine(kChunk, Version{3}, Version{3}, Garbage::stale, kNow),
+  group.spawn(store().moves().quarantine(kChunk, Version{3}, Version{3}, Garbage::stale, kNow),
               [&](Result<> result) { away = result; });
-  ASSERT_TRUE(world.run_until([&] { return !store().find(kChunk); }, 1s));
+  ASSERT_TRUE(world.run_until([&] { return !store().chunks().find(kChunk); }, 1s));
   ASSERT_FALSE(away);
   EXPECT_EQ(adopt(kChunk, 4).error().code, Code::unavailable);
   ASSERT_TRUE(world.run_until([&] { return group.size() == 0; }, 1s));
@@ -155,7 +155,7 @@ TEST_F(QuarantineTest, JournalDoesNotRestoreCollectedReplica) {
       ASSERT_TRUE(put_away(3));
       if (power) platter->power_cut();
       open();
-      ASSERT_FALSE(store().find(kChunk));
+      ASSERT_FALSE(store().chunks().find(kChunk));
       ASSERT_EQ(store().quarantined().bytes(), 70006u);
       ASSERT_TRUE(adopt(kChunk, 5));
       ASSERT_TRUE(write(1, 0, "another", 5));
@@ -184,8 +184,9 @@ TEST_F(QuarantineTest, MoveToQuarantineCanBeInterruptedAtAnyStep) {
       fresh(static_cast<std::uint64_t>(steps) + 1);
       make_chunk();
       ASSERT_TRUE(sync());
-      answered = cut_off(store().quarantine(kChunk, Version{3}, Version{3}, Garbage::orphan, kNow), steps, power);
-      if (store().find(kChunk)) {
+      answered =
+          cut_off(store().moves().quarantine(kChunk, Version{3}, Version{3}, Garbage::orphan, kNow), steps, power);
+      if (store().chunks().find(kChunk)) {
         ASSERT_FALSE(answered);
         ASSERT_EQ(store().quarantined().size(), 0u);
         ASSERT_TRUE(files_in("quarantine/").empty());
@@ -214,8 +215,8 @@ TEST_F(QuarantineTest, RestoreCanBeInterruptedAtAnyStep) {
       fresh(static_cast<std::uint64_t>(steps) + 1);
       make_chunk();
       ASSERT_TRUE(put_away(3));
-      answered = cut_off(store().restore(kChunk), steps, power);
-      if (!store().find(kChunk)) {
+      answered = cut_off(store().moves().restore(kChunk), steps, power);
+      if (!store().chunks().find(kChunk)) {
         ASSERT_FALSE(answered);
         ASSERT_EQ(store().quarantined().size(), 1u);
         Result<ChunkInfo> back = restore();
@@ -233,15 +234,15 @@ TEST_F(QuarantineTest, OnlyOldReplicasAreUnlinked) {
   open();
   make_chunk();
   ASSERT_TRUE(put_away(3));
-  EXPECT_EQ(world.run(store().purge(kNow, 10))->chunks, 0u) << "none is older";
-  Result<ChunkStore::Purged> purged = world.run(store().purge(kNow + 1, 10));
+  EXPECT_EQ(world.run(store().moves().purge(kNow, 10))->chunks, 0u) << "none is older";
+  Result<Purged> purged = world.run(store().moves().purge(kNow + 1, 10));
   ASSERT_TRUE(purged) << purged.error().text();
   EXPECT_EQ(purged->chunks, 1u);
   EXPECT_EQ(purged->bytes, 70006u);
   EXPECT_TRUE(files_in("quarantine/").empty());
   EXPECT_EQ(restore().error().code, Code::not_found);
   open();
-  EXPECT_FALSE(store().find(kChunk)) << "the journal still had its records";
+  EXPECT_FALSE(store().chunks().find(kChunk)) << "the journal still had its records";
   EXPECT_EQ(store().quarantined().size(), 0u);
 }
 
@@ -249,12 +250,12 @@ TEST_F(QuarantineTest, PurgeUnlinksTheOldestReplicasFirst) {
   open();
   for (std::uint64_t handle : {1, 2, 3}) {
     ASSERT_TRUE(adopt(ChunkHandle{handle}, 1));
-    ASSERT_TRUE(world.run(store().quarantine(ChunkHandle{handle}, Version{1}, Version{1}, Garbage::stale,
-                                             kNow - static_cast<WallMs>(handle))));
+    ASSERT_TRUE(world.run(store().moves().quarantine(ChunkHandle{handle}, Version{1}, Version{1}, Garbage::stale,
+                                                     kNow - static_cast<WallMs>(handle))));
   }
-  EXPECT_EQ(world.run(store().purge(kNow, 2))->chunks, 2u);
-  EXPECT_TRUE(world.run(store().restore(ChunkHandle{1})));
-  EXPECT_EQ(world.run(store().restore(ChunkHandle{3})).error().code, Code::not_found);
+  EXPECT_EQ(world.run(store().moves().purge(kNow, 2))->chunks, 2u);
+  EXPECT_TRUE(world.run(store().moves().restore(ChunkHandle{1})));
+  EXPECT_EQ(world.run(store().moves().restore(ChunkHandle{3})).error().code, Code::not_found);
 }
 
 // C20, second part.
@@ -267,14 +268,14 @@ TEST_F(QuarantineTest, UnlinkingCanBeInterruptedAtAnyStep) {
       fresh(static_cast<std::uint64_t>(steps) + 1);
       make_chunk();
       ASSERT_TRUE(put_away(3));
-      answered = cut_off(store().purge(kNow + 1, 10), steps, power);
-      ASSERT_FALSE(store().find(kChunk));
+      answered = cut_off(store().moves().purge(kNow + 1, 10), steps, power);
+      ASSERT_FALSE(store().chunks().find(kChunk));
       ASSERT_LE(store().quarantined().size(), answered ? 0u : 1u);
       if (store().quarantined().size() == 1) {
         Result<ChunkInfo> back = restore();
         if (back) expect_as_before();
         if (!back) ASSERT_EQ(back.error().code, Code::corrupt) << "its data file was already gone";
-        if (!back) ASSERT_TRUE(world.run(store().purge(kNow + 1, 10)));
+        if (!back) ASSERT_TRUE(world.run(store().moves().purge(kNow + 1, 10)));
       }
       ASSERT_TRUE(files_in("quarantine/").empty());
       open();
@@ -294,10 +295,10 @@ TEST_F(QuarantineTest, DiskErrorLeavesReplicaHeldOrInQuarantine) {
     platter->set_faults(faults);
     Result<> away = put_away(3);
     platter->set_faults({});
-    EXPECT_EQ(store().find(kChunk).has_value(), !away);
+    EXPECT_EQ(store().chunks().find(kChunk).has_value(), !away);
     open();
     // After a failed sync it is not known which of the two it is, and the disk is not trusted any more.
-    if (!store().find(kChunk)) ASSERT_TRUE(restore());
+    if (!store().chunks().find(kChunk)) ASSERT_TRUE(restore());
     expect_as_before();
   }
 }
@@ -320,22 +321,23 @@ TEST_F(QuarantineTest, PurgeFreesADiskThatHasNoByteLeft) {
   make_chunk();
   ASSERT_TRUE(put_away(3));
   platter->set_capacity(platter->used());
-  Result<ChunkStore::Purged> purged = world.run(store().purge(kNow + 1, 10));
+  Result<Purged> purged = world.run(store().moves().purge(kNow + 1, 10));
   ASSERT_TRUE(purged) << purged.error().text();
   EXPECT_EQ(purged->bytes, 70006u);
   EXPECT_TRUE(files_in("quarantine/").empty());
   open();
-  EXPECT_FALSE(store().find(kChunk));
+  EXPECT_FALSE(store().chunks().find(kChunk));
 }
 
 TEST_F(QuarantineTest, PurgeUnlinksNoMoreThanEnough) {
   open();
   for (std::uint64_t handle : {1, 2, 3}) {
     ASSERT_TRUE(adopt(ChunkHandle{handle}, 1));
-    ASSERT_TRUE(world.run(store().write(mutation(ChunkHandle{handle}, 1, 1, 0, std::string(1000, 'x')))));
-    ASSERT_TRUE(world.run(store().quarantine(ChunkHandle{handle}, Version{1}, Version{1}, Garbage::orphan, kNow)));
+    ASSERT_TRUE(world.run(store().writes().write(mutation(ChunkHandle{handle}, 1, 1, 0, std::string(1000, 'x')))));
+    ASSERT_TRUE(
+        world.run(store().moves().quarantine(ChunkHandle{handle}, Version{1}, Version{1}, Garbage::orphan, kNow)));
   }
-  EXPECT_EQ(world.run(store().purge(kNow + 1, 10, 1001))->chunks, 2u);
+  EXPECT_EQ(world.run(store().moves().purge(kNow + 1, 10, 1001))->chunks, 2u);
   EXPECT_EQ(store().quarantined().size(), 1u);
 }
 

@@ -41,19 +41,19 @@ struct Step {
   std::uint64_t first = 0, end = 0;  // bytes that a power cut may tear; none for a truncation or a copy
 };
 
-Task<> write_to(ChunkStore& store, Mutation mutation) { co_await store.write(std::move(mutation)); }
+Task<> write_to(ChunkStore& store, Mutation mutation) { co_await store.writes().write(std::move(mutation)); }
 
 Task<> gather_and_install(ChunkStore& store, std::string text, Version promised, CopyTarget target) {
-  std::vector<BlockAtHand> here = co_await store.begin_copy(kChunk);
+  std::vector<BlockAtHand> here = co_await store.copies().begin_copy(kChunk);
   for (std::uint32_t block = 0; block < target.checksums.size(); ++block) {
     Bytes bytes = Bytes::of(text.substr(std::size_t{block} * kBlockSize, kBlockSize));
     if (block < here.size() && here[block].size == bytes.size() && here[block].hash == target.hashes[block]) {
       continue;
     }
     std::vector<std::uint32_t> checksums{target.checksums[block]};
-    co_await store.copy_blocks(kChunk, block, std::move(bytes), std::move(checksums));
+    co_await store.copies().copy_blocks(kChunk, block, std::move(bytes), std::move(checksums));
   }
-  co_await store.install_copy(kChunk, promised, std::move(target));
+  co_await store.copies().install_copy(kChunk, promised, std::move(target));
 }
 
 class RandomTest : public StoreTest {
@@ -274,11 +274,11 @@ class RandomTest : public StoreTest {
         if (random.chance(0.2)) open();  // twice in a row
       }
       const bus::ReplicaState found = state();
-      ASSERT_TRUE(store().find(kChunk));
+      ASSERT_TRUE(store().chunks().find(kChunk));
       const Version fence = info().fence;
       ASSERT_GE(fence.value, history[answered].fence);
       ASSERT_GE(info().version.value, history[answered].version);
-      Result<BlocksSeen> seen = world.run(store().verify(kChunk));
+      Result<BlocksSeen> seen = world.run(store().reads().verify(kChunk));
       ASSERT_TRUE(seen);
       // From the last state backwards, because states may repeat.
       std::optional<std::size_t> is;

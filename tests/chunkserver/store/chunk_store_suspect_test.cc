@@ -36,7 +36,7 @@ TEST_F(StoreTest, I05_ChunkIsInDoubtFromPowerCutToResync) {
     EXPECT_FALSE(info().suspect);
     open();
     EXPECT_FALSE(info().suspect);
-    ASSERT_TRUE(world.run(store().adopt(kChunk, Version{3}, kOne, false)));
+    ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{3}, kOne, false)));
     ASSERT_TRUE(write(1, 8, "!", 3));
     EXPECT_EQ(*read(0, 20), "textmore!");
   }
@@ -54,7 +54,7 @@ TEST_F(StoreTest, ChunkAtRestIsNotInDoubtAfterPowerCut) {
     platter->power_cut();
     open();
     EXPECT_FALSE(info().suspect) << seed;
-    ASSERT_TRUE(world.run(store().adopt(kChunk, Version{2}, kOne, false)));
+    ASSERT_TRUE(world.run(store().versions().adopt(kChunk, Version{2}, kOne, false)));
     EXPECT_TRUE(*read(0, 100000) == std::string(100000, 'x'));
     ASSERT_TRUE(write(1, 0, "y", 2));
     platter->power_cut();
@@ -75,7 +75,7 @@ TEST_F(StoreTest, I06_FirstMutationAfterCheckpointIsRecordedDurably) {
     const bool bulk = seed % 2 == 0;
     bool answered = false;
     TaskGroup group;
-    group.spawn(store().write(mutation(kChunk, 1, 2, 3, std::string(bulk ? 100000 : 3, 'n'))),
+    group.spawn(store().writes().write(mutation(kChunk, 1, 2, 3, std::string(bulk ? 100000 : 3, 'n'))),
                 [&](Result<std::uint64_t> done) { answered = done.has_value(); });
     // Stops when the bytes are in the file or the write is answered.
     for (std::uint64_t i = 0; i < seed * 2 && !answered; ++i) world.step();
@@ -101,7 +101,7 @@ TEST_F(StoreTest, I06_MutationDuringCheckpointIsRecordedDurably) {
     TaskGroup group;
     group.spawn(store().close(), [&](Result<> done) { closed = done.has_value(); });
     for (std::uint64_t i = 0; i < seed / 2; ++i) world.step();
-    group.spawn(store().write(mutation(kChunk, 1, 2, 3, "new")),
+    group.spawn(store().writes().write(mutation(kChunk, 1, 2, 3, "new")),
                 [&](Result<std::uint64_t> done) { answered = done.has_value(); });
     while (!answered || (seed % 2 == 0 && !closed)) ASSERT_TRUE(world.step());
     group.cancel();
@@ -147,10 +147,10 @@ TEST_F(StoreTest, I05_FirstMutationAfterSyncIsRecordedDurably) {
     ASSERT_TRUE(write(1, 0, "old"));
     bool synced = false, answered = false;
     TaskGroup group;
-    group.spawn(store().sync(kChunk), [&](Result<std::uint64_t> done) { synced = done.has_value(); });
+    group.spawn(store().syncs().sync(kChunk), [&](Result<std::uint64_t> done) { synced = done.has_value(); });
     for (std::uint64_t i = 0; i < seed / 4; ++i) world.step();  // the mutation may come during the sync, too
     const bool bulk = seed % 2 == 0;
-    group.spawn(store().write(mutation(kChunk, 1, 2, 3, std::string(bulk ? 100'000 : 3, 'n'))),
+    group.spawn(store().writes().write(mutation(kChunk, 1, 2, 3, std::string(bulk ? 100'000 : 3, 'n'))),
                 [&](Result<std::uint64_t> done) { answered = done.has_value(); });
     while (!answered) ASSERT_TRUE(world.step());
     group.cancel();
@@ -186,8 +186,8 @@ TEST_F(StoreTest, ChunkThatRestsIsSyncedByItself) {
     const std::string text(seed % 2 == 0 ? 300'000 : 5, 'x');
     ASSERT_TRUE(adopt(kChunk, 1));
     ASSERT_TRUE(write(1, 0, text));
-    ASSERT_TRUE(world.run(store().settle_rested()));  // it may be changing still
-    ASSERT_TRUE(world.run(store().settle_rested()));
+    ASSERT_TRUE(world.run(store().syncs().settle_rested()));  // it may be changing still
+    ASSERT_TRUE(world.run(store().syncs().settle_rested()));
     platter->power_cut();
     open();
     EXPECT_FALSE(info().suspect) << seed;
@@ -200,12 +200,12 @@ TEST_F(StoreTest, ManyChunksThatRestAreSettledTogether) {
   constexpr std::uint64_t kChunks = 300;
   open();
   for (std::uint64_t chunk = 1; chunk <= kChunks; ++chunk) ASSERT_TRUE(adopt(ChunkHandle{chunk}, 1));
-  ASSERT_TRUE(world.run(store().settle_rested()));
-  ASSERT_TRUE(world.run(store().settle_rested()));
+  ASSERT_TRUE(world.run(store().syncs().settle_rested()));
+  ASSERT_TRUE(world.run(store().syncs().settle_rested()));
   platter->power_cut();
   open();
   for (std::uint64_t chunk = 1; chunk <= kChunks; ++chunk) {
-    const std::optional<ChunkInfo> held = store().find(ChunkHandle{chunk});
+    const std::optional<ChunkInfo> held = store().chunks().find(ChunkHandle{chunk});
     ASSERT_TRUE(held) << chunk;
     EXPECT_FALSE(held->suspect) << chunk;
   }

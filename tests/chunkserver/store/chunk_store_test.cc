@@ -25,7 +25,7 @@ TEST_F(StoreTest, RandomWritesReadBackAlsoAfterCrashes) {
       put_into(model, where, text);
       ASSERT_EQ(*written, model.size());
       if (random.chance(0.1)) {
-        Result<std::uint64_t> synced = world.run(store().sync(kChunk));
+        Result<std::uint64_t> synced = world.run(store().syncs().sync(kChunk));
         ASSERT_TRUE(synced) << synced.error().text();
       }
       if (random.chance(0.1)) open();
@@ -33,7 +33,7 @@ TEST_F(StoreTest, RandomWritesReadBackAlsoAfterCrashes) {
       Result<std::string> all = read_all();
       ASSERT_TRUE(all) << "seed " << seed << " step " << i << ": " << all.error().text();
       ASSERT_TRUE(*all == model) << "seed " << seed << " step " << i;
-      ASSERT_EQ(store().find(kChunk)->serial, Serial{serial});
+      ASSERT_EQ(store().chunks().find(kChunk)->serial, Serial{serial});
     }
   }
 }
@@ -54,7 +54,7 @@ TEST_F(StoreTest, I16_WriteIntoGapIsNotTornByPowerCut) {
     const std::string text(70'000, 'x');
     {
       TaskGroup group;
-      group.spawn(store().write(mutation(kChunk, 1, 3, 50'000, text)), [](const Result<std::uint64_t>&) {});
+      group.spawn(store().writes().write(mutation(kChunk, 1, 3, 50'000, text)), [](const Result<std::uint64_t>&) {});
       for (std::uint64_t steps = seed % 20; steps > 0; --steps) world.step();
     }
     platter->power_cut();
@@ -99,7 +99,7 @@ TEST_F(StoreTest, I16_CrashKeepsAcknowledgedAndPowerCutKeepsSyncedWrites) {
         put_into(model, where, text);
         unsynced.emplace_back(where, text.size());
         if (random.chance(0.3)) {
-          ASSERT_TRUE(world.run(store().sync(kChunk)));
+          ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
           safe = model;
           unsynced.clear();
         }
@@ -113,7 +113,7 @@ TEST_F(StoreTest, I16_CrashKeepsAcknowledgedAndPowerCutKeepsSyncedWrites) {
         ordered.emplace_back(where, text);
         unsynced.emplace_back(where, text.size());
         ++serial;
-        group.spawn(store().write(mutation(kChunk, 1, serial, where, text)),
+        group.spawn(store().writes().write(mutation(kChunk, 1, serial, where, text)),
                     [&answered, serial](Result<std::uint64_t> done) {
                       if (done) answered = serial;
                     });
@@ -132,7 +132,7 @@ TEST_F(StoreTest, I16_CrashKeepsAcknowledgedAndPowerCutKeepsSyncedWrites) {
     }
     open();
     if (HasFatalFailure()) return;
-    std::optional<ChunkInfo> held = store().find(kChunk);
+    std::optional<ChunkInfo> held = store().chunks().find(kChunk);
     ASSERT_TRUE(held) << "seed " << seed;
     ASSERT_LE(held->length, model.size());
     if (!power) {
@@ -180,7 +180,7 @@ TEST_F(StoreTest, FlippedBitsAreAlwaysFound) {
     open();
     if (std::string(what) == "meta") {
       EXPECT_EQ(read(10, 5).error().code, Code::corrupt);
-      EXPECT_TRUE(store().find(kChunk)->damaged);
+      EXPECT_TRUE(store().chunks().find(kChunk)->damaged);
       continue;
     }
     std::optional<std::uint32_t> damaged;
@@ -190,7 +190,7 @@ TEST_F(StoreTest, FlippedBitsAreAlwaysFound) {
     EXPECT_EQ(bad.error().code, Code::corrupt);
     EXPECT_NE(bad.error().message.find("block 0"), std::string::npos);
     EXPECT_EQ(damaged, 0u);
-    EXPECT_TRUE(store().find(kChunk)->damaged);
+    EXPECT_TRUE(store().chunks().find(kChunk)->damaged);
     Result<std::string> good = read(kBlockSize, 1000);  // other blocks can still be read
     ASSERT_TRUE(good);
     EXPECT_EQ(*good, text.substr(kBlockSize, 1000));
@@ -201,9 +201,9 @@ TEST_F(StoreTest, FlippedBitInSyncedJournalStopsTheStart) {
   open();
   ASSERT_TRUE(adopt(kChunk, 1));
   ASSERT_TRUE(write(1, 0, "first"));
-  ASSERT_TRUE(world.run(store().sync(kChunk)));
+  ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
   ASSERT_TRUE(write(2, 5, "second"));
-  ASSERT_TRUE(world.run(store().sync(kChunk)));
+  ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
   ASSERT_TRUE(write(3, 11, "third"));
   life.reset();
   std::string journal;
@@ -226,7 +226,7 @@ TEST_F(StoreTest, PartialOverwriteDoesNotHideDamage) {
   Result<std::uint64_t> written = write(2, 10, "overwrite");
   ASSERT_FALSE(written);
   EXPECT_EQ(written.error().code, Code::corrupt);
-  EXPECT_EQ(store().find(kChunk)->serial, Serial{1});
+  EXPECT_EQ(store().chunks().find(kChunk)->serial, Serial{1});
 }
 
 TEST_F(StoreTest, DamageBeforeAppendIsFoundByNextRead) {
@@ -251,8 +251,8 @@ TEST_F(StoreTest, OldVersionsAndWrongSerialsWriteNothing) {
   EXPECT_EQ(write(2, 0, "evil", 2).error().code, Code::stale_version);
   ASSERT_TRUE(write(1, 4, "!", 3));
   open();
-  EXPECT_EQ(store().find(kChunk)->version, Version{3});
-  EXPECT_EQ(store().find(kChunk)->serial, Serial{1});
+  EXPECT_EQ(store().chunks().find(kChunk)->version, Version{3});
+  EXPECT_EQ(store().chunks().find(kChunk)->serial, Serial{1});
   EXPECT_EQ(*read(0, 10), "good!");
 }
 
@@ -261,8 +261,8 @@ TEST_F(StoreTest, AdoptionSurvivesPowerCut) {
   ASSERT_TRUE(adopt(kChunk, 7));
   platter->power_cut();
   open();
-  ASSERT_TRUE(store().find(kChunk));
-  EXPECT_EQ(store().find(kChunk)->version, Version{7});
+  ASSERT_TRUE(store().chunks().find(kChunk));
+  EXPECT_EQ(store().chunks().find(kChunk)->version, Version{7});
 }
 
 TEST_F(StoreTest, C10_FullDiskFailsTheWriteAndLosesNothing) {
@@ -282,13 +282,13 @@ TEST_F(StoreTest, C10_FullDiskFailsTheWriteAndLosesNothing) {
     }
     ++failures;
     EXPECT_EQ(written.error().code, Code::no_space) << written.error().text();
-    EXPECT_EQ(store().find(kChunk)->length, 300000u);
+    EXPECT_EQ(store().chunks().find(kChunk)->length, 300000u);
     Result<std::string> all = read_all();
     ASSERT_TRUE(all) << all.error().text();
     ASSERT_TRUE(*all == text);
   }
   platter->set_capacity(1ull << 40);
-  if (store().find(kChunk)->serial == Serial{1}) {
+  if (store().chunks().find(kChunk)->serial == Serial{1}) {
     ASSERT_TRUE(world.run(store().measure_space()));
     Result<std::uint64_t> written = write(2, 300000, text);
     ASSERT_TRUE(written) << written.error().text();
@@ -341,7 +341,7 @@ TEST_F(StoreTest, RecordsOfKilledProcessAreDurableAfterNextSync) {
     ASSERT_TRUE(adopt(kChunk, 1));
     ASSERT_TRUE(write(1, 0, std::string(50000, 'x')));
     open();
-    ASSERT_TRUE(world.run(store().sync(kChunk)));
+    ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
     platter->power_cut();
     open();
     if (HasFatalFailure()) return;
@@ -381,9 +381,9 @@ TEST_F(StoreTest, C10_PowerCutAfterFailedCheckpointCostsNoChunk) {
     ASSERT_TRUE(adopt(kChunk, 1));
     ASSERT_TRUE(adopt(large, 1));
     ASSERT_TRUE(write(1, 0, "small"));
-    ASSERT_TRUE(world.run(store().write(mutation(large, 1, 1, 10'000'000, "far out: many checksums"))));
-    ASSERT_TRUE(world.run(store().sync(kChunk)));
-    ASSERT_TRUE(world.run(store().sync(large)));
+    ASSERT_TRUE(world.run(store().writes().write(mutation(large, 1, 1, 10'000'000, "far out: many checksums"))));
+    ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
+    ASSERT_TRUE(world.run(store().syncs().sync(large)));
     platter->set_capacity(platter->used() + 2 * 4096);  // room for a segment and one metadata file
     EXPECT_EQ(world.run(store().close()).error().code, Code::no_space);
     EXPECT_NE(platter->read_now(meta_path(kChunk)).has_value(), platter->read_now(meta_path(large)).has_value());
@@ -392,7 +392,7 @@ TEST_F(StoreTest, C10_PowerCutAfterFailedCheckpointCostsNoChunk) {
     platter->power_cut();
     open();
     if (HasFatalFailure()) return;
-    ASSERT_TRUE(store().find(kChunk) && store().find(large)) << "seed " << seed;
+    ASSERT_TRUE(store().chunks().find(kChunk) && store().chunks().find(large)) << "seed " << seed;
     EXPECT_EQ(*read(0, 10), "small");
   }
 }
@@ -406,7 +406,7 @@ TEST_F(StoreTest, ChunkWithoutMetadataFileIsLostNotEmpty) {
   ASSERT_TRUE(
       world.run([](Disk& disk) -> Task<> { co_await disk.remove("chunks/ab/00000000000000ab.meta"); }(*life->disk)));
   open();
-  EXPECT_FALSE(store().find(kChunk));
+  EXPECT_FALSE(store().chunks().find(kChunk));
 }
 
 TEST_F(StoreTest, FirstBytesAfterCheckpointOfEmptyChunkSurvivePowerCut) {
@@ -415,7 +415,7 @@ TEST_F(StoreTest, FirstBytesAfterCheckpointOfEmptyChunkSurvivePowerCut) {
     ASSERT_TRUE(adopt(kChunk, 1));
     checkpoint_and_reopen();
     ASSERT_TRUE(write(1, 0, std::string(200000, 'x')));
-    ASSERT_TRUE(world.run(store().sync(kChunk)));
+    ASSERT_TRUE(world.run(store().syncs().sync(kChunk)));
     platter->power_cut();
     open();
     if (HasFatalFailure()) return;
@@ -432,7 +432,7 @@ TEST_F(StoreTest, UnreadableMetadataFileDoesNotStopTheCheckpoint) {
   ASSERT_TRUE(platter->flip_bit("chunks/ab/00000000000000ab.meta", 70, 3));
   ASSERT_TRUE(adopt(kChunk, 2));
   EXPECT_TRUE(world.run(store().close()));
-  EXPECT_TRUE(store().find(kChunk)->damaged);
+  EXPECT_TRUE(store().chunks().find(kChunk)->damaged);
 }
 
 TEST_F(StoreTest, C10_FailedCreationLeavesNoChunk) {
@@ -444,10 +444,10 @@ TEST_F(StoreTest, C10_FailedCreationLeavesNoChunk) {
   ASSERT_FALSE(adopted);
   EXPECT_EQ(adopted.error().code, Code::no_space);
   platter->set_capacity(1ull << 40);
-  adopted = world.run(store().adopt(handle, Version{2}, primary, false));
+  adopted = world.run(store().versions().adopt(handle, Version{2}, primary, false));
   ASSERT_FALSE(adopted);
   EXPECT_EQ(adopted.error().code, Code::not_found);
-  EXPECT_FALSE(store().find(handle));
+  EXPECT_FALSE(store().chunks().find(handle));
   EXPECT_TRUE(adopt(handle, 2));
 }
 
@@ -460,10 +460,10 @@ TEST_F(StoreTest, C12_FailedSyncIsFinalButReadsStillWork) {
   SimDisk::Faults faults;
   faults.sync_error = 1;
   platter->set_faults(faults);
-  EXPECT_FALSE(world.run(store().sync(kChunk)));
+  EXPECT_FALSE(world.run(store().syncs().sync(kChunk)));
   EXPECT_TRUE(told);
   platter->set_faults({});
-  EXPECT_FALSE(world.run(store().sync(kChunk)));
+  EXPECT_FALSE(world.run(store().syncs().sync(kChunk)));
   EXPECT_EQ(write(2, 4, "more").error().code, Code::read_only);
   EXPECT_EQ(*read(0, 10), "kept");
 }
@@ -477,7 +477,7 @@ TEST_F(StoreTest, C18_ManyChunksNeedFewOpenFiles) {
     const ChunkHandle handle{i};
     ASSERT_TRUE(adopt(handle, 1));
     Result<std::uint64_t> written =
-        world.run(store().write(mutation(handle, 1, 1, 0, std::string(4096, static_cast<char>(i)))));
+        world.run(store().writes().write(mutation(handle, 1, 1, 0, std::string(4096, static_cast<char>(i)))));
     ASSERT_TRUE(written) << written.error().text();
   }
   world.run_for(1s);
@@ -493,7 +493,7 @@ TEST_F(StoreTest, C18_ManyChunksNeedFewOpenFiles) {
   platter->power_cut();
   open();
   for (std::uint64_t i = 1; i <= 60; ++i) {
-    Result<ReadBytes> got = world.run(store().read(ChunkHandle{i}, 0, 5000));
+    Result<ReadBytes> got = world.run(store().reads().read(ChunkHandle{i}, 0, 5000));
     ASSERT_TRUE(got) << got.error().text();
     EXPECT_EQ(got->bytes.str(), std::string(4096, static_cast<char>(i)));
   }
@@ -530,7 +530,7 @@ TEST_F(StoreTest, C15_EmptyFilesWithChunkNamesAreNoChunks) {
   };
   ASSERT_TRUE(world.run(make(*life->disk)));
   checkpoint_and_reopen();
-  EXPECT_EQ(store().count(), 1u);
+  EXPECT_EQ(store().chunks().count(), 1u);
   EXPECT_EQ(*read(0, 10), "ours");
   EXPECT_TRUE(platter->read_now("chunks/ab/00000000000003ab.meta")) << "not touched";
   EXPECT_TRUE(*world.run([](Disk& disk) -> Task<bool> {
@@ -555,7 +555,7 @@ TEST_F(StoreTest, E12_FullChunkIsReadInFragments) {
   const std::string fragment(kFragmentMax, 'x');
   for (std::uint64_t i = 0; i < kChunkSize / kFragmentMax; ++i) ASSERT_TRUE(write(i + 1, i * kFragmentMax, fragment));
   EXPECT_EQ(write(65, kChunkSize, "y").error().code, Code::invalid_argument);
-  EXPECT_EQ(store().find(kChunk)->length, kChunkSize);
+  EXPECT_EQ(store().chunks().find(kChunk)->length, kChunkSize);
   for (std::uint64_t i = 0; i < kChunkSize / kFragmentMax; i += 7) {
     Result<std::string> got = read(i * kFragmentMax, kFragmentMax);
     ASSERT_TRUE(got);

@@ -1,8 +1,10 @@
-// ChunkStore, writes: mutations from plan to commit.
+#include "chunkserver/store/chunk_writes.h"
+
 #include <algorithm>
+#include <map>
+#include <utility>
 
 #include "base/log.h"
-#include "chunkserver/store/chunk_store.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
@@ -44,58 +46,46 @@ Result<> check_form(const Mutation& mutation) {
 
 }  // namespace
 
-void fill(InFlight& entry, const IntentRecord& intent, Lsn lsn) {
-  entry.what = intent.what;
-  entry.serial = intent.serial;
-  entry.lsn = lsn;
-  entry.bulk = intent.size > 0 && !intent.carries_bytes;
-  entry.client = intent.id.client;
-  entry.record = {.first = intent.id.sequence,
-                  .count = intent.count,
-                  .index = intent.index,
-                  .offset = intent.offset,
-                  .size = static_cast<std::uint32_t>(intent.size),
-                  .digest = intent.digest,
-                  .time_ms = intent.time_ms};
+Task<std::uint64_t> ChunkWrites::write(Mutation mutation) {
+  return detached(core_.tasks, write_now(std::move(mutation)));
 }
 
-Result<> ChunkStore::check_order(const Chunk& chunk, const Mutation& mutation) const {
-  const Activity& activity = *chunk.activity;
-  if (chunk.version.value == 0) return fail(Code::not_found, "chunk {}: not held here", mutation.handle);
-  if (mutation.version != chunk.version || mutation.version < chunk.fence) {
-    return fail(Code::stale_version, "chunk {} version {}: version {} is held here", mutation.handle, mutation.version,
-                std::max(chunk.version, chunk.fence));
+void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
+  const BlockChange& change = entry.change;
+  chunk->checksums.resize(blocks_of(change.length));
+  std::copy(change.checksums.begin(), change.checksums.end(), chunk->checksums.begin() + change.first);
+  if (entry.what == MutationKind::write && entry.record.offset > chunk->length) chunk->hole_end = entry.record.offset;
+  chunk->hole_end = std::min(chunk->hole_end, change.length);
+  chunk->length = change.length;
+  chunk->durable_length = std::min(chunk->durable_length, change.length);
+  chunk->serial = entry.serial;
+  chunk->committed_lsn = entry.lsn;
+  if (entry.bulk) chunk->bulk_lsn = entry.lsn;
+  if (chunk->copy) chunk->copy->own.clear();
+  if (entry.what == MutationKind::append) {
+    chunk->records.expire(entry.record.time_ms);
+    chunk->records.add(entry.client, entry.record);
+    chunk->appended = true;
+  } else if (entry.what == MutationKind::import_records) {
+    chunk->records.import(*entry.imported);
+    chunk->records.expire(entry.record.time_ms);
+    chunk->appended = true;
+  } else if (entry.what == MutationKind::seal) {
+    chunk->sealed = true;
   }
-  if (chunk.suspect) {
-    return fail(Code::suspect, "chunk {} version {}: it may have lost bytes in a power cut", mutation.handle,
-                mutation.version);
-  }
-  if (mutation.in_order && mutation.serial != activity.plan_serial.next()) {
-    return fail(Code::out_of_order, "chunk {} version {}: serial {} came, {} is expected", mutation.handle,
-                mutation.version, mutation.serial, activity.plan_serial.next());
-  }
-  return {};
 }
 
-// A seal runs alone, so the chunk's state is final while the gate is held.
-Result<> ChunkStore::check_place(const Chunk& chunk, const Mutation& mutation) const {
-  const std::uint64_t length = chunk.activity->plan_length;
-  const bool append = mutation.what == MutationKind::append;
-  const bool grows =
-      append || (mutation.what == MutationKind::write && mutation.offset + mutation.bytes.size() > length);
-  if (chunk.sealed && grows) {
-    return fail(Code::sealed, "chunk {} version {}: sealed at {} bytes", mutation.handle, mutation.version, length);
-  }
-  if (append && mutation.offset != length) {
-    return fail(Code::conflict, "chunk {} version {}: an append at {}, the chunk ends at {}", mutation.handle,
-                mutation.version, mutation.offset, length);
-  }
-  return {};
+// Synced before any later change. If recovery finds a later record of the chunk, it need not truncate again, and must
+// not: the bytes after the cut may belong to the later change.
+Task<> ChunkWrites::cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn) {
+  std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
+  co_await file->truncate(length);
+  co_await syncs_.sync_data_file(chunk, lsn);
 }
 
-Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
-  Chunk* chunk = co_await held(mutation.handle);
-  Use use(chunk);
+Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
+  Chunk* chunk = co_await chunks_.held(mutation.handle);
+  ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
   const std::uint64_t size = mutation.bytes.size();
   co_await check_form(mutation);
@@ -104,12 +94,12 @@ Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
     imported = std::make_unique<AppendRecords>(co_await AppendRecords::decode(mutation.bytes.view()));
   }
   Semaphore::Held turn = co_await activity.gate.take(1);
-  co_await usable();
+  co_await core_.usable();
   if (activity.failing) co_await drained(chunk);
   const std::uint64_t failures = activity.failures;
   co_await check_order(*chunk, mutation);
-  co_await room_for(size);
-  co_await load(chunk);
+  co_await core_.room_for(size);
+  co_await chunks_.load(chunk);
   if (activity.in_flight.empty()) {
     activity.plan_length = chunk->length;
     activity.plan_tail = chunk->tail();
@@ -124,11 +114,11 @@ Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
     activity.plan_length = chunk->length;
     activity.plan_tail = chunk->tail();
     // Recovery could not settle these appends any more once the bytes have changed.
-    if ((overwrites || cuts) && chunk->bulk_unsynced()) co_await sync_data(chunk);
+    if ((overwrites || cuts) && chunk->bulk_unsynced()) co_await syncs_.sync_data(chunk);
   }
   if (activity.tail_garbage) {
     co_await drained(chunk);
-    std::shared_ptr<File> file = co_await files_.open(mutation.handle, true);
+    std::shared_ptr<File> file = co_await core_.files.open(mutation.handle, true);
     co_await file->truncate(chunk->length);
     activity.tail_garbage = false;
   }
@@ -162,7 +152,7 @@ Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
   intent.first_block = change.first;
   intent.checksums = change.checksums;
   intent.carries_bytes = size > 0 && (alone || size <= kCarriedMax);
-  MutationJournal::Appended appended = journal_.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{});
+  MutationJournal::Appended appended = core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{});
 
   auto entry = std::make_shared<InFlight>();
   fill(*entry, intent, appended.lsn);
@@ -179,7 +169,7 @@ Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
   }
   activity.plan_lsn = appended.lsn;
   chunk->lsn = appended.lsn;
-  dirty_.insert(chunk->handle);
+  chunks_.dirty().insert(chunk->handle);
   const std::uint64_t length_before = chunk->length;
   if (overwrites || cuts) {
     activity.overwriting = true;
@@ -190,13 +180,13 @@ Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
   Result<> done = co_await std::move(appended.written).outcome();
   // Old bytes that no journal record can restore are changed only when this record is on the disk.
   const bool destroys = cuts || (overwrites && mutation.offset < std::max(chunk->durable_length, chunk->hole_end));
-  if (done && (destroys || !chunk->marked())) done = co_await sync_journal(chunk, appended.lsn).outcome();
+  if (done && (destroys || !chunk->marked())) done = co_await syncs_.sync_journal(chunk, appended.lsn).outcome();
   bool touched = false;
   if (done && !activity.failing) {
     touched = true;
     const bool small = mutation.what == MutationKind::append && size <= kCarriedMax;
     if (puts && small) done = co_await put_appended(chunk, mutation.offset, mutation.bytes).outcome();
-    if (puts && !small) done = co_await put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
+    if (puts && !small) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
     if (cuts) done = co_await cut_file(chunk, entry->change.length, appended.lsn).outcome();
   }
   if (!done) entry->failed = done.error();
@@ -207,52 +197,81 @@ Task<std::uint64_t> ChunkStore::write_now(Mutation mutation) {
   if (!length && (overwrites || cuts) && touched) {
     // The old bytes may be torn or lost. Read them now, so that the damage is reported at once.
     const std::uint64_t last = length_before == 0 ? 0 : length_before - 1;
-    (void)co_await read(mutation.handle, overwrites ? mutation.offset : last, overwrites ? size : 1).outcome();
+    (void)co_await reads_.read(mutation.handle, overwrites ? mutation.offset : last, overwrites ? size : 1).outcome();
   }
-  space_.available -= std::min(space_.available, size);
-  written_since_checkpoint_ += size;
-  checkpoint_if_due();
+  core_.space.available -= std::min(core_.space.available, size);
+  checkpoints_.note_written(size);
+  checkpoints_.checkpoint_if_due();
   co_return co_await std::move(length);
 }
 
-Task<BlockChange> ChunkStore::plan(Chunk* chunk, std::uint64_t offset, Bytes bytes,
-                                   std::vector<std::uint32_t> checksums) {
+Result<> ChunkWrites::check_order(const Chunk& chunk, const Mutation& mutation) const {
+  const Activity& activity = *chunk.activity;
+  if (chunk.version.value == 0) return fail(Code::not_found, "chunk {}: not held here", mutation.handle);
+  if (mutation.version != chunk.version || mutation.version < chunk.fence) {
+    return fail(Code::stale_version, "chunk {} version {}: version {} is held here", mutation.handle, mutation.version,
+                std::max(chunk.version, chunk.fence));
+  }
+  if (chunk.suspect) {
+    return fail(Code::suspect, "chunk {} version {}: it may have lost bytes in a power cut", mutation.handle,
+                mutation.version);
+  }
+  if (mutation.in_order && mutation.serial != activity.plan_serial.next()) {
+    return fail(Code::out_of_order, "chunk {} version {}: serial {} came, {} is expected", mutation.handle,
+                mutation.version, mutation.serial, activity.plan_serial.next());
+  }
+  return {};
+}
+
+// A seal runs alone, so the chunk's state is final while the gate is held.
+Result<> ChunkWrites::check_place(const Chunk& chunk, const Mutation& mutation) const {
+  const std::uint64_t length = chunk.activity->plan_length;
+  const bool append = mutation.what == MutationKind::append;
+  const bool grows =
+      append || (mutation.what == MutationKind::write && mutation.offset + mutation.bytes.size() > length);
+  if (chunk.sealed && grows) {
+    return fail(Code::sealed, "chunk {} version {}: sealed at {} bytes", mutation.handle, mutation.version, length);
+  }
+  if (append && mutation.offset != length) {
+    return fail(Code::conflict, "chunk {} version {}: an append at {}, the chunk ends at {}", mutation.handle,
+                mutation.version, mutation.offset, length);
+  }
+  return {};
+}
+
+Task<BlockChange> ChunkWrites::plan(Chunk* chunk, std::uint64_t offset, Bytes bytes,
+                                    std::vector<std::uint32_t> checksums) {
   const std::uint64_t length = chunk->activity->plan_length;
   std::map<std::uint32_t, Bytes> old;
   for (std::uint32_t block : blocks_to_merge(length, offset, bytes.size())) {
-    Verified verified = co_await verified_blocks(chunk, block, block, length);
+    ChunkReads::Verified verified = co_await reads_.verified_blocks(chunk, block, block, length);
     old[block] = std::move(verified.bytes);
   }
   co_return change_of(length, chunk->activity->plan_tail, offset, bytes, checksums, old);
 }
 
-Task<BlockChange> ChunkStore::plan_cut(Chunk* chunk, std::uint64_t length) {
+Task<BlockChange> ChunkWrites::plan_cut(Chunk* chunk, std::uint64_t length) {
   length = std::min(length, chunk->length);
   Bytes last;
   if (length % kBlockSize != 0) {
     const auto block = static_cast<std::uint32_t>(length / kBlockSize);
-    Verified verified = co_await verified_blocks(chunk, block, block, chunk->length);
+    ChunkReads::Verified verified = co_await reads_.verified_blocks(chunk, block, block, chunk->length);
     last = std::move(verified.bytes);
   }
   co_return cut_of(length, last);
 }
 
-Task<> ChunkStore::put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
-  std::shared_ptr<File> file = co_await files_.open(chunk->handle, true);
-  co_await file->write(offset, std::move(bytes));
-}
-
-Task<> ChunkStore::put_appended(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
+Task<> ChunkWrites::put_appended(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
   Activity& activity = *chunk->activity;
   Promise<void> promise;
   Future<void> done = promise.future();
   activity.puts.push_back({offset, std::move(bytes), std::move(promise)});
-  if (!std::exchange(activity.putting, true)) tasks_.spawn(put_waiting(chunk));
+  if (!std::exchange(activity.putting, true)) core_.tasks.spawn(put_waiting(chunk));
   co_await std::move(done);
 }
 
-Task<> ChunkStore::put_waiting(Chunk* chunk) {
-  Use use(chunk);
+Task<> ChunkWrites::put_waiting(Chunk* chunk) {
+  ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
   while (!activity.puts.empty()) {
     std::vector<PendingPut> together;
@@ -271,27 +290,13 @@ Task<> ChunkStore::put_waiting(Chunk* chunk) {
       for (const PendingPut& put : together) joined.append(put.bytes.view());
       bytes = Bytes::of(std::move(joined));
     }
-    Result<> put = co_await put_bytes(chunk, together.front().offset, std::move(bytes)).outcome();
+    Result<> put = co_await core_.put_bytes(chunk, together.front().offset, std::move(bytes)).outcome();
     for (PendingPut& one : together) one.done.set(put);
   }
   activity.putting = false;
 }
 
-// Synced before any later change. If recovery finds a later record of the chunk, it need not truncate again, and must
-// not: the bytes after the cut may belong to the later change.
-Task<> ChunkStore::cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn) {
-  std::shared_ptr<File> file = co_await files_.open(chunk->handle, true);
-  co_await file->truncate(length);
-  co_await sync_data_file(chunk, lsn);
-}
-
-// Waits until no mutation of the chunk is in flight. The caller holds the gate, so no new one begins.
-Task<> ChunkStore::drained(Chunk* chunk) {
-  if (chunk->activity->in_flight.empty()) co_return;
-  co_await chunk->activity->drained.wait();
-}
-
-void ChunkStore::settle(Chunk* chunk) {
+void ChunkWrites::settle(Chunk* chunk) {
   Activity& activity = *chunk->activity;
   while (!activity.in_flight.empty() && !activity.failing && activity.in_flight.front()->finished) {
     std::shared_ptr<InFlight> entry = activity.in_flight.front();
@@ -314,32 +319,7 @@ void ChunkStore::settle(Chunk* chunk) {
   if (activity.in_flight.empty()) activity.drained.tell();
 }
 
-void ChunkStore::commit(Chunk* chunk, InFlight& entry) {
-  const BlockChange& change = entry.change;
-  chunk->checksums.resize(blocks_of(change.length));
-  std::copy(change.checksums.begin(), change.checksums.end(), chunk->checksums.begin() + change.first);
-  if (entry.what == MutationKind::write && entry.record.offset > chunk->length) chunk->hole_end = entry.record.offset;
-  chunk->hole_end = std::min(chunk->hole_end, change.length);
-  chunk->length = change.length;
-  chunk->durable_length = std::min(chunk->durable_length, change.length);
-  chunk->serial = entry.serial;
-  chunk->committed_lsn = entry.lsn;
-  if (entry.bulk) chunk->bulk_lsn = entry.lsn;
-  if (chunk->copy) chunk->copy->own.clear();
-  if (entry.what == MutationKind::append) {
-    chunk->records.expire(entry.record.time_ms);
-    chunk->records.add(entry.client, entry.record);
-    chunk->appended = true;
-  } else if (entry.what == MutationKind::import_records) {
-    chunk->records.import(*entry.imported);
-    chunk->records.expire(entry.record.time_ms);
-    chunk->appended = true;
-  } else if (entry.what == MutationKind::seal) {
-    chunk->sealed = true;
-  }
-}
-
-void ChunkStore::roll_back(Chunk* chunk, const Error& cause) {
+void ChunkWrites::roll_back(Chunk* chunk, const Error& cause) {
   Activity& activity = *chunk->activity;
   std::deque<std::shared_ptr<InFlight>> failed = std::move(activity.in_flight);
   activity.in_flight.clear();

@@ -1,20 +1,11 @@
-// ChunkStore, resync: makes a chunk equal to another server's replica. Blocks are gathered in a separate file and take
-// effect together with one journal record.
-//
-//   gather    writes each block to its place in <handle>.copy; the chunk itself does not change
-//   install   syncs the chunk's own blocks that stay, and the gathered ones; then appends the record: the chunk is now
-//             the target
-//   bring     writes the gathered blocks to the data file, truncates and syncs it, records that, and removes the copy's
-//             file. If every block was gathered, nothing is written twice: the copy's file replaces the data file
-//
-// A failure or crash before the record leaves the chunk as it was. After the record, recovery brings the blocks over
-// (again).
+#include "chunkserver/store/chunk_copies.h"
+
 #include <algorithm>
+#include <map>
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/hash64.h"
 #include "base/log.h"
-#include "chunkserver/store/chunk_store.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
@@ -39,30 +30,116 @@ bool same(const std::map<std::uint32_t, BlockAtHand>& blocks, std::uint32_t bloc
 
 }  // namespace
 
-Task<std::vector<ChunkStore::AtHand>> ChunkStore::begin_copy_now(ChunkHandle handle) {
-  co_await usable();
-  co_await staying(handle);
-  if (!chunks_.contains(handle)) co_await room_for(0);
-  Chunk* chunk = entry(handle);
-  Use use(chunk);
+Task<std::vector<BlockAtHand>> ChunkCopies::begin_copy(ChunkHandle handle) {
+  return detached(core_.tasks, begin_copy_now(handle));
+}
+
+Task<> ChunkCopies::copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes,
+                                std::vector<std::uint32_t> checksums) {
+  return detached(core_.tasks, copy_blocks_now(handle, first, std::move(bytes), std::move(checksums)));
+}
+
+Task<> ChunkCopies::install_copy(ChunkHandle handle, Version promised, CopyTarget target) {
+  return detached(core_.tasks, install_copy_now(handle, promised, std::move(target)));
+}
+
+void ChunkCopies::drop_copy(ChunkHandle handle) {
+  auto found = chunks_.all().find(handle);
+  if (found == chunks_.all().end() || !found->second->copy) return;
+  found->second->copy->dropped = true;
+  core_.tasks.spawn(remove_copy(handle));
+}
+
+bool ChunkCopies::is_whole(const InstallRecord& install) {
+  return !install.copied.empty() && std::ranges::all_of(install.copied, [](bool copied) { return copied; });
+}
+
+// Whether every block of the copy's file matches the record.
+Task<bool> ChunkCopies::copy_verifies(std::shared_ptr<File> file, const InstallRecord* install) {
+  const std::uint64_t size = co_await file->size();
+  if (size != install->length) co_return false;
+  const std::uint32_t blocks = blocks_of(install->length);
+  for (std::uint32_t first = 0; first < blocks; first += kAtOnce) {
+    Bytes bytes = co_await file->read(std::uint64_t{first} * kBlockSize, std::size_t{kAtOnce} * kBlockSize);
+    for (std::uint32_t block = first; block < std::min(blocks, first + kAtOnce); ++block) {
+      Bytes one = bytes.slice(std::uint64_t{block - first} * kBlockSize, kBlockSize);
+      if (one.size() != bytes_in_block(install->length, block)) co_return false;
+      if (crc32c(one.data(), one.size()) != install->checksums[block]) co_return false;
+    }
+  }
+  co_return true;
+}
+
+// The copy's bytes are on the disk. Its new name must be on the disk before anything is written to it, so that a file
+// that still has the old name after a power cut contains no later bytes.
+Task<> ChunkCopies::put_copy_in_place(Chunk* chunk) {
+  std::string copy = copy_path(chunk->handle);
+  std::string data = data_path(chunk->handle);
+  Result<> renamed = co_await core_.disk.rename(copy, data).outcome();
+  // Even after an error it is not certain which file has the name.
+  core_.files.replaced(chunk->handle);
+  if (chunk->copy) chunk->copy->dropped = true;
+  co_await std::move(renamed);
+  co_await syncs_.sync_names(chunk);
+}
+
+// Also runs after a crash. A block that does not verify in the copy's file is not copied: its damage is found later.
+Task<> ChunkCopies::bring_over(Chunk* chunk, std::shared_ptr<File> from, InstallRecord install) {
+  const std::uint32_t blocks = blocks_of(install.length);
+  std::optional<std::uint32_t> bad;
+  for (std::uint32_t first = 0; first < blocks;) {
+    std::uint32_t end = first;
+    while (end < blocks && end - first < kAtOnce && install.copied[end]) ++end;
+    if (end == first) {
+      ++first;
+      continue;
+    }
+    const std::uint64_t offset = std::uint64_t{first} * kBlockSize;
+    Bytes bytes =
+        co_await from->read(offset, std::min<std::uint64_t>(install.length, std::uint64_t{end} * kBlockSize) - offset);
+    for (std::uint32_t block = first; block < end; ++block) {
+      const std::uint64_t at = std::uint64_t{block - first} * kBlockSize;
+      Bytes one = bytes.slice(at, kBlockSize);
+      const bool good = one.size() == bytes_in_block(install.length, block) &&
+                        crc32c(one.data(), one.size()) == install.checksums[block];
+      if (good) {
+        co_await core_.put_bytes(chunk, offset + at, std::move(one));
+      } else if (!bad) {
+        bad = block;
+      }
+    }
+    first = end;
+  }
+  std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
+  co_await file->truncate(install.length);
+  if (bad) co_await fail(Code::corrupt, "block {} in the copy's file does not match its checksum", *bad);
+}
+
+Task<std::vector<BlockAtHand>> ChunkCopies::begin_copy_now(ChunkHandle handle) {
+  co_await core_.usable();
+  co_await chunks_.staying(handle);
+  if (!chunks_.all().contains(handle)) co_await core_.room_for(0);
+  Chunk* chunk = chunks_.entry(handle);
+  ChunkUse use(chunk);
   co_await open_copy(chunk);
   std::shared_ptr<Copy> copy = chunk->copy;
-  Result<> loaded = co_await load(chunk).outcome();  // without its checksums the chunk's own bytes are useless
+  Result<> loaded = co_await chunks_.load(chunk).outcome();  // without its checksums the chunk's own bytes are useless
   for (std::uint32_t first = 0; loaded && first < blocks_of(chunk->length); first += kAtOnce) {
-    if (first > 0) co_await executor_.sleep(Duration::zero());  // as in verify()
+    if (first > 0) co_await core_.executor.sleep(Duration::zero());  // as in verify()
     // A bad block is not reported as damage here: the chunk is being copied because it may have lost bytes.
     // Of a damaged chunk, blocks that are good in memory alone do not count.
     const ReadFrom from = chunk->damaged ? ReadFrom::disk : ReadFrom::memory;
-    Result<Seen> looked = co_await look_at(chunk, first, first + kAtOnce - 1, from).outcome();
+    Result<ChunkReads::Seen> looked = co_await reads_.look_at(chunk, first, first + kAtOnce - 1, from).outcome();
     if (!looked) continue;
     for (std::uint32_t i = 0; i < looked->checksums.size(); ++i) {
       const std::uint32_t block = first + i;
       const bool current = block < chunk->checksums.size() && chunk->checksums[block] == looked->checksums[i];
       if (!current || std::ranges::binary_search(looked->bad, block)) continue;
-      copy->own[block] = {looked->checksums[i], bytes_in_block(looked->length, block), hash_of(*looked, first, i)};
+      copy->own[block] = {looked->checksums[i], bytes_in_block(looked->length, block),
+                          ChunkReads::hash_of(*looked, first, i)};
     }
   }
-  std::vector<AtHand> at_hand;
+  std::vector<BlockAtHand> at_hand;
   for (const auto* blocks : {&copy->own, &copy->gathered}) {
     for (const auto& [block, here] : *blocks) {
       if (at_hand.size() <= block) at_hand.resize(block + 1);
@@ -73,23 +150,23 @@ Task<std::vector<ChunkStore::AtHand>> ChunkStore::begin_copy_now(ChunkHandle han
 }
 
 // If a dropped copy is still being written, the next copy waits: both use the same file.
-Task<> ChunkStore::open_copy(Chunk* chunk) {
+Task<> ChunkCopies::open_copy(Chunk* chunk) {
   Semaphore::Held turn = co_await chunk->activity->gate.take(1);
   if (chunk->copy && !chunk->copy->dropped) co_return;
   if (chunk->copy) co_await quiet(chunk->copy);
   std::string folder = chunk_folder(chunk->handle);
-  co_await disk_.make_directories(folder);
+  co_await core_.disk.make_directories(folder);
   std::string path = copy_path(chunk->handle);
   auto copy = std::make_shared<Copy>();
-  copy->file = co_await disk_.open(path, Disk::Mode::write);
+  copy->file = co_await core_.disk.open(path, Disk::Mode::write);
   co_await copy->file->truncate(0);
   chunk->copy = std::move(copy);
 }
 
-Task<> ChunkStore::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes,
-                                   std::vector<std::uint32_t> checksums) {
-  co_await usable();
-  Chunk* chunk = co_await held(handle);
+Task<> ChunkCopies::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes,
+                                    std::vector<std::uint32_t> checksums) {
+  co_await core_.usable();
+  Chunk* chunk = co_await chunks_.held(handle);
   std::shared_ptr<Copy> copy = chunk->copy;
   if (!copy || copy->dropped) co_await fail(Code::not_found, "chunk {}: no copy is under way", handle);
   if (copy->installing) co_await fail(Code::conflict, "chunk {}: its copy is being installed", handle);
@@ -99,7 +176,7 @@ Task<> ChunkStore::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Byte
     co_await fail(Code::invalid_argument, "chunk {}: {} bytes of a copy at block {}", handle, size, first);
   }
   co_await verify_wire(offset, bytes, checksums);
-  co_await room_for(size);
+  co_await core_.room_for(size);
   for (std::uint32_t i = 0; i < checksums.size(); ++i) copy->gathered.erase(first + i);
   ++copy->writing;
   Result<> written = co_await copy->file->write(offset, bytes).outcome();
@@ -109,25 +186,22 @@ Task<> ChunkStore::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Byte
   if (written && copy->unsynced >= kWrittenBackEvery) {
     copy->unsynced = 0;
     on_its_way = co_await copy->file->write_back().outcome();
-    if (!on_its_way) break_down(on_its_way.error());  // gathered bytes may be lost, and no later sync would report it
+    if (!on_its_way)
+      core_.break_down(on_its_way.error());  // gathered bytes may be lost, and no later sync would report it
   }
   if (--copy->writing == 0) copy->quiet.tell();
   co_await std::move(written);
   co_await std::move(on_its_way);
-  space_.available -= std::min(space_.available, size);
+  core_.space.available -= std::min(core_.space.available, size);
   for (std::uint32_t i = 0; i < checksums.size(); ++i) {
     const std::uint32_t has = bytes_in_block(offset + size, first + i);
     copy->gathered[first + i] = {checksums[i], has, hash64(bytes.data() + std::uint64_t{i} * kBlockSize, has)};
   }
 }
 
-Task<> ChunkStore::quiet(std::shared_ptr<Copy> copy) {
-  while (copy->writing > 0) co_await copy->quiet.wait();
-}
-
-Task<> ChunkStore::install_copy_now(ChunkHandle handle, Version promised, CopyTarget target) {
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
+Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyTarget target) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
   const std::uint64_t length = target.state.length;
   if (length > kChunkSize || target.checksums.size() != blocks_of(length) ||
@@ -136,7 +210,7 @@ Task<> ChunkStore::install_copy_now(ChunkHandle handle, Version promised, CopyTa
                   length, target.checksums.size(), target.hashes.size());
   }
   Semaphore::Held turn = co_await activity.gate.take(1);
-  co_await usable();
+  co_await core_.usable();
   co_await drained(chunk);
   std::shared_ptr<Copy> copy = chunk->copy;
   if (!copy || copy->dropped) co_await fail(Code::conflict, "chunk {}: no copy is under way", handle);
@@ -162,7 +236,7 @@ Task<> ChunkStore::install_copy_now(ChunkHandle handle, Version promised, CopyTa
   install.copied.resize(target.checksums.size());
   std::uint64_t moved = 0;
   for (std::uint32_t block = 0; block < target.checksums.size(); ++block) {
-    const AtHand wanted{target.checksums[block], bytes_in_block(length, block), target.hashes[block]};
+    const BlockAtHand wanted{target.checksums[block], bytes_in_block(length, block), target.hashes[block]};
     if (same(copy->own, block, wanted)) continue;
     if (!same(copy->gathered, block, wanted)) {
       if (std::ranges::binary_search(target.lost, block)) continue;
@@ -178,9 +252,9 @@ Task<> ChunkStore::install_copy_now(ChunkHandle handle, Version promised, CopyTa
     co_await copy->file->truncate(length);
     moved = 0;
   }
-  co_await room_for(moved);
+  co_await core_.room_for(moved);
   // The blocks that stay must not depend on earlier records, which this one makes void.
-  if (chunk->committed_lsn > chunk->data_synced_lsn && chunk->length > 0) co_await sync_data(chunk);
+  if (chunk->committed_lsn > chunk->data_synced_lsn && chunk->length > 0) co_await syncs_.sync_data(chunk);
   if (whole || moved > 0) co_await sync_copy(chunk);
   Bytes records = Bytes::of(target.records.encode());
   install.handle = handle;
@@ -192,36 +266,36 @@ Task<> ChunkStore::install_copy_now(ChunkHandle handle, Version promised, CopyTa
   install.sealed = target.state.sealed;
   install.checksums = std::move(target.checksums);
   install.records_size = static_cast<std::uint32_t>(records.size());
-  MutationJournal::Appended appended = journal_.append(install, records);
+  MutationJournal::Appended appended = core_.journal.append(install, records);
   chunk->lsn = appended.lsn;
   // In the same batch: otherwise a crash could leave a damaged replica that counts as sound.
-  if (!target.lost.empty()) chunk->lsn = journal_.append(DamageRecord{handle}).lsn;
-  dirty_.insert(handle);  // the next checkpoint waits until the copy has taken effect
+  if (!target.lost.empty()) chunk->lsn = core_.journal.append(DamageRecord{handle}).lsn;
+  chunks_.dirty().insert(handle);  // the next checkpoint waits until the copy has taken effect
   co_await std::move(appended.written);
   activity.overwriting = true;
   ++activity.overwrites;
-  Result<> done = co_await sync_journal(chunk, chunk->lsn).outcome();
+  Result<> done = co_await syncs_.sync_journal(chunk, chunk->lsn).outcome();
   if (!done) {
     activity.overwriting = false;
     co_await std::move(done);
   }
   done =
       whole ? co_await put_copy_in_place(chunk).outcome() : co_await bring_over(chunk, copy->file, install).outcome();
-  if (done) done = co_await sync_data_file(chunk, appended.lsn).outcome();
-  commit_install(chunk, install, std::move(target.records), appended.lsn);
-  if (!target.lost.empty()) damage(chunk, target.lost.front(), "no replica had an intact copy of it");
+  if (done) done = co_await syncs_.sync_data_file(chunk, appended.lsn).outcome();
+  chunks_.commit_install(chunk, install, std::move(target.records), appended.lsn);
+  if (!target.lost.empty()) chunks_.damage(chunk, target.lost.front(), "no replica had an intact copy of it");
   activity.tail_garbage = !done;
   activity.plan_serial = chunk->serial;
   activity.plan_lsn = appended.lsn;
-  if (!done) suspect(chunk);  // the journal says that it is the target, but some of its bytes are missing
+  if (!done) chunks_.suspect(chunk);  // the journal says that it is the target, but some of its bytes are missing
   activity.overwriting = false;
   if (!done) {
     co_await fail(Code::io_error, "chunk {}: its copied blocks could not be written: {}", handle, done.error().message);
   }
   chunk->durable_length = length;
-  written_since_checkpoint_ += moved;
+  checkpoints_.note_written(moved);
   // The copy's file is needed until the record that the data file has its blocks is on the disk.
-  co_await sync_journal(chunk, appended.lsn);
+  co_await syncs_.sync_journal(chunk, appended.lsn);
   if (whole) {
     chunk->copy.reset();
   } else {
@@ -229,124 +303,36 @@ Task<> ChunkStore::install_copy_now(ChunkHandle handle, Version promised, CopyTa
     turn.release();
     (void)co_await remove_copy(handle).outcome();  // a file that stays is removed at the next start
   }
-  checkpoint_if_due();
+  checkpoints_.checkpoint_if_due();
 }
 
 // Syncs the copy's file and its name.
-Task<> ChunkStore::sync_copy(Chunk* chunk) {
+Task<> ChunkCopies::sync_copy(Chunk* chunk) {
   std::shared_ptr<Copy> copy = chunk->copy;
   co_await quiet(copy);
   Result<> synced = co_await copy->file->sync().outcome();
   if (!synced) {
-    break_down(synced.error());
+    core_.break_down(synced.error());
     co_await fail(std::move(synced).error());
   }
-  co_await sync_names(chunk);
-}
-
-bool ChunkStore::is_whole(const InstallRecord& install) {
-  return !install.copied.empty() && std::ranges::all_of(install.copied, [](bool copied) { return copied; });
-}
-
-// The copy's bytes are on the disk. Its new name must be on the disk before anything is written to it, so that a file
-// that still has the old name after a power cut contains no later bytes.
-Task<> ChunkStore::put_copy_in_place(Chunk* chunk) {
-  std::string copy = copy_path(chunk->handle);
-  std::string data = data_path(chunk->handle);
-  Result<> renamed = co_await disk_.rename(copy, data).outcome();
-  // Even after an error it is not certain which file has the name.
-  files_.replaced(chunk->handle);
-  if (chunk->copy) chunk->copy->dropped = true;
-  co_await std::move(renamed);
-  co_await sync_names(chunk);
-}
-
-// Whether every block of the copy's file matches the record.
-Task<bool> ChunkStore::copy_verifies(std::shared_ptr<File> file, const InstallRecord* install) {
-  const std::uint64_t size = co_await file->size();
-  if (size != install->length) co_return false;
-  const std::uint32_t blocks = blocks_of(install->length);
-  for (std::uint32_t first = 0; first < blocks; first += kAtOnce) {
-    Bytes bytes = co_await file->read(std::uint64_t{first} * kBlockSize, std::size_t{kAtOnce} * kBlockSize);
-    for (std::uint32_t block = first; block < std::min(blocks, first + kAtOnce); ++block) {
-      Bytes one = bytes.slice(std::uint64_t{block - first} * kBlockSize, kBlockSize);
-      if (one.size() != bytes_in_block(install->length, block)) co_return false;
-      if (crc32c(one.data(), one.size()) != install->checksums[block]) co_return false;
-    }
-  }
-  co_return true;
-}
-
-// Also runs after a crash. A block that does not verify in the copy's file is not copied: its damage is found later.
-Task<> ChunkStore::bring_over(Chunk* chunk, std::shared_ptr<File> from, InstallRecord install) {
-  const std::uint32_t blocks = blocks_of(install.length);
-  std::optional<std::uint32_t> bad;
-  for (std::uint32_t first = 0; first < blocks;) {
-    std::uint32_t end = first;
-    while (end < blocks && end - first < kAtOnce && install.copied[end]) ++end;
-    if (end == first) {
-      ++first;
-      continue;
-    }
-    const std::uint64_t offset = std::uint64_t{first} * kBlockSize;
-    Bytes bytes =
-        co_await from->read(offset, std::min<std::uint64_t>(install.length, std::uint64_t{end} * kBlockSize) - offset);
-    for (std::uint32_t block = first; block < end; ++block) {
-      const std::uint64_t at = std::uint64_t{block - first} * kBlockSize;
-      Bytes one = bytes.slice(at, kBlockSize);
-      const bool good = one.size() == bytes_in_block(install.length, block) &&
-                        crc32c(one.data(), one.size()) == install.checksums[block];
-      if (good) {
-        co_await put_bytes(chunk, offset + at, std::move(one));
-      } else if (!bad) {
-        bad = block;
-      }
-    }
-    first = end;
-  }
-  std::shared_ptr<File> file = co_await files_.open(chunk->handle, true);
-  co_await file->truncate(install.length);
-  if (bad) co_await fail(Code::corrupt, "block {} in the copy's file does not match its checksum", *bad);
-}
-
-void ChunkStore::commit_install(Chunk* chunk, const InstallRecord& install, AppendRecords records, Lsn lsn) {
-  chunk->version = install.version;
-  chunk->primary = install.primary;
-  chunk->serial = install.serial;
-  chunk->length = install.length;
-  chunk->sealed = install.sealed;
-  chunk->suspect = false;
-  chunk->damaged = chunk->distrusted = false;
-  chunk->checksums = install.checksums;
-  chunk->records = std::move(records);
-  chunk->appended = !chunk->records.empty();
-  if (!chunk->loaded) ++loaded_;
-  chunk->loaded = true;
-  chunk->lsn = std::max(chunk->lsn, lsn);
-  chunk->committed_lsn = lsn;
-  chunk->durable_length = std::min(chunk->durable_length, chunk->length);
-  if (chunk->copy) chunk->copy->own.clear();
-  dirty_.insert(chunk->handle);
-}
-
-void ChunkStore::drop_copy(ChunkHandle handle) {
-  auto found = chunks_.find(handle);
-  if (found == chunks_.end() || !found->second->copy) return;
-  found->second->copy->dropped = true;
-  tasks_.spawn(remove_copy(handle));
+  co_await syncs_.sync_names(chunk);
 }
 
 // Does nothing if another copy has begun meanwhile, which uses the same file.
-Task<> ChunkStore::remove_copy(ChunkHandle handle) {
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
+Task<> ChunkCopies::remove_copy(ChunkHandle handle) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
   Semaphore::Held turn = co_await chunk->activity->gate.take(1);
   if (!chunk->copy || !chunk->copy->dropped) co_return;
   co_await quiet(chunk->copy);
   std::string path = copy_path(handle);
-  Result<> removed = co_await disk_.remove(path).outcome();
+  Result<> removed = co_await core_.disk.remove(path).outcome();
   if (!removed) log::warn("copy_not_removed", {{"path", path}, {"reason", removed.error().text()}});
   chunk->copy.reset();
+}
+
+Task<> ChunkCopies::quiet(std::shared_ptr<Copy> copy) {
+  while (copy->writing > 0) co_await copy->quiet.wait();
 }
 
 }  // namespace gfs::chunkserver

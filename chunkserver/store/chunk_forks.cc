@@ -1,14 +1,8 @@
-// ChunkStore, fork: a chunk begins as a copy of another one on the same disk.
-//
-//   gather   clones the source's data file to <handle>.fork (sharing blocks if the file system can), truncates, syncs;
-//            or reads a part of it, verified, and writes that
-//   record   appends the journal record: the chunk exists, with the source's checksums, seal and append records
-//   name     renames the file to the data file; the name is synced before the chunk's metadata file is written
-//
-// Until the record is on the disk, the chunk does not exist: the next try overwrites a remaining file, or the next
-// start removes it. Afterwards, recovery repeats the rename if a power cut has undone it.
+#include "chunkserver/store/chunk_forks.h"
+
+#include <algorithm>
+
 #include "base/log.h"
-#include "chunkserver/store/chunk_store.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
@@ -32,33 +26,43 @@ struct Standstill {
 
 }  // namespace
 
-Task<bus::ReplicaState> ChunkStore::fork_now(ForkSource source, ChunkHandle handle) {
-  co_await usable();
+Task<bus::ReplicaState> ChunkForks::fork(ForkSource source, ChunkHandle handle) {
+  return detached(core_.tasks, fork_now(source, handle));
+}
+
+Task<> ChunkForks::name_fork(ChunkHandle handle) {
+  std::string path = fork_path(handle);
+  std::string data = data_path(handle);
+  co_await core_.disk.rename(path, data);
+}
+
+Task<bus::ReplicaState> ChunkForks::fork_now(ForkSource source, ChunkHandle handle) {
+  co_await core_.usable();
   const bool too_large = source.part && source.part->size > kFragmentMax;
   if (handle.value == 0 || handle == source.handle || source.version.value == 0 || too_large) {
     co_await fail(Code::invalid_argument, "chunk {} as a copy of chunk {} version {}{}", handle, source.handle,
                   source.version, too_large ? ": the part is too large" : "");
   }
-  co_await staying(handle);
+  co_await chunks_.staying(handle);
   co_await forkable(source.handle, source.version);
-  if (journal_.end_in_doubt()) {
+  if (core_.journal.end_in_doubt()) {
     // The record of an earlier, failed try may still be in the journal. It is cut off before that try's file is
     // overwritten.
-    MutationJournal::Appended next = journal_.append(DurableRecord{source.handle, 0});
+    MutationJournal::Appended next = core_.journal.append(DurableRecord{source.handle, 0});
     co_await std::move(next.written);
   }
-  Result<bus::ReplicaState> done = co_await fork_into(entry(handle), source).outcome();
-  if (!done) forget_nothing(handle);
+  Result<bus::ReplicaState> done = co_await fork_into(chunks_.entry(handle), source).outcome();
+  if (!done) chunks_.forget_nothing(handle);
   co_return co_await std::move(done);
 }
 
 // Takes the new chunk's gate, then the source's, until the running mutations have ended. There is no deadlock: a source
 // is held, and a chunk that is held does not pass may_begin().
-Task<bus::ReplicaState> ChunkStore::fork_into(Chunk* chunk, ForkSource source) {
+Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   const ChunkHandle handle = chunk->handle;
-  Use use(chunk);
+  ChunkUse use(chunk);
   Semaphore::Held turn = co_await chunk->activity->gate.take(1);
-  co_await usable();
+  co_await core_.usable();
   Chunk* from = co_await forkable(source.handle, source.version);
   if (chunk->version == kFirst && chunk->serial.value == 0) {
     std::uint32_t expected = 0;
@@ -66,9 +70,9 @@ Task<bus::ReplicaState> ChunkStore::fork_into(Chunk* chunk, ForkSource source) {
       const Bytes bytes = co_await read_part(source);
       expected = state_digest(bytes.size(), false, wire_checksums(0, bytes), AppendRecords().digest());
     } else {
-      expected = (co_await state(source.handle)).digest;
+      expected = (co_await reads_.state(source.handle)).digest;
     }
-    const bus::ReplicaState here = co_await state(handle);
+    const bus::ReplicaState here = co_await reads_.state(handle);
     if (here.digest == expected && here.suspect) {
       co_await fail(Code::suspect, "chunk {}: it may have lost bytes here", handle);
     }
@@ -76,19 +80,19 @@ Task<bus::ReplicaState> ChunkStore::fork_into(Chunk* chunk, ForkSource source) {
   }
   co_await may_begin(*chunk);
   std::string meta = meta_path(handle);
-  const bool lost = co_await disk_.exists(meta);
+  const bool lost = co_await core_.disk.exists(meta);
   if (lost) co_await fail(Code::conflict, "chunk {}: {} exists and is damaged: move it away", handle, meta);
-  Use use_of_source(from);
+  ChunkUse use_of_source(from);
   {
     const Semaphore::Held turn_of_source = co_await from->activity->gate.take(1);
     co_await drained(from);
   }
   from = co_await forkable(source.handle, source.version);  // may have changed while we waited
   const std::uint64_t length = source.part ? source.part->size : from->length;
-  co_await room_for(length);
-  co_await load(from);
-  const std::uint64_t taken = std::min(space_.available, length);
-  space_.available -= taken;
+  co_await core_.room_for(length);
+  co_await chunks_.load(from);
+  const std::uint64_t taken = std::min(core_.space.available, length);
+  core_.space.available -= taken;
   AppendRecords records = source.part ? AppendRecords() : from->records;
   // No lock is held during the copy, because the source is frozen. If it changes all the same, the copy is discarded.
   const Standstill before(*from);
@@ -101,20 +105,20 @@ Task<bus::ReplicaState> ChunkStore::fork_into(Chunk* chunk, ForkSource source) {
   if (fork && !still) fork = fail(std::move(still).error());
   Result<> begun = fork ? co_await begin_as(chunk, std::move(*fork), std::move(records)).outcome()
                         : Result<>(fail(std::move(fork).error()));
-  if (!begun && chunk->version.value == 0 && !broken_ && !journal_.end_in_doubt()) {
+  if (!begun && chunk->version.value == 0 && !core_.broken && !core_.journal.end_in_doubt()) {
     std::string path = fork_path(handle);
-    (void)co_await disk_.remove(path).outcome();
+    (void)co_await core_.disk.remove(path).outcome();
   }
-  if (!begun) space_.available += taken;
+  if (!begun) core_.space.available += taken;
   co_await std::move(begun);
   log::info("chunk_forked",
             {{"chunk", handle}, {"source", source.handle}, {"version", source.version}, {"bytes", length}});
-  checkpoint_if_due();
-  co_return co_await state(handle);
+  checkpoints_.checkpoint_if_due();
+  co_return co_await reads_.state(handle);
 }
 
-Result<Chunk*> ChunkStore::forkable(ChunkHandle source, Version version) {
-  Result<Chunk*> found = held(source);
+Result<Chunk*> ChunkForks::forkable(ChunkHandle source, Version version) {
+  Result<Chunk*> found = chunks_.held(source);
   if (!found) return found;
   const Chunk& chunk = **found;
   if (chunk.version.value == 0) return fail(Code::not_found, "chunk {}: not held here", source);
@@ -128,25 +132,26 @@ Result<Chunk*> ChunkStore::forkable(ChunkHandle source, Version version) {
 }
 
 // Whether nothing of the chunk exists here.
-Result<> ChunkStore::may_begin(const Chunk& chunk) const {
+Result<> ChunkForks::may_begin(const Chunk& chunk) const {
   if (chunk.known() || chunk.copy || chunk.fence.value != 0) {
     return fail(Code::conflict, "chunk {}: version {} is held here, {} promised, or it is being copied", chunk.handle,
                 chunk.version, chunk.fence);
   }
-  if (quarantine_.newest(chunk.handle)) return fail(Code::conflict, "chunk {}: it is in quarantine here", chunk.handle);
+  if (core_.quarantine.newest(chunk.handle))
+    return fail(Code::conflict, "chunk {}: it is in quarantine here", chunk.handle);
   return {};
 }
 
 // Copies the data file; bytes and name are on the disk afterwards. The source does not change meanwhile.
-Task<InstallRecord> ChunkStore::gather_fork(Chunk* from, ChunkHandle handle) {
+Task<InstallRecord> ChunkForks::gather_fork(Chunk* from, ChunkHandle handle) {
   std::string path = fork_path(handle);
   std::string folder = chunk_folder(handle);
-  co_await disk_.make_directories(folder);
+  co_await core_.disk.make_directories(folder);
   co_await clone_data(from, path);
-  std::shared_ptr<File> file = co_await disk_.open(path, Disk::Mode::write);
+  std::shared_ptr<File> file = co_await core_.disk.open(path, Disk::Mode::write);
   const std::uint64_t size = co_await file->size();
   if (size < from->length) {
-    damage(from, static_cast<std::uint32_t>(size / kBlockSize), "the data file is too short");
+    chunks_.damage(from, static_cast<std::uint32_t>(size / kBlockSize), "the data file is too short");
     co_await fail(Code::corrupt, "chunk {}: its data file has {} of {} bytes", from->handle, size, from->length);
   }
   if (size > from->length) co_await file->truncate(from->length);  // left by a failed mutation
@@ -162,19 +167,19 @@ Task<InstallRecord> ChunkStore::gather_fork(Chunk* from, ChunkHandle handle) {
   co_return fork;
 }
 
-Task<> ChunkStore::sync_fork(std::shared_ptr<File> file, ChunkHandle handle) {
+Task<> ChunkForks::sync_fork(std::shared_ptr<File> file, ChunkHandle handle) {
   std::string folder = chunk_folder(handle);
   Result<> synced = co_await file->sync().outcome();
-  if (synced) synced = co_await disk_.sync_directory(folder).outcome();
-  if (synced) synced = co_await disk_.sync_directory("chunks").outcome();
+  if (synced) synced = co_await core_.disk.sync_directory(folder).outcome();
+  if (synced) synced = co_await core_.disk.sync_directory("chunks").outcome();
   if (synced) co_return;
-  break_down(synced.error());
+  core_.break_down(synced.error());
   co_await fail(std::move(synced).error());
 }
 
-Task<Bytes> ChunkStore::read_part(ForkSource source) {
+Task<Bytes> ChunkForks::read_part(ForkSource source) {
   const auto [offset, size] = *source.part;
-  const ReadBytes got = co_await read(source.handle, offset, size);
+  const ReadBytes got = co_await reads_.read(source.handle, offset, size);
   if (got.bytes.size() != size) {
     co_await fail(Code::invalid_argument, "chunk {} has {} bytes: not {} from {} on", source.handle, got.length, size,
                   offset);
@@ -182,12 +187,12 @@ Task<Bytes> ChunkStore::read_part(ForkSource source) {
   co_return got.bytes;
 }
 
-Task<InstallRecord> ChunkStore::gather_part(ForkSource source, ChunkHandle handle) {
+Task<InstallRecord> ChunkForks::gather_part(ForkSource source, ChunkHandle handle) {
   const Bytes bytes = co_await read_part(source);
   std::string path = fork_path(handle);
   std::string folder = chunk_folder(handle);
-  co_await disk_.make_directories(folder);
-  std::shared_ptr<File> file = co_await disk_.open(path, Disk::Mode::write);
+  co_await core_.disk.make_directories(folder);
+  std::shared_ptr<File> file = co_await core_.disk.open(path, Disk::Mode::write);
   co_await file->write(0, bytes);
   co_await file->truncate(bytes.size());  // an earlier try may have left more
   co_await sync_fork(std::move(file), handle);
@@ -201,35 +206,35 @@ Task<InstallRecord> ChunkStore::gather_part(ForkSource source, ChunkHandle handl
   co_return fork;
 }
 
-Task<> ChunkStore::clone_data(Chunk* from, std::string target) {
+Task<> ChunkForks::clone_data(Chunk* from, std::string target) {
   std::string data = data_path(from->handle);
-  Result<> cloned = co_await disk_.clone(data, target).outcome();
+  Result<> cloned = co_await core_.disk.clone(data, target).outcome();
   if (cloned || cloned.error().code != Code::not_found) {
     co_await std::move(cloned);
     co_return;
   }
   if (from->length > 0) {
-    damage(from, 0, "the data file is missing");
+    chunks_.damage(from, 0, "the data file is missing");
     co_await fail(Code::corrupt, "chunk {}: its data file is missing", from->handle);
   }
-  std::shared_ptr<File> empty = co_await disk_.open(target, Disk::Mode::write);
+  std::shared_ptr<File> empty = co_await core_.disk.open(target, Disk::Mode::write);
   co_await empty->truncate(0);
 }
 
-Task<> ChunkStore::begin_as(Chunk* chunk, InstallRecord fork, AppendRecords records) {
+Task<> ChunkForks::begin_as(Chunk* chunk, InstallRecord fork, AppendRecords records) {
   Bytes encoded = Bytes::of(records.encode());
   fork.records_size = static_cast<std::uint32_t>(encoded.size());
-  MutationJournal::Appended appended = journal_.append(fork, encoded);
+  MutationJournal::Appended appended = core_.journal.append(fork, encoded);
   chunk->lsn = appended.lsn;
-  dirty_.insert(chunk->handle);  // the next checkpoint waits for the gate
+  chunks_.dirty().insert(chunk->handle);  // the next checkpoint waits for the gate
   Result<> written = co_await std::move(appended.written).outcome();
   if (!written) {
-    (void)co_await sync_journal(chunk, 0).outcome();  // cuts off what is left
+    (void)co_await syncs_.sync_journal(chunk, 0).outcome();  // cuts off what is left
     co_await std::move(written);
   }
-  co_await sync_journal(chunk, appended.lsn);
+  co_await syncs_.sync_journal(chunk, appended.lsn);
   Result<> named = co_await name_fork(chunk->handle).outcome();
-  commit_install(chunk, fork, std::move(records), appended.lsn);
+  chunks_.commit_install(chunk, fork, std::move(records), appended.lsn);
   chunk->promised = kFirst;
   chunk->fence = std::max(chunk->fence, kFirst);
   chunk->durable_length = chunk->length;
@@ -237,25 +242,8 @@ Task<> ChunkStore::begin_as(Chunk* chunk, InstallRecord fork, AppendRecords reco
   chunk->activity->plan_serial = chunk->serial;
   chunk->activity->plan_lsn = appended.lsn;
   if (named) co_return;
-  suspect(chunk);
+  chunks_.suspect(chunk);
   co_await fail(Code::io_error, "chunk {}: its file could not be renamed: {}", chunk->handle, named.error().message);
-}
-
-Task<> ChunkStore::name_fork(ChunkHandle handle) {
-  std::string path = fork_path(handle);
-  std::string data = data_path(handle);
-  co_await disk_.rename(path, data);
-}
-
-// After a failed try: drops the entry in memory, unless another operation uses it.
-void ChunkStore::forget_nothing(ChunkHandle handle) {
-  auto found = chunks_.find(handle);
-  if (found == chunks_.end()) return;
-  const Chunk& chunk = *found->second;
-  if (chunk.known() || chunk.fence.value != 0 || chunk.copy || chunk.activity || chunk.leaving) return;
-  if (chunk.loaded) --loaded_;
-  dirty_.erase(handle);
-  chunks_.erase(found);
 }
 
 }  // namespace gfs::chunkserver

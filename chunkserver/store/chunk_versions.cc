@@ -1,15 +1,31 @@
-// ChunkStore, versions: promises, which fence off older versions, and adoptions.
-#include <algorithm>
+#include "chunkserver/store/chunk_versions.h"
 
 #include "base/mutant.h"
-#include "base/runtime/task_group.h"
-#include "chunkserver/store/chunk_store.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
 
+Task<> ChunkVersions::promise(ChunkHandle handle, Version version, ServerId primary) {
+  co_await core_.usable();
+  co_await chunks_.staying(handle);
+  if (!chunks_.all().contains(handle)) co_await core_.room_for(0);
+  co_await fence(chunks_.entry(handle), version, primary);
+  co_await detached(core_.tasks, promise_now(handle, version, primary));
+}
+
+Task<> ChunkVersions::adopt(ChunkHandle handle, Version version, ServerId primary, bool create) {
+  co_await core_.usable();
+  co_await chunks_.staying(handle);
+  if (!chunks_.all().contains(handle)) {
+    if (!create) co_await fail(Code::not_found, "chunk {}: not held here", handle);
+    co_await core_.room_for(0);
+  }
+  co_await fence(chunks_.entry(handle), version, primary);
+  co_await detached(core_.tasks, adopt_now(handle, version, primary, create));
+}
+
 // Takes effect in memory at once, so that no older mutation begins while the promise is being written.
-Result<> ChunkStore::fence(Chunk* chunk, Version version, ServerId primary) {
+Result<> ChunkVersions::fence(Chunk* chunk, Version version, ServerId primary) {
   if (version.value == 0) return fail(Code::invalid_argument, "chunk {}: no version", chunk->handle);
   const bool older = version < chunk->fence || version < chunk->version;
   const bool other = version == chunk->fence && !chunk->fenced_primary.nil() && primary != chunk->fenced_primary;
@@ -22,17 +38,9 @@ Result<> ChunkStore::fence(Chunk* chunk, Version version, ServerId primary) {
   return {};
 }
 
-Task<> ChunkStore::promise(ChunkHandle handle, Version version, ServerId primary) {
-  co_await usable();
-  co_await staying(handle);
-  if (!chunks_.contains(handle)) co_await room_for(0);
-  co_await fence(entry(handle), version, primary);
-  co_await detached(tasks_, promise_now(handle, version, primary));
-}
-
-Task<> ChunkStore::promise_now(ChunkHandle handle, Version version, ServerId primary) {
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
+Task<> ChunkVersions::promise_now(ChunkHandle handle, Version version, ServerId primary) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
   Semaphore::Held turn = co_await activity.gate.take(1);
   co_await drained(chunk);
@@ -40,30 +48,19 @@ Task<> ChunkStore::promise_now(ChunkHandle handle, Version version, ServerId pri
   if (version == chunk->promised) co_return;
   PromiseRecord record{handle, version, primary, chunk->committed_lsn,
                        chunk->version.value + chunk->promised.value == 0};
-  MutationJournal::Appended appended = journal_.append(record);
+  MutationJournal::Appended appended = core_.journal.append(record);
   chunk->lsn = appended.lsn;
-  dirty_.insert(handle);
+  chunks_.dirty().insert(handle);
   co_await std::move(appended.written);
-  if (!MUTANT("adopt_not_durable")) co_await sync_journal(chunk, appended.lsn);
+  if (!MUTANT("adopt_not_durable")) co_await syncs_.sync_journal(chunk, appended.lsn);
   chunk->promised = version;
   chunk->promised_to = primary;
-  checkpoint_if_due();
+  checkpoints_.checkpoint_if_due();
 }
 
-Task<> ChunkStore::adopt(ChunkHandle handle, Version version, ServerId primary, bool create) {
-  co_await usable();
-  co_await staying(handle);
-  if (!chunks_.contains(handle)) {
-    if (!create) co_await fail(Code::not_found, "chunk {}: not held here", handle);
-    co_await room_for(0);
-  }
-  co_await fence(entry(handle), version, primary);
-  co_await detached(tasks_, adopt_now(handle, version, primary, create));
-}
-
-Task<> ChunkStore::adopt_now(ChunkHandle handle, Version version, ServerId primary, bool create) {
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
+Task<> ChunkVersions::adopt_now(ChunkHandle handle, Version version, ServerId primary, bool create) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
   Semaphore::Held turn = co_await activity.gate.take(1);
   co_await drained(chunk);
@@ -74,16 +71,16 @@ Task<> ChunkStore::adopt_now(ChunkHandle handle, Version version, ServerId prima
   co_await fence(chunk, version, primary);
   if (version == chunk->version) co_return;
   AdoptRecord record{handle, version, primary, chunk->committed_lsn, chunk->version.value + chunk->promised.value == 0};
-  MutationJournal::Appended appended = journal_.append(record);
+  MutationJournal::Appended appended = core_.journal.append(record);
   chunk->lsn = appended.lsn;
-  dirty_.insert(handle);
+  chunks_.dirty().insert(handle);
   co_await std::move(appended.written);
-  if (!MUTANT("adopt_not_durable")) co_await sync_journal(chunk, appended.lsn);
+  if (!MUTANT("adopt_not_durable")) co_await syncs_.sync_journal(chunk, appended.lsn);
   chunk->version = chunk->promised = version;
   chunk->primary = chunk->promised_to = primary;
   chunk->serial = Serial{};
   activity.plan_serial = Serial{};
-  checkpoint_if_due();
+  checkpoints_.checkpoint_if_due();
 }
 
 }  // namespace gfs::chunkserver

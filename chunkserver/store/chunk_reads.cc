@@ -1,17 +1,17 @@
-// ChunkStore, reads: whole blocks are read and verified, then cut to the range that was asked for.
+#include "chunkserver/store/chunk_reads.h"
+
 #include <algorithm>
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/hash64.h"
-#include "chunkserver/store/chunk_store.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
 
-Task<ReadBytes> ChunkStore::read(ChunkHandle handle, std::uint64_t offset, std::uint64_t size) {
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
-  co_await load(chunk);
+Task<ReadBytes> ChunkReads::read(ChunkHandle handle, std::uint64_t offset, std::uint64_t size) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
   while (true) {
     ReadBytes out;
     out.length = chunk->length;
@@ -34,31 +34,70 @@ Task<ReadBytes> ChunkStore::read(ChunkHandle handle, std::uint64_t offset, std::
   }
 }
 
-Task<BlocksSeen> ChunkStore::verify(ChunkHandle handle, ReadFrom from) {
+Task<bus::ReplicaState> ChunkReads::state(ChunkHandle handle) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  if (!chunk->known()) co_await fail(Code::not_found, "chunk {}: not held here", handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
+  bus::ReplicaState state;
+  state.version = chunk->version;
+  state.serial = chunk->serial;
+  state.length = chunk->length;
+  state.sealed = chunk->sealed;
+  state.digest = state_digest(chunk->length, chunk->sealed, chunk->checksums, chunk->records.digest());
+  state.suspect = chunk->suspect;
+  state.damaged = chunk->damaged;
+  state.distrusted = chunk->distrusted;
+  co_return state;
+}
+
+Task<std::vector<std::uint32_t>> ChunkReads::checksums(ChunkHandle handle) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
+  co_return chunk->checksums;
+}
+
+Task<AppendRecords> ChunkReads::records(ChunkHandle handle) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
+  co_return chunk->records;
+}
+
+Task<std::optional<AppendRecord>> ChunkReads::check_append(ChunkHandle handle, AppendRecords::Ask ask,
+                                                           std::uint64_t pending_last) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
+  co_return co_await chunk->records.check(ask, pending_last);
+}
+
+Task<BlocksSeen> ChunkReads::verify(ChunkHandle handle, ReadFrom from) {
   constexpr std::uint32_t kAtOnce = kFragmentMax / kBlockSize;
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
-  co_await load(chunk);
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
   BlocksSeen out;
   for (std::uint32_t first = 0; first < blocks_of(chunk->length); first += kAtOnce) {
     // Cached pages are read on this thread. A whole chunk at once would delay clients by 30 ms.
-    if (first > 0) co_await executor_.sleep(Duration::zero());
+    if (first > 0) co_await core_.executor.sleep(Duration::zero());
     Seen seen = co_await look_at(chunk, first, first + kAtOnce - 1, from);
-    if (!seen.bad.empty()) damage(chunk, seen.bad.front(), seen.reason);
+    if (!seen.bad.empty()) chunks_.damage(chunk, seen.bad.front(), seen.reason);
     out.bad.insert(out.bad.end(), seen.bad.begin(), seen.bad.end());
     for (std::uint32_t i = 0; i < seen.checksums.size(); ++i) out.hashes.push_back(hash_of(seen, first, i));
   }
   co_return out;
 }
 
-Task<ChunkStore::Part> ChunkStore::verify_part(ChunkHandle handle, std::uint32_t first) {
+Task<VerifiedPart> ChunkReads::verify_part(ChunkHandle handle, std::uint32_t first) {
   constexpr std::uint32_t kAtOnce = kFragmentMax / kBlockSize;
-  Chunk* chunk = co_await held(handle);
-  Use use(chunk);
-  co_await load(chunk);
-  Part part;
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
+  VerifiedPart part;
   Seen seen = co_await look_at(chunk, first, first + kAtOnce - 1, ReadFrom::disk);
-  if (!seen.bad.empty()) damage(chunk, seen.bad.front(), seen.reason);
+  if (!seen.bad.empty()) chunks_.damage(chunk, seen.bad.front(), seen.reason);
   part.bytes = seen.bytes.size();
   part.bad = std::move(seen.bad);
   part.next = first + kAtOnce;
@@ -69,11 +108,11 @@ Task<ChunkStore::Part> ChunkStore::verify_part(ChunkHandle handle, std::uint32_t
 // Reads the blocks [first, last] that the chunk has and compares them with their checksums. Mutations may run
 // meanwhile: appends do not change the bytes before `length`; an overwrite is waited for, and if one ran during the
 // read, the blocks are read again.
-Task<ChunkStore::Seen> ChunkStore::look_at(Chunk* chunk, std::uint32_t first, std::uint32_t last, ReadFrom source) {
+Task<ChunkReads::Seen> ChunkReads::look_at(Chunk* chunk, std::uint32_t first, std::uint32_t last, ReadFrom source) {
   Activity& activity = *chunk->activity;
   const std::uint64_t begin = std::uint64_t{first} * kBlockSize;
   while (true) {
-    while (activity.overwriting) co_await executor_.sleep(1ms);
+    while (activity.overwriting) co_await core_.executor.sleep(1ms);
     const std::uint64_t overwrites = activity.overwrites;
     Seen seen;
     // An append may change the last block's checksum during the read: take length and checksums now.
@@ -81,7 +120,7 @@ Task<ChunkStore::Seen> ChunkStore::look_at(Chunk* chunk, std::uint32_t first, st
     const std::uint32_t end = std::min(last + 1, blocks_of(seen.length));
     if (first >= end) co_return seen;
     seen.checksums.assign(chunk->checksums.begin() + first, chunk->checksums.begin() + end);
-    Result<std::shared_ptr<File>> file = co_await files_.open(chunk->handle, false).outcome();
+    Result<std::shared_ptr<File>> file = co_await core_.files.open(chunk->handle, false).outcome();
     if (file) {
       const std::uint64_t wanted = std::min<std::uint64_t>(seen.length, std::uint64_t{end} * kBlockSize) - begin;
       const std::shared_ptr<File>& data = *file;
@@ -107,16 +146,16 @@ Task<ChunkStore::Seen> ChunkStore::look_at(Chunk* chunk, std::uint32_t first, st
   }
 }
 
-std::uint64_t ChunkStore::hash_of(const Seen& seen, std::uint32_t first, std::uint32_t number) {
+std::uint64_t ChunkReads::hash_of(const Seen& seen, std::uint32_t first, std::uint32_t number) {
   Bytes block = seen.bytes.slice(std::uint64_t{number} * kBlockSize, bytes_in_block(seen.length, first + number));
   return hash64(block.data(), block.size());
 }
 
-Task<ChunkStore::Verified> ChunkStore::verified_blocks(Chunk* chunk, std::uint32_t first, std::uint32_t last,
+Task<ChunkReads::Verified> ChunkReads::verified_blocks(Chunk* chunk, std::uint32_t first, std::uint32_t last,
                                                        std::uint64_t length) {
   Seen seen = co_await look_at(chunk, first, last);
   if (!seen.bad.empty()) {
-    damage(chunk, seen.bad.front(), seen.reason);
+    chunks_.damage(chunk, seen.bad.front(), seen.reason);
     co_await fail(Code::corrupt, "chunk {} block {}: {}", chunk->handle, seen.bad.front(), seen.reason);
   }
   const std::uint64_t begin = std::uint64_t{first} * kBlockSize;

@@ -1,0 +1,173 @@
+#include "chunkserver/store/chunk_registry.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+
+namespace gfs::chunkserver {
+
+std::optional<ChunkInfo> ChunkRegistry::find(ChunkHandle handle) const {
+  auto found = chunks_.find(handle);
+  if (found == chunks_.end() || !found->second->known() || found->second->leaving) return std::nullopt;
+  return info_of(*found->second);
+}
+
+std::optional<ChunkInfo> ChunkRegistry::known(ChunkHandle handle) const {
+  auto found = chunks_.find(handle);
+  if (found == chunks_.end() || !found->second->known()) return std::nullopt;
+  return info_of(*found->second);
+}
+
+std::vector<ChunkInfo> ChunkRegistry::page(ChunkHandle after, std::size_t limit) const {
+  std::vector<ChunkInfo> out;
+  for (auto it = chunks_.upper_bound(after); it != chunks_.end() && out.size() < limit; ++it) {
+    if (it->second->version.value != 0 && !it->second->leaving) out.push_back(info_of(*it->second));
+  }
+  return out;
+}
+
+ChunkInfo ChunkRegistry::info_of(const Chunk& chunk) const {
+  return {.handle = chunk.handle,
+          .version = chunk.version,
+          .primary = chunk.primary,
+          .serial = chunk.serial,
+          .length = chunk.length,
+          .damaged = chunk.damaged,
+          .distrusted = chunk.distrusted,
+          .sealed = chunk.sealed,
+          .suspect = chunk.suspect,
+          .appended = chunk.appended,
+          .fence = chunk.promised,
+          .fenced_primary = chunk.promised_to};
+}
+
+Result<Chunk*> ChunkRegistry::held(ChunkHandle handle) {
+  auto found = chunks_.find(handle);
+  if (found == chunks_.end()) return fail(Code::not_found, "chunk {}: not held here", handle);
+  Result<> stays = staying(handle);
+  if (!stays) return fail(std::move(stays));
+  return found->second.get();
+}
+
+Result<> ChunkRegistry::staying(ChunkHandle handle) const {
+  auto found = chunks_.find(handle);
+  if (found == chunks_.end() || !found->second->leaving) return {};
+  return fail(Code::unavailable, "chunk {}: its files are being moved into or out of quarantine", handle);
+}
+
+Chunk* ChunkRegistry::entry(ChunkHandle handle) {
+  std::unique_ptr<Chunk>& chunk = chunks_[handle];
+  if (!chunk) {
+    chunk = std::make_unique<Chunk>();
+    chunk->handle = handle;
+    chunk->loaded = true;
+    ++loaded_;
+  }
+  return chunk.get();
+}
+
+// After a failed try: drops the entry in memory, unless another operation uses it.
+void ChunkRegistry::forget_nothing(ChunkHandle handle) {
+  auto found = chunks_.find(handle);
+  if (found == chunks_.end()) return;
+  const Chunk& chunk = *found->second;
+  if (chunk.known() || chunk.fence.value != 0 || chunk.copy || chunk.activity || chunk.leaving) return;
+  dirty_.erase(handle);
+  remove(handle);
+}
+
+// A chunk is damaged if its metadata file cannot be read or does not match the state in memory.
+Task<> ChunkRegistry::load(Chunk* chunk) {
+  if (chunk->loaded) co_return;
+  Result<> read = co_await read_meta(chunk).outcome();
+  if (chunk->loaded) co_return;                                         // another coroutine has succeeded meanwhile
+  if (read.error().code == Code::overloaded) co_await std::move(read);  // says nothing about the file
+  std::string reason = read.error().message;
+  damage(chunk, 0, reason);
+  co_await fail(Code::corrupt, "chunk {}: {}", chunk->handle, reason);
+}
+
+// Reads checksums and append records.
+Task<> ChunkRegistry::read_meta(Chunk* chunk) {
+  make_room_for_checksums();
+  std::string path = meta_path(chunk->handle);
+  std::shared_ptr<File> file = co_await core_.disk.open(path, Disk::Mode::read);
+  Bytes bytes = co_await file->read(0, kMetaSizeMax + 1);
+  ChunkMeta meta = co_await decode_meta(bytes, chunk->handle);
+  if (chunk->loaded) co_return;  // another coroutine was faster
+  if (meta.lsn != chunk->meta_lsn || meta.length != chunk->length)
+    co_await fail(Code::corrupt, "its metadata file does not match the state in memory");
+  chunk->checksums = std::move(meta.checksums);
+  if (!MUTANT("records_not_persisted")) chunk->records = std::move(meta.records);
+  chunk->loaded = true;
+  ++loaded_;
+}
+
+// Frees the checksums and records of chunks at rest that have a metadata file. Each call looks at some chunks and the
+// next one goes on from there.
+void ChunkRegistry::make_room_for_checksums() {
+  constexpr std::size_t kLookedAtOnce = 1024;
+  std::size_t looked = 0;
+  auto it = chunks_.upper_bound(evict_from_);
+  while (loaded_ >= core_.settings.loaded_chunks && looked++ < std::min(chunks_.size(), kLookedAtOnce)) {
+    if (it == chunks_.end()) it = chunks_.begin();
+    Chunk& chunk = *it->second;
+    if (chunk.loaded && !chunk.dirty() && !chunk.activity && !chunk.copy) {
+      chunk.checksums = {};
+      chunk.records = {};
+      chunk.loaded = false;
+      --loaded_;
+    }
+    evict_from_ = chunk.handle;
+    ++it;
+  }
+}
+
+void ChunkRegistry::damage(Chunk* chunk, std::uint32_t block, std::string reason) {
+  ++chunk->damages;
+  if (chunk->damaged) return;
+  chunk->damaged = true;
+  if (!core_.broken) {
+    MutationJournal::Appended appended = core_.journal.append(DamageRecord{chunk->handle});
+    chunk->lsn = appended.lsn;
+    dirty_.insert(chunk->handle);
+  }
+  on_damage_(chunk->handle, block, reason);
+}
+
+// Until the next resync.
+void ChunkRegistry::suspect(Chunk* chunk) {
+  chunk->suspect = true;
+  if (core_.broken) return;
+  MutationJournal::Appended appended = core_.journal.append(SuspectRecord{chunk->handle});
+  chunk->lsn = appended.lsn;
+  dirty_.insert(chunk->handle);
+}
+
+void ChunkRegistry::commit_install(Chunk* chunk, const InstallRecord& install, AppendRecords records, Lsn lsn) {
+  chunk->version = install.version;
+  chunk->primary = install.primary;
+  chunk->serial = install.serial;
+  chunk->length = install.length;
+  chunk->sealed = install.sealed;
+  chunk->suspect = false;
+  chunk->damaged = chunk->distrusted = false;
+  chunk->checksums = install.checksums;
+  chunk->records = std::move(records);
+  chunk->appended = !chunk->records.empty();
+  if (!chunk->loaded) ++loaded_;
+  chunk->loaded = true;
+  chunk->lsn = std::max(chunk->lsn, lsn);
+  chunk->committed_lsn = lsn;
+  chunk->durable_length = std::min(chunk->durable_length, chunk->length);
+  if (chunk->copy) chunk->copy->own.clear();
+  dirty_.insert(chunk->handle);
+}
+
+std::unique_ptr<Chunk> ChunkRegistry::remove(ChunkHandle handle) {
+  std::unique_ptr<Chunk> chunk = std::move(chunks_.extract(handle).mapped());
+  if (chunk->loaded) --loaded_;
+  return chunk;
+}
+
+}  // namespace gfs::chunkserver

@@ -1,0 +1,84 @@
+#include "chunkserver/store/chunk_repairs.h"
+
+#include "base/encoding/crc32c.h"
+#include "chunkserver/store/chunk_use.h"
+
+namespace gfs::chunkserver {
+
+Task<> ChunkRepairs::repair_block(ChunkHandle handle, std::uint32_t block, Bytes bytes) {
+  return detached(core_.tasks, repair_block_now(handle, block, std::move(bytes)));
+}
+
+Task<bool> ChunkRepairs::settle_damage(ChunkHandle handle) { return detached(core_.tasks, settle_damage_now(handle)); }
+
+void ChunkRepairs::distrust(ChunkHandle handle, std::string reason) {
+  Result<Chunk*> found = chunks_.held(handle);
+  if (!found || (*found)->distrusted) return;
+  Chunk* chunk = *found;
+  chunk->distrusted = true;
+  chunks_.damage(chunk, 0, std::move(reason));
+  if (core_.broken) return;
+  MutationJournal::Appended appended = core_.journal.append(DistrustRecord{handle});
+  chunk->lsn = appended.lsn;
+  chunks_.dirty().insert(handle);
+}
+
+Task<> ChunkRepairs::doubt_all() {
+  constexpr std::size_t kAtOnce = 4096;
+  std::size_t looked = kAtOnce;
+  for (ChunkHandle at; looked == kAtOnce;) {
+    co_await core_.usable();
+    looked = 0;
+    for (auto it = chunks_.all().upper_bound(at); it != chunks_.all().end() && looked < kAtOnce; ++it, ++looked) {
+      at = it->first;
+      if (it->second->version.value != 0 && !it->second->suspect) chunks_.suspect(it->second.get());
+    }
+    Result<> synced = co_await core_.journal.sync().outcome();
+    if (core_.journal.broken()) core_.break_down(*core_.journal.broken());
+    co_await std::move(synced);
+  }
+  checkpoints_.checkpoint_if_due();
+}
+
+Task<> ChunkRepairs::repair_block_now(ChunkHandle handle, std::uint32_t block, Bytes bytes) {
+  co_await core_.usable();
+  co_await chunks_.staying(handle);
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  Activity& activity = *chunk->activity;
+  // Wait for the running mutations and keep new ones out.
+  Semaphore::Held turn = co_await activity.gate.take(1);
+  co_await drained(chunk);
+  co_await chunks_.load(chunk);
+  const bool fits = block < chunk->checksums.size() && bytes.size() == bytes_in_block(chunk->length, block) &&
+                    crc32c(bytes.data(), bytes.size()) == chunk->checksums[block];
+  if (!fits) co_await fail(Code::conflict, "chunk {} block {}: the bytes do not match its checksum", handle, block);
+  std::shared_ptr<File> file = co_await core_.files.open(handle, true);
+  // Readers that see this read the block again.
+  activity.overwriting = true;
+  ++activity.overwrites;
+  Result<> written = co_await file->write(std::uint64_t{block} * kBlockSize, std::move(bytes)).outcome();
+  activity.overwriting = false;
+  co_await std::move(written);
+  Result<> synced = co_await file->sync().outcome();
+  if (!synced) core_.break_down(synced.error());
+  co_await std::move(synced);
+}
+
+Task<bool> ChunkRepairs::settle_damage_now(ChunkHandle handle) {
+  Chunk* chunk = co_await chunks_.held(handle);
+  ChunkUse use(chunk);
+  const std::uint64_t damages = chunk->damages;
+  BlocksSeen seen = co_await reads_.verify(handle, ReadFrom::disk);
+  co_await core_.usable();
+  // Damage that was found meanwhile may be in a block that had been read before.
+  if (!seen.bad.empty() || chunk->damages != damages || !chunk->damaged || chunk->distrusted) co_return false;
+  chunk->damaged = false;
+  // If a crash loses this record, the chunk is only checked once more.
+  MutationJournal::Appended appended = core_.journal.append(RepairRecord{handle});
+  chunk->lsn = appended.lsn;
+  chunks_.dirty().insert(handle);
+  co_return true;
+}
+
+}  // namespace gfs::chunkserver

@@ -1,0 +1,43 @@
+// ChunkSyncs: forces chunks to the disk, on request and after they have rested. A power failure does not put a synced
+// chunk in doubt.
+//
+// Part of a ChunkStore, whose header has the rules that all parts keep.
+#pragma once
+
+#include "chunkserver/store/chunk_registry.h"
+#include "chunkserver/store/store_core.h"
+
+namespace gfs::chunkserver {
+
+class ChunkSyncs {
+ public:
+  ChunkSyncs(StoreCore& core, ChunkRegistry& chunks) : core_(core), chunks_(chunks) {}
+
+  // Returns when everything written before the call is on the disk.
+  Task<std::uint64_t> sync(ChunkHandle handle);
+  // Call from time to time. Syncs chunks that have not changed since the call before, and records that they are synced.
+  Task<> settle_rested();
+
+  // For the other parts of the store.
+  Task<> sync_journal(Chunk* chunk, Lsn lsn);
+  Task<> sync_data(Chunk* chunk);
+  Task<> sync_data_file(Chunk* chunk, Lsn through);
+  Task<> sync_names(Chunk* chunk);
+
+ private:
+  Task<std::uint64_t> sync_now(ChunkHandle handle);
+  Task<> sync_records();
+  Task<> sync_data_once(Chunk* chunk);
+  void note_synced(Chunk* chunk, Lsn through);
+  Task<> settle_rested_now();
+  Task<> settle_rested_chunk(ChunkHandle handle, Lsn lsn);
+
+  StoreCore& core_;
+  ChunkRegistry& chunks_;
+
+  bool settling_ = false;
+  Lsn rested_through_ = 0;   // the last record at the last settle_rested() ...
+  ChunkHandle rested_from_;  // ... and the last chunk that it looked at
+};
+
+}  // namespace gfs::chunkserver

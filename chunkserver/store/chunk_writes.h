@@ -1,0 +1,69 @@
+// ChunkWrites: applies mutations, from their plan to their commit.
+//
+// Part of a ChunkStore, whose header has the rules that all parts keep.
+#pragma once
+
+#include <vector>
+
+#include "bus/messages/cluster/chunk_replicas.h"
+#include "chunkserver/store/checkpoints.h"
+#include "chunkserver/store/chunk_reads.h"
+#include "chunkserver/store/chunk_registry.h"
+#include "chunkserver/store/chunk_syncs.h"
+#include "chunkserver/store/store_core.h"
+
+namespace gfs::chunkserver {
+
+using bus::MutationKind;
+
+struct Mutation {
+  ChunkHandle handle;
+  Version version;
+  Serial serial;
+  RequestId id;
+  MutationKind what = MutationKind::write;
+  std::uint64_t offset = 0;  // append: must be the chunk's end; truncate: the new length
+  std::uint32_t digest = 0;
+  std::uint32_t count = 0;               // append: records in the batch; their sequence numbers begin at id.sequence
+  std::uint32_t index = 0;               // append: the chunk's number in its file
+  std::int64_t time_ms = 0;              // append, import
+  Bytes bytes;                           // import: AppendRecords::encode()
+  std::vector<std::uint32_t> checksums;  // one per piece; the caller has verified them
+  bool in_order = true;                  // the serial must follow the last one; false only for a deliberate bug
+};
+
+class ChunkWrites {
+ public:
+  ChunkWrites(StoreCore& core, ChunkRegistry& chunks, ChunkSyncs& syncs, Checkpoints& checkpoints, ChunkReads& reads)
+      : core_(core), chunks_(chunks), syncs_(syncs), checkpoints_(checkpoints), reads_(reads) {}
+
+  // Applies a mutation; returns the chunk's length. stale_version, out_of_order, no_space, io_error, suspect,
+  // invalid_argument. corrupt: the old bytes of a partly overwritten block are damaged. sealed: an append to a sealed
+  // chunk, or a write beyond its end. conflict: an append that is not at the end. malformed: an import. After any error
+  // the chunk is as it was.
+  Task<std::uint64_t> write(Mutation mutation);
+
+  // For Recovery.
+  void commit(Chunk* chunk, InFlight& entry);
+  Task<> cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn);
+
+ private:
+  Task<std::uint64_t> write_now(Mutation mutation);
+  Result<> check_order(const Chunk& chunk, const Mutation& mutation) const;
+  Result<> check_place(const Chunk& chunk, const Mutation& mutation) const;
+  Task<BlockChange> plan(Chunk* chunk, std::uint64_t offset, Bytes bytes, std::vector<std::uint32_t> checksums);
+  Task<BlockChange> plan_cut(Chunk* chunk, std::uint64_t length);
+  // For small appends: those that arrive while one is being written are written together.
+  Task<> put_appended(Chunk* chunk, std::uint64_t offset, Bytes bytes);
+  Task<> put_waiting(Chunk* chunk);
+  void settle(Chunk* chunk);
+  void roll_back(Chunk* chunk, const Error& cause);
+
+  StoreCore& core_;
+  ChunkRegistry& chunks_;
+  ChunkSyncs& syncs_;
+  Checkpoints& checkpoints_;
+  ChunkReads& reads_;
+};
+
+}  // namespace gfs::chunkserver

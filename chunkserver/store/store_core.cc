@@ -1,0 +1,42 @@
+#include "chunkserver/store/store_core.h"
+
+#include "base/log.h"
+
+namespace gfs::chunkserver {
+
+Result<> StoreCore::usable() const {
+  if (broken) return fail(Code::read_only, "the disk is no longer trusted: {}", broken->message);
+  return {};
+}
+
+void StoreCore::break_down(Error error) {
+  // The sync was not tried, so nothing is lost; it will be tried again.
+  if (broken || error.code == Code::overloaded) return;
+  broken = std::move(error);
+  log::error("disk_not_trusted", {{"reason", broken->message}});
+  on_broken_(*broken);
+}
+
+Result<> StoreCore::room_for(std::uint64_t bytes) const {
+  if (space.available < bytes + reserve()) {
+    const std::string freed =
+        quarantine.bytes() == 0
+            ? ""
+            : fmt::format("; {} bytes are in quarantine: gfs-cli gc purge unlinks them", quarantine.bytes());
+    return fail(Code::no_space, "disk full: {} bytes free, {} of them kept in reserve{}", space.available, reserve(),
+                freed);
+  }
+  return {};
+}
+
+Task<Disk::Space> StoreCore::measure_space() {
+  space = co_await disk.space();
+  co_return space;
+}
+
+Task<> StoreCore::put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
+  std::shared_ptr<File> file = co_await files.open(chunk->handle, true);
+  co_await file->write(offset, std::move(bytes));
+}
+
+}  // namespace gfs::chunkserver
