@@ -64,6 +64,10 @@ endfunction()
 
 gfs_layer(gfs_base FOLDER base EXCLUDE /http_server.cc LINK gfs_lib_base gfs_lib_json)
 gfs_layer(gfs_bus FOLDER bus EXCLUDE /bus/monitoring/ LINK gfs_base gfs_lib_bus)
+file(GLOB_RECURSE message_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bus/messages/*.h)
+add_custom_command(OUTPUT codecs.cc DEPENDS ${message_headers} cmake/codecs.cmake
+  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DSOURCE=codecs.cc -P ${PROJECT_SOURCE_DIR}/cmake/codecs.cmake)
+target_sources(gfs_bus PRIVATE ${PROJECT_BINARY_DIR}/codecs.cc)
 if(GFS_LIBRARY_ONLY)
   gfs_layer(gfs_client FOLDER client_cli/client LINK gfs_bus gfs_lib_json)
   include(cmake/libgfs.cmake)

@@ -151,6 +151,10 @@ std::string name_of(Code code) {
   return fmt::format("code {}", static_cast<unsigned>(code));
 }
 
+std::unexpected<Error> detail::formatted_error(Code code, fmt::string_view format, fmt::format_args args) {
+  return std::unexpected<Error>(Error{code, fmt::vformat(format, args), {}});
+}
+
 std::string Error::text() const {
   std::string text = name_of(code) + ": " + message;
   if (why.empty()) return text;

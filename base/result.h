@@ -81,10 +81,24 @@ struct Reason {
   bool operator==(const Reason&) const = default;
 };
 
+// Narrows down an error's code, for decisions. It is not sent to other nodes.
+enum class Cause : std::uint8_t {
+  unknown,
+  reported,            // the error came in another node's reply
+  connection_refused,  // the other machine answered, and no process listens there
+  handshake_closed,    // the peer closed the connection during the handshake
+  handshake_slow,      // the handshake took so long that either end may have ended it for that reason
+  key_refused,         // the peer does not accept this key; a new key may not have reached it yet
+  key_revoked,         // the peer keeps refusing this key
+  other_keys,          // only one end uses keys, or the peer has none of the expected keys
+  needs_recovery,      // an operator must recover the group of masters
+};
+
 struct Error {
   Code code = Code::internal;
   std::string message;      // one sentence for a person, with the names in it
   std::vector<Reason> why;  // oldest first; may be empty
+  Cause cause = Cause::unknown;
 
   Outcome outcome() const { return outcome_of(code); }
   // "stale_version: chunk 7f3a version 4: held is 3 (cs1: timeout; cs2: refused)"
@@ -94,10 +108,15 @@ struct Error {
 template <class T = void>
 using Result = std::expected<T, Error>;
 
+namespace detail {
+// Out of line: thousands of places fail, and none of them is fast.
+[[gnu::cold]] std::unexpected<Error> formatted_error(Code code, fmt::string_view format, fmt::format_args args);
+}  // namespace detail
+
 // return fail(Code::not_found, "no file {}", path);
 template <class... Args>
 std::unexpected<Error> fail(Code code, fmt::format_string<Args...> format, Args&&... args) {
-  return std::unexpected<Error>(Error{code, fmt::format(format, std::forward<Args>(args)...), {}});
+  return detail::formatted_error(code, format, fmt::make_format_args(args...));
 }
 
 inline std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }

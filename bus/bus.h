@@ -68,6 +68,7 @@ struct Peer {
 struct LinkLoss {
   bool never_connected = false;  // no message since the last loss has left this process
   std::string reason;            // "connection refused", ...
+  Cause cause = Cause::unknown;
 };
 
 // Where a node listens; empty ones are not opened. Real addresses may say port 0 ("tcp://127.0.0.1:0").

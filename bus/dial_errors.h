@@ -1,4 +1,4 @@
-// What the errors of a call say when no connection could be made. Code::unreachable stands for all of these reasons.
+// Why no connection could be made: the texts of these errors, and questions about their cause.
 #pragma once
 
 #include <string_view>
@@ -7,36 +7,35 @@
 
 namespace gfs::bus {
 
-// The other machine answered, and no process listens there.
+// Parts of the texts. Other nodes pass them on without their Cause, and released versions decide on them, so they must
+// not change.
 inline constexpr std::string_view kRefused = "connection refused";
-
-// The peer closed the connection before the handshake was over, or said that it does not let this key in. A new key may
-// not have reached it yet.
 inline constexpr std::string_view kClosedEarly = "closed during the handshake";
 inline constexpr std::string_view kKeyRefused = "its key was refused";
-inline constexpr std::string_view kKeyRevoked = "this key was revoked, or its time is over";  // again and again
-
-// The handshake took so long that one end may have ended it for that reason.
+inline constexpr std::string_view kKeyRevoked = "this key was revoked, or its time is over";
 inline constexpr std::string_view kHandshakeSlow = "the handshake did not finish";
-
-// The other end wants a key that this process lacks, or has none itself. Code::not_allowed stands for this one.
 inline constexpr std::string_view kNotLetIn = "not let in";
+
+// Returns the error's cause. An error that was passed on as text has none, and is recognized by the parts above.
+Cause dial_cause(const Error& error);
 
 // Whether the call failed because the connection was refused. This alone proves that there is no process: an unknown
 // name, a missing route or silence may as well be a fault of this machine or of the network.
 inline bool is_refused(const Error& error) {
-  return error.code == Code::unreachable && error.message.find(kRefused) != std::string::npos;
+  return error.code == Code::unreachable && dial_cause(error) == Cause::connection_refused;
 }
 
 // Whether the call failed because the other end does not accept the key of this process.
 inline bool is_key_refused(const Error& error) {
-  return error.message.contains(kKeyRefused) || error.message.contains(kKeyRevoked);
+  const Cause cause = dial_cause(error);
+  return cause == Cause::key_refused || cause == Cause::key_revoked;
 }
 
 // Whether the call failed at the handshake, because either end does not accept the key of the other.
 inline bool is_key_failure(const Error& error) {
-  return is_key_refused(error) || error.message.contains(kNotLetIn) || error.message.contains(kClosedEarly) ||
-         error.message.contains(kHandshakeSlow);
+  const Cause cause = dial_cause(error);
+  return is_key_refused(error) || cause == Cause::other_keys || cause == Cause::handshake_closed ||
+         cause == Cause::handshake_slow;
 }
 
 }  // namespace gfs::bus

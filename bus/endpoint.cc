@@ -6,7 +6,6 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "bus/dial_errors.h"
 #include "bus/messages/given_up.h"
 #include "bus/security/roles.h"
 
@@ -21,15 +20,8 @@ constexpr std::size_t kReasonMax = 128;
 // The longest deadline (49 days): the envelope has 32 bits of milliseconds.
 constexpr Duration kDeadlineMax = std::chrono::milliseconds(UINT32_MAX);
 
-// Fewer bytes than this between two looks at a connection are no progress, only its heartbeats.
-constexpr std::uint64_t kProgress = 1024;
-
-// An answer to a call that began so much later shows that the earlier one is not delayed by the connection.
-constexpr Duration kOvertaken = 2s;
-
-// Peers with calls that have `longest`.
-constexpr std::size_t kAnsweredMax = 4096;
-constexpr std::size_t kBusyMax = 4096;
+// Kinds of requests that are passed on.
+constexpr std::size_t kPassedMax = 256;
 
 // Payloads from this size on wait for room on their connection.
 constexpr std::size_t kLargeAnswer = 64 << 10;
@@ -60,6 +52,16 @@ std::vector<Reason> unpacked(std::vector<std::string> why) {
   return out;
 }
 
+// Drops the replies that a GivenUp message names, and returns how many were still waiting.
+std::uint64_t withdraw(LateAnswers& late, const Peer& from, const Frames& frames) {
+  Result<GivenUp> message = decode<GivenUp>(frames.body);
+  if (!message) return 0;
+  message->ids.resize(std::min(message->ids.size(), GivenUp::kMost));
+  std::uint64_t withdrawn = 0;
+  for (std::uint64_t id : message->ids) withdrawn += late.give_up(from.route, id) ? 1 : 0;
+  return withdrawn;
+}
+
 // The receiver of this envelope continues the span.
 void carry(trace::Span& span, const Address& to, const Bytes& payload, Envelope& header) {
   if (!span) return;
@@ -69,30 +71,10 @@ void carry(trace::Span& span, const Address& to, const Bytes& payload, Envelope&
 
 }  // namespace
 
-struct Endpoint::Pending {
-  Promise<Frames> promise;
-  Peer peer;
-  std::string_view kind;
-  Duration waits;
-  Duration longest;  // 0: the deadline is fixed
-  Instant begun;
-  Bus::Traffic seen;  // at the last look
-  Deadlines::Mark deadline;
-  std::shared_ptr<std::uint64_t> index;
-  std::shared_ptr<std::int64_t> behind_ms;
-  trace::Span span;
-  bool long_poll = false;
-
-  void end(Result<Frames> result) {
-    span.end(result);
-    promise.set(std::move(result));
-  }
-};
-
 // Measures one request. If its handler is cancelled, by its deadline or with the leadership, it has failed.
 class Endpoint::Serving {
  public:
-  Serving(Executor& executor, const Method& method, const Envelope& header, detail::Frame& handler)
+  Serving(Executor& executor, const Handler& method, const Envelope& header, detail::Frame& handler)
       : executor_(executor), served_(method.served), begun_(executor.now()) {
     const bool of_client = !method.waits && (header.role & kAnyClient) != 0;
     if (of_client && method.senders != kEverybody) served_->of_clients = true;
@@ -108,7 +90,7 @@ class Endpoint::Serving {
         span_(std::move(other.span_)) {}
   ~Serving() { end(Code::cancelled); }
 
-  void end(const Result<Answer>& result) { end(result ? Code::ok : result.error().code); }
+  void end(const Result<EncodedReply>& result) { end(result ? Code::ok : result.error().code); }
 
  private:
   void end(Code code) {
@@ -127,9 +109,22 @@ Endpoint::Endpoint(Executor& executor, Random& random, Bus& bus, Options options
       random_(random),
       bus_(bus),
       options_(std::move(options)),
-      call_deadlines_(executor, [this](std::uint64_t id) { on_call_deadline(id); }),
+      calls_(executor, bus,
+             [this](const Address& peer, std::vector<std::uint64_t> ids) { give_up(peer, std::move(ids)); }),
+      leader_({.send =
+                   [this](LeaderRequests::Reply reply) {
+                     answer(reply.to, reply.id, reply.index, std::move(reply.result));
+                   },
+               .cancel =
+                   [this](std::uint64_t task, const LeaderRequests::Running& request) {
+                     if (request.id != 0) handler_deadlines_.remove(request.deadline);
+                     handlers_.cancel(task);
+                   },
+               .log_index = [this] { return index_ ? index_() : 0; }},
+              options_.handlers_max),
+      limits_(std::max<std::size_t>(options_.handlers_max / 2, 1), options_.asked_max),
       handler_deadlines_(executor, [this](std::uint64_t task) {
-        led_.erase(task);
+        leader_.ended(task);
         handlers_.cancel(task);
       }) {
   bus_.attach(this);
@@ -137,42 +132,28 @@ Endpoint::Endpoint(Executor& executor, Random& random, Bus& bus, Options options
 
 Endpoint::~Endpoint() {
   stop();
-  forgotten_.clear();  // callers that still wait end as cancelled, while the endpoint still exists
+  calls_.cancel_stopped();  // callers that still wait end as cancelled, while the endpoint still exists
   bus_.attach(nullptr);
 }
 
 void Endpoint::stop() {
   stopped_ = true;
-  call_deadlines_.clear();
+  calls_.stop();
   handler_deadlines_.clear();
-  forgotten_.merge(pending_);
   handlers_.cancel();
-  led_.clear();
-  waiting_.clear();
+  leader_.stop();
 }
 
-void Endpoint::add_method(std::string_view kind, Method method) {
+EndpointCounters Endpoint::counters() const {
+  EndpointCounters all = counters_;
+  all.deadlines = calls_.timeouts();
+  return all;
+}
+
+void Endpoint::add_method(std::string_view kind, Handler method) {
   if (!method.waits) method.served = &served_[std::string(kind)];
-  (leads_ ? led_methods_ : methods_)[std::string(kind)] = std::move(method);
-}
-
-const Endpoint::Method* Endpoint::method_of(const std::string& kind, bool& led) const {
-  auto found = led_methods_.find(kind);
-  led = found != led_methods_.end();
-  if (led) return &found->second;
-  found = methods_.find(kind);
-  return found == methods_.end() ? nullptr : &found->second;
-}
-
-Result<> Endpoint::check_limit(std::string_view kind, const std::optional<Places>& places, const Caller& caller) const {
-  const bool anywhere = places && places->along.empty() && places->at.empty() && places->below.empty() &&
-                        places->inodes.empty() && places->pack.value == 0 && !places->part;
-  if (anywhere) return {};
-  if (!places || !limit_) {
-    return fail(Code::not_allowed, "the key of {} is only for {}, and {} is about more", caller.sender->name,
-                caller.sender->path, kind);
-  }
-  return limit_(caller, *places);
+  if (leader_.leads()) return leader_.add(kind, std::move(method));
+  methods_[std::string(kind)] = std::move(method);
 }
 
 Envelope Endpoint::envelope(MessageType type, std::string_view kind, ServerId receiver) {
@@ -194,9 +175,8 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
     promise.set(fail(Code::shutting_down, "{} to {}: this node is stopping", out.kind, to.text()));
     return future;
   }
-  if (pending_.size() >= options_.calls_max) {
-    promise.set(
-        fail(Code::overloaded, "{} to {}: {} calls are already in flight", out.kind, to.text(), pending_.size()));
+  if (calls_.size() >= options_.calls_max) {
+    promise.set(fail(Code::overloaded, "{} to {}: {} calls are already in flight", out.kind, to.text(), calls_.size()));
     return future;
   }
   if (options.deadline <= Duration::zero()) {
@@ -220,67 +200,17 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
     promise.set(fail(std::move(sent)));
     return future;
   }
-  const Instant now = executor_.now();
   const Duration longest = to.dialled() && options.longest > waits ? options.longest : Duration::zero();
-  // The first look comes before the deadline, which then knows what has moved since.
-  const Instant first = now + (longest > Duration::zero() ? waits * 2 / 5 : waits);
-  Deadlines::Mark deadline = call_deadlines_.set(first, id);
-  pending_.emplace(id, Pending{std::move(promise),
-                               std::move(to),
-                               out.kind,
-                               waits,
-                               longest,
-                               now,
-                               {},
-                               deadline,
-                               std::move(options.index),
-                               std::move(options.behind_ms),
-                               std::move(span),
-                               out.waits});
+  calls_.add(id, {.promise = std::move(promise),
+                  .peer = std::move(to),
+                  .kind = out.kind,
+                  .waits = waits,
+                  .longest = longest,
+                  .index = std::move(options.index),
+                  .behind_ms = std::move(options.behind_ms),
+                  .span = std::move(span),
+                  .long_poll = out.waits});
   return future;
-}
-
-void Endpoint::on_call_deadline(std::uint64_t id) {
-  auto found = pending_.find(id);
-  if (found == pending_.end() || goes_on(id, found->second)) return;
-  Pending pending = std::move(found->second);
-  pending_.erase(found);
-  ++counters_.deadlines;
-  if (pending.longest > Duration::zero()) give_up(pending.peer.address, {id});
-  pending.end(fail(Code::deadline, "{} to {}: no answer within {} ms", pending.kind, pending.peer.text(),
-                   to_ms(pending.waits)));
-}
-
-bool Endpoint::goes_on(std::uint64_t id, Pending& call) {
-  if (call.longest == Duration::zero()) return false;
-  const Instant now = executor_.now();
-  const Instant due = call.begun + call.waits, end = call.begun + call.longest;
-  const bool moves = coming(call.peer.address, call.begun + kOvertaken, Duration::zero(), call.seen);
-  if (now >= due && (!moves || now >= end)) return false;
-  call.deadline = call_deadlines_.set(now < due ? due : std::min(now + call.waits, end), id);
-  return true;
-}
-
-bool Endpoint::coming(const Address& peer, Instant begun, Duration within, Bus::Traffic& seen) const {
-  const Bus::Traffic before = std::exchange(seen, bus_.traffic(peer));
-  auto answered = answered_.find(peer);
-  if (seen.link == 0 || (answered != answered_.end() && answered->second > begun)) return false;
-  if (before.link == 0) return seen.quiet < within;
-  return seen.link == before.link && seen.come + seen.left >= before.come + before.left + kProgress;
-}
-
-void Endpoint::let_go(const Address& peer) {
-  std::vector<std::uint64_t> ids;
-  for (const auto& [id, pending] : pending_) {
-    const bool gone = pending.longest > Duration::zero() && pending.promise.abandoned();
-    if (gone && pending.peer.address == peer) ids.push_back(id);
-  }
-  std::sort(ids.begin(), ids.end());
-  for (std::uint64_t id : ids) {
-    call_deadlines_.remove(pending_.at(id).deadline);
-    pending_.erase(id);
-  }
-  give_up(peer, std::move(ids));
 }
 
 void Endpoint::give_up(const Address& peer, std::vector<std::uint64_t> ids) {
@@ -288,15 +218,6 @@ void Endpoint::give_up(const Address& peer, std::vector<std::uint64_t> ids) {
   ids.resize(std::min(ids.size(), GivenUp::kMost));
   const Envelope header = envelope(MessageType::reply, GivenUp::kind);  // with the id 0
   (void)bus_.send(Peer::at(peer), Frames{encode(header), encode(GivenUp{std::move(ids)}), {}});
-}
-
-void Endpoint::on_given_up(const Peer& from, const Frames& frames) {
-  Result<GivenUp> message = decode<GivenUp>(frames.body);
-  if (!message || from.dialled()) return;
-  message->ids.resize(std::min(message->ids.size(), GivenUp::kMost));
-  for (std::uint64_t id : message->ids) {
-    if (late_.give_up(from.route, id)) ++counters_.withdrawn;
-  }
 }
 
 Result<> Endpoint::send_cast(const Peer& to, Outgoing out) {
@@ -365,46 +286,29 @@ void Endpoint::on_message(const Peer& from, Frames frames) {
 }
 
 void Endpoint::on_reply(const Peer& from, Envelope header, Frames frames) {
-  if (header.id == 0 && header.kind == GivenUp::kind) return on_given_up(from, frames);
-  auto found = pending_.find(header.id);
-  if (found == pending_.end()) {
+  if (header.id == 0 && header.kind == GivenUp::kind) {
+    if (!from.dialled()) counters_.withdrawn += withdraw(late_, from, frames);
+    return;
+  }
+  const PendingCalls::Call* found = calls_.find(header.id);
+  if (found == nullptr) {
     ++counters_.late_replies;
     return;
   }
-  if (found->second.peer != from) {
-    return refuse(from.text(), found->second.kind,
-                  Error{Code::malformed, "a reply to a request for " + found->second.peer.text(), {}});
-  }
-  Pending pending = std::move(found->second);
-  pending_.erase(found);
-  call_deadlines_.remove(pending.deadline);
-  if (pending.longest > Duration::zero()) {
-    if (answered_.size() >= kAnsweredMax) answered_.clear();
-    Instant& latest = answered_[pending.peer.address];
-    latest = std::max(latest, pending.begun);
-  }
+  if (found->peer != from)
+    return refuse(from.text(), found->kind,
+                  Error{Code::malformed, "a reply to a request for " + found->peer.text(), {}});
+  PendingCalls::Call pending = calls_.take_answered(header.id);
   if (pending.index && header.index != 0) *pending.index = header.index;
   if (pending.behind_ms) *pending.behind_ms = header.behind_ms;
   if (header.v != kProtocolVersion) {
     pending.end(fail(Code::wrong_version, "{} answered in protocol version {}", pending.peer.text(), header.v));
   } else if (header.code != 0) {
-    pending.end(
-        fail(Error{static_cast<Code>(header.code), cut(std::move(header.text)), unpacked(std::move(header.why))}));
+    pending.end(fail(Error{static_cast<Code>(header.code), cut(std::move(header.text)), unpacked(std::move(header.why)),
+                           Cause::reported}));
   } else {
     pending.end(std::move(frames));
   }
-}
-
-Result<std::shared_ptr<Endpoint::Share>> Endpoint::share_of(const Identity& sender, std::uint64_t bytes) {
-  if (busy_.size() >= kBusyMax) std::erase_if(busy_, [](const auto& one) { return one.second.use_count() == 1; });
-  std::shared_ptr<Busy>& busy = busy_[sender.key];
-  if (!busy) busy = std::make_shared<Busy>();
-  const auto running = static_cast<std::size_t>(busy.use_count()) - 1;
-  if (running >= std::max<std::size_t>(options_.handlers_max / 2, 1) || busy->bytes + bytes > options_.asked_max) {
-    return fail(Code::overloaded, "{} requests of {} with {} bytes are already being served", running, sender.name,
-                busy->bytes);
-  }
-  return std::make_shared<Share>(busy, bytes);
 }
 
 void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
@@ -419,8 +323,12 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
   if (index_) caller.index = std::make_shared<std::uint64_t>(0);
   caller.ticket = std::move(header.ticket);
   if (wants_answer) caller.deadline = executor_.now() + std::chrono::milliseconds(header.deadline_ms);
-  bool led = false;
-  const Method* found = method_of(header.kind, led);
+  const Handler* found = leader_.find(header.kind);
+  const bool led = found != nullptr;
+  if (!led) {
+    const auto always = methods_.find(header.kind);
+    if (always != methods_.end()) found = &always->second;
+  }
   const Roles senders = found == nullptr ? 0 : frames.sender ? found->with_keys : found->senders;
   Result<> admitted = admit(header, senders, frames.sender != nullptr);
   if (admitted && found == nullptr && elsewhere_ && elsewhere_(from, header, frames)) return;
@@ -430,20 +338,20 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
                    : fail(Code::unknown_kind, "{} does not serve {}", options_.program, header.kind.substr(0, 64));
   }
   if (admitted && order_guard_ && found->senders == kMaster) admitted = order_guard_(from);
-  if (admitted && led && lead_guard_) admitted = lead_guard_(header.kind, caller.role);
+  if (admitted && led) admitted = leader_.admit(header.kind, caller.role);
   if (admitted && wants_answer && header.deadline_ms == 0) {
     admitted = fail(Code::expired, "{}: its deadline had passed before it was started", header.kind);
   }
   if (admitted && handlers_.size() >= options_.handlers_max) {
     admitted = fail(Code::overloaded, "{} requests are already being served", handlers_.size());
   }
-  std::shared_ptr<Share> busy;
+  std::shared_ptr<KeyLimits::Share> busy;
   if (admitted && frames.sender && (header.role & kAnyClient) != 0) {
-    Result<std::shared_ptr<Share>> share = share_of(*frames.sender, frames.size());
+    Result<std::shared_ptr<KeyLimits::Share>> share = limits_.take_share(*frames.sender, frames.size());
     if (share) busy = std::move(*share);
     if (!share) admitted = fail(std::move(share));
   }
-  Result<Task<Answer>> work = Task<Answer>();
+  Result<Task<EncodedReply>> work = Task<EncodedReply>();
   if (admitted) {
     work = found->run(std::move(frames), caller);
     if (!work) admitted = fail(std::move(work));
@@ -458,28 +366,60 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
   // The handler may end before spawn() returns.
   const std::uint64_t task = handlers_.next_id();
   if (!wants_answer) {
-    if (led) led_[task] = {from, 0, {}};
-    handlers_.spawn(std::move(*work), [this, task, busy, serving = std::move(serving)](Result<Answer> result) mutable {
-      serving.end(result);
-      led_.erase(task);
-    });
+    if (led) leader_.started(task, {from, 0, {}});
+    handlers_.spawn(std::move(*work),
+                    [this, task, busy, serving = std::move(serving)](Result<EncodedReply> result) mutable {
+                      serving.end(result);
+                      leader_.ended(task);
+                    });
     return;
   }
   // The end of the handler removes the deadline, and the deadline cancels the handler.
   Deadlines::Mark deadline = handler_deadlines_.set(caller.deadline, task);
-  if (led) led_[task] = {from, header.id, deadline};
+  if (led) leader_.started(task, {from, header.id, deadline});
   handlers_.spawn(std::move(*work),
                   [this, from, id = header.id, deadline, task, index = caller.index, busy, arrived = executor_.now(),
-                   serving = std::move(serving)](Result<Answer> result) mutable {
+                   serving = std::move(serving)](Result<EncodedReply> result) mutable {
                     serving.end(result);
                     handler_deadlines_.remove(deadline);
                     const std::uint64_t at = index ? *index : 0;
-                    if (led_.erase(task) > 0) return answer_led({from, id, at, arrived, std::move(result)});
+                    if (leader_.ended(task)) return leader_.reply({from, id, at, arrived, std::move(result)});
                     answer(from, id, at, std::move(result));
                   });
 }
 
-void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<Answer> result) {
+void Endpoint::decline(const Peer& from, const Envelope& header, const Error& why) {
+  if (header.type == MessageType::request) answer(from, header.id, 0, fail(Error(why)));
+}
+
+void Endpoint::pass_on(const Address& to, const Peer& from, Envelope header, Frames frames) {
+  if (header.type != MessageType::request || header.deadline_ms == 0) return;
+  if (handlers_.size() >= options_.handlers_max)
+    return decline(from, header, Error{Code::overloaded, "too many requests are being served", {}});
+  const std::uint64_t id = header.id;
+  const Duration left = std::chrono::milliseconds(header.deadline_ms);
+  auto index = std::make_shared<std::uint64_t>(0);
+  handlers_.spawn(
+      ask_for(to, std::move(header), std::move(frames), left, index),
+      [this, from, id, index](Result<EncodedReply> result) { answer(from, id, *index, std::move(result)); });
+}
+
+Task<EncodedReply> Endpoint::ask_for(Address to, Envelope header, Frames frames, Duration left,
+                                     std::shared_ptr<std::uint64_t> index) {
+  if (passed_kinds_.size() >= kPassedMax && !passed_kinds_.contains(header.kind))
+    co_await fail(Code::unknown_kind, "{} does not pass on {}", options_.program, header.kind.substr(0, 64));
+  // The call may outlive this task, and keeps only a view of its kind.
+  const std::string_view kind = *passed_kinds_.insert(header.kind.substr(0, 64)).first;
+  Outgoing out{kind, std::move(frames.body), std::move(frames.payload), {}, static_cast<Role>(header.role)};
+  CallOptions options;
+  options.deadline = left;
+  options.request = header.request;
+  options.index = std::move(index);
+  Frames reply = co_await start_call(Peer::at(to), std::move(out), std::move(options));
+  co_return EncodedReply{std::move(reply.body), std::move(reply.payload)};
+}
+
+void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result) {
   if (!late_.wanted(to.route, id)) {
     ++counters_.withdrawn;
     return;
@@ -556,36 +496,12 @@ void Endpoint::on_event(const Address& publisher, std::string topic, Frames fram
   if (!admitted) refuse(publisher, header->kind.substr(0, 64), admitted.error());
 }
 
-std::optional<Instant> Endpoint::waits_since(const Peer& peer, Instant after, bool long_polls) const {
-  std::optional<Instant> oldest;
-  for (const auto& [id, pending] : pending_) {
-    if (pending.long_poll && !long_polls) continue;
-    if (pending.peer == peer && pending.begun > after) oldest = std::min(oldest.value_or(pending.begun), pending.begun);
-  }
-  return oldest;
-}
-
-void Endpoint::end_calls(const Peer& peer, Code code, std::string_view why) {
-  std::vector<std::uint64_t> ids;
-  for (const auto& [id, pending] : pending_) {
-    if (pending.peer == peer) ids.push_back(id);
-  }
-  std::sort(ids.begin(), ids.end());
-  for (std::uint64_t id : ids) {
-    auto found = pending_.find(id);
-    if (found == pending_.end()) continue;
-    Pending pending = std::move(found->second);
-    pending_.erase(found);
-    call_deadlines_.remove(pending.deadline);
-    pending.end(fail(code, "{} to {}: {}", pending.kind, peer.text(), why));
-  }
-}
-
 void Endpoint::on_link_lost(const Peer& peer, const LinkLoss& loss) {
   if (stopped_) return;
-  answered_.erase(peer.address);
-  const Code never = loss.reason.starts_with(kNotLetIn) ? Code::not_allowed : Code::unreachable;
-  end_calls(peer, loss.never_connected ? never : Code::lost_link, loss.reason);
+  calls_.note_link_lost(peer.address);
+  const bool rejected = loss.cause == Cause::key_revoked || loss.cause == Cause::other_keys;
+  const Code never = rejected ? Code::not_allowed : Code::unreachable;
+  calls_.end_all(peer, loss.never_connected ? never : Code::lost_link, loss.reason, loss.cause);
   if (link_observer_) link_observer_(peer, loss);
 }
 

@@ -24,7 +24,6 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -32,9 +31,7 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
-#include "base/monitoring/latencies.h"
 #include "base/random.h"
 #include "base/runtime/executor.h"
 #include "base/runtime/task.h"
@@ -44,10 +41,13 @@
 #include "bus/codec/codec.h"
 #include "bus/deadlines.h"
 #include "bus/envelope.h"
+#include "bus/handler.h"
 #include "bus/late_answers.h"
+#include "bus/leader_requests.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/types.h"
-#include "bus/security/identity.h"
+#include "bus/pending_calls.h"
+#include "bus/security/key_limits.h"
 
 namespace gfs::bus {
 
@@ -70,31 +70,11 @@ struct CallOptions {
   std::string ticket = {};  // ChunkLayout::ticket
 };
 
-// What a handler knows about the sender and its request.
-struct Caller {
-  Peer peer;
-  Role role = kClient;  // of its key, or, without keys, what it says
-  RequestId request;
-  Instant deadline;
-  // By its key; null: the cluster has none.
-  std::shared_ptr<const Identity> sender = {};
-  // On a node with a log the handler of a change writes the index of its log entry here. Otherwise the answer has the
-  // index that is applied when it is sent.
-  std::shared_ptr<std::uint64_t> index;
-  std::string ticket = {};  // for a key that is limited to a directory
-};
-
 struct EndpointCounters {
   std::uint64_t calls = 0, served = 0, late_replies = 0, deadlines = 0;
   std::uint64_t refused = 0;                        // refused and dropped messages, as listed above
   std::uint64_t withdrawn = 0;                      // answers that were not sent, as nobody waited for them any more
   std::array<std::uint64_t, 6> sent{}, received{};  // messages, by MessageType
-};
-
-// The requests of one kind that a node was asked, by their end. Refused: there was nothing wrong with this node. Those
-// that wait for news (`wait_ms`) are not counted.
-struct Served : LatenciesByEnd {
-  bool of_clients = false;  // a client has sent it, and not everybody does
 };
 
 template <class M>
@@ -104,6 +84,15 @@ concept CarriesPayload = requires(M& m) {
 
 template <class M>
 concept WaitsForNews = requires(const M& m) { m.wait_ms; };
+
+template <class S, class M>
+Task<EncodedReply> run_handler(S& service, Task<typename M::Reply> (S::*method)(M, Caller), M ask, Caller caller) {
+  typename M::Reply reply = co_await (service.*method)(std::move(ask), std::move(caller));
+  EncodedReply answer;
+  answer.body = encode(reply);
+  if constexpr (CarriesPayload<typename M::Reply>) answer.payload = std::move(reply.payload);
+  co_return answer;
+}
 
 class Endpoint final : public Bus::Receiver {
  public:
@@ -133,8 +122,8 @@ class Endpoint final : public Bus::Receiver {
   void on_change(std::function<void(ClientId, const Identity&)> observer) { change_observer_ = std::move(observer); }
   // In a cluster with keys: checks what a key that is limited to a directory asks for. Without it such a key may ask for
   // nothing that has a place.
-  using Limit = std::function<Result<>(const Caller& caller, const Places& places)>;
-  void set_limit(Limit limit) { limit_ = std::move(limit); }
+  using Limit = KeyLimits::ScopeCheck;
+  void set_limit(Limit limit) { limits_.set_scope_check(std::move(limit)); }
   // For a shadow: how far it is behind its master, in ms. Every answer carries it.
   void set_behind(std::function<std::int64_t()> behind_ms) { behind_ms_ = std::move(behind_ms); }
   Executor& executor() { return executor_; }
@@ -154,16 +143,20 @@ class Endpoint final : public Bus::Receiver {
   }
 
   // For a caller that has destroyed calls with `longest`: tells the peer that nobody waits for their answers.
-  void let_go(const Address& peer);
+  void let_go(const Address& peer) { calls_.drop_abandoned(peer); }
   // Whether the answer to a call that began then may be on its way: something came from the peer since `seen` (at first:
   // within this time), and no call that began later was answered. `seen` is renewed.
-  bool coming(const Address& peer, Instant begun, Duration within, Bus::Traffic& seen) const;
+  bool coming(const Address& peer, Instant begun, Duration within, Bus::Traffic& seen) const {
+    return calls_.coming(peer, begun, within, seen);
+  }
 
   // When the oldest call to this peer began that still waits for its answer; of those that began after `after`.
   // `long_polls`: whether calls that wait for news count.
-  std::optional<Instant> waits_since(const Peer& peer, Instant after = {}, bool long_polls = true) const;
+  std::optional<Instant> waits_since(const Peer& peer, Instant after = {}, bool long_polls = true) const {
+    return calls_.waits_since(peer, after, long_polls);
+  }
   // Ends the calls to this peer, without an answer.
-  void end_calls(const Peer& peer, Code code, std::string_view why);
+  void end_calls(const Peer& peer, Code code, std::string_view why) { calls_.end_all(peer, code, why, Cause::unknown); }
 
   // One way on the control conversation, without an answer. `receiver`: as in CallOptions.
   template <class M>
@@ -212,17 +205,15 @@ class Endpoint final : public Bus::Receiver {
     serve_data_method(service, method);
   }
 
-  // A node that leads for a time: what it serves from now on belongs to that time, and comes before what it serves
-  // always. end_lead() ends it, and the requests that run then; their callers get the error.
-  void begin_lead() { leads_ = true; }
-  void end_lead(const Error& why);
-  // While it is not sure that the node still leads, answers of what it serves as the leader wait for release_answers().
-  void wait_while(std::function<bool()> unsure) { unsure_ = std::move(unsure); }
-  void release_answers();
-  // The node still led at this time. That is enough for the requests that had arrived by then.
-  void confirm_lead(Instant at);
-  // Checks each request that the node would serve as the leader.
-  void guard_lead(std::function<Result<>(std::string_view kind, Role sender)> guard) { lead_guard_ = std::move(guard); }
+  // The requests that this node serves only while it leads its group.
+  LeaderRequests& leader() { return leader_; }
+  // The names that its functions had in version 0.1.0.
+  void begin_lead() { leader_.begin(); }
+  void end_lead(const Error& why) { leader_.end(why); }
+  void wait_while(std::function<bool()> unsure) { leader_.delay_while(std::move(unsure)); }
+  void release_answers() { leader_.release(); }
+  void guard_lead(LeaderRequests::Guard guard) { leader_.set_guard(std::move(guard)); }
+
   // Gets requests of kinds that this node does not serve now. False: they are refused.
   using Elsewhere = std::function<bool(const Peer& from, const Envelope& header, const Frames& frames)>;
   void set_elsewhere(Elsewhere elsewhere) { elsewhere_ = std::move(elsewhere); }
@@ -240,7 +231,7 @@ class Endpoint final : public Bus::Receiver {
   // first. The destructor of a composition root calls it first.
   void stop();
 
-  EndpointCounters counters() const { return counters_; }
+  EndpointCounters counters() const;
   // By kind; those that were never asked for, too.
   const std::map<std::string, Served, std::less<>>& served() const { return served_; }
   std::size_t running() const { return handlers_.size(); }
@@ -261,36 +252,11 @@ class Endpoint final : public Bus::Receiver {
     Role role = {};      // 0: this node's
     bool waits = false;  // for news
   };
-  struct Answer {
-    Bytes body;
-    Bytes payload;
-  };
-  struct Method {
-    Roles senders = 0;
-    Roles with_keys = 0;  // the same in a cluster with keys
-    std::function<Result<Task<Answer>>(Frames, Caller)> run;
-    bool waits = false;  // for news
-    Served* served = nullptr;
-    const char* name = "";  // its kind
-  };
   struct DataMethod {
     Roles senders = 0;
     std::function<Result<>(const Frames&)> run;
   };
-  struct Pending;
   class Serving;
-  // A request that this node serves as the leader.
-  struct Led {
-    Peer from;
-    std::uint64_t id = 0;  // 0: it wants no answer
-    Deadlines::Mark deadline;
-  };
-  struct Waiting {
-    Peer from;
-    std::uint64_t id = 0, index = 0;
-    Instant arrived;
-    Result<Answer> result;
-  };
 
   Future<Frames> start_call(Peer to, Outgoing out, CallOptions options);
   Result<> send_cast(const Peer& to, Outgoing out);
@@ -302,40 +268,28 @@ class Endpoint final : public Bus::Receiver {
   // `known`: its sender's key was let in, so it belongs to this cluster.
   Result<> admit(const Envelope& header, Roles senders, bool known) const;
   void refuse(const std::string& from, std::string_view kind, const Error& error);
-  const Method* method_of(const std::string& kind, bool& led) const;
-  // The answer to a request that this node served as the leader.
-  void answer_led(Waiting reply);
-  Task<Answer> ask_for(Address to, Envelope header, Frames frames, Duration left, std::shared_ptr<std::uint64_t> index);
+  Task<EncodedReply> ask_for(Address to, Envelope header, Frames frames, Duration left,
+                             std::shared_ptr<std::uint64_t> index);
   void on_request(const Peer& from, Envelope header, Frames frames);
   void on_reply(const Peer& from, Envelope header, Frames frames);
-  void on_call_deadline(std::uint64_t id);
-  // Gives a call whose deadline has passed more time, if the connection moves.
-  bool goes_on(std::uint64_t id, Pending& call);
   void give_up(const Address& peer, std::vector<std::uint64_t> ids);
-  void on_given_up(const Peer& from, const Frames& frames);
-  void answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<Answer> result);
+  void answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result);
 
   template <class S, class M>
   void serve_method(S& service, Task<typename M::Reply> (S::*method)(M, Caller)) {
-    auto run = [this, &service, method](Frames frames, Caller caller) -> Result<Task<Answer>> {
+    auto run = [this, &service, method](Frames frames, Caller caller) -> Result<Task<EncodedReply>> {
       Result<M> ask = decode<M>(frames.body);
       if (!ask) return fail(std::move(ask));
       if (caller.sender && !caller.sender->path.empty()) {
-        Result<> allowed = check_limit<M>(*ask, caller);
+        std::optional<Places> places;
+        if constexpr (requires { ask->places(); }) places = ask->places();
+        Result<> allowed = limits_.check_scope(M::kind, places, caller);
         if (!allowed) return fail(std::move(allowed));
       }
       if constexpr (CarriesPayload<M>) ask->payload = std::move(frames.payload);
-      return run_method<S, M>(service, method, std::move(*ask), std::move(caller));
+      return run_handler<S, M>(service, method, std::move(*ask), std::move(caller));
     };
-    add_method(M::kind, Method{M::senders, senders_with_keys<M>(), run, WaitsForNews<M>, nullptr, M::kind.data()});
-  }
-  template <class S, class M>
-  static Task<Answer> run_method(S& service, Task<typename M::Reply> (S::*method)(M, Caller), M ask, Caller caller) {
-    typename M::Reply reply = co_await (service.*method)(std::move(ask), std::move(caller));
-    Answer answer;
-    answer.body = encode(reply);
-    if constexpr (CarriesPayload<typename M::Reply>) answer.payload = std::move(reply.payload);
-    co_return answer;
+    add_method(M::kind, Handler{M::senders, senders_with_keys<M>(), run, WaitsForNews<M>, nullptr, M::kind.data()});
   }
   template <class S, class M>
   void serve_data_method(S& service, void (S::*method)(M)) {
@@ -347,14 +301,7 @@ class Endpoint final : public Bus::Receiver {
                                                        return {};
                                                      }};
   }
-  void add_method(std::string_view kind, Method method);
-  template <class M>
-  Result<> check_limit(const M& ask, const Caller& caller) const {
-    std::optional<Places> places;
-    if constexpr (requires { ask.places(); }) places = ask.places();
-    return check_limit(M::kind, places, caller);
-  }
-  Result<> check_limit(std::string_view kind, const std::optional<Places>& places, const Caller& caller) const;
+  void add_method(std::string_view kind, Handler method);
 
   // Set once.
   Executor& executor_;
@@ -366,42 +313,19 @@ class Endpoint final : public Bus::Receiver {
   std::function<std::uint64_t()> index_;
   std::function<Result<>(const Peer&)> order_guard_;
   std::function<void(ClientId, const Identity&)> change_observer_;
-  Limit limit_;
   std::function<std::int64_t()> behind_ms_;
-  std::function<bool()> unsure_;
-  std::function<Result<>(std::string_view, Role)> lead_guard_;
   Elsewhere elsewhere_;
 
   // State.
   bool stopped_ = false;
-  std::unordered_map<std::uint64_t, Pending> pending_;    // by correlation id; sorted before a walk over all
-  std::unordered_map<std::uint64_t, Pending> forgotten_;  // dropped by stop(); they end with the endpoint
-  std::map<Address, Instant> answered_;  // when the latest call with `longest` that was answered had begun
+  PendingCalls calls_;
+  LeaderRequests leader_;
+  KeyLimits limits_;
   LateAnswers late_;
-  Deadlines call_deadlines_;
   Deadlines handler_deadlines_;  // of tasks in handlers_
   std::uint64_t next_correlation_ = 1;
   std::map<std::string, Served, std::less<>> served_;
-  std::map<std::string, Method, std::less<>> methods_, led_methods_;
-  bool leads_ = false;
-  std::optional<Instant> lead_confirmed_;
-  std::map<std::uint64_t, Led> led_;  // by task
-  // What runs for a client's key. Each running handler has a share: the number of owners says how many there are.
-  struct Busy {
-    std::uint64_t bytes = 0;
-  };
-  struct Share {
-    std::shared_ptr<Busy> of;
-    std::uint64_t bytes = 0;
-    Share(std::shared_ptr<Busy> busy, std::uint64_t size) : of(std::move(busy)), bytes(size) { of->bytes += bytes; }
-    Share(const Share&) = delete;
-    Share& operator=(const Share&) = delete;
-    ~Share() { of->bytes -= bytes; }
-  };
-  // overloaded: one that asks for too much must leave room for others.
-  Result<std::shared_ptr<Share>> share_of(const Identity& sender, std::uint64_t bytes);
-  std::map<PublicKey, std::shared_ptr<Busy>> busy_;
-  std::deque<Waiting> waiting_;
+  std::map<std::string, Handler, std::less<>> methods_;
   std::set<std::string, std::less<>> passed_kinds_;
   std::map<std::string, DataMethod, std::less<>> data_methods_;
   std::map<std::string, std::function<Result<>(const Address&, const std::string&, const Frames&)>, std::less<>>

@@ -138,22 +138,22 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames) {
     }
     SimBus* listener = network_.listener(network_.control_, host_, to);
     if (listener == nullptr) {
-      refuse_dial(to, network_.delay() * 2, std::string(kRefused));
+      refuse_dial(to, network_.delay() * 2, {true, std::string(kRefused), Cause::connection_refused});
       return {};
     }
     if (network_.is_silent(*this, listener->host_)) {
-      refuse_dial(to, kDialTimeout, "no answer to the dial");
+      refuse_dial(to, kDialTimeout, {true, "no answer to the dial"});
       return {};
     }
     Duration handshake = network_.resends(1s, 2);
     if (handshake >= kDialTimeout) {
-      refuse_dial(to, kDialTimeout, "no answer to the dial");
+      refuse_dial(to, kDialTimeout, {true, "no answer to the dial"});
       return {};
     }
     auto [for_keys, refusal] = shake_hands(to, *listener);
     handshake += for_keys;
-    if (!refusal.empty()) {
-      refuse_dial(to, handshake, std::move(refusal));
+    if (refusal) {
+      refuse_dial(to, handshake, *std::move(refusal));
       return {};
     }
     ++counters_.connections;
@@ -226,8 +226,8 @@ Result<> SimBus::send_pushed(const Address& to, Frames frames) {
     });
     return {};
   }
-  if (std::string refusal = shake_hands(to, *target).second; !refusal.empty()) {
-    (void)refusals_.judge(to, {true, std::move(refusal)}, keys_, network_.world_.now());
+  if (std::optional<LinkLoss> refusal = shake_hands(to, *target).second) {
+    (void)refusals_.judge(to, *std::move(refusal), keys_, network_.world_.now());
     return {};
   }
   std::size_t& on_the_way = pushed_[to];
@@ -262,15 +262,15 @@ void SimBus::forget_link(const Address& to) {
   links_.erase(found);
 }
 
-void SimBus::refuse_dial(const Address& to, Duration after, std::string reason) {
+void SimBus::refuse_dial(const Address& to, Duration after, LinkLoss why) {
   dialling_[to] = {++last_link_, 1};
-  auto refuse = [&network = network_, process = process_, number = last_link_, to, reason = std::move(reason)] {
+  auto refuse = [&network = network_, process = process_, number = last_link_, to, why = std::move(why)] {
     SimBus* bus = network.find(process);
     if (bus == nullptr) return;
     auto found = bus->dialling_.find(to);
     if (found == bus->dialling_.end() || found->second.number != number) return;
     bus->dialling_.erase(found);
-    const LinkLoss loss = bus->refusals_.judge(to, {true, reason}, bus->keys_, network.world_.now());
+    const LinkLoss loss = bus->refusals_.judge(to, why, bus->keys_, network.world_.now());
     if (bus->receiver_ != nullptr) bus->receiver_->on_link_lost(Peer::at(to), loss);
   };
   network_.world_.after(

@@ -259,11 +259,11 @@ class SimBus final : public Bus {
   Receiver* receiving(std::size_t size);
   // Sends the held messages as soon as the key of the address is known, or cannot be found.
   void wait_for_key(const Address& to);
-  // The time that the handshake with this listener takes, and why it fails (empty: it succeeds).
-  std::pair<Duration, std::string> shake_hands(const Address& to, const SimBus& listener);
+  // The time that the handshake with this listener takes, and why it fails (nothing: it succeeds).
+  std::pair<Duration, std::optional<LinkLoss>> shake_hands(const Address& to, const SimBus& listener);
   // Sets the sender as this process knows it. False: its key is not accepted any more.
   bool identify(Frames& frames) const;
-  void refuse_dial(const Address& to, Duration after, std::string reason);
+  void refuse_dial(const Address& to, Duration after, LinkLoss why);
   void watch_silence(const Address& to);
   void lose_link(const Address& to, const std::string& reason);
   void on_target_ended(SimNetwork::ProcessId target);

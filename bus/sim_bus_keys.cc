@@ -42,18 +42,23 @@ void SimBus::wait_for_key(const Address& to) {
   });
 }
 
-std::pair<Duration, std::string> SimBus::shake_hands(const Address& to, const SimBus& listener) {
+std::pair<Duration, std::optional<LinkLoss>> SimBus::shake_hands(const Address& to, const SimBus& listener) {
   if (keys_ == nullptr && listener.keys_ == nullptr) return {};
   const Duration trip = network_.delay();
   if (keys_ == nullptr || listener.keys_ == nullptr)
-    return {trip * 4, fmt::format("{}: the cluster there has {}", kNotLetIn, keys_ == nullptr ? "keys" : "no keys")};
+    return {
+        trip * 4,
+        LinkLoss{true, fmt::format("{}: the cluster there has {}", kNotLetIn, keys_ == nullptr ? "keys" : "no keys"),
+                 Cause::other_keys}};
   const std::vector<PublicKey> likely = keys_->keys_at(to);
   const PublicKey& answers = listener.keys_->own().key;
   const auto found = std::find(likely.rbegin(), likely.rend(), answers);
   const Duration wasted = trip * kTripsToFail * static_cast<int>(found - likely.rbegin());
-  if (found == likely.rend()) return {wasted + trip, fmt::format("the connection was {}", kClosedEarly)};
+  if (found == likely.rend())
+    return {wasted + trip, LinkLoss{true, fmt::format("the connection was {}", kClosedEarly), Cause::handshake_closed}};
   const Duration took = wasted + trip * kTripsToFinish;
-  if (!listener.keys_->lets_in(keys_->own().key, false)) return {took, std::string(kKeyRefused)};
+  if (!listener.keys_->lets_in(keys_->own().key, false))
+    return {took, LinkLoss{true, std::string(kKeyRefused), Cause::key_refused}};
   keys_->learn(to, answers);
   refusals_.connected(to);
   return {took, {}};

@@ -28,6 +28,9 @@ set(GFS_DEBUG_INFO "" CACHE STRING "Debug information: -g1 for lines in profiles
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 ${GFS_DEBUG_INFO}")
   gfs_own_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -ffunction-sections -fdata-sections)
+  # Most of the code is coroutines that may fail, and the default thresholds copy destructors into each of their exits.
+  # docs/design/decisions/002-toolchain.md has the effect on the time of the build and on the speed of the programs.
+  gfs_own_options("SHELL:-mllvm -inline-threshold=25" "SHELL:-mllvm -inlinehint-threshold=50")
   target_link_options(gfs_flags INTERFACE "$<$<BOOL:$<TARGET_PROPERTY:GFS_OWN>>:LINKER:--gc-sections,--icf=safe>")
 elseif(GFS_DEBUG_INFO)
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 ${GFS_DEBUG_INFO}")

@@ -168,7 +168,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
 Leadership::~Leadership() {
   if (replica_.following) replica_.following->set_led(false);  // it may never have started
   // What these requests did is known to the next leader, so that they can be repeated there.
-  endpoint_.end_lead(Error{Code::lost_link, "this master lost the leadership of its group", {}});
+  endpoint_.leader().end(Error{Code::lost_link, "this master lost the leadership of its group", {}});
   state_.stop_clock();
 }
 
@@ -203,8 +203,8 @@ void Leadership::guard() {
 }
 
 void Leadership::serve() {
-  endpoint_.begin_lead();
-  endpoint_.guard_lead([this](std::string_view kind, bus::Role sender) -> Result<> {
+  endpoint_.leader().begin();
+  endpoint_.leader().set_guard([this](std::string_view kind, bus::Role sender) -> Result<> {
     if ((sender & bus::kAnyClient) == 0 || is_diagnostic(kind)) return {};
     return check_serving();
   });

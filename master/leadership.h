@@ -10,12 +10,15 @@
 #include "base/monitoring/sheet.h"
 #include "gossip/gossip_service.h"
 #include "master/alerts/alert_service.h"
+#include "master/backup/backup_service.h"
+#include "master/backup/orphan_service.h"
+#include "master/consensus/masters_service.h"
 #include "master/events/event_service.h"
-#include "master/events/group_service.h"
-#include "master/group/masters_service.h"
 #include "master/journal/journal.h"
+#include "master/keys/key_service.h"
 #include "master/layout/layout.h"
 #include "master/layout/layout_service.h"
+#include "master/queues/queue_service.h"
 #include "master/repair/balance_loop.h"
 #include "master/repair/garbage_collector.h"
 #include "master/repair/repair_loop.h"
@@ -27,10 +30,7 @@
 #include "master/servers/probes/lead_check.h"
 #include "master/servers/server_service.h"
 #include "master/services/admin_service.h"
-#include "master/services/backup/backup_service.h"
-#include "master/services/backup/orphan_service.h"
 #include "master/services/file_service.h"
-#include "master/services/keys/key_service.h"
 #include "master/services/operations_service.h"
 #include "master/services/pack_service.h"
 #include "master/services/policy_service.h"
@@ -115,7 +115,7 @@ class Leadership {
   OperationsService operations_;
   AdminService admin_;
   EventService events_;
-  GroupService groups_;
+  QueueService groups_;
   KeyService keys_;
   BackupService backups_;
   OrphanService orphans_;

@@ -28,9 +28,9 @@
 #include "bus/zmq/zmq_context.h"
 #include "gossip/gossip_service.h"
 #include "master/alerts/alert_sender.h"
+#include "master/backup/restore.h"
 #include "master/config.h"
 #include "master/recovery/identity.h"
-#include "master/recovery/restore.h"
 #include "master/web/page.h"
 
 namespace gfs::master {
@@ -69,9 +69,8 @@ std::string_view advice_for(Code code) {
 }
 
 int complain(std::string_view what, const Error& error) {
-  // These say what to do.
-  const bool advised = error.message.contains("--recover-alone") || error.message.contains("superseded");
-  if (advised) return gfs::complain("gfs-master", what, error, "see docs/operations/recovery.md");
+  if (error.cause == Cause::needs_recovery)
+    return gfs::complain("gfs-master", what, error, "see docs/operations/recovery.md");
   return gfs::complain("gfs-master", what, error, advice_for(error.code));
 }
 

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "bus/host_address.h"
 #include "bus/monitoring/status_json.h"
-#include "master/group/follower_service.h"
+#include "master/consensus/follower_service.h"
 #include "master/leadership.h"
 #include "master/replica.h"
 #include "master/replica_metrics.h"

@@ -23,7 +23,7 @@
 namespace gfs::master {
 
 struct AlertMessage;  // master/alerts/alert_queue.h
-struct Backup;        // master/recovery/backup_file.h
+struct Backup;        // master/backup/backup_file.h
 
 struct Settings {
   bus::ListenAt listen;    // control and events; data is unused

@@ -5,12 +5,13 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "master/group/lost_group_check.h"
-#include "master/group/mending.h"
-#include "master/group/superseded_file.h"
+#include "master/backup/restore.h"
+#include "master/consensus/lost_group_check.h"
+#include "master/consensus/mending.h"
+#include "master/consensus/recovery_error.h"
+#include "master/consensus/superseded_file.h"
+#include "master/keys/path_limit.h"
 #include "master/recovery/epoch_adoption.h"
-#include "master/recovery/restore.h"
-#include "master/servers/path_limit.h"
 #include "master/servers/probes/takeover_check.h"
 
 namespace gfs::master {
@@ -188,10 +189,9 @@ Task<> Replica::set_aside(Error why) {
 Task<std::optional<GroupPlace>> Replica::find_place() {
   std::optional<GroupPlace> place = co_await votes.load(identity.cluster, identity.grouped);
   if (place && settings.adopt_epoch && !settings.recover_alone) {
-    co_await fail(
-        Code::refused,
+    co_await fail(recovery_error(
         "this directory is that of a member of a group: only --recover-alone begins a log epoch there, if all "
-        "other masters are lost");
+        "other masters are lost"));
   }
   if (place && place->installing != 0) {
     // Without the checkpoint the log is as it was: a crash came first.

@@ -6,8 +6,8 @@
 // elements than the body has bytes, and at most 65536 (bus/codec/unpacker.h). Trailing bytes are refused.
 // Code::malformed: invalid bytes.
 //
-// Each message file instantiates encode() and decode() in its .cc (GFS_CODEC in bus/codec/codec_instances.h), so that
-// msgpack's templates are compiled once.
+// encode() and decode() are instantiated once for each message: cmake/codecs.cmake does that for bus/messages. Other types
+// use GFS_CODEC (bus/codec/codec_instances.h).
 #pragma once
 
 #include <string>

@@ -1,5 +1,4 @@
-// The definitions for bus/codec/codec.h. Only the .cc of a message file includes it: GFS_CODEC(Stat) instantiates one
-// message.
+// The definitions for bus/codec/codec.h. GFS_CODEC(Type), in one .cc file, instantiates them for a type.
 #pragma once
 
 #include <algorithm>

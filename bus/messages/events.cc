@@ -6,14 +6,6 @@
 
 GFS_CODEC(gfs::bus::Event);
 GFS_CODEC(gfs::bus::EventList);
-GFS_CODEC(gfs::bus::ReadEvents);
-GFS_CODEC(gfs::bus::ReadEvents::Reply);
-GFS_CODEC(gfs::bus::SetCursor);
-GFS_CODEC(gfs::bus::SetCursor::Reply);
-GFS_CODEC(gfs::bus::RemoveCursor);
-GFS_CODEC(gfs::bus::ListCursors);
-GFS_CODEC(gfs::bus::ListCursors::Reply);
-GFS_CODEC(gfs::bus::Notice);
 
 namespace gfs::bus {
 

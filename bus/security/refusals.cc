@@ -15,10 +15,10 @@ constexpr Duration kForgottenAfter = 10s;  // a caller may try other addresses i
 
 LinkLoss Refusals::judge(const Address& address, LinkLoss loss, const Keyring* keys, Instant now) {
   if (!loss.never_connected) return loss;
-  const bool refused = loss.reason.starts_with(kKeyRefused), closed = loss.reason.ends_with(kClosedEarly);
-  const bool takes_none = keys != nullptr && loss.reason.starts_with(kNotLetIn);
+  const bool refused = loss.cause == Cause::key_refused, closed = loss.cause == Cause::handshake_closed;
+  const bool takes_none = keys != nullptr && loss.cause == Cause::other_keys;
   // Over a long link, a wrong key cannot be told from a peer that ran out of time.
-  if (keys != nullptr && (closed || loss.reason.starts_with(kHandshakeSlow))) keys->note_stranger(address);
+  if (keys != nullptr && (closed || loss.cause == Cause::handshake_slow)) keys->note_stranger(address);
   if ((!refused && !closed && !takes_none) || (keys != nullptr && !takes_none && keys->is_other_node(address))) {
     failing_.erase(address);
     return loss;
@@ -28,10 +28,12 @@ LinkLoss Refusals::judge(const Address& address, LinkLoss loss, const Keyring* k
   if (now > failing.last + kForgottenAfter) failing.first = now;
   failing.last = now;
   if (now < failing.first + kRefusedFor) {
-    if (takes_none) loss.reason = "it takes no keys yet";
+    if (takes_none) loss = {true, "it takes no keys yet"};
   } else if (refused) {
+    loss.cause = Cause::key_revoked;
     loss.reason = fmt::format("{}: {}", kNotLetIn, kKeyRevoked);
   } else if (closed) {
+    loss.cause = Cause::other_keys;
     loss.reason = fmt::format(
         "{}: {}", kNotLetIn,
         keys != nullptr

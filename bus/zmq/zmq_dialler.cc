@@ -35,6 +35,10 @@ std::string text_of(int error, const std::string& number) {
   }
 }
 
+LinkLoss loss_of(int error, const std::string& number) {
+  return {true, text_of(error, number), error == ECONNREFUSED ? Cause::connection_refused : Cause::unknown};
+}
+
 }  // namespace
 
 ZmqDialler::ZmqDialler(EventLoop& loop, HostCache& hosts, Owner& owner, const Address& address)
@@ -54,11 +58,11 @@ Result<> ZmqDialler::start() {
 
 void ZmqDialler::on_found(const Result<HostNumbers>& numbers) {
   asking_.reset();
-  if (!numbers) return give_up(numbers.error().message);
+  if (!numbers) return give_up({true, numbers.error().message});
   numbers_ = *numbers;
   until_ = loop_.now() + kDialTime;
   Result<> dialled = next();
-  if (!dialled) give_up(dialled.error().message);
+  if (!dialled) give_up({true, dialled.error().message});
 }
 
 Result<> ZmqDialler::next() {
@@ -80,32 +84,33 @@ void ZmqDialler::succeeded() {
   if (!host_.empty()) hosts_.note_connected(host_, number_);
 }
 
-void ZmqDialler::failed(std::string why) {
-  if (why.empty() && reached_) why = fmt::format("the connection was {}", kClosedEarly);
-  if (why.empty() && !address_.starts_with("tcp://")) why = text_of(ECONNREFUSED, {});
-  if (!why.empty()) return give_up(std::move(why));
+void ZmqDialler::failed(LinkLoss why) {
+  if (why.reason.empty() && reached_)
+    why = {true, fmt::format("the connection was {}", kClosedEarly), Cause::handshake_closed};
+  if (why.reason.empty() && !address_.starts_with("tcp://")) why = loss_of(ECONNREFUSED, {});
+  if (!why.reason.empty()) return give_up(std::move(why));
   check_.start(host_.empty() ? address_ : with_host(address_, number_),
-               [this](int error) { give_up(text_of(error, number_)); });
+               [this](int error) { give_up(loss_of(error, number_)); });
 }
 
 // Gives up this attempt, and all if it was the last.
-void ZmqDialler::give_up(std::string why) {
+void ZmqDialler::give_up(LinkLoss why) {
   stop();
   // Only if every address refuses, there is no process.
-  if (why_.empty() || why_.starts_with(kRefused)) why_ = std::move(why);
+  if (why_.reason.empty() || why_.cause == Cause::connection_refused) why_ = std::move(why);
   while (!numbers_.empty()) {
     Result<> dialled = next();
     if (dialled) return;
-    why_ = dialled.error().message;
+    why_ = {true, dialled.error().message};
   }
   if (!number_.empty()) hosts_.note_failed(host_);
   owner_.on_not_dialled(std::exchange(why_, {}));
 }
 
 void ZmqDialler::on_time() {
-  if (asking_) return give_up(fmt::format("unknown host {}: no name server has answered within 2 s", host_));
+  if (asking_) return give_up({true, fmt::format("unknown host {}: no name server has answered within 2 s", host_)});
   if (reached_ && owner_.handshake_moves()) return set_timer(kDialTime);
-  give_up(reached_ ? "no handshake within 2 s" : "no answer within 2 s");
+  give_up({true, reached_ ? "no handshake within 2 s" : "no answer within 2 s"});
 }
 
 void ZmqDialler::set_timer(Duration wait) {

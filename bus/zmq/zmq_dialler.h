@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "bus/bus.h"
 #include "bus/names/host_cache.h"
 #include "bus/zmq/tcp/connect_check.h"
 
@@ -24,7 +25,7 @@ class ZmqDialler {
     // Begins to connect. An earlier attempt is over.
     virtual Result<> connect_to(const Address& address) = 0;
     // No address takes the connection. Never called inside start().
-    virtual void on_not_dialled(std::string why) = 0;
+    virtual void on_not_dialled(LinkLoss why) = 0;
     // Whether the peer has sent bytes since the last call, and the handshake is still within its limit.
     virtual bool handshake_moves() = 0;
 
@@ -39,15 +40,15 @@ class ZmqDialler {
   void stop();
 
   // The owner tells how the attempt goes: the transport is connected; the handshake succeeded; the attempt failed, and
-  // its sockets are closed. `why` is empty if ZeroMQ does not say.
+  // its sockets are closed. `why` has no reason if ZeroMQ does not say.
   void reached();
   bool is_reached() const { return reached_; }
   void succeeded();
-  void failed(std::string why = {});
+  void failed(LinkLoss why = {});
 
  private:
   Result<> next();
-  void give_up(std::string why);
+  void give_up(LinkLoss why);
   void on_found(const Result<HostNumbers>& numbers);
   void on_time();
   void set_timer(Duration wait);
@@ -62,7 +63,7 @@ class ZmqDialler {
   // State.
   HostNumbers numbers_;  // not tried yet
   std::string number_;   // being tried
-  std::string why_;      // the earlier ones failed
+  LinkLoss why_;         // the earlier ones failed
   bool reached_ = false;
   Instant until_;
   TimerId timer_ = 0;

@@ -108,10 +108,13 @@ Result<> ZmqLink::dial() {
 
 // While a cluster changes over to keys, a node takes them beside its own port. Before it has heard of that, and if it has
 // started since the end of the change, it does not.
-void ZmqLink::on_not_dialled(std::string why) {
-  const bool no_keys_there = why.starts_with(kNotLetIn) || why.ends_with(kClosedEarly);
+void ZmqLink::on_not_dialled(LinkLoss why) {
+  const bool no_keys_there = why.cause == Cause::other_keys || why.cause == Cause::handshake_closed;
   const bool elsewhere = keys_ != nullptr && !why_not_ && (beside_ || no_keys_there);
-  if (!elsewhere) return lose(true, beside_ && why_not_ ? std::move(*why_not_) : std::move(why));
+  if (!elsewhere) {
+    if (beside_ && why_not_) why = std::move(*why_not_);
+    return lose(true, std::move(why.reason), why.cause);
+  }
   why_not_ = std::move(why);
   beside_ = !beside_;
   Result<> dialled = dialler_.start();
@@ -316,19 +319,22 @@ bool ZmqLink::handshake_moves() {
   return std::exchange(handshake_come_, tcp->come) < tcp->come;
 }
 
-std::string ZmqLink::closed_early() const {
+LinkLoss ZmqLink::closed_early() const {
   const Duration took = poller_.loop().now() - reached_at_;
-  if (took < kSlowHandshake) return fmt::format("the connection was {}", kClosedEarly);
-  return fmt::format("{}: the connection was closed after {} ms (handshake_timeout)", kHandshakeSlow, to_ms(took));
+  if (took < kSlowHandshake) return {true, fmt::format("the connection was {}", kClosedEarly), Cause::handshake_closed};
+  return {true,
+          fmt::format("{}: the connection was closed after {} ms (handshake_timeout)", kHandshakeSlow, to_ms(took)),
+          Cause::handshake_slow};
 }
 
-std::string ZmqLink::refusal(int event, int value) const {
-  if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return std::string(kKeyRefused);
+LinkLoss ZmqLink::refusal(int event, int value) const {
+  if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {true, std::string(kKeyRefused), Cause::key_refused};
   if (event != ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL || value != ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) {
     // Whoever lacks the secret half of the expected key, or expects one, closes the connection without a word.
     return closed_early();
   }
-  return fmt::format("{}: the cluster there has {}", kNotLetIn, keys_ == nullptr ? "keys" : "no keys");
+  return {true, fmt::format("{}: the cluster there has {}", kNotLetIn, keys_ == nullptr ? "keys" : "no keys"),
+          Cause::other_keys};
 }
 
 void ZmqLink::on_event(int event, int value) {
@@ -362,11 +368,11 @@ void ZmqLink::on_event(int event, int value) {
     return;  // it has another key
   } else {
     close_sockets();
-    dialler_.failed(dialler_.is_reached() ? closed_early() : std::string());
+    dialler_.failed(dialler_.is_reached() ? closed_early() : LinkLoss());
   }
 }
 
-void ZmqLink::lose(bool never_connected, std::string reason) {
+void ZmqLink::lose(bool never_connected, std::string reason, Cause cause) {
   if (state_ == State::losing || state_ == State::closed) return;
   auto self = shared_from_this();
   state_ = State::losing;
@@ -379,7 +385,7 @@ void ZmqLink::lose(bool never_connected, std::string reason) {
   }
   if (state_ == State::closed) return;  // a callback closed it
   close();
-  owner_.on_link_down(*this, {never_connected, std::move(reason)});
+  owner_.on_link_down(*this, {never_connected, std::move(reason), cause});
 }
 
 void ZmqLink::set_timer(Instant when, void (ZmqLink::*what)()) {
@@ -395,6 +401,8 @@ void ZmqLink::on_rest_over() {
   if (!dialled) lose(true, dialled.error().message);
 }
 
-void ZmqLink::on_not_bound() { lose(true, fmt::format("{}: this process has no such listener", kRefused)); }
+void ZmqLink::on_not_bound() {
+  lose(true, fmt::format("{}: this process has no such listener", kRefused), Cause::connection_refused);
+}
 
 }  // namespace gfs::bus

@@ -80,9 +80,9 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Result<> dial_with_next_key();
   Result<> dial_inproc();
   Result<> connect_to(const Address& address) override;
-  void on_not_dialled(std::string why) override;
+  void on_not_dialled(LinkLoss why) override;
   bool handshake_moves() override;
-  std::string closed_early() const;
+  LinkLoss closed_early() const;
   Result<> open_socket();
   void close_sockets();
   void connected();
@@ -92,8 +92,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   bool more_to_do();
   void read_events();
   void on_event(int event, int value);
-  std::string refusal(int event, int value) const;
-  void lose(bool never_connected, std::string reason);
+  LinkLoss refusal(int event, int value) const;
+  void lose(bool never_connected, std::string reason, Cause cause = Cause::unknown);
   void set_timer(Instant when, void (ZmqLink::*what)());
   void on_rest_over();
   void on_not_bound();
@@ -111,9 +111,9 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Keyring* const keys_;
   PublicKey peer_;
   bool joins_ = false;
-  std::vector<PublicKey> others_;       // that may answer instead
-  bool beside_ = false;                 // it dials the port for keys beside the other one, ...
-  std::optional<std::string> why_not_;  // ... or, if that has failed for this reason, the port itself, or the other way
+  std::vector<PublicKey> others_;    // that may answer instead
+  bool beside_ = false;              // it dials the port for keys beside the other one, ...
+  std::optional<LinkLoss> why_not_;  // ... or, if that has failed for this reason, the port itself, or the other way
   Address dialled_;
   Instant reached_at_;                // when the transport was connected
   std::uint64_t handshake_come_ = 0;  // bytes, at the last call of handshake_moves()

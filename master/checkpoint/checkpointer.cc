@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "master/consensus/state/group_members.h"
 #include "master/monitoring/counters.h"
-#include "master/state/group_members.h"
 
 namespace gfs::master {
 

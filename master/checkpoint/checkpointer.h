@@ -24,10 +24,10 @@
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
 #include "master/checkpoint/checkpoint_store.h"
+#include "master/consensus/raft/members.h"
+#include "master/consensus/raft/term_log.h"
 #include "master/events/event_log.h"
 #include "master/journal/log_store.h"
-#include "master/raft/members.h"
-#include "master/raft/term_log.h"
 #include "master/state/state.h"
 
 namespace gfs::master {

@@ -1,46 +1,54 @@
 #include "master/checkpoint/frozen_state.h"
 
 #include "base/encoding/little_endian.h"
+#include "master/namespace/consistency.h"
 
 namespace gfs::master {
 
+namespace {
+
+// An empty table has no piece, so that a release without this table can read the checkpoint.
+EntryMap::Frozen frozen_if_used(const auto& table) { return table.size() > 0 ? table.freeze() : EntryMap::Frozen(); }
+
+}  // namespace
+
 FrozenState::FrozenState(const MasterState& state)
     : index_(state.index_),
-      inodes_(state.namespace_.freeze_inodes()),
-      entries_(state.namespace_.freeze_entries()),
-      chunks_(state.chunks_.freeze()),
-      sessions_(state.sessions_.freeze()),
-      trash_(state.namespace_.freeze_trash()),
-      policies_(state.namespace_.policies().freeze()),
-      snapshots_(state.namespace_.snapshots().freeze()),
-      directives_(state.directives_.freeze()),
-      cursors_(state.cursors_.freeze()),
-      retention_(state.namespace_.retention().freeze()),
-      keys_(state.keys_.freeze()),
-      alerts_(state.alerts_.freeze()),
-      groups_(state.groups_.freeze()),
-      attributes_(state.namespace_.freeze_attributes()),
-      links_(state.namespace_.freeze_links()),
-      unfinished_(state.namespace_.freeze_unfinished()),
-      packs_(state.namespace_.freeze_packs()) {
+      inodes_(state.tables_.names.inodes().freeze()),
+      entries_(state.tables_.names.entries().freeze()),
+      chunks_(state.tables_.chunks.freeze()),
+      sessions_(state.tables_.sessions.freeze()),
+      trash_(state.tables_.names.trash().freeze()),
+      policies_(state.tables_.names.policies().freeze()),
+      snapshots_(state.tables_.names.snapshots().freeze()),
+      directives_(state.tables_.directives.freeze()),
+      cursors_(state.tables_.cursors.freeze()),
+      retention_(state.tables_.names.retention().freeze()),
+      keys_(state.tables_.keys.freeze()),
+      alerts_(state.tables_.alerts.freeze()),
+      groups_(state.tables_.groups.freeze()),
+      attributes_(state.tables_.names.inodes().freeze_attributes()),
+      links_(frozen_if_used(state.tables_.names.links())),
+      unfinished_(frozen_if_used(state.tables_.names.unfinished())),
+      packs_(frozen_if_used(state.tables_.names.packs())) {
   put(head_, state.index_);
   put(head_, static_cast<std::uint64_t>(state.last_time_));
-  put(head_, state.last_handle_.value);
-  put(head_, state.namespace_.last_inode().value);
+  put(head_, state.tables_.last_handle.value);
+  put(head_, state.tables_.names.inodes().last().value);
   put(head_, state.chunk_size_);
-  put(head_, static_cast<std::uint64_t>(state.chunks_.size()));
-  if (state.epoch_ > 1) put(head_, state.epoch_);
-  for (const auto& [id, server] : state.servers_) {
+  put(head_, static_cast<std::uint64_t>(state.tables_.chunks.size()));
+  if (state.tables_.epoch > 1) put(head_, state.tables_.epoch);
+  for (const auto& [id, server] : state.tables_.servers) {
     put_uuid(servers_, id);
     put_text(servers_, server.control);
     put_text(servers_, server.data);
     put_text(servers_, server.rack);
   }
-  for (const auto& [id, presence] : state.absent_) {
+  for (const auto& [id, presence] : state.tables_.absent) {
     put_uuid(absent_, id);
     put(absent_, static_cast<std::uint8_t>(presence));
   }
-  for (const auto& [id, disks] : state.disks_) {
+  for (const auto& [id, disks] : state.tables_.disks) {
     for (const SeenDisk& one : disks) {
       put_uuid(disks_, id);
       put_uuid(disks_, one.disk);
@@ -49,14 +57,14 @@ FrozenState::FrozenState(const MasterState& state)
       put(disks_, one.synced);
     }
   }
-  for (const bus::MasterInfo& one : state.masters_) {
+  for (const bus::MasterInfo& one : state.tables_.masters) {
     put(masters_, one.id.value);
     put(masters_, static_cast<std::uint8_t>(one.learner));
     put_text(masters_, one.address);
   }
-  if (state.level_ < 3) return;  // the program before is to read it
-  put(names_, state.level_);
-  for (const auto& [id, server] : state.servers_) {
+  if (state.tables_.level < 3) return;  // the program before is to read it
+  put(names_, state.tables_.level);
+  for (const auto& [id, server] : state.tables_.servers) {
     put_uuid(names_, id);
     put_text(names_, server.name);
   }
@@ -141,7 +149,7 @@ bool FrozenState::next(PieceKind& kind, std::string& piece) {
 }
 
 StateLoader::StateLoader(std::uint64_t chunk_size) : state_(chunk_size) {
-  state_.namespace_ = Namespace(Namespace::Empty{});
+  state_.tables_.names = Namespace(Namespace::Empty{});
 }
 
 Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
@@ -152,54 +160,54 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
     return fail(Code::malformed, "a piece of kind {} after one of kind {}", static_cast<int>(kind),
                 static_cast<int>(at_));
   at_ = kind;
-  if (kind >= PieceKind::disks) state_.level_ = std::max(state_.level_, 2u);
+  if (kind >= PieceKind::disks) state_.tables_.level = std::max(state_.tables_.level, 2u);
   switch (kind) {
     case PieceKind::head:
       return add_head(piece);
     case PieceKind::servers:
       return add_servers(piece);
     case PieceKind::inodes:
-      return state_.namespace_.load_inodes(piece, last_inode_);
+      return state_.tables_.names.inodes().load(piece, last_inode_);
     case PieceKind::entries:
-      return state_.namespace_.load_entries(piece);
+      return state_.tables_.names.entries().load(piece);
     case PieceKind::chunks:
-      return state_.chunks_.load(piece);
+      return state_.tables_.chunks.load(piece);
     case PieceKind::outcomes:
-      return state_.sessions_.load(piece);
+      return state_.tables_.sessions.load(piece);
     case PieceKind::trash:
-      return state_.namespace_.load_trash(piece);
+      return state_.tables_.names.trash().load(piece);
     case PieceKind::policies:
-      return state_.namespace_.load_policies(piece);
+      return state_.tables_.names.policies().load(piece);
     case PieceKind::snapshots:
-      return state_.namespace_.load_snapshots(piece);
+      return state_.tables_.names.snapshots().load(piece);
     case PieceKind::directives:
-      return state_.directives_.load(piece);
+      return state_.tables_.directives.load(piece);
     case PieceKind::cursors:
-      return state_.cursors_.load(piece);
+      return state_.tables_.cursors.load(piece);
     case PieceKind::absent:
       return add_absent(piece);
     case PieceKind::groups:
-      return state_.groups_.load(piece);
+      return state_.tables_.groups.load(piece);
     case PieceKind::disks:
       return add_disks(piece);
     case PieceKind::attributes:
-      return state_.namespace_.load_attributes(piece);
+      return state_.tables_.names.inodes().load_attributes(piece);
     case PieceKind::links:
-      return state_.namespace_.load_links(piece);
+      return state_.tables_.names.links().load(piece);
     case PieceKind::unfinished:
-      return state_.namespace_.load_unfinished(piece);
+      return state_.tables_.names.unfinished().load(piece);
     case PieceKind::packs:
-      return state_.namespace_.load_packs(piece);
+      return state_.tables_.names.packs().load(piece);
     case PieceKind::retention:
-      return state_.namespace_.load_retention(piece);
+      return state_.tables_.names.retention().load(piece);
     case PieceKind::masters:
       return add_masters(piece);
     case PieceKind::keys:
-      return state_.keys_.load(piece);
+      return state_.tables_.keys.load(piece);
     case PieceKind::names:
       return add_names(piece);
     case PieceKind::alerts:
-      return state_.alerts_.load(piece);
+      return state_.tables_.alerts.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }
@@ -208,11 +216,11 @@ Result<> StateLoader::add_head(std::string_view piece) {
   ByteReader taker(piece);
   state_.index_ = taker.number<std::uint64_t>();
   state_.last_time_ = static_cast<WallMs>(taker.number<std::uint64_t>());
-  state_.last_handle_ = ChunkHandle{taker.number<std::uint64_t>()};
+  state_.tables_.last_handle = ChunkHandle{taker.number<std::uint64_t>()};
   last_inode_ = InodeId{taker.number<std::uint64_t>()};
   const auto chunk_size = taker.number<std::uint64_t>();
   chunks_ = taker.number<std::uint64_t>();
-  if (!taker.failed() && !taker.done()) state_.epoch_ = taker.number<std::uint64_t>();
+  if (!taker.failed() && !taker.done()) state_.tables_.epoch = taker.number<std::uint64_t>();
   if (taker.failed() || !taker.done()) return fail(Code::malformed, "the head is damaged");
   if (chunk_size != state_.chunk_size_)
     return fail(Code::conflict, "it has chunks of {} bytes, this master of {}", chunk_size, state_.chunk_size_);
@@ -227,7 +235,7 @@ Result<> StateLoader::add_servers(std::string_view piece) {
     server.control = taker.text();
     server.data = taker.text();
     server.rack = taker.text();
-    if (taker.failed() || !state_.servers_.emplace(id, std::move(server)).second)
+    if (taker.failed() || !state_.tables_.servers.emplace(id, std::move(server)).second)
       return fail(Code::malformed, "server {} is damaged, or comes twice", id);
   }
   return {};
@@ -239,7 +247,7 @@ Result<> StateLoader::add_absent(std::string_view piece) {
     const auto id = taker.uuid<ServerId>();
     const auto presence = static_cast<Presence>(taker.number<std::uint8_t>());
     const bool known = presence == Presence::lost || presence == Presence::left;
-    if (taker.failed() || !known || !state_.absent_.emplace(id, presence).second)
+    if (taker.failed() || !known || !state_.tables_.absent.emplace(id, presence).second)
       return fail(Code::malformed, "server {} is neither lost nor left, or comes twice", id);
   }
   return {};
@@ -254,8 +262,8 @@ Result<> StateLoader::add_disks(std::string_view piece) {
     one.generation = taker.number<std::uint64_t>();
     one.written = taker.number<std::uint64_t>();
     one.synced = taker.number<std::uint64_t>();
-    std::vector<SeenDisk>& disks = state_.disks_[id];
-    if (taker.failed() || disks.size() >= MasterState::kDisksMax || !state_.servers_.contains(id))
+    std::vector<SeenDisk>& disks = state_.tables_.disks[id];
+    if (taker.failed() || disks.size() >= MasterState::kDisksMax || !state_.tables_.servers.contains(id))
       return fail(Code::malformed, "disk {} is damaged, or its server {} is not known", one.disk, id);
     disks.push_back(one);
   }
@@ -269,23 +277,23 @@ Result<> StateLoader::add_masters(std::string_view piece) {
     one.id = MasterId{taker.number<std::uint64_t>()};
     one.learner = taker.number<std::uint8_t>() != 0;
     one.address = taker.text();
-    const bool ascends = state_.masters_.empty() || state_.masters_.back().id < one.id;
+    const bool ascends = state_.tables_.masters.empty() || state_.tables_.masters.back().id < one.id;
     if (taker.failed() || !ascends) return fail(Code::malformed, "master {} is damaged, or comes twice", one.id);
-    state_.masters_.push_back(std::move(one));
+    state_.tables_.masters.push_back(std::move(one));
   }
   return {};
 }
 
 Result<> StateLoader::add_names(std::string_view piece) {
   ByteReader taker(piece);
-  state_.level_ = taker.number<std::uint32_t>();
-  if (state_.level_ > kLevel)
+  state_.tables_.level = taker.number<std::uint32_t>();
+  if (state_.tables_.level > kLevel)
     return fail(Code::wrong_version, "it has level {}, this program reads up to {}: a newer program wrote it",
-                state_.level_, kLevel);
+                state_.tables_.level, kLevel);
   while (!taker.done()) {
-    const auto server = state_.servers_.find(taker.uuid<ServerId>());
+    const auto server = state_.tables_.servers.find(taker.uuid<ServerId>());
     std::string name(taker.text());
-    if (taker.failed() || server == state_.servers_.end())
+    if (taker.failed() || server == state_.tables_.servers.end())
       return fail(Code::malformed, "the name '{}' is damaged, or that of an unknown server", name.substr(0, 100));
     server->second.name = std::move(name);
   }
@@ -294,11 +302,12 @@ Result<> StateLoader::add_names(std::string_view piece) {
 
 Result<MasterState> StateLoader::finish() {
   if (at_ == PieceKind{}) return fail(Code::malformed, "it is empty");
-  Result<> whole = state_.namespace_.check_loaded();
+  Result<> whole = check_loaded(state_.tables_.names);
   if (!whole) return fail(std::move(whole));
-  if (state_.chunks_.size() != chunks_)
-    return fail(Code::malformed, "it has {} chunks of {}", state_.chunks_.size(), chunks_);
-  Result<> owned = state_.chunks_.check_loaded([this](InodeId inode) { return state_.is_file(inode).has_value(); });
+  if (state_.tables_.chunks.size() != chunks_)
+    return fail(Code::malformed, "it has {} chunks of {}", state_.tables_.chunks.size(), chunks_);
+  Result<> owned =
+      state_.tables_.chunks.check_loaded([this](InodeId inode) { return state_.check_file(inode).has_value(); });
   if (!owned) return fail(std::move(owned));
   return std::move(state_);
 }

@@ -25,7 +25,7 @@
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
 #include "master/events/event_block.h"
-#include "master/events/event_builder.h"
+#include "master/state/event_builder.h"
 #include "master/state/state.h"
 
 namespace gfs::master {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "master/layout/planning/placement.h"
+#include "master/namespace/rules.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {
@@ -48,7 +49,7 @@ ChunkHandle ChunkPlacer::next_handle() {
 std::size_t ChunkPlacer::minimum(InodeId file, std::uint32_t goal) const {
   const Inode* inode = state_.names().inode(file);
   const bus::Policy rules =
-      inode == nullptr ? bus::Policy() : state_.names().effective(state_.names().directory_of(file));
+      inode == nullptr ? bus::Policy() : effective_policy(state_.names(), state_.names().directory_of(file));
   if (rules.minimum_for_writing > 0) return std::min<std::size_t>(rules.minimum_for_writing, goal);
   return goal >= 3 && state_.servers().size() >= 3 ? settings_.minimum_for_writing : 1;
 }

@@ -38,7 +38,7 @@ class CopyOnWrite::Moving {
 // copy ends.
 Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
   for (int round = 0; round < kRoundsMax; ++round) {
-    if (state_.names().is_pack(file))
+    if (state_.names().packs().contains(file))
       co_await fail(Code::refused, "file {} is a pack: its bytes belong to other files", file);
     const ChunkHandle handle = state_.chunks().at(file, index);
     if (handle.value == 0) co_return handle;

@@ -5,8 +5,8 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/keys/path_limit.h"
 #include "master/monitoring/counters.h"
-#include "master/servers/path_limit.h"
 
 namespace gfs::master {
 

@@ -5,6 +5,21 @@
 
 namespace gfs::master {
 
+Usage& Usage::operator+=(const Usage& more) {
+  files += more.files;
+  directories += more.directories;
+  bytes += more.bytes;
+  return *this;
+}
+
+Usage& Usage::operator-=(const Usage& less) {
+  CHECK(files >= less.files && directories >= less.directories, "a directory loses no more than it has");
+  files -= less.files;
+  directories -= less.directories;
+  bytes -= less.bytes;
+  return *this;
+}
+
 Namespace::Namespace() {
   const InodeId root = inodes_.add(Inode{.type = FileType::directory});
   CHECK(root == kRoot, "the root is the first");
@@ -24,6 +39,24 @@ Result<InodeId> Namespace::find(std::string_view path) const {
   return at;
 }
 
+Result<> Namespace::check_exists(std::string_view path) const {
+  Result<InodeId> there = find(path);
+  if (!there) return fail(std::move(there));
+  return {};
+}
+
+Result<const Inode*> Namespace::file(InodeId id) const {
+  const Inode* inode = inodes_.find(id);
+  if (inode == nullptr) return fail(Code::not_found, "file {} does not exist any more", id);
+  if (inode->type == FileType::link) return fail(Code::invalid_argument, "{} is a symbolic link", name_of(id));
+  if (inode->type != FileType::file) return fail(Code::is_a_directory, "{} is a directory", name_of(id));
+  return inode;
+}
+
+void Namespace::list(InodeId directory, std::string_view after, const Visit& visit) const {
+  entries_.walk(directory, after, [&](InodeId, std::string_view name, InodeId inode) { return visit(name, inode); });
+}
+
 Error Namespace::nothing_below(InodeId id, std::string_view path) const {
   const std::string what = inode(id)->type == FileType::link ? "a link to " + links_.find(id) : "a file";
   return {Code::not_a_directory, fmt::format("{} is {}: there is nothing below it", path, what), {}};
@@ -41,11 +74,124 @@ Result<Namespace::Place> Namespace::place(std::string_view path) const {
   return Place{*directory, name};
 }
 
-void Namespace::touch(InodeId directory, std::int64_t entries, WallMs now) {
-  Inode* found = change(directory);
-  CHECK(found != nullptr, "a directory with entries exists");
-  found->size = static_cast<std::uint64_t>(static_cast<std::int64_t>(found->size) + entries);
-  found->touch(now);
+Namespace::Nearest Namespace::nearest(const std::vector<std::string_view>& components) const {
+  Nearest nearest{kRoot, components.size()};
+  for (std::string_view component : components) {
+    const InodeId next = entries_.find(nearest.directory, component);
+    if (next.value == 0 || inode(next)->type != FileType::directory) break;
+    nearest.directory = next;
+    --nearest.missing;
+  }
+  return nearest;
+}
+
+std::string Namespace::path_of(InodeId id) const {
+  std::vector<std::string_view> names;  // from the last one up
+  std::size_t size = 0;
+  for (InodeId at = id; at != kRoot;) {
+    const Inode* one = inode(at);
+    if (one == nullptr || one->parent.value == 0) return {};
+    names.push_back(entries_.name_of(one->parent, at, one->page));
+    CHECK(!names.back().empty(), "every inode with a parent has a name in it");
+    size += names.back().size() + 1;
+    at = one->parent;
+  }
+  if (names.empty()) return "/";
+  std::string path;
+  path.reserve(size);
+  for (auto name = names.rbegin(); name != names.rend(); ++name) (path += '/') += *name;
+  return path;
+}
+
+std::string Namespace::planned_path_of(InodeId id) const {
+  std::string path = path_of(id);
+  if (!path.empty()) return path;
+  return nameless_path(id).value_or("");
+}
+
+std::string Namespace::last_path_of(InodeId id) const {
+  std::string path = planned_path_of(id), below;
+  for (InodeId at = id; path.empty();) {
+    const Inode* one = inode(at);
+    if (one == nullptr) return {};
+    if (one->parent.value == 0) {
+      const std::optional<TrashItem> item = trash_.find(at);
+      return item ? item->path + below : std::string();
+    }
+    below = "/" + std::string(entries_.name_of(one->parent, at, one->page)) + below;
+    at = one->parent;
+  }
+  return path;
+}
+
+std::string Namespace::name_of(InodeId id) const {
+  std::string path = path_of(id);
+  return path.empty() ? fmt::format("inode {}", id) : path;
+}
+
+InodeId Namespace::directory_of(InodeId file) const {
+  const InodeId parent = inode(file)->parent;
+  if (parent.value != 0) return parent;
+  const std::optional<std::string> path = nameless_path(file);
+  if (!path) return parent;
+  Result<std::vector<std::string_view>> components = split_path(*path);
+  CHECK(components && !components->empty(), "the path was checked when the file was begun");
+  components->pop_back();
+  return nearest(*components).directory;
+}
+
+std::optional<std::string> Namespace::nameless_path(InodeId file) const {
+  if (unfinished_.contains(file)) return unfinished_.find(file)->path;
+  if (packs_.contains(file)) return packs_.find(file)->path;
+  return std::nullopt;
+}
+
+bool Namespace::is_unfinished(InodeId file) const {
+  const Inode* found = inode(file);
+  return found != nullptr && found->parent.value == 0 && unfinished_.contains(file);
+}
+
+bool Namespace::is_in_snapshot(InodeId id) const {
+  const InodeId directory = snapshots_.directory();
+  if (directory.value == 0) return false;
+  while (id != directory) {
+    const Inode* found = inode(id);
+    if (found == nullptr || found->parent.value == 0) return false;
+    id = found->parent;
+  }
+  return true;
+}
+
+Result<> Namespace::check_changeable(InodeId id) const {
+  if (!is_in_snapshot(id)) return {};
+  return fail(Code::refused,
+              "{}: nothing in /{} can be changed; snapshot rm removes, snapshot restore copies out of it", name_of(id),
+              kSnapshotsName);
+}
+
+Usage Namespace::usage(InodeId directory) const {
+  auto found = usage_.find(directory.value);
+  return found == usage_.end() ? Usage() : found->second;
+}
+
+Usage Namespace::whole(InodeId id) const {
+  const Inode& found = *inode(id);
+  if (found.type != FileType::directory) return {.files = 1, .bytes = found.size - retention_.begin(id)};
+  Usage whole = usage(id);
+  ++whole.directories;
+  return whole;
+}
+
+void Namespace::resize(InodeId file, std::uint64_t size) {
+  Inode* found = change(file);
+  CHECK(found != nullptr && found->type == FileType::file, "only files have sizes of their own");
+  const std::uint64_t before = found->size;
+  if (before == size) return;
+  found->size = size;
+  const InodeId parent = found->parent;
+  if (parent.value == 0 && nameless_path(file)) return;
+  shrink(parent, {.bytes = before});
+  grow(parent, {.bytes = size});
 }
 
 InodeId Namespace::add(const Place& place, Inode inode, WallMs now) {
@@ -71,137 +217,27 @@ void Namespace::detach(const Place& place, InodeId id, WallMs now) {
   shrink(place.parent, whole(id));
 }
 
-Result<const Inode*> Namespace::file(InodeId id) const {
-  const Inode* inode = inodes_.find(id);
-  if (inode == nullptr) return fail(Code::not_found, "file {} does not exist any more", id);
-  if (inode->type == FileType::link) return fail(Code::invalid_argument, "{} is a symbolic link", name_of(id));
-  if (inode->type != FileType::file) return fail(Code::is_a_directory, "{} is a directory", name_of(id));
-  return inode;
+void Namespace::touch(InodeId directory, std::int64_t entries, WallMs now) {
+  Inode* found = change(directory);
+  CHECK(found != nullptr, "a directory with entries exists");
+  found->size = static_cast<std::uint64_t>(static_cast<std::int64_t>(found->size) + entries);
+  found->touch(now);
 }
 
-Result<> Namespace::check_create(std::string_view path) const {
-  Result<Place> at = place(path);
-  if (!at) return fail(std::move(at));
-  if (entries_.find(at->parent, at->name).value != 0) return fail(Code::already_exists, "{} exists already", path);
-  return {};
-}
-
-Result<> Namespace::check_directory(std::string_view path) const {
-  Result<InodeId> there = find(path);
-  if (!there && there.error().code != Code::not_found) return fail(std::move(there));
-  if (there && inode(*there)->type != FileType::directory) return fail(Code::already_exists, "{} is a file", path);
-  return {};
-}
-
-Result<> Namespace::check_exists(std::string_view path) const {
-  Result<InodeId> there = find(path);
-  if (!there) return fail(std::move(there));
-  return {};
-}
-
-Result<InodeId> Namespace::create(std::string_view path, Inode inode, WallMs now) {
-  Result<Place> at = place(path);
-  if (!at) return fail(std::move(at));
-  Result<> changeable = check_changeable(at->parent);
-  if (!changeable) return fail(std::move(changeable));
-  if (entries_.find(at->parent, at->name).value != 0) return fail(Code::already_exists, "{} exists already", path);
-  Result<> room = check_quota(at->parent, {.files = 1});
-  if (!room) return fail(std::move(room));
-  return add(*at, inode, now);
-}
-
-Namespace::Nearest Namespace::nearest(const std::vector<std::string_view>& components) const {
-  Nearest nearest{kRoot, components.size()};
-  for (std::string_view component : components) {
-    const InodeId next = entries_.find(nearest.directory, component);
-    if (next.value == 0 || inode(next)->type != FileType::directory) break;
-    nearest.directory = next;
-    --nearest.missing;
+void Namespace::grow(InodeId directory, const Usage& more) {
+  while (true) {
+    usage_[directory.value] += more;
+    if (directory == kRoot || directory.value == 0) return;
+    directory = inode(directory)->parent;
   }
-  return nearest;
 }
 
-Result<InodeId> Namespace::make_directory(std::string_view path, bool parents, WallMs now) {
-  const Inode directory{.type = FileType::directory};
-  if (!parents) return create(path, directory, now);
-  Result<std::vector<std::string_view>> components = split_path(path);
-  if (!components) return fail(std::move(components));
-  Result<> possible = check_directory(path);  // checks the whole path before anything is made
-  if (!possible) return fail(std::move(possible));
-  const Nearest there = nearest(*components);
-  Result<> changeable = there.missing > 0 ? check_changeable(there.directory) : Result<>();
-  if (!changeable) return fail(std::move(changeable));
-  Result<> room = check_quota(there.directory, {.directories = there.missing});
-  if (!room) return fail(std::move(room));
-  // One update of the directories above covers all new ones.
-  InodeId at = there.directory;
-  for (std::uint64_t left = there.missing; left > 0; --left) {
-    const InodeId made = inodes_.add(Inode{.mtime = now, .type = FileType::directory, .parent = at});
-    entries_.insert(at, (*components)[components->size() - left], made, placed());
-    touch(at, 1, now);
-    if (left > 1) usage_[made.value].directories = left - 1;
-    at = made;
+std::size_t Namespace::shrink(InodeId directory, const Usage& less) {
+  for (std::size_t updated = 1;; ++updated) {
+    usage_[directory.value] -= less;
+    if (directory == kRoot || directory.value == 0) return updated;
+    directory = inode(directory)->parent;
   }
-  grow(there.directory, {.directories = there.missing});
-  return at;
-}
-
-Result<Namespace::Place> Namespace::clear_place(std::string_view path, FileType type, const Usage& more, InodeId from,
-                                                const Replace& replace, std::vector<InodeId>& dropped, WallMs now) {
-  Result<Place> to = place(path);
-  if (!to) return to;
-  Result<> changeable = check_changeable(to->parent);
-  if (!changeable) return fail(std::move(changeable));
-  const InodeId there = entries_.find(to->parent, to->name);
-  Usage replaced;
-  if (there.value != 0) {
-    changeable = check_changeable(there);
-    if (!changeable) return fail(std::move(changeable));
-    const Inode& old = *inode(there);
-    const bool is_directory = type == FileType::directory;
-    if (!replace.allowed) return fail(Code::already_exists, "{} exists already", path);
-    if (old.type == FileType::directory && !is_directory) return fail(Code::is_a_directory, "{} is a directory", path);
-    if (old.type != FileType::directory && is_directory) return fail(Code::not_a_directory, "{} is a file", path);
-    if (old.type == FileType::directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", path);
-    replaced = whole(there);
-  }
-  Result<> room = check_quota(to->parent, more, replaced, from);
-  if (!room) return fail(std::move(room));
-  if (there.value == 0) return to;
-  detach(*to, there, now);
-  if (replace.kept.until > 0 && type != FileType::directory) {
-    grow({}, replaced);
-    trash_.add({.inode = there, .path = std::string(path), .removed = replace.kept.since, .until = replace.kept.until});
-  } else {
-    drop(there, path, dropped, now);
-  }
-  return to;
-}
-
-Result<Namespace::Renamed> Namespace::rename(std::string_view source, std::string_view target, Replace replace,
-                                             WallMs now) {
-  Result<Place> from = place(source);
-  if (!from) return fail(std::move(from));
-  const InodeId moved = entries_.find(from->parent, from->name);
-  if (moved.value == 0) return fail(Code::not_found, "{} does not exist", source);
-  const FileType type = inode(moved)->type;
-  if (type == FileType::directory && target.starts_with(source) &&
-      (target.size() > source.size() && target[source.size()] == '/')) {
-    return fail(Code::invalid_argument, "{} cannot be moved into itself ({})", source, target);
-  }
-  Result<Place> to = place(target);
-  if (!to) return fail(std::move(to));
-  for (InodeId touched : {moved, to->parent}) {
-    Result<> changeable = check_changeable(touched);
-    if (!changeable) return fail(std::move(changeable));
-  }
-  Renamed renamed{moved, {}};
-  if (entries_.find(to->parent, to->name) == moved) return renamed;
-  to = clear_place(target, type, whole(moved), from->parent, replace, renamed.dropped, now);
-  if (!to) return fail(std::move(to));
-  detach(*from, moved, now);
-  attach(*to, moved, now);
-  return renamed;
 }
 
 void Namespace::erase(InodeId id) {
@@ -212,10 +248,6 @@ void Namespace::erase(InodeId id) {
   retention_.erase(id);
   if (inode(id)->type == FileType::link) links_.erase(id);
   inodes_.erase(id);
-}
-
-void Namespace::list(InodeId directory, std::string_view after, const Visit& visit) const {
-  entries_.walk(directory, after, [&](InodeId, std::string_view name, InodeId inode) { return visit(name, inode); });
 }
 
 }  // namespace gfs::master

@@ -86,7 +86,7 @@ bool RepairPlanner::is_removed(InodeId file) const {
     const Inode* inode = state_.names().inode(at);
     if (inode == nullptr) return true;
     if (inode->parent.value == 0)
-      return at != Namespace::kRoot && !state_.names().is_pack(at) && !state_.names().is_unfinished(at);
+      return at != Namespace::kRoot && !state_.names().packs().contains(at) && !state_.names().is_unfinished(at);
     at = inode->parent;
   }
   return false;

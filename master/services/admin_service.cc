@@ -4,7 +4,7 @@
 #include <map>
 
 #include "bus/monitoring/health_codes.h"
-#include "master/group/follower_service.h"
+#include "master/consensus/follower_service.h"
 #include "master/servers/program_versions.h"
 
 namespace gfs::master {

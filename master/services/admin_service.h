@@ -9,7 +9,7 @@
 #include "bus/messages/client/master.h"
 #include "gossip/gossip_service.h"
 #include "master/checkpoint/checkpointer.h"
-#include "master/group/raft_driver.h"
+#include "master/consensus/raft_driver.h"
 #include "master/journal/disk_watch.h"
 #include "master/journal/log_reserve.h"
 #include "master/journal/log_store.h"

@@ -77,14 +77,14 @@ Task<bus::FinishPack::Reply> PackService::finish(bus::FinishPack ask, bus::Calle
 std::vector<InodeId> PackService::left_behind() {
   std::vector<InodeId> files;
   std::size_t looked = 0;
-  TrashItem last;
+  Pack last;
   bool more = false;
-  state_.names().packs().walk(looked_at_.until, looked_at_.inode, [&](const TrashItem& pack) {
+  state_.names().packs().walk(looked_at_.files, looked_at_.inode, [&](const Pack& pack) {
     last = pack;
     const ChunkHandle handle = state_.chunks().at(pack.inode, 0);
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     const std::uint64_t left = chunk ? chunk->references - 1 : 0;
-    if (left > 0 && left * 4 <= static_cast<std::uint64_t>(pack.until)) {
+    if (left > 0 && left * 4 <= static_cast<std::uint64_t>(pack.files)) {
       // The files of a pack were made after it.
       std::size_t found = 0;
       state_.chunks().walk_borrowed(pack.inode, [&](InodeId file, std::uint32_t, ChunkHandle has) {
@@ -98,7 +98,7 @@ std::vector<InodeId> PackService::left_behind() {
     more = files.size() >= kCopiedPerTick || ++looked >= kLookedPerTick;
     return !more;
   });
-  looked_at_ = more ? std::move(last) : TrashItem{};  // at the end it begins again
+  looked_at_ = more ? std::move(last) : Pack{};  // at the end it begins again
   return files;
 }
 

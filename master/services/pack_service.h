@@ -51,7 +51,7 @@ class PackService {
   Layout& layout_;
   const Defaults defaults_;
   bus::Endpoint* endpoint_ = nullptr;
-  TrashItem looked_at_;  // packs up to this one
+  Pack looked_at_;  // packs up to this one
 };
 
 }  // namespace gfs::master

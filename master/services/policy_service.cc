@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/after_effects.h"
+#include "master/namespace/rules.h"
 
 namespace gfs::master {
 
@@ -53,8 +54,8 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
   bus::GetPolicy::Reply reply;
   reply.type = inode.type;
   const bool file = inode.type != FileType::directory;
-  reply.effective = names.effective(file ? inode.parent : id);
-  const Namespace::KeepRule keep = names.keep_rule(id);
+  reply.effective = effective_policy(names, file ? inode.parent : id);
+  const KeepRule keep = keep_rule(names, id);
   reply.keep_ms = keep.rule.age;
   reply.keep_bytes = keep.rule.bytes;
   if (keep.holder.value != 0) reply.keep_from = names.path_of(keep.holder);

@@ -62,7 +62,7 @@ Task<> RetentionLoop::look_below(InodeId directory) {
 
 Task<> RetentionLoop::look_at(InodeId file) {
   while (in_doubt_().empty() && state_.names().inode(file) != nullptr) {
-    std::optional<LetGoOp> op = plan_retention(state_, file, journal_.now());
+    std::optional<TrimHeadOp> op = plan_retention(state_, file, journal_.now());
     if (!op) co_return;
     const std::uint32_t first = op->first;
     const Result<Decision> done = co_await journal_.commit(*std::move(op)).outcome();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "master/namespace/rules.h"
 
 namespace gfs::master {
 
@@ -21,10 +22,10 @@ std::uint32_t old_chunks(const std::vector<Retention::Mark>& marks, WallMs until
 
 }  // namespace
 
-std::optional<LetGoOp> plan_retention(const MasterState& state, InodeId file, WallMs now) {
+std::optional<TrimHeadOp> plan_retention(const MasterState& state, InodeId file, WallMs now) {
   const Inode& inode = *state.names().inode(file);
   if (inode.type != FileType::file || !inode.appends || inode.chunks < 2) return std::nullopt;
-  const Retention::Rule rule = state.names().keep_rule(file).rule;
+  const Retention::Rule rule = keep_rule(state.names(), file).rule;
   if (rule == Retention::Rule{}) return std::nullopt;
   const Retention& retention = state.names().retention();
   const ChunkTable& chunks = state.chunks();
@@ -32,7 +33,7 @@ std::optional<LetGoOp> plan_retention(const MasterState& state, InodeId file, Wa
   if (last.value == 0) return std::nullopt;
   const std::uint32_t last_sealed = chunks.find(last)->index;
 
-  LetGoOp op{file};
+  TrimHeadOp op{file};
   const std::vector<Retention::Mark>& marks = retention.marks(file);
   if (rule.age > 0) {
     const bool more = marks.empty() || marks.back().chunks <= last_sealed;

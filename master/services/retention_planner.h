@@ -19,6 +19,6 @@ namespace gfs::master {
 inline constexpr std::uint32_t kLetGoAtOnce = 1024;
 
 // What to log for the file now: chunks that go, or a mark, or both. Nothing: there is nothing to do.
-std::optional<LetGoOp> plan_retention(const MasterState& state, InodeId file, WallMs now);
+std::optional<TrimHeadOp> plan_retention(const MasterState& state, InodeId file, WallMs now);
 
 }  // namespace gfs::master

@@ -2,7 +2,9 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "master/namespace/tree_copy.h"
 #include "master/services/answers/snapshot_answers.h"
+#include "master/state/tree_chunks.h"
 
 namespace gfs::master {
 
@@ -22,7 +24,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
   {
     Semaphore::Held turn = co_await turn_.take(1);
     Result<InodeId> head = state_.names().find(ask.source);
-    const bool possible = head && state_.names().check_copy(ask.source, ask.target, named).has_value();
+    const bool possible = head && check_copy(state_.names(), ask.source, ask.target, named).has_value();
     if (possible && !state_.repeated({caller.request, digest, 0})) co_await prepare(*head);
     const Instant until = endpoint_->executor().now() + kFreezeTime;
     while (!made) {
@@ -46,7 +48,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
   reply.directories = made->directories;
   // The present count. For a repeated request the copy may have got more chunks since.
   if (state_.names().inode(reply.info.inode) != nullptr) {
-    Result<MasterState::TreeChunks> tree = state_.tree_chunks(reply.info.inode);
+    Result<TreeChunks> tree = tree_chunks(state_, reply.info.inode);
     if (tree) reply.chunks = tree->chunks.size();
   }
   log::info("snapshot_made",
@@ -56,7 +58,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
 
 // Prepares the chunks while writers continue. Failures show later, when the tree is frozen.
 Task<> SnapshotService::prepare(InodeId head) {
-  Result<MasterState::TreeChunks> tree = state_.tree_chunks(head);
+  Result<TreeChunks> tree = tree_chunks(state_, head);
   if (!tree) co_return;
   for (ChunkHandle handle : tree->unwritten) (void)co_await layout_.reconfigurer.restore(handle).outcome();
   const Instant until = endpoint_->executor().now() + kWarmTime;
@@ -66,7 +68,7 @@ Task<> SnapshotService::prepare(InodeId head) {
 }
 
 // Records the sizes of files that are being written, so that the copy has the length of its contents.
-Task<> SnapshotService::save_sizes(MasterState::TreeChunks tree) {
+Task<> SnapshotService::save_sizes(TreeChunks tree) {
   std::vector<Task<Decision>> saves;
   std::size_t done = tree.files.size();  // the size of this file is settled
   for (auto place = tree.chunks.rbegin(); place != tree.chunks.rend(); ++place) {
@@ -88,8 +90,8 @@ Task<> SnapshotService::save_sizes(MasterState::TreeChunks tree) {
 Task<Decision> SnapshotService::try_to_create(SnapshotOp op, std::uint32_t digest, bus::Caller caller, Instant until) {
   Result<InodeId> head = state_.names().find(op.source);
   const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
-  Result<MasterState::TreeChunks> tree = fail(Code::not_found, "");
-  if (!repeat && head && state_.names().check_copy(op.source, op.target, op.named)) tree = state_.tree_chunks(*head);
+  Result<TreeChunks> tree = fail(Code::not_found, "");
+  if (!repeat && head && check_copy(state_.names(), op.source, op.target, op.named)) tree = tree_chunks(state_, *head);
   // If the op is impossible, apply() decides so, and the decision is recorded.
   if (!tree) co_return co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
   co_await layout_.truncation.wait_for_cuts(tree->files, until);
@@ -99,7 +101,7 @@ Task<Decision> SnapshotService::try_to_create(SnapshotOp op, std::uint32_t diges
   // A client that learned before where to write is revealed by the digest, or is refused by the primary.
   head = state_.names().find(op.source);
   if (!head) co_await fail(Code::conflict, "{} was removed meanwhile", op.source);
-  tree = state_.tree_chunks(*head);
+  tree = tree_chunks(state_, *head);
   if (!tree) co_await fail(Code::conflict, "{}", tree.error().message);
   for (ChunkHandle handle : tree->unwritten) {
     if (!layout_.restores.is_old(handle, *state_.chunks().find(handle))) continue;

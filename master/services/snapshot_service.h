@@ -15,6 +15,7 @@
 #include "bus/messages/client/snapshot.h"
 #include "master/journal/journal.h"
 #include "master/layout/layout.h"
+#include "master/state/tree_chunks.h"
 
 namespace gfs::master {
 
@@ -35,7 +36,7 @@ class SnapshotService {
 
  private:
   Task<> prepare(InodeId head);
-  Task<> save_sizes(MasterState::TreeChunks tree);
+  Task<> save_sizes(TreeChunks tree);
   // Freezes the tree and logs the op, once. conflict: the tree changed meanwhile.
   Task<Decision> try_to_create(SnapshotOp op, std::uint32_t digest, bus::Caller caller, Instant until);
 

@@ -71,7 +71,7 @@ Task<> TrashService::note_time() {
 
 // Files whose writers are gone. They wait, as the trash does, while chunks are in doubt.
 Task<> TrashService::drop_unfinished() {
-  const std::optional<TrashItem> next = state_.names().unfinished().first();
+  const std::optional<UnfinishedFile> next = state_.names().unfinished().first();
   if (!next || next->until > journal_.now() || !held_back_().empty()) co_return;
   log::info("unfinished_dropped", {{"path", next->path}});
   PurgeOp purge{kPerOp};

@@ -8,7 +8,7 @@
 
 #include <optional>
 
-#include "master/raft/raft.h"
+#include "master/consensus/raft/raft.h"
 
 namespace gfs::master {
 

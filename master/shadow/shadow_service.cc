@@ -2,15 +2,7 @@
 
 #include <algorithm>
 
-#include "bus/messages/client/pack.h"
-#include "bus/messages/client/policy.h"
-#include "bus/messages/client/repair.h"
-#include "bus/messages/cluster/chunkserver_master.h"
-#include "bus/messages/cluster/garbage_collection.h"
-#include "bus/messages/cluster/shadow_master.h"
-#include "bus/messages/keys.h"
-#include "bus/messages/monitoring.h"
-#include "master/servers/path_limit.h"
+#include "master/keys/path_limit.h"
 #include "master/services/answers/name_answers.h"
 #include "master/services/answers/snapshot_answers.h"
 #include "master/services/answers/tree_answers.h"
@@ -57,22 +49,12 @@ void ShadowService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&ShadowService::find_chunk>(*this);
   endpoint.serve<&ShadowService::list_servers>(*this);
   endpoint.serve<&ShadowService::status>(*this);
-  refuse_all<bus::FinishPack, bus::BeginFile, bus::FinishFile, bus::DropFile, bus::MakeLink, bus::SetAttributes>(
-      endpoint);
-  refuse_all<bus::CreateFile, bus::MakeDirectory, bus::Rename, bus::Remove, bus::SetSize, bus::SetPolicy, bus::Truncate,
-             bus::LocateForWrite, bus::LocateForAppend, bus::CloseClient, bus::ListLeases, bus::RevokeLease,
-             bus::Checkpoint>(endpoint);
-  refuse_all<bus::RestoreTrash, bus::PurgeTrash, bus::SetDirectoryPolicy, bus::GetPolicy, bus::SetReplicas,
-             bus::SetRetention, bus::CreateSnapshot, bus::RemoveSnapshot, bus::MakeReadable>(endpoint);
-  refuse_all<bus::AllowCollection, bus::RestoreChunk, bus::PurgeQuarantine, bus::ListQuarantine, bus::CollectionStatus>(
-      endpoint);
-  refuse_all<bus::MarkServer, bus::ForgetServer, bus::AskStop, bus::SetRepair, bus::ListRepairs, bus::ShowBalance,
-             bus::Explain, bus::MuteAlert, bus::ListMutes, bus::TestAlert>(endpoint);
-  refuse_all<bus::InviteKey, bus::JoinCluster, bus::ListKeys, bus::RevokeKeys, bus::RenewKey>(endpoint);
-  refuse_all<bus::RegisterServer, bus::Heartbeat, bus::ReportChunks, bus::ReportDamage, bus::AccuseMember,
-             bus::ChunkSealed>(endpoint);
-  refuse_all<bus::ShipLog, bus::FetchCheckpoint, bus::ViewLog, bus::ReadLog, bus::FindMembers, bus::ListMembers>(
-      endpoint);
+  endpoint.set_elsewhere([this](const bus::Peer& from, const bus::Envelope& header, const bus::Frames&) {
+    const std::string text = fmt::format("this is a read-only shadow; send {} to its master, {}",
+                                         header.kind.substr(0, 64), follower_.master());
+    endpoint_->decline(from, header, Error{Code::read_only, text, {}});
+    return true;
+  });
 }
 
 Result<const MasterState*> ShadowService::state() const {

@@ -4,8 +4,8 @@
 // alive: all are shown as "suspect". That does no harm: a reader names the chunk's version, a server without that
 // version refuses, and the reader asks another one.
 //
-// Until the copy has once been complete, every request but hello gets unavailable, with the reason. Requests for
-// changes, and for what only the master knows (leases), get read_only with the master's address.
+// Until the copy has once been complete, every request but hello gets unavailable, with the reason. Requests that
+// are not listed here get read_only with the master's address: all changes, and what only the master knows.
 //
 // Owned by Shadow; lives on its loop.
 #pragma once
@@ -46,15 +46,6 @@ class ShadowService {
   Task<bus::ClusterStatus::Reply> status(bus::ClusterStatus ask, bus::Caller caller);
 
  private:
-  template <class M>
-  Task<typename M::Reply> refuse(M, bus::Caller) {
-    co_return fail(Code::read_only, "this is a shadow, which only reads; {} goes to its master, {}", M::kind,
-                   follower_.master());
-  }
-  template <class... M>
-  void refuse_all(bus::Endpoint& endpoint) {
-    (endpoint.serve<&ShadowService::refuse<M>>(*this), ...);
-  }
   // unavailable: there is no complete copy yet. Do not keep the pointer over a co_await: the copy may be replaced.
   Result<const MasterState*> state() const;
   bus::ChunkLayout layout(const MasterState& state, ChunkHandle handle, const Chunk& chunk) const;

@@ -6,56 +6,6 @@
 #include "base/encoding/crc32c.h"
 #include "bus/codec/codec_instances.h"
 
-GFS_CODEC(gfs::master::OpHeader);
-GFS_CODEC(gfs::master::CreateFileOp);
-GFS_CODEC(gfs::master::MakeDirectoryOp);
-GFS_CODEC(gfs::master::RenameOp);
-GFS_CODEC(gfs::master::RemoveOp);
-GFS_CODEC(gfs::master::SetSizeOp);
-GFS_CODEC(gfs::master::AllocateChunkOp);
-GFS_CODEC(gfs::master::ReconfigureOp);
-GFS_CODEC(gfs::master::ActivateOp);
-GFS_CODEC(gfs::master::AddServerOp);
-GFS_CODEC(gfs::master::SealChunkOp);
-GFS_CODEC(gfs::master::SetPolicyOp);
-GFS_CODEC(gfs::master::TruncateOp);
-GFS_CODEC(gfs::master::CloseClientOp);
-GFS_CODEC(gfs::master::MarkAppendOp);
-GFS_CODEC(gfs::master::RestoreOp);
-GFS_CODEC(gfs::master::ExpireOp);
-GFS_CODEC(gfs::master::PurgeOp);
-GFS_CODEC(gfs::master::SetDirectoryPolicyOp);
-GFS_CODEC(gfs::master::SetReplicasOp);
-GFS_CODEC(gfs::master::BeginEpochOp);
-GFS_CODEC(gfs::master::RestoreChunkOp);
-GFS_CODEC(gfs::master::SnapshotOp);
-GFS_CODEC(gfs::master::RemoveSnapshotOp);
-GFS_CODEC(gfs::master::ReserveHandleOp);
-GFS_CODEC(gfs::master::ReplaceChunkOp);
-GFS_CODEC(gfs::master::ClaimChunkOp);
-GFS_CODEC(gfs::master::MarkServerOp);
-GFS_CODEC(gfs::master::ForgetServerOp);
-GFS_CODEC(gfs::master::SetRepairOp);
-GFS_CODEC(gfs::master::SetCursorOp);
-GFS_CODEC(gfs::master::RemoveCursorOp);
-GFS_CODEC(gfs::master::NoteServerOp);
-GFS_CODEC(gfs::master::TakeRecordsOp);
-GFS_CODEC(gfs::master::RemoveGroupOp);
-GFS_CODEC(gfs::master::NoteDisksOp);
-GFS_CODEC(gfs::master::BeginFileOp);
-GFS_CODEC(gfs::master::FinishFileOp);
-GFS_CODEC(gfs::master::DropFileOp);
-GFS_CODEC(gfs::master::MakeLinkOp);
-GFS_CODEC(gfs::master::SetAttributesOp);
-GFS_CODEC(gfs::master::FinishPackOp);
-GFS_CODEC(gfs::master::SetRetentionOp);
-GFS_CODEC(gfs::master::LetGoOp);
-GFS_CODEC(gfs::master::SetMastersOp);
-GFS_CODEC(gfs::master::ChangeKeysOp);
-GFS_CODEC(gfs::master::ChangeLimitedKeysOp);
-GFS_CODEC(gfs::master::SetLevelOp);
-GFS_CODEC(gfs::master::NoteAlertOp);
-
 namespace gfs::master {
 
 namespace {
@@ -77,11 +27,25 @@ Result<OpBody> decode_body(std::size_t kind, const Bytes& bytes, std::index_sequ
   return kDecoders[kind](bytes);
 }
 
+template <std::size_t... kKinds>
+constexpr auto names_of(std::index_sequence<kKinds...>) {
+  return std::array{std::variant_alternative_t<kKinds, OpBody>::traits.name...};
+}
+
+template <class T>
+std::uint32_t needed_level(const T&) {
+  return T::traits.level;
+}
+
 std::uint32_t digest_of(const Bytes& body, std::size_t kind) {
   return std::max(crc32c(body.span(), static_cast<std::uint32_t>(kind)), 1u);
 }
 
 }  // namespace
+
+std::uint32_t level_of(const OpBody& body) {
+  return std::visit([](const auto& one) { return needed_level(one); }, body);
+}
 
 std::uint32_t digest_of(const OpBody& body) {
   return digest_of(std::visit([](const auto& one) { return bus::encode(one); }, body), body.index());
@@ -102,16 +66,7 @@ std::string encode_op(Op& op) {
 }
 
 std::string_view name_of_op(std::size_t kind) {
-  static constexpr auto kNames = std::to_array<std::string_view>(
-      {"create",        "mkdir",       "rename",        "remove",         "set_size",        "allocate_chunk",
-       "reconfigure",   "activate",    "add_server",    "seal",           "set_policy",      "truncate",
-       "close_client",  "mark_append", "restore",       "expire",         "purge",           "set_directory_policy",
-       "set_replicas",  "begin_epoch", "restore_chunk", "snapshot",       "remove_snapshot", "reserve_handle",
-       "replace_chunk", "claim_chunk", "mark_server",   "forget_server",  "set_repair",      "set_cursor",
-       "remove_cursor", "note_server", "take_records",  "remove_group",   "note_disks",      "begin_file",
-       "finish_file",   "drop_file",   "make_link",     "set_attributes", "finish_pack",     "set_retention",
-       "let_go",        "set_masters", "change_keys",   "change_keys",    "set_level",       "note_alert"});
-  static_assert(kNames.size() == std::variant_size_v<OpBody>);
+  static constexpr auto kNames = names_of(std::make_index_sequence<std::variant_size_v<OpBody>>());
   return kNames[kind];
 }
 

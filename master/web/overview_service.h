@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/monitoring/sheet.h"
-#include "master/group/masters_service.h"
+#include "master/consensus/masters_service.h"
 #include "master/services/admin_service.h"
 #include "master/services/operations_service.h"
 #include "master/web/load_history.h"

@@ -25,6 +25,8 @@
 #include "base/units.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/journal/journal.h"
+#include "master/namespace/tree_copy.h"
+#include "master/state/tree_chunks.h"
 #include "tests/bench/processes.h"
 
 namespace gfs::bench {
@@ -258,7 +260,7 @@ void checkpoint(const Options& options) {
 }
 
 void snapshot(const Options&) {
-  for (std::uint64_t files : {std::uint64_t{1000}, std::uint64_t{10'000}, Namespace::kCopiedAtOnce / 1001 * 1000}) {
+  for (std::uint64_t files : {std::uint64_t{1000}, std::uint64_t{10'000}, kCopiedAtOnce / 1001 * 1000}) {
     MasterState state;
     apply(state, MakeDirectoryOp{"/all", false});
     add_files(state, 0, files);
@@ -269,7 +271,7 @@ void snapshot(const Options&) {
     }
     const std::uint64_t before = resident();
     const InodeId head = must(state.names().find("/all"), "finding it");
-    const std::uint64_t frozen = must(state.tree_chunks(head), "its digest").digest;
+    const std::uint64_t frozen = must(tree_chunks(state, head), "its digest").digest;
     auto start = std::chrono::steady_clock::now();
     apply(state, SnapshotOp{"/all", "s", true, frozen});
     const double made = seconds_since(start);

@@ -217,6 +217,7 @@ TEST_P(BusContract, ARefusedDialIsReportedOnceAsNeverConnected) {
     ASSERT_TRUE(until([&] { return client.losses.size() == round; }));
     EXPECT_EQ(client.losses.back().first, to);
     EXPECT_TRUE(client.losses.back().second.never_connected);
+    EXPECT_EQ(client.losses.back().second.cause, Cause::connection_refused);
     EXPECT_TRUE(is_refused(Error{Code::unreachable, client.losses.back().second.reason, {}}));
   }
   EXPECT_EQ(client.bus().counters().connections, 0u);

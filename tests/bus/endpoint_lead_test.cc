@@ -94,10 +94,10 @@ TEST_F(EndpointLead, AnswersWhatArrivedBeforeItsLeadWasConfirmed) {
   const Instant before = world.now();
   ask("/a");
   world.run_for(100ms);
-  a.endpoint.confirm_lead(before);
+  a.endpoint.leader().confirm(before);
   world.run_for(100ms);
   EXPECT_FALSE(answer) << "another leader may have acknowledged a change since then";
-  a.endpoint.confirm_lead(world.now());
+  a.endpoint.leader().confirm(world.now());
   world.run_for(100ms);
   EXPECT_TRUE(answer);
 }

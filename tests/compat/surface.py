@@ -133,10 +133,9 @@ def events(sources: Sources) -> Iterator[str]:
             if kind not in kinds:
                 yield f"event {kind}"
         yield from (f"event {kind}" for kind in re.findall(r'\.kind = "([\w.]+)"', source.text))
-        for function in re.findall(r"(\w+)\([^()]*\) const \{[^{}]*\"dir\.\"[^{}]*\}", source.text):
-            for word in re.findall(rf'\b{function}\([^"()]*"(\w+)"', source.text):
-                yield f"event dir.{word}"
-                yield f"event file.{word}"
+        for word in re.findall(r'\bkind_of\([^"()]*"(\w+)"', source.text):
+            yield f"event dir.{word}"
+            yield f"event file.{word}"
 
 
 def health_codes(sources: Sources) -> Iterator[str]:

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "master/raft/raft.h"
+#include "master/consensus/raft/raft.h"
 
 namespace {
 

@@ -4,6 +4,7 @@
 #include "base/random.h"
 #include "master/state/op.h"
 #include "master/state/state.h"
+#include "master/state/tree_chunks.h"
 
 namespace gfs::master {
 
@@ -48,7 +49,7 @@ class RandomOps {
   }
   InodeId file(const MasterState& state) {
     for (int tries = 0; tries < 20; ++tries) {
-      const InodeId id{random_.between(1, state.names().last_inode().value)};
+      const InodeId id{random_.between(1, state.names().inodes().last().value)};
       const Inode* inode = state.names().inode(id);
       if (inode != nullptr && inode->type == FileType::file) return id;
     }
@@ -65,7 +66,7 @@ class RandomOps {
     return found;
   }
   InodeId unfinished(const MasterState& state) {
-    const std::optional<TrashItem> first = state.names().unfinished().first();
+    const std::optional<UnfinishedFile> first = state.names().unfinished().first();
     return first && random_.chance(0.9) ? first->inode : file(state);
   }
   bus::Attributes attributes() {
@@ -164,7 +165,7 @@ class RandomOps {
         SnapshotOp op{random_.chance(0.1) ? "/" : path(), path(), random_.chance(0.6), 0};
         if (op.named) op.target = snapshot();
         const Result<InodeId> head = state.names().find(op.source);
-        if (head && random_.chance(0.9)) op.frozen = state.tree_chunks(*head)->digest;
+        if (head && random_.chance(0.9)) op.frozen = tree_chunks(state, *head)->digest;
         return op;
       }
       case 21:
@@ -239,7 +240,7 @@ class RandomOps {
       case 43:
       case 44: {
         FinishPackOp op{unfinished(state), {}, {}, {}, static_cast<WallMs>(random_.below(2000)), 3};
-        if (const std::optional<TrashItem> pack = state.names().packs().first(); pack && random_.chance(0.3))
+        if (const std::optional<Pack> pack = state.names().packs().first(); pack && random_.chance(0.3))
           op.inode = pack->inode;
         op.handle = state.chunks().at(op.inode, 0);
         if (const auto chunk = state.chunks().find(op.handle))
@@ -270,8 +271,8 @@ class RandomOps {
         return NoteAlertOp{snapshot(), static_cast<WallMs>(random_.below(4)) - 1,
                            static_cast<WallMs>(random_.below(2) << 50) - 1};
       case 46:
-        return LetGoOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
-                       static_cast<std::uint32_t>(random_.below(4))};
+        return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
+                          static_cast<std::uint32_t>(random_.below(4))};
       case 47:
         return MarkAppendOp{file(state)};
       default:

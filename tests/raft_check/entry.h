@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "master/raft/members.h"
+#include "master/consensus/raft/members.h"
 
 namespace gfs::master::raft {
 

@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "master/raft/raft.h"
+#include "master/consensus/raft/raft.h"
 #include "tests/raft_check/entry.h"
 
 namespace gfs::master::raft {

@@ -30,9 +30,11 @@ LAYERS = [
 EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 
 # The same inside a folder: a part includes only parts to its left. "." are the files that stand in the folder itself.
+# Folders that are joined by "|" form one part.
 PARTS = {
-    "master": "containers monitoring < namespace chunks raft < state < journal < events servers < checkpoint layout"
-    " < repair recovery < group < services < alerts shadow web < .",
+    "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|consensus/state"
+    " < journal < events servers < keys queues checkpoint < layout < repair recovery < backup < consensus < services"
+    " < alerts shadow web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .",
     "client_cli/cli": "output < session < transfer commands/commands.h < commands < .",
@@ -43,7 +45,10 @@ PURE = (
     "master/containers",
     "master/namespace",
     "master/chunks",
-    "master/raft",
+    "master/consensus/raft",
+    "master/consensus/state",
+    "master/keys/state",
+    "master/queues/state",
     "master/state",
     "chunkserver/format",
 )
@@ -80,19 +85,20 @@ def layer_of(path: str) -> tuple[str, int] | None:
 
 
 @functools.cache
-def parts_of(folder: str) -> dict[str, int]:
-    """Each part's column, the longest names first."""
+def parts_of(folder: str) -> dict[str, tuple[str, int]]:
+    """Each subfolder's part and column, the longest names first."""
     columns = [column.split() for column in PARTS.get(folder, "").split(" < ")]
-    found = {part: number for number, column in enumerate(columns) for part in column}
+    found = {name: (part, number) for number, column in enumerate(columns) for part in column
+             for name in part.split("|")}
     return dict(sorted(found.items(), key=lambda item: -len(item[0])))
 
 
 def part_of(path: str, folder: str) -> tuple[str, int | None]:
     inside = path.removeprefix(folder + "/")
-    for part, column in parts_of(folder).items():
-        if below(inside, part):
-            return part, column
-    return ".", parts_of(folder).get(".", 0) if "/" not in inside else None
+    for name, found in parts_of(folder).items():
+        if below(inside, name):
+            return found
+    return parts_of(folder).get(".", (".", 0)) if "/" not in inside else (".", None)
 
 
 def without_comments_and_strings(text: str) -> str:

@@ -19,7 +19,7 @@ struct MasterInfo {
   bool operator==(const MasterInfo&) const = default;
 };
 
-// One message of the algorithm (master/raft/message.h), one way.
+// One message of the algorithm (master/consensus/raft/message.h), one way.
 struct GroupMessage {
   static constexpr std::string_view kind = "master.group";
   static constexpr Roles senders = kMaster;

@@ -81,8 +81,7 @@ Task<> AddressProbe::from_server(ServerId prober, Subject subject, Duration time
     co_return;
   }
   // Only an error that the server reports counts: the connection between the master and that server may be broken.
-  const bool denied =
-      answer.error().code == Code::unreachable && answer.error().message.find(subject.address) != std::string::npos;
+  const bool denied = answer.error().code == Code::unreachable && answer.error().cause == Cause::reported;
   co_await fail(denied ? Code::unreachable : Code::unavailable, "{} cannot be reached from server {}: {}",
                 subject.address, prober, answer.error().message);
 }

@@ -110,7 +110,7 @@ class Comparison {
     if (left == right) return true;
     if (inode(left).type != inode(right).type || inode(left).size != inode(right).size) return false;
     if (inode(left).type == FileType::link)
-      return state_.names().link_target(left) == state_.names().link_target(right);
+      return state_.names().links().find(left) == state_.names().links().find(right);
     if (state_.chunks().part(left) != state_.chunks().part(right)) return false;
     // Up to the first difference. Files that share all their chunks have at most as many as one snapshot can have.
     for (std::uint32_t first = 0;;) {

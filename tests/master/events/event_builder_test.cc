@@ -1,6 +1,6 @@
 // Ops give events that say what really happened, with the paths of that moment. An op that changes nothing gives none.
 // A filter passes the events that a subscriber wants.
-#include "master/events/event_builder.h"
+#include "master/state/event_builder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

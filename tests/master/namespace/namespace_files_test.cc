@@ -2,6 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "master/namespace/namespace.h"
+#include "master/namespace/naming.h"
+#include "master/namespace/removal.h"
+#include "master/namespace/tree_copy.h"
+#include "master/namespace/uploads.h"
 
 namespace gfs::master {
 namespace {
@@ -14,9 +18,9 @@ Code code_of(const auto& result) { return result ? Code::ok : result.error().cod
 
 class NamespaceFiles : public testing::Test {
  protected:
-  NamespaceFiles() { EXPECT_TRUE(space.make_directory("/d", false, 1)); }
+  NamespaceFiles() { EXPECT_TRUE(make_directory(space, "/d", false, 1)); }
   Result<InodeId> begin(std::string_view path, WallMs until = kHour) {
-    return space.begin_file(path, file(), {1, until}, 1);
+    return begin_file(space, path, file(), {1, until}, 1);
   }
 
   Namespace space;
@@ -31,71 +35,71 @@ TEST_F(NamespaceFiles, AnUnfinishedFileIsInNoDirectory) {
   EXPECT_EQ(space.usage(Namespace::kRoot).files, 0u);
   space.resize(one, 100);
   EXPECT_EQ(space.trashed(), Usage());
-  ASSERT_TRUE(space.remove("/d", false, {}, 2)) << "it does not keep its directory";
+  ASSERT_TRUE(remove_entry(space, "/d", false, {}, 2)) << "it does not keep its directory";
   EXPECT_EQ(space.directory_of(one), Namespace::kRoot);
-  EXPECT_EQ(code_of(space.finish_file(one, "/d/f", 100, {}, 3)), Code::not_found);
-  ASSERT_TRUE(space.finish_file(one, "/f", 70, {}, 3));
+  EXPECT_EQ(code_of(finish_file(space, one, "/d/f", 100, {}, 3)), Code::not_found);
+  ASSERT_TRUE(finish_file(space, one, "/f", 70, {}, 3));
   EXPECT_EQ(*space.find("/f"), one);
   EXPECT_EQ(space.usage(Namespace::kRoot).bytes, 100u) << "the size only grows";
-  EXPECT_EQ(code_of(space.finish_file(one, "/g", 0, {}, 3)), Code::not_found) << "it has its name";
-  EXPECT_EQ(code_of(space.drop_unfinished(one, 3)), Code::not_found);
+  EXPECT_EQ(code_of(finish_file(space, one, "/g", 0, {}, 3)), Code::not_found) << "it has its name";
+  EXPECT_EQ(code_of(drop_unfinished(space, one, 3)), Code::not_found);
 }
 
 TEST_F(NamespaceFiles, WhatAFileReplacesGoesToTheTrash) {
-  const InodeId old = space.create("/d/f", file(), 1).value();
+  const InodeId old = create_inode(space, "/d/f", file(), 1).value();
   const InodeId next = begin("/d/f").value();
-  EXPECT_EQ(code_of(space.finish_file(next, "/d/f", 1, {}, 2)), Code::already_exists);
-  ASSERT_TRUE(space.finish_file(next, "/d/f", 1, {true, {2, 50}}, 2));
+  EXPECT_EQ(code_of(finish_file(space, next, "/d/f", 1, {}, 2)), Code::already_exists);
+  ASSERT_TRUE(finish_file(space, next, "/d/f", 1, {true, {2, 50}}, 2));
   EXPECT_EQ(*space.find("/d/f"), next);
   ASSERT_TRUE(space.trash().find(old));
   EXPECT_EQ(space.trash().find(old)->path, "/d/f");
   EXPECT_EQ(space.trashed().files, 1u);
   const InodeId last = begin("/d/f").value();
-  EXPECT_EQ(space.finish_file(last, "/d/f", 1, {true, {}}, 3)->dropped, std::vector{next}) << "there is no trash";
+  EXPECT_EQ(finish_file(space, last, "/d/f", 1, {true, {}}, 3)->dropped, std::vector{next}) << "there is no trash";
   EXPECT_EQ(code_of(begin("/d")), Code::is_a_directory);
 }
 
 TEST_F(NamespaceFiles, TheOneThatWasWrittenToLastGoesLast) {
   const InodeId one = begin("/d/1", 10).value(), two = begin("/d/2", 20).value();
-  space.keep_unfinished(one, 30);
-  space.keep_unfinished(one, 15);
+  space.unfinished().extend(one, 30);
+  space.unfinished().extend(one, 15);
   EXPECT_EQ(space.unfinished().first()->inode, two);
-  EXPECT_EQ(space.drop_unfinished(two, 1).value(), std::vector{two});
+  EXPECT_EQ(drop_unfinished(space, two, 1).value(), std::vector{two});
   EXPECT_EQ(space.unfinished().first()->until, 30);
 }
 
 TEST_F(NamespaceFiles, ALinkIsTextWithAName) {
   const std::string far(1000, 'x');
-  const InodeId link = space.make_link("/d/l", far, {}, 5)->inode;
-  EXPECT_EQ(space.link_target(link), far);
+  const InodeId link = make_link(space, "/d/l", far, {}, 5)->inode;
+  EXPECT_EQ(space.links().find(link), far);
   EXPECT_EQ(space.inode(link)->type, FileType::link);
   EXPECT_EQ(space.usage(Namespace::kRoot), (Usage{1, 1, 1000}));
-  EXPECT_EQ(code_of(space.make_link("/d/l", "y", {}, 5)), Code::already_exists);
+  EXPECT_EQ(code_of(make_link(space, "/d/l", "y", {}, 5)), Code::already_exists);
   Result<InodeId> below = space.find("/d/l/x");
   ASSERT_FALSE(below);
   EXPECT_EQ(below.error().code, Code::not_a_directory);
-  ASSERT_TRUE(space.copy("/d", "/e", false, 6));
-  EXPECT_EQ(space.link_target(*space.find("/e/l")), far);
-  ASSERT_TRUE(space.make_link("/d/l", "y", {true, {}}, 7));
-  EXPECT_EQ(space.link_target(link), "") << "the old one is gone";
-  EXPECT_EQ(space.link_target(*space.find("/d/l")), "y");
+  ASSERT_TRUE(copy_tree(space, "/d", "/e", false, 6));
+  EXPECT_EQ(space.links().find(*space.find("/e/l")), far);
+  ASSERT_TRUE(make_link(space, "/d/l", "y", {true, {}}, 7));
+  EXPECT_EQ(space.links().find(link), "") << "the old one is gone";
+  EXPECT_EQ(space.links().find(*space.find("/d/l")), "y");
 }
 
 TEST_F(NamespaceFiles, OnlyGivenAttributesChange) {
-  const InodeId one = space.create("/d/f", file(), 5).value();
+  const InodeId one = create_inode(space, "/d/f", file(), 5).value();
   EXPECT_FALSE(space.inode(one)->has_mode);
-  space.set_attributes(one, {.mode = 0640});
-  space.set_attributes(one, {.uid = 1000});
-  space.set_attributes(one, {.gid = 0});
-  space.set_attributes(one, {.mtime_ms = -7, .mtime_ns = 999999});
+  set_attributes(space, one, {.mode = 0640});
+  set_attributes(space, one, {.uid = 1000});
+  set_attributes(space, one, {.gid = 0});
+  set_attributes(space, one, {.mtime_ms = -7, .mtime_ns = 999999});
   const Inode& inode = *space.inode(one);
   EXPECT_EQ(inode.mode, 0640u);
-  EXPECT_EQ(space.owner(inode), (Owner{1000, 0}));
+  EXPECT_EQ(space.inodes().owner(inode), (Owner{1000, 0}));
   EXPECT_EQ(inode.mtime, -7);
   EXPECT_EQ(inode.mtime_ns, 999999u);
-  const InodeId copy = space.copy("/d/f", "/d/g", false, 6)->head;
-  ASSERT_TRUE(space.remove("/d/f", false, {}, 7));
-  EXPECT_EQ(space.owner(*space.inode(copy)), (Owner{1000, 0})) << "the copy still has the owner";
+  const InodeId copy = copy_tree(space, "/d/f", "/d/g", false, 6)->head;
+  ASSERT_TRUE(remove_entry(space, "/d/f", false, {}, 7));
+  EXPECT_EQ(space.inodes().owner(*space.inode(copy)), (Owner{1000, 0})) << "the copy still has the owner";
 }
 
 TEST(OwnerTable, GivesTheNumberOfAPairAgainWhenNobodyHasIt) {

@@ -9,6 +9,10 @@
 #include <set>
 
 #include "base/random.h"
+#include "master/namespace/consistency.h"
+#include "master/namespace/naming.h"
+#include "master/namespace/removal.h"
+#include "master/namespace/uploads.h"
 
 namespace gfs::master {
 namespace {
@@ -32,8 +36,8 @@ Code code_of(const auto& result) { return result ? Code::ok : result.error().cod
 
 TEST(Namespace, CreatesAndFinds) {
   Namespace space;
-  ASSERT_TRUE(space.make_directory("/a", false, 1));
-  InodeId made = space.create("/a/f", file(), 5).value();
+  ASSERT_TRUE(make_directory(space, "/a", false, 1));
+  InodeId made = create_inode(space, "/a/f", file(), 5).value();
   EXPECT_EQ(space.find("/a/f").value(), made);
   EXPECT_EQ(space.inode(made)->mtime, 5);
   EXPECT_EQ(space.inode(space.find("/a").value())->size, 1u);
@@ -43,42 +47,42 @@ TEST(Namespace, CreatesAndFinds) {
 
 TEST(Namespace, N04ErrorsNameTheWrongComponent) {
   Namespace space;
-  ASSERT_TRUE(space.make_directory("/d/e", true, 1));
-  ASSERT_TRUE(space.create("/d/f", file(), 1));
+  ASSERT_TRUE(make_directory(space, "/d/e", true, 1));
+  ASSERT_TRUE(create_inode(space, "/d/f", file(), 1));
   struct Row {
     const char* name;
     Code got;
     Code expected;
   };
   const Row rows[] = {
-      {"create twice", code_of(space.create("/d/f", file(), 1)), Code::already_exists},
-      {"create without parent", code_of(space.create("/x/f", file(), 1)), Code::not_found},
-      {"create below a file", code_of(space.create("/d/f/g", file(), 1)), Code::not_a_directory},
-      {"create the root", code_of(space.create("/", file(), 1)), Code::invalid_argument},
-      {"mkdir twice", code_of(space.make_directory("/d", false, 1)), Code::already_exists},
-      {"mkdir -p of a file", code_of(space.make_directory("/d/f", true, 1)), Code::already_exists},
-      {"mkdir -p below a file", code_of(space.make_directory("/d/f/x/y", true, 1)), Code::not_a_directory},
-      {"remove nothing", code_of(space.remove("/x", false, {}, 1)), Code::not_found},
-      {"remove a full directory", code_of(space.remove("/d", false, {}, 1)), Code::not_empty},
-      {"remove the root", code_of(space.remove("/", true, {}, 1)), Code::invalid_argument},
-      {"rename nothing", code_of(space.rename("/x", "/y", {false}, 1)), Code::not_found},
-      {"rename onto a name", code_of(space.rename("/d/f", "/d/e", {false}, 1)), Code::already_exists},
-      {"replace a directory by a file", code_of(space.rename("/d/f", "/d/e", {true}, 1)), Code::is_a_directory},
-      {"replace a file by a directory", code_of(space.rename("/d/e", "/d/f", {true}, 1)), Code::not_a_directory},
-      {"into itself", code_of(space.rename("/d", "/d/e/d", {false}, 1)), Code::invalid_argument},
-      {"rename to nowhere", code_of(space.rename("/d/f", "/x/f", {false}, 1)), Code::not_found},
+      {"create twice", code_of(create_inode(space, "/d/f", file(), 1)), Code::already_exists},
+      {"create without parent", code_of(create_inode(space, "/x/f", file(), 1)), Code::not_found},
+      {"create below a file", code_of(create_inode(space, "/d/f/g", file(), 1)), Code::not_a_directory},
+      {"create the root", code_of(create_inode(space, "/", file(), 1)), Code::invalid_argument},
+      {"mkdir twice", code_of(make_directory(space, "/d", false, 1)), Code::already_exists},
+      {"mkdir -p of a file", code_of(make_directory(space, "/d/f", true, 1)), Code::already_exists},
+      {"mkdir -p below a file", code_of(make_directory(space, "/d/f/x/y", true, 1)), Code::not_a_directory},
+      {"remove nothing", code_of(remove_entry(space, "/x", false, {}, 1)), Code::not_found},
+      {"remove a full directory", code_of(remove_entry(space, "/d", false, {}, 1)), Code::not_empty},
+      {"remove the root", code_of(remove_entry(space, "/", true, {}, 1)), Code::invalid_argument},
+      {"rename nothing", code_of(rename_entry(space, "/x", "/y", {false}, 1)), Code::not_found},
+      {"rename onto a name", code_of(rename_entry(space, "/d/f", "/d/e", {false}, 1)), Code::already_exists},
+      {"replace a directory by a file", code_of(rename_entry(space, "/d/f", "/d/e", {true}, 1)), Code::is_a_directory},
+      {"replace a file by a directory", code_of(rename_entry(space, "/d/e", "/d/f", {true}, 1)), Code::not_a_directory},
+      {"into itself", code_of(rename_entry(space, "/d", "/d/e/d", {false}, 1)), Code::invalid_argument},
+      {"rename to nowhere", code_of(rename_entry(space, "/d/f", "/x/f", {false}, 1)), Code::not_found},
   };
   for (const Row& row : rows) EXPECT_EQ(name_of(row.got), name_of(row.expected)) << row.name;
-  EXPECT_EQ(space.create("/x/y/f", file(), 1).error().message, "/x does not exist");
+  EXPECT_EQ(create_inode(space, "/x/y/f", file(), 1).error().message, "/x does not exist");
   EXPECT_EQ(space.find("/d/f/g").error().message, "/d/f is a file: there is nothing below it");
 }
 
 TEST(Namespace, RenameMovesATreeByOneEntry) {
   Namespace space;
-  ASSERT_TRUE(space.make_directory("/a/b/c", true, 1));
-  InodeId leaf = space.create("/a/b/c/f", file(), 1).value();
-  ASSERT_TRUE(space.make_directory("/z", false, 1));
-  ASSERT_TRUE(space.rename("/a/b", "/z/q", {false}, 7));
+  ASSERT_TRUE(make_directory(space, "/a/b/c", true, 1));
+  InodeId leaf = create_inode(space, "/a/b/c/f", file(), 1).value();
+  ASSERT_TRUE(make_directory(space, "/z", false, 1));
+  ASSERT_TRUE(rename_entry(space, "/a/b", "/z/q", {false}, 7));
   EXPECT_EQ(space.find("/z/q/c/f").value(), leaf);
   EXPECT_EQ(code_of(space.find("/a/b")), Code::not_found);
   EXPECT_EQ(space.inode(space.find("/z").value())->mtime, 7);
@@ -86,9 +90,9 @@ TEST(Namespace, RenameMovesATreeByOneEntry) {
 
 TEST(Namespace, RenameReplacesAFileAndReturnsTheOldOne) {
   Namespace space;
-  InodeId source = space.create("/new", file(), 1).value();
-  InodeId target = space.create("/old", file(), 1).value();
-  Namespace::Renamed renamed = space.rename("/new", "/old", {true}, 2).value();
+  InodeId source = create_inode(space, "/new", file(), 1).value();
+  InodeId target = create_inode(space, "/old", file(), 1).value();
+  NamedInode renamed = rename_entry(space, "/new", "/old", {true}, 2).value();
   EXPECT_EQ(renamed.inode, source);
   EXPECT_THAT(renamed.dropped, ElementsAre(target));
   EXPECT_EQ(space.find("/old").value(), source);
@@ -98,19 +102,19 @@ TEST(Namespace, RenameReplacesAFileAndReturnsTheOldOne) {
 
 TEST(Namespace, RenameOntoItselfChangesNothing) {
   Namespace space;
-  ASSERT_TRUE(space.create("/f", file(), 1));
-  std::string before = space.dump();
-  EXPECT_TRUE(space.rename("/f", "/f", {true}, 9));
-  EXPECT_EQ(space.dump(), before);
+  ASSERT_TRUE(create_inode(space, "/f", file(), 1));
+  std::string before = dump_names(space);
+  EXPECT_TRUE(rename_entry(space, "/f", "/f", {true}, 9));
+  EXPECT_EQ(dump_names(space), before);
 }
 
 TEST(Namespace, RemovesATreeAndReturnsItsFiles) {
   Namespace space;
-  ASSERT_TRUE(space.make_directory("/a/b/c", true, 1));
-  ASSERT_TRUE(space.create("/a/f", file(), 1));
-  ASSERT_TRUE(space.create("/a/b/c/g", file(), 1));
-  ASSERT_TRUE(space.create("/h", file(), 1));
-  Namespace::Removed removed = space.remove("/a", true, {}, 2).value();
+  ASSERT_TRUE(make_directory(space, "/a/b/c", true, 1));
+  ASSERT_TRUE(create_inode(space, "/a/f", file(), 1));
+  ASSERT_TRUE(create_inode(space, "/a/b/c/g", file(), 1));
+  ASSERT_TRUE(create_inode(space, "/h", file(), 1));
+  RemovedTree removed = remove_entry(space, "/a", true, {}, 2).value();
   EXPECT_EQ(removed.files.size(), 2u);
   EXPECT_EQ(removed.what.directories, 3u);
   EXPECT_THAT(names(space, "/"), ElementsAre("h"));
@@ -120,8 +124,8 @@ TEST(Namespace, RemovesATreeAndReturnsItsFiles) {
 
 TEST(Namespace, ListsOneDirectoryByNameInPages) {
   Namespace space;
-  for (const char* path : {"/b", "/a", "/a.b", "/ab"}) ASSERT_TRUE(space.make_directory(path, false, 1));
-  for (const char* path : {"/a/2", "/a/10", "/a/\xff", "/ab/x"}) ASSERT_TRUE(space.create(path, file(), 1));
+  for (const char* path : {"/b", "/a", "/a.b", "/ab"}) ASSERT_TRUE(make_directory(space, path, false, 1));
+  for (const char* path : {"/a/2", "/a/10", "/a/\xff", "/ab/x"}) ASSERT_TRUE(create_inode(space, path, file(), 1));
   EXPECT_THAT(names(space, "/"), ElementsAre("a", "a.b", "ab", "b"));
   EXPECT_THAT(names(space, "/a"), ElementsAre("10", "2", "\xff"));
   EXPECT_THAT(names(space, "/a", "10", 1), ElementsAre("2"));
@@ -132,8 +136,8 @@ TEST(Namespace, ListsOneDirectoryByNameInPages) {
 // After a clock that was ahead, the times that people read are right again.
 TEST(Namespace, M24TimesFollowTheClock) {
   Namespace space;
-  ASSERT_TRUE(space.make_directory("/d", false, 10));
-  ASSERT_TRUE(space.create("/d/f", file(), 5));
+  ASSERT_TRUE(make_directory(space, "/d", false, 10));
+  ASSERT_TRUE(create_inode(space, "/d/f", file(), 5));
   EXPECT_EQ(space.inode(space.find("/d").value())->mtime, 5);
 }
 
@@ -204,19 +208,20 @@ TEST(Namespace, N03AgreesWithAModelUnderRandomChanges) {
       bool flag = random.chance(0.5);
       switch (random.below(random.chance(0.02) ? 4 : 3)) {
         case 0:
-          ASSERT_EQ(space.create(one, Inode{.type = flag ? FileType::directory : FileType::file}, step).has_value(),
-                    model.create(one, flag))
+          ASSERT_EQ(
+              create_inode(space, one, Inode{.type = flag ? FileType::directory : FileType::file}, step).has_value(),
+              model.create(one, flag))
               << one;
           break;
         case 1:
-          ASSERT_EQ(space.rename(one, other, {flag}, step).has_value(), model.rename(one, other, flag))
+          ASSERT_EQ(rename_entry(space, one, other, {flag}, step).has_value(), model.rename(one, other, flag))
               << one << " " << other;
           break;
         case 2:
-          ASSERT_EQ(space.remove(one, false, {}, step).has_value(), model.remove(one, false)) << one;
+          ASSERT_EQ(remove_entry(space, one, false, {}, step).has_value(), model.remove(one, false)) << one;
           break;
         default:
-          ASSERT_EQ(space.remove(one, true, {}, step).has_value(), model.remove(one, true)) << one;
+          ASSERT_EQ(remove_entry(space, one, true, {}, step).has_value(), model.remove(one, true)) << one;
       }
       if (step % 100 != 0) continue;
       std::map<std::string, bool> found;
@@ -234,7 +239,7 @@ TEST(Namespace, N08HoldsALargeDirectoryInOrder) {
   for (int i = 0; i < 20000; ++i) {
     std::string name = hex(random.next());
     expected.insert(name);
-    ASSERT_TRUE(space.create("/" + name, file(), i));
+    ASSERT_TRUE(create_inode(space, "/" + name, file(), i));
   }
   std::vector<std::string> all = names(space, "/", {}, SIZE_MAX);
   EXPECT_EQ(all, std::vector<std::string>(expected.begin(), expected.end()));
@@ -245,7 +250,7 @@ TEST(Namespace, N08HoldsALargeDirectoryInOrder) {
     paged.insert(paged.end(), page.begin(), page.end());
   }
   EXPECT_EQ(paged, all);
-  for (const std::string& name : all) ASSERT_TRUE(space.remove("/" + name, false, {}, 1));
+  for (const std::string& name : all) ASSERT_TRUE(remove_entry(space, "/" + name, false, {}, 1));
   EXPECT_EQ(space.files(), 0u);
   EXPECT_TRUE(names(space, "/").empty());
 }
@@ -257,7 +262,7 @@ TEST(Namespace, N08PagesHaveEveryLastingNameOnceDespiteChanges) {
   auto fresh = [&] { return hex(random.next()); };
   for (int i = 0; i < 3000; ++i) {
     std::string name = fresh();
-    ASSERT_TRUE(space.create("/" + name, file(), 1));
+    ASSERT_TRUE(create_inode(space, "/" + name, file(), 1));
     (i % 3 == 0 ? passing : lasting).insert(std::move(name));
   }
   std::vector<std::string> seen;
@@ -266,9 +271,9 @@ TEST(Namespace, N08PagesHaveEveryLastingNameOnceDespiteChanges) {
     if (page.empty()) break;
     seen.insert(seen.end(), page.begin(), page.end());
     for (int i = 0; i < 20; ++i) {
-      ASSERT_TRUE(space.create("/" + fresh(), file(), 1));
+      ASSERT_TRUE(create_inode(space, "/" + fresh(), file(), 1));
       if (passing.empty()) continue;
-      ASSERT_TRUE(space.remove("/" + *passing.begin(), false, {}, 1));
+      ASSERT_TRUE(remove_entry(space, "/" + *passing.begin(), false, {}, 1));
       passing.erase(passing.begin());
     }
   }
@@ -282,9 +287,9 @@ TEST(Namespace, N10NamesAreBytes) {
   Namespace space;
   for (const char* name :
        {"/..\\..\\x", "/new\nline", "/\x1b[31m", "/\xff\xfe", "/\xc0\xaf", "/e\xcc\x81", "/\xc3\xa9", "/ "}) {
-    ASSERT_TRUE(space.create(name, file(), 1)) << name;
+    ASSERT_TRUE(create_inode(space, name, file(), 1)) << name;
     EXPECT_TRUE(space.find(name));
-    EXPECT_EQ(space.create(name, file(), 1).error().code, Code::already_exists);
+    EXPECT_EQ(create_inode(space, name, file(), 1).error().code, Code::already_exists);
   }
   EXPECT_EQ(space.files(), 8u);
 }

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "master/namespace/removal.h"
+#include "master/namespace/rules.h"
 #include "master/state/state.h"
 
 namespace gfs::master {
@@ -142,26 +144,26 @@ TEST_F(TrashTest, RemovalForGoodCannotBeUndone) {
   EXPECT_TRUE(trash().empty());
   // A tree that is too large for one step is unreachable at once, and is deleted later.
   ASSERT_TRUE(do_op(MakeDirectoryOp{"/big", false}).ok());
-  for (std::uint64_t i = 0; i < Namespace::kRemovedAtOnce; ++i) file("/big/" + std::to_string(i));
+  for (std::uint64_t i = 0; i < kRemovedAtOnce; ++i) file("/big/" + std::to_string(i));
   const Decision big = remove("/big", 0);
-  EXPECT_EQ(big.files, Namespace::kRemovedAtOnce);
+  EXPECT_EQ(big.files, kRemovedAtOnce);
   EXPECT_EQ(big.info.inode, InodeId{});
   EXPECT_FALSE(exists("/big"));
   ASSERT_THAT(trash(), ElementsAre("/big"));
   const InodeId item = state.names().trash().first()->inode;
   EXPECT_EQ(do_op(RestoreOp{item, "/big"}).code, Code::not_found);
-  EXPECT_EQ(do_op(PurgeOp{5000}).files, Namespace::kRemovedAtOnce);
+  EXPECT_EQ(do_op(PurgeOp{5000}).files, kRemovedAtOnce);
   EXPECT_TRUE(trash().empty());
 }
 
 TEST_F(TrashTest, AFileOfManyChunksIsDeletedLaterEvenIfReplaced) {
   const InodeId one = file("/one"), two = file("/two");
-  for (std::uint32_t i = 0; i <= Namespace::kRemovedAtOnce; ++i) {
+  for (std::uint32_t i = 0; i <= kRemovedAtOnce; ++i) {
     chunk(one, i);
     chunk(two, i);
   }
   remove("/one", 0);
-  EXPECT_EQ(state.chunks().size(), 2 * Namespace::kRemovedAtOnce + 2) << "not in this op";
+  EXPECT_EQ(state.chunks().size(), 2 * kRemovedAtOnce + 2) << "not in this op";
   file("/three");
   ASSERT_TRUE(do_op(RenameOp{"/three", "/two", true}).ok());
   EXPECT_THAT(trash(), testing::UnorderedElementsAre("/one", "/two"));
@@ -268,7 +270,7 @@ TEST_F(TrashTest, RulesComeFromTheNearestDirectory) {
   bus::Policy change{.replicas = bus::Policy::kInherit, .minimum_for_writing = 1};
   change.ack = change.trash_ms = change.quota_files = change.quota_bytes = bus::Policy::kKeep;
   rule("/a/b", change);
-  const bus::Policy now = state.names().effective(state.names().find("/a/b/c").value());
+  const bus::Policy now = effective_policy(state.names(), state.names().find("/a/b/c").value());
   EXPECT_EQ(now.replicas, 2);
   EXPECT_EQ(now.minimum_for_writing, 1);
   EXPECT_EQ(now.ack, static_cast<std::int64_t>(bus::AckMode::primary));
@@ -278,7 +280,8 @@ TEST_F(TrashTest, RulesComeFromTheNearestDirectory) {
   // A directory's rules are removed with it.
   remove("/a", 0);
   ASSERT_TRUE(do_op(MakeDirectoryOp{"/a/b", true}).ok());
-  EXPECT_EQ(state.names().effective(state.names().find("/a/b").value()).minimum_for_writing, bus::Policy::kInherit);
+  EXPECT_EQ(effective_policy(state.names(), state.names().find("/a/b").value()).minimum_for_writing,
+            bus::Policy::kInherit);
 }
 
 TEST_F(TrashTest, N11AQuotaOfNamesCoversEveryNewName) {

@@ -1,5 +1,5 @@
 // The file of a backup gives back what was put in, in pieces of any size, and nothing that is damaged, cut off or newer.
-#include "master/recovery/backup_file.h"
+#include "master/backup/backup_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

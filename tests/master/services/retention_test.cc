@@ -5,6 +5,7 @@
 #include "master/checkpoint/frozen_state.h"
 #include "master/services/retention_planner.h"
 #include "master/state/state.h"
+#include "master/state/tree_chunks.h"
 
 namespace gfs::master {
 namespace {
@@ -37,7 +38,7 @@ class RetentionTest : public testing::Test {
   // What the loop does in its rounds.
   void look(InodeId file) {
     for (int round = 0; round < 3; ++round) {
-      if (std::optional<LetGoOp> op = plan_retention(state, file, time)) EXPECT_TRUE(run(*op).ok());
+      if (std::optional<TrimHeadOp> op = plan_retention(state, file, time)) EXPECT_TRUE(run(*op).ok());
     }
   }
   std::uint64_t first(InodeId file) { return state.names().retention().begin(file) / kChunkSize; }
@@ -97,16 +98,16 @@ TEST_F(RetentionTest, TheNearestRuleHolds) {
 
 TEST_F(RetentionTest, ChunksThatMayStillGrowStay) {
   const InodeId file = log("/f", 3);
-  EXPECT_EQ(run(LetGoOp{file, 2}).code, Code::conflict) << "no sealed chunk would follow";
-  EXPECT_EQ(run(LetGoOp{file, 9}).code, Code::conflict);
-  EXPECT_TRUE(run(LetGoOp{file, 1}).ok());
+  EXPECT_EQ(run(TrimHeadOp{file, 2}).code, Code::conflict) << "no sealed chunk would follow";
+  EXPECT_EQ(run(TrimHeadOp{file, 9}).code, Code::conflict);
+  EXPECT_TRUE(run(TrimHeadOp{file, 1}).ok());
   const InodeId plain = run(CreateFileOp{"/p", 3}).info.inode;
-  EXPECT_EQ(run(LetGoOp{plain, 1}).code, Code::conflict);
+  EXPECT_EQ(run(TrimHeadOp{plain, 1}).code, Code::conflict);
 }
 
 TEST_F(RetentionTest, WhatWentComesBackOnlyInAnEmptyFile) {
   const InodeId file = log("/f", 5);
-  run(LetGoOp{file, 2});
+  run(TrimHeadOp{file, 2});
   ServerId server;
   const Decision refused = run(AllocateChunkOp{file, 1, {state.last_handle().value + 1}, {server}, server});
   EXPECT_EQ(refused.code, Code::not_kept);
@@ -124,12 +125,12 @@ TEST_F(RetentionTest, WhatWentComesBackOnlyInAnEmptyFile) {
 TEST_F(RetentionTest, SnapshotsAndCheckpointsKnowWhereFilesBegin) {
   const InodeId file = log("/f", 5);
   run(SetRetentionOp{"/f", kHour, 77});
-  run(LetGoOp{file, 2, 4});
-  const std::uint64_t frozen = state.tree_chunks(file).value().digest;
+  run(TrimHeadOp{file, 2, 4});
+  const std::uint64_t frozen = tree_chunks(state, file).value().digest;
   ASSERT_TRUE(run(SnapshotOp{"/f", "/g", false, frozen}).ok());
   const InodeId copy = state.names().find("/g").value();
   EXPECT_EQ(first(copy), 2u);
-  EXPECT_TRUE(run(LetGoOp{file, 3}).ok());
+  EXPECT_TRUE(run(TrimHeadOp{file, 3}).ok());
   EXPECT_NE(state.chunks().at(copy, 2), ChunkHandle{});
 
   FrozenState pieces(state);

@@ -72,7 +72,7 @@ TEST_F(StateEpochsTest, IsPartOfACheckpoint) {
     EXPECT_EQ(loaded->dump(), state.dump());
     Op op{{}, CreateFileOp{"/next", 3}};
     (void)encode_op(op);
-    EXPECT_EQ(loaded->apply(op).info.inode, state.names().last_inode().next());
+    EXPECT_EQ(loaded->apply(op).info.inode, state.names().inodes().last().next());
   }
 }
 

@@ -5,8 +5,12 @@
 #include <map>
 
 #include "master/checkpoint/frozen_state.h"
+#include "master/namespace/consistency.h"
+#include "master/namespace/rules.h"
+#include "master/namespace/tree_copy.h"
 #include "master/services/answers/snapshot_answers.h"
 #include "master/state/state.h"
+#include "master/state/tree_chunks.h"
 #include "tests/master/random_ops.h"
 
 namespace gfs::master {
@@ -25,7 +29,7 @@ ServerId server(std::uint8_t number) {
 // The number of files that have each chunk, counted by a walk over all files.
 std::map<ChunkHandle, std::uint32_t> count_references(const MasterState& state) {
   std::map<ChunkHandle, std::uint32_t> references;
-  for (std::uint64_t id = 1; id <= state.names().last_inode().value; ++id) {
+  for (std::uint64_t id = 1; id <= state.names().inodes().last().value; ++id) {
     const Inode* inode = state.names().inode({id});
     if (inode == nullptr || inode->type != FileType::file) continue;
     for (ChunkHandle handle : state.chunks().range({id}, 0, kChunksMax)) ++references[handle];
@@ -78,7 +82,7 @@ class SnapshotsTest : public testing::Test {
   }
   std::uint64_t digest(std::string_view source) {
     const Result<InodeId> head = state.names().find(source);
-    return head ? state.tree_chunks(*head).value().digest : 0;
+    return head ? tree_chunks(state, *head).value().digest : 0;
   }
   ChunkHandle at(std::string_view path, std::uint32_t index = 0) { return state.chunks().at(find(path), index); }
   Version since(ChunkHandle handle) { return state.chunks().find(handle)->frozen; }
@@ -122,7 +126,8 @@ TEST_F(SnapshotsTest, ACopyHasTheSameChunksAndNames) {
   EXPECT_EQ(copied.ack, bus::AckMode::primary);
   EXPECT_EQ(copied.mtime, source.mtime);
   EXPECT_EQ(copied.chunks, 2u);
-  EXPECT_EQ(state.names().effective(find("/c")).replicas, bus::Policy::kInherit) << "rules belong to the directory";
+  EXPECT_EQ(effective_policy(state.names(), find("/c")).replicas, bus::Policy::kInherit)
+      << "rules belong to the directory";
   EXPECT_EQ(state.names().usage(find("/c")), state.names().usage(find("/a")));
   audit(state);
 }
@@ -197,7 +202,7 @@ TEST_F(SnapshotsTest, ASnapshotIsReadOnlyForEveryOp) {
   ASSERT_TRUE(copy("/a", "s").ok());
   const std::string in = "/.snapshots/s";
   const InodeId copied = find(in + "/f");
-  const std::string before = state.names().dump();
+  const std::string before = dump_names(state.names());
   for (const OpBody& body : std::vector<OpBody>{
            CreateFileOp{in + "/new", 3}, MakeDirectoryOp{in + "/new", false}, MakeDirectoryOp{in + "/b/c/d", true},
            RenameOp{in + "/f", "/stolen", false}, RenameOp{"/o", in + "/o", false}, RenameOp{"/o", in + "/f", true},
@@ -289,7 +294,7 @@ TEST_F(SnapshotsTest, ASnapshotOfTheRootHasNoSnapshots) {
 
 TEST_F(SnapshotsTest, ATooLargeTreeIsRefused) {
   run(MakeDirectoryOp{"/a", false});
-  for (std::uint64_t i = 0; i < Namespace::kCopiedAtOnce; ++i) run(CreateFileOp{"/a/" + std::to_string(i), 1});
+  for (std::uint64_t i = 0; i < kCopiedAtOnce; ++i) run(CreateFileOp{"/a/" + std::to_string(i), 1});
   EXPECT_EQ(copy("/a", "s").code, Code::too_large) << "with the directory it is one too many";
   run(RemoveOp{"/a/0", false, 0});
   EXPECT_TRUE(copy("/a", "s").ok());

@@ -8,7 +8,7 @@
 #include "bus/listen_address.h"
 #include "chunkserver/chunkserver.h"
 #include "gossip/gossip_service.h"
-#include "master/recovery/backup_file.h"
+#include "master/backup/backup_file.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/keys/invitations.h"

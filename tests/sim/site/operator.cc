@@ -6,7 +6,7 @@
 
 #include "bus/messages/backup.h"
 #include "client_cli/client/filesystem_parts.h"
-#include "master/recovery/backup_file.h"
+#include "master/backup/backup_file.h"
 #include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim {

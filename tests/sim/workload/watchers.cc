@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "master/events/event_builder.h"
+#include "master/state/event_builder.h"
 #include "master/state/state.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/master_log.h"

@@ -18,7 +18,7 @@
 #include "client_cli/cli/commands/records/shell_job.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/transfer/local/local_files.h"
-#include "master/recovery/restore.h"
+#include "master/backup/restore.h"
 
 namespace gfs::cli {
 

@@ -1,0 +1,123 @@
+#include "master/backup/backup_service.h"
+
+#include <utility>
+
+#include "base/encoding/crc32c.h"
+#include "base/log.h"
+#include "bus/security/key_file.h"
+#include "bus/security/roles.h"
+#include "master/backup/for_admins.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr std::size_t kPiece = 512 << 10;
+constexpr Duration kPatience = 1s;  // an answer comes by then, ready or not
+constexpr Duration kLook = 20ms;
+
+}  // namespace
+
+void BackupService::serve(bus::Endpoint& endpoint) {
+  endpoint_ = &endpoint;
+  endpoint.serve<&BackupService::begin>(*this);
+  endpoint.serve<&BackupService::read>(*this);
+}
+
+Result<BackupService::Kept*> BackupService::find(std::uint64_t number) {
+  const auto found = kept_.find(number);
+  if (found == kept_.end())
+    return fail(Code::not_found, "backup {:x} is not kept here: its reader was silent, or another master leads now",
+                number);
+  if (found->second.failed) return fail(Error(*found->second.failed));
+  found->second.used = now();
+  return &found->second;
+}
+
+Task<bus::BeginBackup::Reply> BackupService::begin(bus::BeginBackup ask, bus::Caller caller) {
+  co_await check_admin(state_.keys(), caller);
+  std::uint64_t number = ask.backup;
+  if (number == 0) {
+    if (kept_.size() >= kMost) co_await fail(Code::overloaded, "{} backups are being read already", kept_.size());
+    do number = endpoint_->random().next();
+    while (number == 0 || kept_.contains(number));
+    kept_[number].used = now();
+    group_.spawn(make(number));
+    group_.spawn(watch(number));
+  }
+  for (const Instant end = now() + kPatience;;) {
+    const Kept* kept = co_await find(number);
+    if (kept->file || now() >= end) {
+      bus::BeginBackup::Reply reply = kept->about;
+      reply.backup = number;
+      reply.ready = kept->file != nullptr;
+      co_return reply;
+    }
+    co_await endpoint_->executor().sleep(kLook);
+  }
+}
+
+Task<> BackupService::make(std::uint64_t number) {
+  Result<> made = co_await write(number).outcome();
+  const auto kept = kept_.find(number);
+  if (!made && kept != kept_.end()) kept->second.failed = std::move(made).error();
+}
+
+Task<> BackupService::write(std::uint64_t number) {
+  const Checkpointer::Written written = co_await checkpointer_.now();
+  if (written.index == 0) co_await fail(Code::unavailable, "nothing has ever been changed in this cluster");
+  std::shared_ptr<File> file = co_await checkpoints_.file(written.index);
+  bus::BeginBackup::Reply about;
+  about.cluster = endpoint_->cluster();
+  about.epoch = state_.epoch();
+  about.index = written.index;
+  about.size = co_await file->size();
+  about.time_ms = endpoint_->executor().wall_now();
+  about.program = "gfs-master " GFS_VERSION;
+  about.key = own_key();
+  if (endorsements_ && !about.key.empty()) about.endorsements = endorsements_();
+  const auto kept = kept_.find(number);
+  if (kept == kept_.end()) co_return;
+  kept->second.about = std::move(about);
+  kept->second.file = std::move(file);
+  log::info("backup_begins", {{"index", written.index}, {"bytes", kept->second.about.size}});
+}
+
+Task<> BackupService::watch(std::uint64_t number) {
+  while (true) {
+    const auto kept = kept_.find(number);
+    if (kept == kept_.end()) co_return;
+    const Duration left = kept->second.used + kSilenceMax - now();
+    if (left <= Duration::zero()) {
+      kept_.erase(kept);
+      co_return;
+    }
+    co_await endpoint_->executor().sleep(left);
+  }
+}
+
+std::string BackupService::own_key() const {
+  if (keys_ == nullptr || !keys_->used() || state_.keys().empty()) return {};
+  bus::KeyFile file;
+  file.cluster = endpoint_->cluster();
+  file.role = file.name = bus::name_of(bus::kMaster);
+  file.pair = keys_->own();
+  file.beside = state_.keys().open();
+  for (bus::MasterKey& one : directory_.masters()) {
+    if (one.key == file.pair.key) file.masters.push_back({std::move(one.address), one.key});
+  }
+  return file.text();
+}
+
+Task<bus::ReadBackup::Reply> BackupService::read(bus::ReadBackup ask, bus::Caller caller) {
+  co_await check_admin(state_.keys(), caller);
+  const Kept* kept = co_await find(ask.backup);
+  const std::shared_ptr<File> file = kept->file;
+  if (!file) co_await fail(Code::unavailable, "backup {:x} is still being written", ask.backup);
+  bus::ReadBackup::Reply reply;
+  reply.payload = co_await file->read(ask.offset, kPiece);
+  reply.crc = crc32c(reply.payload.view());
+  co_return reply;
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,70 @@
+// BackupService: gives operators a backup of this master's state, in pieces, while everything goes on.
+//
+// A backup is a fresh checkpoint. Its file stays open for the reader, so that later checkpoints may replace it.
+//
+// A call costs a bounded amount of memory and disk time, and few backups are read at the same time: others get
+// overloaded.
+//
+// Owned by Leadership; lives on its loop. Changes no state.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/disk/disk.h"
+#include "base/runtime/task_group.h"
+#include "bus/endpoint.h"
+#include "bus/messages/backup.h"
+#include "master/checkpoint/checkpointer.h"
+#include "master/keys/key_directory.h"
+
+namespace gfs::master {
+
+class BackupService {
+ public:
+  static constexpr std::size_t kMost = 4;
+  static constexpr Duration kSilenceMax = 60s;
+
+  // `keys`: of this process; null: it never has any.
+  BackupService(const MasterState& state, Checkpointer& checkpointer, CheckpointStore& checkpoints,
+                const bus::Keyring* keys, const KeyDirectory& directory)
+      : state_(state), checkpointer_(checkpointer), checkpoints_(checkpoints), keys_(keys), directory_(directory) {}
+
+  void add_endorsements(std::function<std::vector<std::string>()> texts) { endorsements_ = std::move(texts); }
+  void serve(bus::Endpoint& endpoint);
+
+  Task<bus::BeginBackup::Reply> begin(bus::BeginBackup ask, bus::Caller caller);
+  Task<bus::ReadBackup::Reply> read(bus::ReadBackup ask, bus::Caller caller);
+
+ private:
+  struct Kept {
+    Instant used{};
+    std::optional<Error> failed;
+    std::shared_ptr<File> file;  // null: not written yet
+    bus::BeginBackup::Reply about;
+  };
+
+  Instant now() const { return endpoint_->executor().now(); }
+  Task<> make(std::uint64_t number);
+  Task<> write(std::uint64_t number);
+  // Lets go of it once its reader is silent.
+  Task<> watch(std::uint64_t number);
+  // not_found; the error with which it was made.
+  Result<Kept*> find(std::uint64_t number);
+  std::string own_key() const;
+
+  const MasterState& state_;
+  Checkpointer& checkpointer_;
+  CheckpointStore& checkpoints_;
+  const bus::Keyring* const keys_;
+  std::function<std::vector<std::string>()> endorsements_;
+  const KeyDirectory& directory_;
+  bus::Endpoint* endpoint_ = nullptr;
+  std::map<std::uint64_t, Kept> kept_;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::master

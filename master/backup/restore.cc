@@ -1,0 +1,158 @@
+#include "master/backup/restore.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
+namespace gfs::master {
+
+namespace {
+
+const std::string kMarker = "restoring";
+constexpr std::size_t kPiece = 512 << 10;
+
+// A plain file of this machine.
+class LocalFile {
+ public:
+  explicit LocalFile(int descriptor) : descriptor_(descriptor) {}
+  LocalFile(const LocalFile&) = delete;
+  LocalFile& operator=(const LocalFile&) = delete;
+  ~LocalFile() { ::close(descriptor_); }
+
+  Result<Bytes> read(std::uint64_t offset, std::uint64_t size) const {
+    std::string piece(std::min<std::uint64_t>(size, kPiece), '\0');
+    std::size_t have = 0;
+    while (have < piece.size()) {
+      const ssize_t got =
+          ::pread(descriptor_, piece.data() + have, piece.size() - have, static_cast<off_t>(offset + have));
+      if (got < 0 && errno == EINTR) continue;
+      if (got < 0) return fail(Code::io_error, "cannot be read: {}", std::strerror(errno));
+      if (got == 0) break;
+      have += static_cast<std::size_t>(got);
+    }
+    piece.resize(have);
+    return Bytes::of(std::move(piece));
+  }
+
+ private:
+  const int descriptor_;
+};
+
+Result<std::shared_ptr<LocalFile>> open_file(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor < 0) {
+    const Code code = errno == ENOENT ? Code::not_found : errno == EACCES ? Code::not_allowed : Code::io_error;
+    return fail(code, "{}", std::strerror(errno));
+  }
+  auto file = std::make_shared<LocalFile>(descriptor);
+  struct stat status{};
+  if (::fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode))
+    return fail(Code::invalid_argument, "it is not a plain file");
+  return file;
+}
+
+Result<std::shared_ptr<const Backup>> read_backup(const std::string& path) {
+  Result<std::shared_ptr<LocalFile>> file = open_file(path);
+  if (!file) return fail(std::move(file));
+  CheckpointDecoder checkpoint([](PieceKind, std::string_view) { return Result<>(); });
+  BackupDecoder decoder([&](std::string_view bytes) { return checkpoint.feed(bytes); });
+  for (std::uint64_t at = 0;;) {
+    const Result<Bytes> piece = (*file)->read(at, kPiece);
+    if (!piece) return fail(Error(piece.error()));
+    if (piece->empty()) break;
+    if (Result<> sound = decoder.feed(piece->view()); !sound) return fail(std::move(sound));
+    at += piece->size();
+  }
+  if (Result<> whole = decoder.finish(); !whole) return fail(std::move(whole));
+  if (Result<> whole = checkpoint.finish(); !whole) return fail(std::move(whole));
+  const BackupAbout& about = decoder.about();
+  const CheckpointHeader& header = checkpoint.header();
+  if (header.cluster != about.cluster || header.epoch != about.epoch || header.index != about.index)
+    return fail(Code::corrupt, "its head is not that of its content");
+  auto read = [file = *file, begin = decoder.begins_at(), size = about.size](std::uint64_t offset) {
+    return file->read(begin + offset, size - std::min(size, offset));
+  };
+  return std::make_shared<const Backup>(about, std::move(read));
+}
+
+Task<> remove_folder(Disk& disk, std::string folder) {
+  const bool there = co_await disk.exists(folder);
+  if (!there) co_return;
+  std::vector<Disk::Entry> entries = co_await disk.list_names(folder);
+  for (const Disk::Entry& entry : entries) co_await disk.remove(folder + "/" + entry.name);
+  co_await disk.remove(folder);
+}
+
+Task<bool> is_unfinished(Disk& disk) {
+  const bool begun = co_await disk.exists(kMarker), ended = co_await disk.exists("identity");
+  co_return begun && !ended;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const Backup>> open_backup(const std::string& path) {
+  Result<std::shared_ptr<const Backup>> backup = read_backup(path);
+  if (!backup) backup.error().message = fmt::format("the backup {}: {}", path, backup.error().message);
+  return backup;
+}
+
+Result<MasterState> load_backup(const Backup& backup, std::uint64_t chunk_size) {
+  StateLoader loader(chunk_size);
+  CheckpointDecoder decoder([&](PieceKind kind, std::string_view piece) { return loader.add(kind, piece); });
+  Result<> good;
+  for (std::uint64_t at = 0; good && at < backup.about.size;) {
+    const Result<Bytes> piece = backup.read(at);
+    if (!piece) return fail(Error(piece.error()));
+    if (piece->empty()) break;
+    at += piece->size();
+    good = decoder.feed(piece->view());
+  }
+  if (good) good = decoder.finish();
+  Result<MasterState> state = good ? loader.finish() : Result<MasterState>(fail(std::move(good)));
+  if (!state) return fail(state.error().code, "the backup cannot be used: {}", state.error().message);
+  return state;
+}
+
+Task<> check_restorable(Disk& disk) {
+  const bool unfinished = co_await is_unfinished(disk);
+  if (!unfinished) co_await check_empty(disk);
+}
+
+Task<std::unique_ptr<DiskLock>> lock_restorable(Disk& disk) {
+  co_await check_restorable(disk);  // before the lock leaves its file in a directory that is not ours
+  std::unique_ptr<DiskLock> lock = co_await disk.lock("LOCK");
+  co_await check_restorable(disk);  // another process may have used it meanwhile
+  co_return lock;
+}
+
+Task<> clear_unfinished(Disk& disk) {
+  const bool unfinished = co_await is_unfinished(disk);
+  if (!unfinished) co_return;
+  co_await remove_folder(disk, "checkpoint");
+  co_await remove_folder(disk, "log");
+  co_await disk.sync_directory("");  // or a power cut could leave them without the marker
+  co_await disk.remove(kMarker);
+}
+
+Task<Identity> restore(Disk& disk, CheckpointStore& checkpoints, LogStore& log, const Backup& backup,
+                       std::uint64_t epoch) {
+  std::shared_ptr<File> marker = co_await disk.open(kMarker, Disk::Mode::write);
+  marker.reset();
+  co_await disk.sync_directory("");
+  const BackupAbout& about = backup.about;
+  CheckpointStore::Fetch fetch = [&backup](std::uint64_t offset) -> Task<Bytes> {
+    return [](Result<Bytes> piece) -> Task<Bytes> { co_return co_await std::move(piece); }(backup.read(offset));
+  };
+  co_await checkpoints.take(about.index, std::move(fetch));
+  co_await checkpoints.keep_taken(about.index);
+  co_await log.begin_after(about.cluster, about.epoch, about.index);
+  const Identity identity{about.cluster, epoch, false};
+  co_await save_identity(disk, identity);
+  co_await disk.remove(kMarker);
+  co_return identity;
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,97 @@
+#include "master/consensus/joining.h"
+
+#include "base/log.h"
+#include "bus/dial_errors.h"
+#include "bus/messages/client/master.h"
+#include "bus/messages/cluster/masters.h"
+#include "bus/retry.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr bus::Retry kPauses{bus::Retry::Kind::jittered, 100ms, 2s, 0};
+constexpr Duration kCallTime = 5s;
+constexpr std::size_t kRefusalsMax = 8;
+constexpr Duration kAskTime = 10s;
+
+// A later try may succeed.
+bool may_pass(Code code) {
+  return code == Code::unreachable || code == Code::lost_link || code == Code::deadline || code == Code::unavailable ||
+         code == Code::not_leader || code == Code::overloaded || code == Code::conflict || code == Code::shutting_down;
+}
+
+Task<Identity> try_to_join(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpoint& endpoint, bus::Address leader,
+                           const Newcomer& newcomer) {
+  bus::Hello hello{"gfs-master " GFS_VERSION};
+  bus::CallOptions options;
+  options.deadline = kCallTime;
+  endpoint.set_cluster({});
+  const bus::Hello::Reply said = co_await endpoint.call(bus::Peer::at(leader), std::move(hello), options);
+  if (said.cluster.nil()) co_await fail(Code::malformed, "the master at {} names no cluster", leader);
+  if (!newcomer.cluster.nil() && said.cluster != newcomer.cluster)
+    co_await fail(Code::unavailable, "the master at {} is of another cluster now", leader);
+  if (said.chunk_size != newcomer.chunk_size) {
+    co_await fail(Code::refused, "the cluster at {} has chunks of {} bytes, this master makes them of {}", leader,
+                  said.chunk_size, newcomer.chunk_size);
+  }
+  endpoint.set_cluster(said.cluster);
+  std::optional<GroupPlace> place = co_await votes.load(said.cluster, false);
+  if (!place) {
+    place = GroupPlace{{std::max<std::uint64_t>(endpoint.random().next(), 1)}, {}, 0};
+    co_await votes.save(said.cluster, *place);
+  }
+  bus::JoinMasters ask{place->self, newcomer.own(endpoint.bus().ends(leader).here), leader, newcomer.before, false};
+  const bus::JoinMasters::Reply taken = co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options);
+  Identity identity{taken.cluster, taken.epoch, true};
+  co_await log.format(identity.cluster, identity.epoch);
+  co_await save_identity(disk, identity);
+  log::info("joined", {{"cluster", identity.cluster}, {"leader", leader}, {"master", place->self}});
+  co_return identity;
+}
+
+// Whom to ask after `error`. `told`: the one that was asked named the leader.
+bus::Address next_to_ask(const Newcomer& newcomer, const Error& error, std::size_t attempt, bool& told) {
+  told = error.code == Code::not_leader && !error.why.empty();
+  return told ? error.why.front().server : newcomer.masters[(attempt + 1) % newcomer.masters.size()];
+}
+
+}  // namespace
+
+Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer) {
+  const Instant end = endpoint.executor().now() + kAskTime;
+  endpoint.set_cluster(newcomer.cluster);
+  bus::Address leader = newcomer.masters.front();
+  for (std::size_t attempt = 0;; ++attempt) {
+    bus::JoinMasters ask{{}, {}, {}, newcomer.before, true};
+    bus::CallOptions options;
+    options.deadline = kCallTime;
+    Result<bus::JoinMasters::Reply> said =
+        co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options).outcome();
+    if (said) co_return;
+    if (!may_pass(said.error().code) || endpoint.executor().now() >= end) co_await fail(std::move(said).error());
+    bool told = false;
+    leader = next_to_ask(newcomer, said.error(), attempt, told);
+    if (!told) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
+  }
+}
+
+Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpoint& endpoint, Newcomer newcomer) {
+  bus::Address leader = newcomer.masters.front();
+  for (std::size_t attempt = 0, refusals = 0;; ++attempt) {
+    Result<Identity> joined = co_await try_to_join(disk, votes, log, endpoint, leader, newcomer).outcome();
+    if (joined) co_return std::move(*joined);
+    Error& error = joined.error();
+    if (error.code == Code::unknown_kind)
+      co_await fail(Code::wrong_version, "the master at {} takes no other masters: {}", leader, error.message);
+    // A master that is behind does not know this key yet.
+    const bool too_early = bus::is_key_refused(error) && ++refusals <= kRefusalsMax;
+    if (!may_pass(error.code) && !too_early) co_await std::move(joined);
+    log::write_limited(log::Level::warn, "not_joined", {{"master", leader}, {"why", error.text()}});
+    bool told = false;
+    leader = next_to_ask(newcomer, error, attempt, told);
+    if (!told) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
+  }
+}
+
+}  // namespace gfs::master

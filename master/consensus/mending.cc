@@ -1,0 +1,102 @@
+#include "master/consensus/mending.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/encoding/crc32c.h"
+#include "base/encoding/little_endian.h"
+#include "bus/codec/codec_instances.h"
+#include "master/consensus/text_file.h"
+
+GFS_CODEC(gfs::master::Mending);
+
+namespace gfs::master {
+
+namespace {
+
+const std::string kPath = "mending";
+const std::string kAside = "damaged";
+const std::string kMasters = "masters";
+const std::string kLog = "log";
+constexpr std::size_t kSizeMax = 64 << 10;
+const std::set<std::string> kStay = {kPath, kPath + ".tmp", kAside, "LOCK", "lost+found", "key", "admin.key"};
+
+Task<> remove_tree(Disk& disk, std::string path) {
+  const bool there = co_await disk.exists(path);
+  if (!there) co_return;
+  std::vector<Disk::Entry> entries = co_await disk.list_names(path);
+  for (const Disk::Entry& entry : entries) {
+    if (entry.is_directory) {
+      co_await remove_tree(disk, path + "/" + entry.name);
+    } else {
+      co_await remove_if_there(disk, path + "/" + entry.name);
+    }
+  }
+  co_await disk.remove(path);
+}
+
+Task<> save(Disk& disk, const Mending& mending) {
+  const Bytes what = bus::encode(mending);
+  std::string text;
+  put(text, crc32c(what.view()));
+  text += what.view();
+  co_await replace_file(disk, kPath, std::move(text));
+}
+
+}  // namespace
+
+Task<std::vector<bus::Address>> load_masters(Disk& disk) {
+  std::vector<bus::Address> masters = co_await load_lines(disk, kMasters);
+  std::erase_if(masters, [](const bus::Address& one) { return !one.contains("://"); });
+  co_return masters;
+}
+
+Task<> save_masters(Disk& disk, std::vector<bus::Address> masters) {
+  return save_lines(disk, kMasters, std::move(masters));
+}
+
+Task<std::optional<Mending>> load_mending(Disk& disk) {
+  const bool there = co_await disk.exists(kPath);
+  if (!there) co_return std::nullopt;
+  std::shared_ptr<File> file = co_await disk.open(kPath, Disk::Mode::read);
+  const Bytes bytes = co_await file->read(0, kSizeMax);
+  ByteReader in(bytes.view());
+  const std::uint32_t crc = in.u32();
+  if (in.failed() || crc != crc32c(bytes.view().substr(4)))
+    co_await fail(Code::corrupt, "{} is damaged: empty the directory, and let this master join again", kPath);
+  Mending mending = co_await bus::decode<Mending>(bytes.slice(4));
+  co_return std::move(mending);
+}
+
+Task<> begin_mending(Disk& disk, Mending mending) {
+  const bool begun = co_await disk.exists(kPath);
+  if (!begun) {
+    co_await remove_tree(disk, kAside);
+    co_await disk.make_directories(kAside);
+    co_await save(disk, mending);
+  }
+  const bool has_log = co_await disk.exists(kLog);
+  Result<> moved;
+  if (has_log) moved = co_await disk.rename(kLog, kAside + "/" + kLog).outcome();
+  if (!moved) {  // another disk is mounted there
+    co_await end_mending(disk);
+    co_await std::move(moved);
+  }
+  std::vector<Disk::Entry> entries = co_await disk.list_names("");
+  for (const Disk::Entry& entry : entries) {
+    if (!kStay.contains(entry.name)) co_await disk.rename(entry.name, kAside + "/" + entry.name);
+  }
+  co_await disk.sync_directory(kAside);
+  co_await disk.sync_directory("");
+  mending.aside = true;
+  co_await save(disk, mending);
+}
+
+Task<> end_mending(Disk& disk) {
+  co_await disk.sync_directory("");  // the identity is there for good
+  co_await remove_if_there(disk, kPath);
+  co_await disk.sync_directory("");
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,341 @@
+// Raft: the log, and how it gets to the followers.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "master/consensus/raft/raft.h"
+
+namespace gfs::master::raft {
+
+namespace {
+
+constexpr std::size_t kFlightsMax = 4;  // messages with entries under way to a follower
+
+std::int64_t stamp_of(Instant now) { return now.time_since_epoch().count(); }
+
+const Members& members_at(const std::vector<MembersAt>& all, std::uint64_t index) {
+  const auto after = std::ranges::upper_bound(all, index, {}, &MembersAt::index);
+  return after == all.begin() ? after->members : (after - 1)->members;
+}
+
+}  // namespace
+
+void Raft::set_members(std::uint64_t index, Members members) {
+  if (index <= members_.back().index) return;
+  members_.push_back({index, std::move(members)});
+}
+
+void Raft::add(std::uint64_t term, std::uint64_t count, const std::vector<MembersAt>& members) {
+  const std::uint64_t before = log_.last();
+  log_.append(term, count);
+  for (const MembersAt& one : members) {
+    if (one.index > before && one.index <= log_.last()) set_members(one.index, one.members);
+  }
+}
+
+void Raft::cut(std::uint64_t index) {
+  CHECK(index >= commit_, "committed entries stay");
+  log_.cut(index);
+  while (members_.size() > 1 && members_.back().index > index) members_.pop_back();
+  if (given_ > index) cut_ = std::min(cut_.value_or(index), index);
+  given_ = std::min(given_, index);
+  durable_ = std::min(durable_, index);
+  if (flight_ && !MUTANT("raft_trusts_replaced_write")) flight_->last = std::min(flight_->last, index);
+}
+
+Result<std::uint64_t> Raft::propose(std::uint64_t count) {
+  if (!leads()) return fail(Code::unavailable, "this master does not lead");
+  if (heir_.value != 0) return fail(Code::unavailable, "this master hands the leadership over");
+  const std::uint64_t first = log_.last() + 1;
+  add(vote_.term, count, {});
+  return first;
+}
+
+Result<std::uint64_t> Raft::propose(Members members) {
+  const bool hasty = (members_since() > commit_ || !settled()) && !MUTANT("raft_hasty_members");
+  if (leads() && hasty) return fail(Code::conflict, "the change of members before is not committed yet");
+  if (voters_changed(this->members(), members) > 1 || members.voters.empty())
+    return fail(Code::conflict, "one voter can come or go at a time, and one must stay");
+  Result<std::uint64_t> index = propose(1);
+  if (!index) return index;
+  alone_ = false;
+  set_members(*index, std::move(members));
+  trusted_since_.reset();
+  update_followers();
+  return index;
+}
+
+void Raft::withdraw(std::uint64_t last) {
+  CHECK(leads() && members().lone(self_) && progress_.empty() && !flight_, "entries that others may have stay");
+  if (last < log_.last()) cut(last);
+}
+
+Result<> Raft::hand_over(MasterId to, Instant now) {
+  if (!leads()) return fail(Code::unavailable, "this master does not lead");
+  const auto heir = progress_.find(to);
+  if (!members().votes(to) || heir == progress_.end())
+    return fail(Code::invalid_argument, "only another voter can take the leadership over");
+  heir_ = to;
+  heir_until_ = now + settings_.election_max + slack_.election;
+  call_heir();
+  return {};
+}
+
+// Again with each of its answers, as the message may be lost.
+void Raft::call_heir() {
+  const auto heir = progress_.find(heir_);
+  if (heir == progress_.end() || heir->second.match < log_.last()) return;
+  handed_ = true;
+  out_.push_back(message(Message::Kind::campaign, heir_));
+}
+
+std::optional<Raft::Write> Raft::next_write() {
+  const bool vote = !alone_ && vote_ != vote_written_;
+  if (flight_ || (!vote && !cut_ && given_ == log_.last())) return std::nullopt;
+  Write write;
+  if (vote) write.vote = vote_;
+  write.keep = std::exchange(cut_, std::nullopt);
+  write.first = given_ + 1;
+  write.last = given_ = log_.last();
+  flight_ = Flight{alone_ ? Vote{} : vote_, given_};
+  return write;
+}
+
+void Raft::written(Instant now) {
+  CHECK(flight_, "one write at a time");
+  durable_ = flight_->last;
+  const bool voted = std::exchange(vote_written_, flight_->vote) != flight_->vote;
+  flight_.reset();
+  if (voted && !leads() && vote_.given.value != 0 && !MUTANT("fixed_election_timeout")) wait_for_election(now);
+  if (role_ == Role::candidate && vote_written_ == vote_) {
+    votes_[self_] = true;
+    count_votes(now);
+  }
+  if (leads()) return commit_by_majority(now);
+  if (owes_) tell_sure();
+}
+
+std::uint64_t Raft::sure() const {
+  const std::uint64_t here = MUTANT("raft_answers_before_sync") ? log_.last() : durable_;
+  return std::min(here, std::max(matched_, commit_));
+}
+
+void Raft::tell_sure() {
+  if (leader_.value == 0) return;
+  Message answer = message(Message::Kind::appended, leader_);
+  answer.granted = true;
+  answer.index = sure();
+  answer.stamp = stamp_;
+  owes_ = answer.index < matched_;
+  out_.push_back(std::move(answer));
+}
+
+bool Raft::contradicts_commit(const Message& ask) const {
+  const std::uint64_t last = std::min(ask.index + ask.count, commit_);
+  if (last < ask.index || last <= log_.base()) return false;
+  return log_.term_at(last) != (last == ask.index ? ask.log_term : ask.entries_term);
+}
+
+Raft::Range Raft::on_append(const Message& ask, Instant now) {
+  const std::uint64_t end = ask.index + ask.count;
+  const bool ordered = ask.entries_term >= ask.log_term && ask.entries_term <= ask.term;
+  if (ask.count > 0 && !ordered) return {};
+  diverged_ = diverged_ || contradicts_commit(ask);
+  if (diverged_) return {};
+  Message answer = message(Message::Kind::appended, ask.from);
+  answer.stamp = ask.stamp;
+  answer.at = ask.index;
+  const bool joins = ask.index <= commit_ || (log_.has(ask.index) && log_.term_at(ask.index) == ask.log_term);
+  if (!joins && !MUTANT("raft_gaps_accepted")) {
+    answer.index = log_.last_up_to(ask.index, ask.log_term);
+    answer.log_term = log_.term_at(answer.index);
+    out_.push_back(std::move(answer));
+    return {};
+  }
+  wanted_.reset();  // another leader may have a longer log
+  Range taken;
+  // The first entry that is missing here, or is another leader's.
+  std::uint64_t first = std::max(ask.index, commit_) + 1;
+  while (first <= end && log_.has(first) && log_.term_at(first) == ask.entries_term && !MUTANT("raft_cuts_what_fits"))
+    first = log_.end_of_term(first) + 1;
+  if (first <= end) {
+    // No leader says this: a gap, terms that fall, or other entries than it sent before.
+    const bool changed = first <= matched_ && !MUTANT("raft_cuts_what_fits");
+    if (first > log_.last() + 1 || log_.term_at(first - 1) > ask.entries_term || changed) return {};
+    if (first <= log_.last()) {
+      PROBE("a follower dropped entries that were never committed");
+      cut(first - 1);
+    }
+    add(ask.entries_term, end - first + 1, ask.members);
+    taken = {first, end};
+  }
+  matched_ = std::max(matched_, end);
+  commit_to(std::min(ask.commit, matched_));
+  told_ = {ask.commit, now};
+  answer.granted = true;
+  answer.index = sure();
+  owes_ = answer.index < matched_;
+  // New entries are answered once, when they are on the disk.
+  if (taken.empty() || !owes_) out_.push_back(std::move(answer));
+  return taken;
+}
+
+void Raft::on_appended(const Message& answer, Instant now) {
+  const auto found = progress_.find(answer.from);
+  if (!leads() || found == progress_.end() || answer.index > log_.last()) return;
+  Progress& follower = found->second;
+  follower.heard = std::max(follower.heard, std::min(now, Instant(Duration(answer.stamp))));
+  if (!answer.granted) return on_rejected(follower, answer, now);
+  if (answer.index > follower.match) follower.matched = now;
+  follower.match = std::max(follower.match, answer.index);
+  if (follower.state == Progress::State::probing && answer.at + 1 == follower.next)
+    follower.state = Progress::State::streaming;
+  follower.next = std::max(follower.next, follower.match + 1);
+  while (!follower.flights.empty() && follower.flights.front() <= follower.match) follower.flights.pop_front();
+  if (follower.state == Progress::State::installing && follower.match >= log_.base()) {
+    follower.state = Progress::State::probing;
+    follower.next = follower.match + 1;
+    beat(answer.from, now);
+  }
+  commit_by_majority(now);
+  if (heir_ == answer.from) call_heir();
+}
+
+void Raft::on_rejected(Progress& follower, const Message& answer, Instant now) {
+  // It lacks an entry that it had confirmed before the question was sent: its disk was restored from an image.
+  if (answer.at <= follower.match && answer.stamp > stamp_of(follower.matched) && !MUTANT("follower_never_reseeded")) {
+    PROBE("a follower went back in time");
+    follower.match = 0;
+  }
+  // An answer to something older.
+  if (answer.at <= follower.match || follower.state == Progress::State::installing) return;
+  if (follower.state == Progress::State::probing && answer.at + 1 != follower.next) return;
+  const std::uint64_t agreed = log_.last_up_to(answer.index, answer.log_term);
+  follower.next = std::max(follower.match + 1, std::min(agreed + 1, answer.at));
+  follower.flights.clear();
+  follower.state = follower.next <= log_.base() ? Progress::State::installing : Progress::State::probing;
+  beat(answer.from, now);
+}
+
+void Raft::on_install(const Message& ask, Instant now) {
+  if (ask.index > commit_ && log_.has(ask.index) && log_.term_at(ask.index) == ask.log_term) {
+    // The log goes on from there: nothing has to be fetched.
+    matched_ = std::max(matched_, ask.index);
+    commit_to(ask.index);
+  }
+  const bool new_one = ask.index > commit_ && (!wanted_ || wanted_->index < ask.index || wanted_->from != ask.from);
+  if (new_one && !ask.members.empty())
+    wanted_ = Checkpoint{ask.index, ask.log_term, ask.members.front().members, ask.from};
+  heard_ = now;
+  tell_sure();
+}
+
+void Raft::installed(const Checkpoint& checkpoint, Instant) {
+  CHECK(!flight_, "nothing is written while a checkpoint takes the log's place");
+  wanted_.reset();
+  log_ = TermLog(checkpoint.index, checkpoint.term);
+  members_ = {{checkpoint.index, checkpoint.members}};
+  commit_ = matched_ = durable_ = given_ = checkpoint_ = checkpoint.index;
+  cut_.reset();
+  tell_sure();
+}
+
+void Raft::note_checkpoint(std::uint64_t index, std::uint64_t begin) {
+  checkpoint_ = index;
+  log_.compact(std::min({begin, index, commit_}));
+  while (members_.size() > 1 && members_[1].index <= log_.base()) members_.erase(members_.begin());
+  for (auto& [id, follower] : progress_) {
+    if (follower.next > log_.base() || MUTANT("raft_sends_compacted")) continue;
+    follower.state = Progress::State::installing;
+    follower.flights.clear();
+  }
+}
+
+void Raft::update_followers() {
+  for (const std::vector<MasterId>* some : {&members().voters, &members().learners}) {
+    for (MasterId id : *some) {
+      if (id != self_ && !progress_.contains(id)) progress_[id].next = log_.last();
+    }
+  }
+}
+
+void Raft::commit_to(std::uint64_t index) {
+  commit_ = std::max(commit_, index);
+  if (wanted_ && wanted_->index <= commit_) wanted_.reset();  // it would take back what is committed
+}
+
+void Raft::commit_by_majority(Instant now) {
+  const std::uint64_t reached = members().reached([&](MasterId voter) {
+    if (voter == self_) return MUTANT("raft_leader_counts_early") ? log_.last() : durable_;
+    const auto follower = progress_.find(voter);
+    return follower == progress_.end() ? 0 : follower->second.match;
+  });
+  const bool own = log_.term_at(reached) == vote_.term || MUTANT("raft_commits_old_terms");
+  if (reached <= commit_ || !own) return;
+  const bool members_changed = members_since() > commit_ && members_since() <= reached;
+  commit_to(reached);
+  if (!members_changed) return;
+  beat(now);  // also to those that are members no more
+  std::erase_if(progress_, [this](const auto& one) { return !members().has(one.first); });
+  if (members().votes(self_)) return;
+  PROBE("a leader left the group");
+  follow(vote_.term, {}, now);
+}
+
+void Raft::beat(Instant now) {
+  next_beat_ = now + settings_.heartbeat;
+  for (const auto& [id, follower] : progress_) beat(id, now);
+}
+
+void Raft::beat(MasterId to, Instant now) {
+  const Progress& follower = progress_.at(to);
+  if (follower.state == Progress::State::installing) {
+    Message ask = message(Message::Kind::install, to);
+    ask.index = std::max(checkpoint_, log_.base());
+    ask.log_term = log_.term_at(ask.index);
+    ask.members = {{ask.index, members_at(members_, ask.index)}};
+    ask.stamp = stamp_of(now);
+    out_.push_back(std::move(ask));
+    return;
+  }
+  Message ask = message(Message::Kind::append, to);
+  ask.index = follower.next - 1;
+  ask.log_term = log_.term_at(ask.index);
+  ask.commit = commit_;
+  ask.stamp = stamp_of(now);
+  out_.push_back(std::move(ask));
+}
+
+Raft::Range Raft::due(MasterId to) const {
+  const auto found = progress_.find(to);
+  if (!leads() || found == progress_.end()) return {};
+  const Progress& follower = found->second;
+  // A master that gets its first companion begins to keep its vote, in the same write as that change. If it lost both it
+  // would lead on in the same term, with other entries than those that it had sent.
+  const bool kept = vote_ == vote_written_ || MUTANT("raft_first_companion_early");
+  const bool ready = kept && follower.state == Progress::State::streaming && follower.flights.size() < kFlightsMax;
+  if (!ready || follower.next > log_.last()) return {};
+  return {follower.next, log_.end_of_term(follower.next)};
+}
+
+Message Raft::append(MasterId to, std::uint64_t last, Instant now) {
+  Progress& follower = progress_.at(to);
+  CHECK(!due(to).empty() && last >= follower.next && last <= due(to).last, "only what is due is sent");
+  Message ask = message(Message::Kind::append, to);
+  ask.index = follower.next - 1;
+  ask.log_term = log_.term_at(ask.index);
+  ask.count = last - ask.index;
+  ask.entries_term = log_.term_at(last);
+  ask.commit = commit_;
+  ask.stamp = stamp_of(now);
+  for (const MembersAt& one : members_) {
+    if (one.index > ask.index && one.index <= last) ask.members.push_back(one);
+  }
+  follower.next = last + 1;
+  follower.flights.push_back(last);
+  return ask;
+}
+
+}  // namespace gfs::master::raft

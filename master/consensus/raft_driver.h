@@ -1,0 +1,217 @@
+// RaftDriver: gives the algorithm (master/consensus/raft/raft.h) a disk, a network and a clock, and its log to the journal.
+//
+//   durable     the entry is on this disk
+//   committed   a majority of the voters has it: no failure undoes it
+//   applied     it is in the state; never before it is both
+//
+// The leader's journal appends ops here and applies them; in followers this does. An op is answered when it is
+// committed, so that the next leader has it. Several entries share one write, and one sync.
+//
+// A master alone writes its log first, and nothing else happens.
+//
+// A leader hands over if its disk is full or slow, or if most chunkservers cannot reach it. A follower that is far
+// behind fetches a checkpoint; then the master opens its directory anew.
+//
+// Owned by Master; lives on its loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/runtime/task_group.h"
+#include "bus/endpoint.h"
+#include "bus/messages/cluster/masters.h"
+#include "bus/messages/cluster/shadow_master.h"
+#include "master/checkpoint/checkpointer.h"
+#include "master/consensus/catch_up.h"
+#include "master/consensus/raft/raft.h"
+#include "master/consensus/raft/timing.h"
+#include "master/consensus/vote_file.h"
+#include "master/consensus/witnesses.h"
+#include "master/events/event_log.h"
+#include "master/journal/log_entries.h"
+#include "master/journal/op_log.h"
+
+namespace gfs::master {
+
+class RaftDriver final : public OpLog {
+ public:
+  struct Settings {
+    ClusterId cluster;
+    std::uint64_t epoch = 1;
+    bus::Address address;  // of this master, for the others
+    raft::Settings raft;
+    Duration election_limit = 10s;  // however slow disks and links are
+    Duration servers_heard = 4s;    // a chunkserver that has been silent for longer cannot reach this master
+  };
+  // What the group's log is for. They outlive the driver.
+  struct Parts {
+    bus::Endpoint& endpoint;
+    VoteFile& votes;
+    LogStore& log;
+    MasterState& state;
+    RecentLog& recent;
+    LogEntries& entries;
+    CheckpointStore& checkpoints;
+    EventLog& events;
+    Disk& disk;
+  };
+  struct Callbacks {
+    std::function<void(bool leads)> lead;  // from its own turn of the loop; true: all that is committed is applied
+    std::function<void()> applied;         // in a follower
+    std::function<void()> reopen;          // a checkpoint has come: the directory must be opened anew
+    std::function<void(Error)> fatal;
+  };
+
+  // After the log was read. `place`: nothing for a master that never had another one. `rest`: of its log.
+  RaftDriver(Parts parts, Settings settings, Callbacks callbacks, std::optional<GroupPlace> place,
+             Checkpointer::Rest rest);
+  ~RaftDriver() override;
+
+  void serve();
+  void start();
+  // No more elections and messages. Returns when nothing is being written.
+  Task<> stop();
+
+  Task<std::uint64_t> append(std::vector<std::string> ops) override;
+  Task<> mark() override;
+  std::uint64_t last_index() const override { return raft_.last(); }
+
+  const raft::Raft& raft() const { return raft_; }
+  bool leads() const { return phase_ == Phase::leading; }
+  // It takes no further part in the group: it is stopping, superseded or diverged.
+  bool stopped() const { return stopped_; }
+  // Of another master; empty: not known.
+  bus::Address address_of(MasterId master) const;
+  bus::Address leader() const { return address_of(raft_.leader()); }
+  void set_address(bus::Address address) { settings_.address = std::move(address); }
+  // Before the first op that sets other members. They begin with the checkpoint.
+  Task<> leave_alone(std::uint64_t checkpoint);
+  // invalid_argument; unavailable.
+  Result<> hand_over(MasterId to);
+  // Whether the master answered this leader lately.
+  bool answers(MasterId master) const;
+  // It answers, and takes entries as fast as they come. Only such a master can stand in for another.
+  bool keeps_up(MasterId master) const;
+  // For a learner: it keeps up, and has reached the end of the log.
+  bool caught_up(MasterId master) const;
+  // A voter answers and does not keep up, or a learner makes no progress.
+  bool any_lagging() const;
+  // Voters that keep up, this one among them, and how many of those may fail before nothing can be committed.
+  std::size_t useful(MasterId without = {}) const;
+  std::size_t spare() const;
+  // The voter that lacks least; 0: there is none that answers.
+  MasterId best_heir() const;
+  void note_checkpoint(std::uint64_t index);
+  // This master leads with a majority that answers, or has applied what its leader had committed a moment ago.
+  bool current() const;
+  // How long a message to another master and its answer may take, with a sync at each end.
+  Duration round() const { return timing_.round(now()); }
+
+  // What others say (GroupSurvey). This master stands for no election before allow_elections().
+  std::uint64_t epoch() const { return settings_.epoch; }
+  void allow_elections() { surveyed_ = true; }
+  void note_address(MasterId master, const bus::Address& address);
+  // If that epoch is newer, this master notes on its disk that it is superseded, and ends.
+  void note_epoch(std::uint64_t epoch, const std::string& witness);
+  void note_witness(ServerId server, const bus::LogPosition& seen);
+  // The same from a message that the server sent of its own accord.
+  void note_visit(ServerId server, const bus::LogPosition& seen);
+  void note_heard(ServerId server);
+  const Witnesses& witnesses() const { return witnesses_; }
+  // refused: a chunkserver has seen entries that this log lacks, and has said so for at least `lasting`.
+  Result<> check_complete(Duration lasting = {}) const;
+
+  Task<bus::Done> hear(bus::GroupMessage message, bus::Caller caller);
+
+ private:
+  enum class Phase : std::uint8_t { following, leading, ending };
+  struct Batch {
+    std::uint64_t term = 0;
+    std::vector<std::string> ops;
+  };
+  struct Appending {
+    std::uint64_t last = 0;
+    Promise<void> done;
+  };
+
+  Executor& executor() const { return parts_.endpoint.executor(); }
+  Instant now() const { return executor().now(); }
+  std::uint64_t tail_end() const { return tail_begin_ + tail_.size() - 1; }
+  const std::string& entry(std::uint64_t index) const;
+  void align();
+  // After everything that may have changed the algorithm's state.
+  void turn();
+  void tick();
+  void look_at_lead();
+  void send(const raft::Message& message, std::vector<std::uint32_t> sizes = {}, std::string entries = {});
+  void send_entries();
+  void send_entries(MasterId to);
+  Task<> send_older(MasterId to, std::uint64_t first);
+  void begin_write();
+  void note_written(std::uint64_t count);
+  Task<> write(raft::Raft::Write write, std::vector<Batch> batches);
+  Task<> write_batch(Batch batch);
+  Task<std::uint64_t> sync_to_log(const std::vector<std::string>* ops);
+  Task<> apply_committed();
+  bool may_apply() const;
+  Task<> fetch(raft::Raft::Checkpoint wanted);
+  void watch_disk();
+  void watch_servers();
+  void watch_progress();
+  // Notes whether this process has stalled since the last call.
+  void watch_loop();
+  void measure(const raft::Message& message);
+  void give_away(MasterId heir);
+  void end_with(Error error);
+  Task<> end_superseded(Error why, std::uint64_t epoch);
+  Duration lag_max() const;
+
+  const Parts parts_;
+  Settings settings_;
+  const Callbacks callbacks_;
+
+  // State.
+  raft::Raft raft_;
+  raft::Timing timing_{settings_.raft, settings_.election_limit};
+  Witnesses witnesses_{raft_, settings_.epoch, settings_.servers_heard};
+  std::uint64_t counted_term_ = raft_.term();
+  std::uint64_t elections_ = 0;                     // since the group last had a working leader
+  Instant ran_{}, stalled_{};                       // when this loop last ran, and last resumed after a long stall
+  std::pair<std::uint64_t, Instant> leader_heard_;  // its term, and when
+  struct Follower {
+    CatchUp log;
+    std::uint32_t servers = 0;  // that it hears from
+  };
+  std::map<MasterId, Follower> followers_;  // while this master leads
+  std::optional<CatchUp> applied_;          // while it follows
+  std::uint32_t servers_heard_ = 0;
+  Instant servers_counted_{};
+  std::optional<Instant> cut_off_since_;  // a follower hears from far more chunkservers
+  std::optional<Instant> overtaken_;      // a follower has the entries that are being written here
+  bool surveyed_ = false;
+  std::uint64_t tail_begin_ = 1;
+  std::deque<std::string> tail_;                // the entries that are not applied yet
+  std::map<MasterId, bus::Address> addresses_;  // as their messages say
+  Phase phase_ = Phase::following;
+  std::uint64_t lead_term_ = 0;
+  MasterId last_leader_;
+  std::optional<Appending> appending_;
+  bool writing_ = false, applying_ = false, fetching_ = false, installing_ = false, stopped_ = false;
+  bool disk_full_ = false;
+  Instant write_began_{};
+  std::optional<Instant> gave_away_;
+  std::set<MasterId> reading_;  // followers for whom older entries are being read
+  std::map<MasterId, std::shared_ptr<EntryReader>> readers_;
+  TimerId timer_ = 0, change_ = 0, end_ = 0;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::master

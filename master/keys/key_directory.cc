@@ -1,0 +1,143 @@
+#include "master/keys/key_directory.h"
+
+#include <algorithm>
+
+#include "base/encoding/hash64.h"
+#include "base/log.h"
+#include "base/mutant.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr Duration kLook = 200ms;
+constexpr Duration kWaitMax = 20s;
+constexpr std::size_t kClientsMax = 10'000;
+
+// Those whose connections anybody in the cluster may need.
+constexpr bus::Roles kNodes = bus::kMaster | bus::kChunkserver | bus::kShadow;
+
+}  // namespace
+
+// A master that listens on a wildcard hears only later where others reach it.
+std::vector<bus::Address> KeyDirectory::addresses_of(const bus::KeyInfo& key) const {
+  std::vector<bus::Address> all = key.addresses;
+  const auto add = [&](bus::Address address) {
+    if (!address.empty() && std::ranges::find(all, address) == all.end()) all.push_back(std::move(address));
+  };
+  if (key.role != bus::kMaster) return all;
+  for (const bus::MasterInfo& one : state_.masters()) {
+    if (hex(one.id) != key.node) continue;
+    const bus::Address now = group_.address_of(one.id);
+    if (!now.empty()) all = {now};  // it may have moved since it joined
+  }
+  if (key.key == keys_->own().key) add(group_.address_of({}));
+  return all;
+}
+
+void KeyDirectory::refresh() {
+  // The first ones are on their way to the log. Or they never got there, and nobody has keys.
+  if (state_.keys().empty() && keys_->beside()) keys_->set({});
+  if (state_.keys().empty()) return;
+  // The file says that keys are required: this master has not applied the end of its log yet.
+  if (state_.keys().open() && keys_->used() && !keys_->beside()) return;
+  const WallMs now = state_.time_at(executor_.now());
+  std::vector<bus::KeyInfo> all;
+  for (const auto& [key, one] : state_.keys().all()) {
+    if (state_.keys().find(key, now) == nullptr) continue;
+    all.push_back(one);
+    all.back().addresses = addresses_of(one);
+  }
+  if (state_.keys().all().contains(new_admin_)) new_admin_ = {};
+  const std::uint64_t version = bus::key_version(state_.epoch(), state_.keys().revision());
+  const bool same = all == all_ && state_.keys().open() == open_;
+  if (same && version == version_ && generation_ == keys_->generation()) return;
+  all_ = std::move(all);
+  open_ = state_.keys().open();
+  version_ = version;
+  kept_ = false;
+  const Bytes contents = bus::encode(bus::WatchKeys::Reply{0, all_, open_});
+  revision_ = std::max<std::uint64_t>(hash64(contents.data(), contents.size()), 1);
+  (void)keys_->update(bus::known_keys(all_), open_, version_);  // a master that is behind keeps the newer list
+  generation_ = keys_->generation();
+}
+
+Result<> KeyDirectory::keep_first() const {
+  return keep_ ? keep_(endpoint_->cluster(), {{address(), keys_->own().key}}, true) : Result<>();
+}
+
+Task<> KeyDirectory::adopt(bus::AdoptKey ask) {
+  const MasterId leader = group_.leader();
+  if (leader.value == 0 || leader == group_.self()) co_return;
+  const bool admin = ask.admin;
+  (void)co_await endpoint_->call(bus::Peer::at(group_.address_of(leader)), std::move(ask), bus::CallOptions{});
+  if (admin) new_admin_ = {};  // it may be revoked before this master sees it in the log
+}
+
+void KeyDirectory::serve(bus::Endpoint& endpoint) {
+  endpoint_ = &endpoint;
+  endpoint.serve<&KeyDirectory::watch>(*this);
+  endpoint.on_change([this](ClientId client, const bus::Identity& identity) {
+    const auto found = clients_.find(client);
+    if (found != clients_.end() && found->second == identity.name) return;
+    if (clients_.size() >= kClientsMax) clients_.clear();
+    clients_[client] = identity.name;
+  });
+}
+
+std::string KeyDirectory::name_of(ClientId client) const {
+  const auto found = clients_.find(client);
+  return found == clients_.end() ? std::string() : found->second;
+}
+
+Task<> KeyDirectory::run() {
+  while (true) {
+    refresh();
+    Result<> done;
+    if (keys_->used() && !kept_ && keep_) {
+      std::vector<bus::KnownMaster> known = all_.empty() ? std::vector<bus::KnownMaster>() : keys_->known_masters();
+      // A new cluster's first key is the admin's. The file of a master without masters is that of a cluster without keys.
+      if (!known.empty()) {
+        done = keep_(endpoint_->cluster(), std::move(known), open_);
+        kept_ = done.has_value();
+      }
+    }
+    if (done && open_ && !state_.keys().all().contains(keys_->own().key)) {
+      bus::AdoptKey own{keys_->own().key, hex(group_.self())};
+      done = co_await adopt(std::move(own)).outcome();
+    }
+    if (done && !new_admin_.nil() && !MUTANT("new_admin_needs_leader")) {
+      bus::AdoptKey admin{new_admin_, {}, true};
+      done = co_await adopt(std::move(admin)).outcome();
+    }
+    if (!done) log::write_limited(log::Level::warn, "key_not_ready", {{"why", done.error().text()}});
+    co_await executor_.sleep(kLook);
+  }
+}
+
+Task<bus::WatchKeys::Reply> KeyDirectory::watch(bus::WatchKeys ask, bus::Caller caller) {
+  const Duration wait = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);
+  const Instant end = executor_.now() + wait;
+  const auto current = [this] { return group_.current ? group_.current() : group_.leader().value != 0; };
+  while (revision_ == ask.revision && current() && executor_.now() < end) co_await executor_.sleep(kLook);
+  // Its list may be old, and stay so. Servers must hear of revocations; for others any list is better than none.
+  const bool follows = ask.wait_ms > 0 || (caller.role & (bus::kChunkserver | bus::kShadow)) != 0;
+  if (follows && !current()) co_await fail(Code::unavailable, "this master is not up to date with a leader");
+  bus::WatchKeys::Reply reply{revision_, {}, open_, version_};
+  if (revision_ == ask.revision) co_return reply;
+  const bool node = (caller.role & kNodes) != 0;
+  std::ranges::copy_if(all_, std::back_inserter(reply.keys),
+                       [&](const bus::KeyInfo& one) { return node || (one.role & kNodes) != 0; });
+  co_return reply;
+}
+
+std::vector<bus::MasterKey> KeyDirectory::masters() const {
+  std::vector<bus::MasterKey> all;
+  for (const bus::KeyInfo& one : all_) {
+    if (one.role != bus::kMaster) continue;
+    for (const bus::Address& address : one.addresses) all.push_back({address, one.key});
+  }
+  return all;
+}
+
+}  // namespace gfs::master

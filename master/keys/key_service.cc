@@ -1,0 +1,439 @@
+#include "master/keys/key_service.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "bus/security/roles.h"
+#include "master/keys/path_limit.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr WallMs kOverlap = 10 * 60'000;  // of a key and the next one
+constexpr std::uint64_t kInvitedMin = 1000, kInvitedMax = 30ull * 24 * 3600 * 1000;
+constexpr int kTries = 16;
+constexpr Duration kTidyEvery = 60s;
+
+// Until all nodes have heard of a key. Its owner may use it as soon as the answer is there.
+constexpr Duration kSpread = 1s;
+
+// When a key ends that has a successor.
+std::int64_t ends_soon(const bus::KeyInfo& key, WallMs now) {
+  return key.until_ms == 0 ? now + kOverlap : std::min<std::int64_t>(key.until_ms, now + kOverlap);
+}
+
+}  // namespace
+
+void KeyService::serve(bus::Endpoint& endpoint) {
+  cluster_ = endpoint.cluster();
+  endpoint.serve<&KeyService::invite>(*this);
+  endpoint.serve<&KeyService::join>(*this);
+  endpoint.serve<&KeyService::list>(*this);
+  endpoint.serve<&KeyService::revoke>(*this);
+  endpoint.serve<&KeyService::renew>(*this);
+  endpoint.serve<&KeyService::init>(*this);
+  endpoint.serve<&KeyService::require>(*this);
+  endpoint.serve<&KeyService::adopt>(*this);
+}
+
+Task<> KeyService::change(std::function<Result<ChangeKeysOp>()> make) {
+  for (int attempt = 1;; ++attempt) {
+    ChangeKeysOp op = co_await make();
+    if (op.set.empty() && op.removed.empty() && op.doors == 0) co_return;
+    op.after = state_.keys().revision();
+    const bool limited = std::ranges::any_of(op.set, [](const bus::KeyInfo& one) { return !one.path.empty(); });
+    OpBody body;
+    if (limited) {
+      body = ChangeLimitedKeysOp{std::move(op)};
+    } else {
+      body = std::move(op);
+    }
+    const Result<Decision> done = co_await journal_.commit(std::move(body)).outcome();
+    if (done) break;
+    if (done.error().code != Code::conflict || attempt == kTries) co_await fail(Error(done.error()));
+  }
+  directory_.refresh();
+}
+
+Result<const bus::KeyInfo*> KeyService::sender(const bus::Caller& caller) const {
+  if (state_.keys().empty()) return fail(Code::refused, "the cluster has no keys: gfs-cli key init begins with them");
+  const bus::KeyInfo* key = caller.sender ? state_.keys().find(caller.sender->key, now()) : nullptr;
+  if (key == nullptr || key->role != caller.role)
+    return fail(Code::not_allowed, "the sender has no key of this cluster, or not for this role");
+  return key;
+}
+
+std::vector<bus::PublicKey> KeyService::ended() const {
+  std::vector<bus::PublicKey> all;
+  for (const auto& [key, one] : state_.keys().all()) {
+    if (state_.keys().find(key, now()) == nullptr) all.push_back(key);
+  }
+  return all;
+}
+
+bus::KeyInfo KeyService::own_key() const {
+  const std::string& self = settings_.self;
+  return {.key = settings_.keys->own().key, .name = "master-" + self.substr(0, 8), .role = bus::kMaster, .node = self};
+}
+
+bool KeyService::is_running(const bus::KeyInfo& key) const {
+  if (key.role == bus::kChunkserver) {
+    const std::optional<ServerId> server = ServerId::parse(key.node);
+    return server && settings_.is_up(*server);
+  }
+  return key.node == settings_.self || std::ranges::any_of(state_.masters(), [&](const bus::MasterInfo& one) {
+           return hex(one.id) == key.node && settings_.answers(one.id);
+         });
+}
+
+Task<> KeyService::run() {
+  while (!settings_.keys->used()) co_await executor_.sleep(1s);
+  while (true) {
+    const Result<> done = co_await change([&]() -> Result<ChangeKeysOp> {
+                            ChangeKeysOp op;
+                            op.removed = ended();
+                            if (!state_.keys().all().contains(settings_.keys->own().key)) op.set.push_back(own_key());
+                            const bool any = std::ranges::any_of(state_.keys().all(), [](const auto& one) {
+                              return one.second.role == bus::kAdmin && one.second.until_ms == 0;
+                            });
+                            const bus::PublicKey& admin = any ? directory_.new_admin() : settings_.admin;
+                            if (!admin.nil() && !state_.keys().all().contains(admin))
+                              op.set.push_back({.key = admin, .name = "admin", .role = bus::kAdmin, .node = {}});
+                            return op;
+                          }).outcome();
+    if (!done) log::write_limited(log::Level::warn, "keys_not_tidied", {{"why", done.error().text()}});
+    co_await executor_.sleep(done ? kTidyEvery : 1s);
+  }
+}
+
+Task<bus::InviteKey::Reply> KeyService::invite(bus::InviteKey ask, bus::Caller caller) {
+  (void)co_await sender(caller);
+  const bool known = bus::name_of(static_cast<bus::Role>(ask.role)) != "?";
+  if (!known) co_await fail(Code::invalid_argument, "there is no role {}", ask.role);
+  // A monitoring system does not join: the token itself is what it shows, again and again.
+  const bool shown = ask.role == bus::kMetrics;
+  if (!(shown && ask.for_ms == 0) && (ask.for_ms < kInvitedMin || ask.for_ms > kInvitedMax))
+    co_await fail(Code::invalid_argument, "an invitation is good for 1 s to 30 days");
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    for (const auto& [key, one] : state_.keys().all()) {
+      const bus::Roles role = one.role == bus::kGuest ? one.grants : one.role;
+      if (one.name != ask.name || state_.keys().find(key, now()) == nullptr) continue;
+      if (role == ask.role && one.path != ask.path)
+        return fail(Code::already_exists, "the key of {} is for {}: gfs-cli key revoke {} comes first", one.name,
+                    one.path.empty() ? "everything" : one.path, one.name);
+      if (role == ask.role) continue;
+      return fail(Code::already_exists, "there is a key of {} with another role: {}", one.name,
+                  bus::name_of(static_cast<bus::Role>(role)));
+    }
+    if (!ask.path.empty()) {
+      Result<> directory = check_limit_path(state_.names(), ask.path);
+      if (!directory) return fail(std::move(directory));
+    }
+    ChangeKeysOp op;
+    const auto before = state_.keys().all().find(ask.key);
+    if (before != state_.keys().all().end() && before->second.role != bus::kGuest)
+      return fail(Code::already_exists, "this is the key of {}", before->second.name);
+    op.set.push_back({.key = ask.key,
+                      .name = ask.name,
+                      .role = shown ? bus::kMetrics : bus::kGuest,
+                      .grants = shown ? bus::Roles() : ask.role,
+                      .until_ms = ask.for_ms == 0 ? 0 : now() + static_cast<WallMs>(ask.for_ms),
+                      .node = {},
+                      .path = ask.path});
+    Result<> sound = KeyTable::check(op);
+    if (!sound) return fail(std::move(sound));
+    op.removed = ended();
+    std::erase(op.removed, ask.key);
+    return op;
+  });
+  log::info("key_invited", {{"name", ask.name}, {"role", bus::name_of(static_cast<bus::Role>(ask.role))}});
+  co_return bus::InviteKey::Reply{cluster_, directory_.masters(), std::move(ask.path)};
+}
+
+Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller caller) {
+  const bus::PublicKey invitation = caller.sender ? caller.sender->key : bus::PublicKey();
+  bus::JoinCluster::Reply reply;
+  bool fresh = false;
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> guest = sender(caller);
+    if (!guest) return fail(std::move(guest));
+    reply.name = (*guest)->name;
+    // A token for metrics stays good beside the key that somebody makes with it.
+    const bool shown = (*guest)->role == bus::kMetrics;
+    reply.role = shown ? bus::Roles{bus::kMetrics} : (*guest)->grants;
+    reply.path = (*guest)->path;
+    const std::string asked = ask.key.text();
+    if ((*guest)->node == asked) return ChangeKeysOp();  // the first answer was lost
+    if (ask.fits != 0 && (ask.fits & reply.role) == 0)
+      return fail(Code::refused, "this invitation is for the role {}, which is of no use here",
+                  bus::name_of(static_cast<bus::Role>(reply.role)));
+    if (!(*guest)->node.empty()) return fail(Code::refused, "this invitation was used already: ask for another one");
+    if (state_.keys().all().contains(ask.key)) return fail(Code::already_exists, "this key is in use");
+    ChangeKeysOp op;
+    bus::KeyInfo used = **guest;
+    used.node = asked;
+    bus::KeyInfo own{.key = ask.key, .name = reply.name, .role = reply.role, .node = {}, .path = reply.path};
+    if (shown) own.until_ms = used.until_ms;
+    op.set = {std::move(used)};
+    // The next key of somebody who is there already: the present one is good for a while.
+    for (const auto& [key, one] : state_.keys().all()) {
+      if (shown || one.name != own.name || one.role != own.role) continue;
+      if (!one.node.empty() && !MUTANT("join_ends_running_key")) {
+        if (is_running(one))
+          return fail(Code::unavailable,
+                      "a machine with the name {} is running: stop it first, or invite this one under another name",
+                      one.name);
+        if (one.role == bus::kChunkserver) continue;  // bind() shows whether this is the same server
+      }
+      if (!one.node.empty()) {
+        own.node = one.node;
+        own.addresses = one.addresses;
+      }
+      op.set.push_back(one);
+      op.set.back().until_ms = ends_soon(one, now());
+    }
+    op.set.push_back(std::move(own));
+    fresh = true;
+    return op;
+  });
+  if (fresh)
+    log::info("key_joined", {{"name", reply.name},
+                             {"role", bus::name_of(static_cast<bus::Role>(reply.role))},
+                             {"key", ask.key.text()},
+                             {"invitation", invitation.text()}});
+  if (fresh) co_await executor_.sleep(kSpread);
+  reply.masters = directory_.masters();
+  reply.open = state_.keys().open();
+  reply.version = directory_.version();
+  co_return reply;
+}
+
+Task<bus::ListKeys::Reply> KeyService::list(bus::ListKeys, bus::Caller caller) {
+  (void)co_await sender(caller);
+  co_return bus::ListKeys::Reply{directory_.all(), now()};
+}
+
+Task<bus::RevokeKeys::Reply> KeyService::revoke(bus::RevokeKeys ask, bus::Caller caller) {
+  (void)co_await sender(caller);
+  bus::RevokeKeys::Reply reply;
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    ChangeKeysOp op;
+    std::size_t admins = 0;
+    for (const auto& [key, one] : state_.keys().all()) {
+      const bool goes = one.name == ask.name || key.text() == ask.name;
+      if (goes) op.removed.push_back(key);
+      if (!goes && one.role == bus::kAdmin && one.until_ms == 0) ++admins;
+      const auto is_it = [&](const bus::MasterInfo& master) { return hex(master.id) == one.node; };
+      const bool member =
+          one.role == bus::kMaster && (one.node == settings_.self || std::ranges::any_of(state_.masters(), is_it));
+      if (goes && member)
+        return fail(Code::refused, "{} is a master of the group: gfs-cli master remove takes its key, too", one.name);
+    }
+    if (op.removed.empty()) return fail(Code::not_found, "there is no key '{}'", ask.name.substr(0, 64));
+    if (admins == 0) return fail(Code::refused, "no admin would be left: first invite another one");
+    reply.revoked = static_cast<std::uint32_t>(op.removed.size());
+    return op;
+  });
+  log::warn("key_revoked", {{"name", ask.name.substr(0, 64)}, {"keys", reply.revoked}});
+  co_return reply;
+}
+
+Task<bus::Done> KeyService::renew(bus::RenewKey ask, bus::Caller caller) {
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> before = sender(caller);
+    if (!before) return fail(std::move(before));
+    const auto there = state_.keys().all().find(ask.key);
+    if (there != state_.keys().all().end()) {
+      if (there->second.name == (*before)->name && there->second.role == (*before)->role) return ChangeKeysOp();
+      return fail(Code::already_exists, "this key is in use");
+    }
+    ChangeKeysOp op;
+    // One old key beside the next one is enough.
+    for (const auto& [key, one] : state_.keys().all()) {
+      if (one.name == (*before)->name && one.role == (*before)->role && one.until_ms != 0 && key != (*before)->key)
+        op.removed.push_back(key);
+    }
+    bus::KeyInfo old = **before, next = **before;
+    next.key = ask.key;
+    next.until_ms = 0;
+    old.until_ms = ends_soon(old, now());
+    op.set = {std::move(next), std::move(old)};
+    return op;
+  });
+  co_await executor_.sleep(kSpread);
+  co_return bus::Done{};
+}
+
+Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller) {
+  const bool repeated = begun_ && !caller.request.client.nil() && begun_->first == caller.request;
+  if (repeated) co_return begun_->second;  // the first answer was lost
+  const auto none = [this]() -> Result<> {
+    if (state_.keys().empty() && !settings_.keys->used()) return {};
+    return fail(Code::already_exists, "the cluster has keys already{}",
+                state_.keys().open() ? ": gfs-cli key require turns away who has none" : "");
+  };
+  co_await none();
+  if (std::exchange(beginning_, true)) co_await fail(Code::unavailable, "the first keys are being made");
+  struct Beginning {
+    bool& flag;
+    explicit Beginning(bool& one) : flag(one) {}
+    ~Beginning() { flag = false; }
+  } beginning(beginning_);
+  if (!settings_.make_admin) co_await fail(Code::refused, "this master keeps no keys");
+  co_await journal_.may_write(ChangeKeysOp());  // before there are files with keys
+  const bus::Address address = directory_.address();
+  const bus::AdminKey admin = co_await settings_.make_admin(cluster_, {{address, settings_.keys->own().key}});
+  co_await directory_.keep_first();
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<> still = none();
+    if (!still) return fail(std::move(still));
+    ChangeKeysOp op;
+    op.set = {own_key(), {.key = admin.key, .name = "admin", .role = bus::kAdmin, .node = {}}};
+    op.doors = static_cast<std::uint8_t>(Doors::open);
+    return op;
+  });
+  log::warn("keys_begun", {{"admin", admin.path}, {"others", "let in until gfs-cli key require"}});
+  begun_.emplace(caller.request, bus::BeginKeys::Reply{admin.path, address});
+  co_return begun_->second;
+}
+
+Task<> KeyService::adopt_admin(bus::PublicKey key, bus::Caller caller) {
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> master = sender(caller);
+    if (!master) return fail(std::move(master));
+    const auto is_sender = [&](const bus::MasterInfo& one) { return hex(one.id) == (*master)->node; };
+    if (caller.role != bus::kMaster || std::ranges::none_of(state_.masters(), is_sender))
+      return fail(Code::not_allowed, "only a member of the group may register the key of an admin");
+    ChangeKeysOp op;
+    if (!state_.keys().all().contains(key)) op.set.push_back({.key = key, .name = "admin", .role = bus::kAdmin});
+    Result<> valid = KeyTable::check(op);
+    if (!valid) return fail(std::move(valid));
+    return op;
+  });
+  log::warn("admin_added", {{"key", key.text()}, {"by", caller.sender->name}});
+}
+
+Task<bus::Done> KeyService::adopt(bus::AdoptKey ask, bus::Caller caller) {
+  if (ask.admin) {
+    co_await adopt_admin(ask.key, std::move(caller));
+    co_return bus::Done{};
+  }
+  bool fresh = false;
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    if (!state_.keys().open()) return fail(Code::not_allowed, "a new key needs an invitation");
+    const auto is_it = [&](const bus::MasterInfo& master) { return hex(master.id) == ask.node; };
+    const auto known =
+        std::ranges::find_if(state_.servers(), [&](const auto& one) { return one.first.text() == ask.node; });
+    const bool master = caller.role == bus::kMaster;
+    if (master ? std::ranges::none_of(state_.masters(), is_it) : known == state_.servers().end())
+      return fail(Code::not_found, "there is no such {} in the cluster", master ? "master" : "server");
+    const auto there = state_.keys().all().find(ask.key);
+    if (there != state_.keys().all().end() && there->second.node == ask.node) return ChangeKeysOp();
+    if (there != state_.keys().all().end()) return fail(Code::already_exists, "this key is in use");
+    ChangeKeysOp op;
+    for (const auto& [key, one] : state_.keys().all()) {
+      if (one.node == ask.node && one.role == caller.role) op.removed.push_back(key);
+    }
+    bus::KeyInfo& own = op.set.emplace_back();
+    own.key = ask.key;
+    own.name = fmt::format("{}-{}", master ? "master" : "server", ask.node.substr(0, 8));
+    own.role = caller.role;
+    own.node = ask.node;
+    if (!master) own.addresses = {known->second.control};
+    Result<> sound = KeyTable::check(op);
+    if (!sound) return fail(std::move(sound));
+    fresh = true;
+    return op;
+  });
+  if (fresh) log::info("key_adopted", {{"node", ask.node}, {"key", ask.key.text()}});
+  co_return bus::Done{};
+}
+
+KeyService::Without KeyService::without_key() const {
+  Without out;
+  const auto has_key = [this](const std::string& node) {
+    return std::ranges::any_of(state_.keys().all(), [&](const auto& one) { return one.second.node == node; });
+  };
+  for (const bus::MasterInfo& one : state_.masters()) {
+    if (!has_key(hex(one.id))) out.here.push_back("the master at " + one.address);
+  }
+  for (const auto& [id, known] : state_.servers()) {
+    if (has_key(id.text())) continue;
+    if (settings_.is_up(id)) out.here.push_back(fmt::format("the server {} at {}", id, known.control));
+    if (!settings_.is_up(id)) out.away.push_back(id);
+  }
+  return out;
+}
+
+Task<bus::RequireKeys::Reply> KeyService::require(bus::RequireKeys, bus::Caller caller) {
+  Without without;
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> admin = sender(caller);
+    if (!admin) return fail(std::move(admin));
+    without = without_key();
+    if (!state_.keys().open()) return ChangeKeysOp();
+    if (!without.here.empty())
+      return fail(Code::unavailable, "{} of the nodes have no key yet, among them {}", without.here.size(),
+                  without.here.front());
+    ChangeKeysOp op;
+    op.doors = static_cast<std::uint8_t>(Doors::keys_only);
+    return op;
+  });
+  log::warn("keys_required", {{"servers_without", without.away.size()}});
+  co_return bus::RequireKeys::Reply{std::move(without.away)};
+}
+
+Result<> KeyService::check_address(const std::string& node, const bus::Address& address) const {
+  const auto near = [](const bus::Address& one, const bus::Address& other) {
+    const std::vector<bus::Address> controls = bus::controls_of(one);
+    return std::ranges::find(controls, other) != controls.end();
+  };
+  for (const bus::MasterKey& one : directory_.masters()) {
+    const auto key = state_.keys().all().find(one.key);
+    const bool own = key != state_.keys().all().end() && key->second.node == node;
+    if (!own && (near(address, one.address) || near(one.address, address)))
+      return fail(Code::refused, "the address {} is that of the master at {}", address, one.address);
+  }
+  return {};
+}
+
+Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address address, std::string before) {
+  if (!caller.sender) co_return;
+  co_await change([&]() -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> key = sender(caller);
+    if (!key) return fail(std::move(key));
+    const std::vector<bus::Address> addresses{address};
+    const std::string& owner = (*key)->node;
+    if (owner == node && (*key)->addresses == addresses) return ChangeKeysOp();
+    const auto belongs_to = [&](const std::string& other) {
+      return fail(Code::refused, "the key of {} belongs to {}, not to {}: gfs-cli key revoke {}, then invite it again",
+                  (*key)->name, other, node, (*key)->name);
+    };
+    if (!owner.empty() && owner != node && owner != before) return belongs_to(owner);
+    ChangeKeysOp op;
+    for (const auto& [other, one] : state_.keys().all()) {
+      // The next key of a server: only now is it certain that the same server has it.
+      if (owner.empty() && one.name == (*key)->name && one.role == (*key)->role && !one.node.empty() &&
+          state_.keys().find(other, now()) != nullptr) {
+        if (one.node != node) return belongs_to(one.node);
+        op.set.push_back(one);
+        op.set.back().until_ms = ends_soon(one, now());
+      }
+      if (one.node == node && one.name != (*key)->name && state_.keys().find(other, now()) != nullptr)
+        return fail(Code::refused,
+                    "{} has the key of {}, not of {}: gfs-cli key revoke {} lets another one take its place", node,
+                    one.name, (*key)->name, one.name);
+    }
+    // A master with a damaged directory keeps its key and its address, and gets a new id.
+    Result<> free = check_address(owner.empty() ? node : owner, address);
+    if (!free) return fail(std::move(free));
+    op.set.push_back(**key);
+    op.set.back().node = node;
+    op.set.back().addresses = addresses;
+    return op;
+  });
+}
+
+}  // namespace gfs::master

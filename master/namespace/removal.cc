@@ -1,0 +1,139 @@
+#include "master/namespace/removal.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "master/namespace/naming.h"
+#include "master/namespace/path.h"
+#include "master/namespace/rules.h"
+
+namespace gfs::master {
+
+namespace {
+
+bool is_small(const Namespace& names, InodeId id) {
+  if (names.whole(id).names() > kRemovedAtOnce) return false;
+  std::uint64_t chunks = 0;
+  std::vector<InodeId> open{id};
+  while (!open.empty()) {
+    const InodeId at = open.back();
+    open.pop_back();
+    if (names.inode(at)->type != FileType::directory) {
+      chunks += names.inode(at)->chunks;
+      continue;
+    }
+    names.entries().walk(at, {}, [&](InodeId, std::string_view, InodeId child) {
+      open.push_back(child);
+      return true;
+    });
+  }
+  return chunks <= kRemovedAtOnce;
+}
+
+}  // namespace
+
+Result<RemovedTree> remove_entry(Namespace& names, std::string_view path, bool recursive, TrashPeriod kept,
+                                 WallMs now) {
+  Result<Namespace::Place> at = names.place(path);
+  if (!at) return fail(std::move(at));
+  const InodeId gone = names.entries().find(at->parent, at->name);
+  if (gone.value == 0) return fail(Code::not_found, "{} does not exist", path);
+  Result<> changeable = names.check_changeable(gone);
+  if (!changeable) return fail(std::move(changeable));
+  const Inode& old = *names.inode(gone);
+  if (old.type == FileType::directory && old.size > 0 && !recursive) {
+    return fail(Code::not_empty, "{} is not empty: it has {} entries", path, old.size);
+  }
+  RemovedTree removed;
+  removed.what = names.whole(gone);
+  names.detach(*at, gone, now);
+  if (kept.until == 0) {
+    drop_tree(names, gone, path, removed.files, now);
+    return removed;
+  }
+  names.grow({}, removed.what);
+  names.trash().add({.inode = gone, .path = std::string(path), .removed = kept.since, .until = kept.until});
+  removed.item = gone;
+  return removed;
+}
+
+Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
+                             WallMs now) {
+  const std::optional<TrashItem> found = names.trash().find(item);
+  if (!found) return fail(Code::not_found, "nothing in the trash has the id {}", item);
+  if (found->until <= std::max(due, Trash::kNow))
+    return fail(Code::not_found, "{} is on its way out of the trash", found->path);
+  Result<std::vector<std::string_view>> components = split_path(path);
+  if (!components) return fail(std::move(components));
+  if (components->empty()) return fail(Code::invalid_argument, "/ is the root: nothing can have its name");
+  const std::string_view above = path.substr(0, path.size() - components->back().size() - 1);
+  Result<InodeId> there = names.find(path);
+  if (there) return fail(Code::already_exists, "{} exists already", path);
+  if (there.error().code != Code::not_found) return fail(std::move(there));
+  Usage more = names.whole(item);
+  components->pop_back();
+  const Namespace::Nearest near = names.nearest(*components);
+  if (near.missing > 0 && !parents) return fail(names.find(above));
+  more.directories += near.missing;
+  Result<> changeable = names.check_changeable(near.directory);
+  if (!changeable) return fail(std::move(changeable));
+  Result<> room = check_quota(names, near.directory, more);
+  if (!room) return fail(std::move(room));
+  if (near.missing > 0) {
+    Result<InodeId> made = make_directory(names, above, true, now);
+    CHECK(made, "the quota and the path were checked");
+  }
+  names.trash().erase(item);
+  names.shrink({}, names.whole(item));
+  names.attach(*names.place(path), item, now);
+  return item;
+}
+
+void drop_tree(Namespace& names, InodeId id, std::string_view path, std::vector<InodeId>& files, WallMs now) {
+  names.grow({}, names.whole(id));
+  if (!is_small(names, id)) {
+    names.trash().add({.inode = id, .path = std::string(path), .removed = now, .until = Trash::kNow});
+    return;
+  }
+  for (InodeId at = id;;) {
+    const InodeId leaf = leaf_of(names, at);
+    if (names.inode(leaf)->type == FileType::file) files.push_back(leaf);
+    at = names.inode(leaf)->parent;
+    (void)erase_leaf(names, leaf, id);
+    if (leaf == id) return;
+  }
+}
+
+InodeId leaf_of(const Namespace& names, InodeId item) {
+  InodeId leaf = item;
+  while (names.inode(leaf)->type == FileType::directory && names.inode(leaf)->size > 0) {
+    const InodeId directory = leaf;
+    names.entries().walk(directory, {}, [&](InodeId, std::string_view, InodeId first) {
+      leaf = first;
+      return false;
+    });
+    CHECK(leaf != directory, "a directory has as many entries as it counts");
+  }
+  return leaf;
+}
+
+std::size_t erase_leaf(Namespace& names, InodeId leaf, InodeId item) {
+  const InodeId parent = names.inode(leaf)->parent;
+  const std::size_t updated = names.shrink(parent, names.whole(leaf));
+  if (leaf == item) {
+    names.trash().erase(item);
+  } else {
+    std::string name;
+    names.entries().walk(parent, {}, [&](InodeId, std::string_view first, InodeId id) {
+      CHECK(id == leaf, "a leaf is the first entry of its directory");
+      name = first;
+      return false;
+    });
+    names.entries().erase(parent, name, names.placed());
+    --names.change(parent)->size;
+  }
+  names.erase(leaf);
+  return updated;
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,37 @@
+// Operations that remove names. A removed tree either becomes an item of the trash or is deleted at once. The trash is
+// deleted later, leaf by leaf.
+//
+// Pure.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "master/namespace/namespace.h"
+
+namespace gfs::master {
+
+// A tree with more names or chunks than this passes through the trash even if it is not to be kept. It cannot be
+// restored then.
+inline constexpr std::uint64_t kRemovedAtOnce = 1000;
+
+struct RemovedTree {
+  std::vector<InodeId> files;  // their chunks belong to no file now
+  Usage what;                  // of the tree, including its head
+  InodeId item;                // in the trash; {0}: the tree is not kept
+};
+
+Result<RemovedTree> remove_entry(Namespace& names, std::string_view path, bool recursive, TrashPeriod kept, WallMs now);
+// Moves an item out of the trash to a free path. `parents`: creates missing directories. not_found: the item is gone, or
+// its time had ended at `due`, the master's time.
+Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
+                             WallMs now);
+// Deletes a detached tree permanently, and adds the files that are gone at once to `files`.
+void drop_tree(Namespace& names, InodeId id, std::string_view path, std::vector<InodeId>& files, WallMs now);
+
+// Returns a file or an empty directory in the item's tree, possibly the item itself.
+InodeId leaf_of(const Namespace& names, InodeId item);
+// Deletes such a leaf. Returns the number of directories that were updated.
+std::size_t erase_leaf(Namespace& names, InodeId leaf, InodeId item);
+
+}  // namespace gfs::master

@@ -1,0 +1,89 @@
+#include "master/namespace/rules.h"
+
+#include <algorithm>
+
+namespace gfs::master {
+
+namespace {
+
+// A change that does not increase the usage is always allowed.
+bool exceeds(std::int64_t quota, std::uint64_t used, std::uint64_t more, std::uint64_t less) {
+  if (quota < 0 || more <= less) return false;
+  const auto most = static_cast<std::uint64_t>(quota);
+  return used > most || more - less > most - used;
+}
+
+}  // namespace
+
+bus::Policy effective_policy(const Namespace& names, InodeId directory) {
+  bus::Policy policy;
+  if (names.policies().empty()) return policy;
+  auto inherit = [](std::int64_t& rule, std::int64_t above) {
+    if (rule == bus::Policy::kInherit) rule = above;
+  };
+  if (const bus::Policy* own = names.policies().find(directory)) policy = *own;
+  while (directory != Namespace::kRoot && directory.value != 0) {
+    directory = names.inode(directory)->parent;
+    const bus::Policy* above = names.policies().find(directory);
+    if (above == nullptr) continue;
+    inherit(policy.replicas, above->replicas);
+    inherit(policy.minimum_for_writing, above->minimum_for_writing);
+    inherit(policy.ack, above->ack);
+    inherit(policy.trash_ms, above->trash_ms);
+  }
+  return policy;
+}
+
+Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& change) {
+  if (names.inode(directory)->type != FileType::directory)
+    return fail(Code::not_a_directory, "{} is a file: only directories have rules for what is in them",
+                names.name_of(directory));
+  Result<> sense = check_policy(change);
+  if (!sense) return sense;
+  return names.policies().change(directory, change);
+}
+
+Result<> check_quota(const Namespace& names, InodeId directory, const Usage& more, const Usage& less, InodeId from) {
+  if (names.policies().empty()) return {};
+  std::vector<InodeId> above;
+  for (InodeId at = from; at.value != 0; at = names.inode(at)->parent) above.push_back(at);
+  for (InodeId at = directory; at.value != 0; at = names.inode(at)->parent) {
+    if (std::ranges::find(above, at) != above.end()) return {};
+    const bus::Policy* policy = names.policies().find(at);
+    if (policy == nullptr) continue;
+    const Usage used = names.usage(at);
+    if (exceeds(policy->quota_files, used.names(), more.names(), less.names())) {
+      return fail(Code::quota_exceeded, "{} may hold {} files and directories, has {}, and would get {} more",
+                  names.name_of(at), policy->quota_files, used.names(), more.names() - less.names());
+    }
+    if (exceeds(policy->quota_bytes, used.bytes, more.bytes, less.bytes)) {
+      return fail(Code::quota_exceeded, "{} may hold {} bytes, has {}, and would get {} more", names.name_of(at),
+                  policy->quota_bytes, used.bytes, more.bytes - less.bytes);
+    }
+  }
+  return {};
+}
+
+KeepRule keep_rule(const Namespace& names, InodeId id) {
+  if (names.retention().rules().empty()) return {};
+  for (InodeId at = id; at.value != 0 && at != names.snapshots().directory(); at = names.inode(at)->parent) {
+    if (const Retention::Rule* rule = names.retention().rule(at)) return {*rule, at};
+  }
+  return {};
+}
+
+Result<> set_retention(Namespace& names, InodeId id, std::optional<Retention::Rule> rule) {
+  if (rule) return names.retention().set_rule(id, *rule);
+  names.retention().remove_rule(id);
+  return {};
+}
+
+void trim_head(Namespace& names, InodeId file, std::uint64_t begin) {
+  const std::uint64_t before = names.retention().begin(file);
+  names.retention().set_begin(file, begin);
+  const InodeId parent = names.inode(file)->parent;
+  if (parent.value == 0 && names.nameless_path(file)) return;
+  names.shrink(parent, {.bytes = begin - before});  // may wrap, and so make it more
+}
+
+}  // namespace gfs::master

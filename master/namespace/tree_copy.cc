@@ -1,0 +1,145 @@
+#include "master/namespace/tree_copy.h"
+
+#include <utility>
+
+#include "master/namespace/path.h"
+#include "master/namespace/rules.h"
+
+namespace gfs::master {
+
+namespace {
+
+// The parent is {0} if the directory of the snapshots does not exist yet.
+Result<Namespace::Place> place_of_copy(const Namespace& names, std::string_view target, bool named) {
+  if (!named) {
+    Result<Namespace::Place> at = names.place(target);
+    if (!at) return at;
+    Result<> changeable = names.check_changeable(at->parent);
+    if (!changeable) return fail(std::move(changeable));
+    return at;
+  }
+  const std::string path = fmt::format("/{}", target);
+  Result<std::vector<std::string_view>> components = split_path(path);
+  if (!components) return fail(std::move(components));
+  if (components->size() != 1)
+    return fail(Code::invalid_argument, "{}: a snapshot's name is one name, without a slash", target);
+  const InodeId directory = names.snapshots().directory();
+  if (directory.value != 0) return Namespace::Place{directory, target};
+  if (names.entries().find(Namespace::kRoot, kSnapshotsName).value != 0) {
+    return fail(Code::already_exists, "/{} exists already, and is not the directory of the snapshots: it is in the way",
+                kSnapshotsName);
+  }
+  return Namespace::Place{{}, target};  // yet to be made
+}
+
+// The usage of a copy. A snapshot of the root does not contain the snapshots.
+Usage copied_usage(const Namespace& names, InodeId source) {
+  Usage what = names.whole(source);
+  if (source == Namespace::kRoot && names.snapshots().directory().value != 0)
+    what -= names.whole(names.snapshots().directory());
+  return what;
+}
+
+}  // namespace
+
+Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::string_view target, bool named,
+                             WallMs now) {
+  Result<> possible = check_copy(names, source, target, named);
+  if (!possible) return fail(std::move(possible));
+  const InodeId from = *names.find(source);
+  Namespace::Place to = *place_of_copy(names, target, named);
+  if (to.parent.value == 0) {
+    to.parent = names.add({Namespace::kRoot, kSnapshotsName}, Inode{.type = FileType::directory}, now);
+    names.snapshots().begin(to.parent);
+  }
+  CopiedTree copied;
+  copied.what = copied_usage(names, from);
+  Inode head = *names.inode(from);
+  head.parent = {};
+  copied.head = names.inodes().add(head);
+  std::vector<std::pair<InodeId, InodeId>> directories;
+  auto made = [&](InodeId old, InodeId copy) {
+    if (names.inode(copy)->type == FileType::link) names.links().add(copy, names.links().find(old));
+    if (names.inode(copy)->type != FileType::directory) {
+      if (const std::uint64_t begin = names.retention().begin(old); begin > 0) names.retention().set_begin(copy, begin);
+      copied.files.push_back(copy);
+      return;
+    }
+    directories.emplace_back(old, copy);
+    Usage below = old == from ? copied.what : names.whole(old);
+    --below.directories;
+    if (!(below == Usage())) names.stored_usage(copy) = below;
+  };
+  made(from, copied.head);
+  std::vector<std::pair<std::string, InodeId>> children;
+  for (std::size_t next = 0; next < directories.size(); ++next) {
+    const auto [old, copy] = directories[next];
+    children.clear();
+    names.entries().walk(old, {}, [&](InodeId, std::string_view name, InodeId child) {
+      if (child != names.snapshots().directory()) children.emplace_back(name, child);
+      return true;
+    });
+    names.change(copy)->size = children.size();
+    for (const auto& [name, child] : children) {
+      Inode inode_of_copy = *names.inode(child);
+      inode_of_copy.parent = copy;
+      const InodeId id = names.inodes().add(inode_of_copy);
+      names.entries().insert(copy, name, id, names.placed());
+      made(child, id);
+    }
+  }
+  names.attach(to, copied.head, now);
+  if (named) names.snapshots().add(copied.head, {std::string(source), now});
+  return copied;
+}
+
+Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named) {
+  Result<InodeId> from = names.find(source);
+  if (!from) return fail(std::move(from));
+  Result<Namespace::Place> to = place_of_copy(names, target, named);
+  if (!to) return fail(std::move(to));
+  if (to->parent.value != 0 && names.entries().find(to->parent, to->name).value != 0)
+    return fail(Code::already_exists, "{}{} exists already", named ? "snapshot " : "", target);
+  for (InodeId above = to->parent; above.value != 0 && !(named && *from == Namespace::kRoot);
+       above = names.inode(above)->parent) {
+    if (above == *from)
+      return fail(Code::invalid_argument, "{} cannot be copied into itself ({})", source,
+                  named ? fmt::format("/{}", kSnapshotsName) : std::string(target));
+  }
+  if (named && names.snapshots().full())
+    return fail(Code::too_large, "there are {} snapshots already: no more are possible", Snapshots::kMax);
+  const Usage what = copied_usage(names, *from);
+  if (what.names() > kCopiedAtOnce) {
+    return fail(Code::too_large, "{} has {} files and directories: at most {} can be copied at once", source,
+                what.names(), kCopiedAtOnce);
+  }
+  return check_quota(names, to->parent.value != 0 ? to->parent : Namespace::kRoot, what);
+}
+
+std::vector<InodeId> files_below(const Namespace& names, InodeId head) {
+  std::vector<InodeId> files, directories;
+  auto found = [&](InodeId id) { (names.inode(id)->type == FileType::directory ? directories : files).push_back(id); };
+  found(head);
+  for (std::size_t next = 0; next < directories.size(); ++next) {
+    const InodeId directory = directories[next];
+    names.entries().walk(directory, {}, [&](InodeId, std::string_view, InodeId child) {
+      if (child != names.snapshots().directory()) found(child);
+      return true;
+    });
+  }
+  return files;
+}
+
+Result<RemovedTree> remove_snapshot(Namespace& names, std::string_view name, WallMs now) {
+  const InodeId directory = names.snapshots().directory();
+  const InodeId gone = directory.value != 0 ? names.entries().find(directory, name) : InodeId{};
+  if (gone.value == 0) return fail(Code::not_found, "there is no snapshot {}", name);
+  RemovedTree removed;
+  removed.what = names.whole(gone);
+  names.snapshots().erase(gone);
+  names.detach({directory, name}, gone, now);
+  drop_tree(names, gone, fmt::format("/{}/{}", kSnapshotsName, name), removed.files, now);
+  return removed;
+}
+
+}  // namespace gfs::master

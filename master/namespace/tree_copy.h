@@ -1,0 +1,34 @@
+// Copies of trees. The read-only copies are the snapshots, in a directory of their own.
+//
+// A copy has its own inodes, with all attributes of the source, including the times. The policies and quotas of
+// directories are not copied: they belong to the place.
+//
+// Pure.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "master/namespace/removal.h"
+
+namespace gfs::master {
+
+inline constexpr std::uint64_t kCopiedAtOnce = 50'000;  // names
+
+struct CopiedTree {
+  InodeId head;
+  std::vector<InodeId> files;  // of the copy, in the order in which files_below() returns those of the source
+  Usage what;
+};
+
+// Copies a tree to a free path or, with `named`, to a snapshot of that name.
+Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::string_view target, bool named,
+                             WallMs now);
+// The error that copy_tree() would return: not_found, already_exists, invalid_argument (a copy into itself, or a bad
+// name), quota_exceeded, too_large.
+Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named);
+// All files that a copy of the tree would have. The order is the same for the source and its copy.
+std::vector<InodeId> files_below(const Namespace& names, InodeId head);
+Result<RemovedTree> remove_snapshot(Namespace& names, std::string_view name, WallMs now);
+
+}  // namespace gfs::master

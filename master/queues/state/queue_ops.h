@@ -1,0 +1,55 @@
+// Ops on consumer groups (op_traits.h).
+#pragma once
+
+#include "bus/messages/client/group.h"
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+// A member of a consumer group has finished some ranges of records or parts of them, and takes one until `until`
+// (consumer_groups.h).
+struct TakeRecordsOp {
+  static constexpr OpTraits traits{"take_records", 1};
+  InodeId inode;
+  std::string group;
+  ClientId member;
+  std::vector<std::uint64_t> done;
+  bus::RecordRange range;
+  WallMs until = 0;
+  std::uint64_t generation = 0;  // known to the member
+  std::vector<bus::SettledRecords> settled;
+  std::uint32_t tries = 0;  // of the range; 0: as before
+
+  // Without the fields that came later if they are empty: a request that an older master has logged keeps its digest.
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    if (settled.empty() && tries == 0) {
+      return bus::named_fields<Packer>("inode", inode, "group", group, "member", member, "done", done, "range", range,
+                                       "until", until, "generation", generation)
+          .pack(packer);
+    }
+    bus::named_fields<Packer>("inode", inode, "group", group, "member", member, "done", done, "range", range, "until",
+                              until, "generation", generation, "settled", settled, "tries", tries)
+        .pack(packer);
+  }
+  template <typename Later = bus::Unpacker>
+  bool unpack_fields(Later& in) {
+    return bus::named_fields<Later>("inode", inode, "group", group, "member", member, "done", done, "range", range,
+                                    "until", until, "generation", generation, "settled", settled, "tries", tries)
+        .unpack(in);
+  }
+};
+std::uint32_t needed_level(const TakeRecordsOp& op);
+Result<> precheck(const MasterState& state, const TakeRecordsOp& op);
+Decision apply_op(StateUpdate& update, const TakeRecordsOp& op);
+
+struct RemoveGroupOp {
+  static constexpr OpTraits traits{"remove_group", 1};
+  InodeId inode;
+  std::string group;
+  GFS_FIELDS(inode, group);
+};
+Result<> precheck(const MasterState& state, const RemoveGroupOp& op);
+Decision apply_op(StateUpdate& update, const RemoveGroupOp& op);
+
+}  // namespace gfs::master

@@ -1,0 +1,12 @@
+#include "master/state/ops/alert_ops.h"
+
+#include "master/state/state_update.h"
+
+namespace gfs::master {
+
+Decision apply_op(StateUpdate& update, const NoteAlertOp& op) {
+  Result<> noted = update.tables.alerts.note(op, update.now);
+  return noted ? Decision() : refusal(std::move(noted).error());
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,119 @@
+#include "master/state/ops/chunk_ops.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "master/namespace/rules.h"
+#include "master/state/event_builder.h"
+#include "master/state/state_update.h"
+
+namespace gfs::master {
+
+Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
+  Result<> there = update.state.check_changeable_file(op.inode);
+  if (!there) return refusal(std::move(there).error());
+  if (MUTANT("two_successors")) (void)update.drop_chunks(op.inode, op.index);
+  Decision decision;
+  Result<> kept = update.state.check_kept(op.inode, op.index);
+  if (!kept) return refusal(std::move(kept).error());
+  decision.handle = update.chunks.at(op.inode, op.index);
+  if (decision.handle.value != 0) return decision;  // another request was faster: its chunk counts
+  if (op.handle <= update.tables.last_handle)
+    return refusal(Code::conflict, fmt::format("handle {} was given before", op.handle));
+  Inode* inode = update.names.change(op.inode);
+  // The file will get at least this long, though the master learns the size only later.
+  const std::uint64_t size = std::max(inode->size, op.index * update.state.chunk_size() + 1);
+  Result<> room = check_quota(update.names, update.names.directory_of(op.inode),
+                              {.bytes = std::max(size, inode->size + 1)}, {.bytes = inode->size});
+  if (!room) return refusal(std::move(room).error());
+  update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
+  const std::uint32_t end = update.chunks.end(op.inode);
+  if (inode->appends && end > 0 && op.index >= end) {
+    // The successor inherits the last chunk's record of appends once, so that chunk must get no more of them.
+    const ChunkHandle last = update.chunks.at(op.inode, end - 1);
+    if (!update.chunks.find(last)->sealed)
+      return refusal(Code::conflict, fmt::format("chunk {} has to be sealed before it gets a successor", last));
+  }
+  update.tables.last_handle = decision.handle = op.handle;
+  Configuration first{.version = {1}, .members = op.members, .primary = op.primary, .ack = inode->ack};
+  first.lone = first.lone_when_active();
+  update.chunks.add(op.handle, Chunk{op.inode, op.index, inode->replicas, std::move(first)});
+  inode->chunks = std::max(inode->chunks, op.index + 1);
+  return decision;
+}
+
+void remember(EventBuilder& events, const AllocateChunkOp& op) {
+  events.earlier().changes = events.state().chunks().at(op.inode, op.index).value == 0;
+}
+
+void report(EventBuilder& events, const AllocateChunkOp& op, const Decision&) {
+  if (!events.earlier().changes) return;
+  events.add_of_chunk("chunk.created", op.handle).members = op.members;
+  events.report_lease(op.handle);
+}
+
+Decision apply_op(StateUpdate& update, const ReconfigureOp& op) {
+  Configuration next{
+      .members = op.members, .primary = op.primary, .joining = op.joining, .salvage = op.salvage, .ack = op.ack};
+  Result<> done = update.chunks.reconfigure(op.handle, op.from, std::move(next), op.over, !MUTANT("skip_version_bump"));
+  if (!done) return refusal(std::move(done).error());
+  Decision decision;
+  decision.handle = op.handle;
+  return decision;
+}
+
+void remember(EventBuilder& events, const ReconfigureOp& op) { events.earlier().chunk = events.chunk(op.handle); }
+
+void report(EventBuilder& events, const ReconfigureOp& op, const Decision&) {
+  for (ServerId server :
+       events.earlier().chunk ? events.earlier().chunk->configuration.members : std::vector<ServerId>()) {
+    // A server that was still joining was no replica yet.
+    const bool stays = std::ranges::find(op.members, server) != op.members.end();
+    if (stays || events.earlier().chunk->configuration.joins(server)) continue;
+    events.add_of_chunk("chunk.replica_lost", op.handle).server = server;
+  }
+  events.report_lease(op.handle);
+}
+
+Decision apply_op(StateUpdate& update, const ActivateOp& op) {
+  update.chunks.activated(op.handle, op.version);
+  return {};
+}
+
+void remember(EventBuilder& events, const ActivateOp& op) { events.earlier().chunk = events.chunk(op.handle); }
+
+void report(EventBuilder& events, const ActivateOp& op, const Decision&) {
+  const std::optional<Chunk> now = events.chunk(op.handle);
+  if (!events.earlier().chunk || !now || events.earlier().chunk->configuration.settled == now->configuration.settled)
+    return;
+  for (ServerId server : events.earlier().chunk->configuration.joining)
+    events.add_of_chunk("chunk.replica_added", op.handle).server = server;
+  bus::Event& event = events.add_of_chunk("chunk.version", op.handle);
+  event.members = now->configuration.members;
+  event.primary = now->configuration.primary;
+}
+
+Decision apply_op(StateUpdate& update, const SealChunkOp& op) {
+  const std::optional<Chunk> chunk = update.chunks.find(op.handle);
+  if (!chunk) return refusal(Code::not_found, fmt::format("chunk {} does not exist", op.handle));
+  if (chunk->configuration.version != op.version) {
+    return refusal(Code::conflict,
+                   fmt::format("chunk {} has version {}, not {}", op.handle, chunk->configuration.version, op.version));
+  }
+  if (chunk->sealed) return {};
+  const std::uint64_t length = std::min(op.length, update.state.chunk_size());
+  update.chunks.seal(op.handle, length);
+  if (chunk->inode.value == 0) return {};
+  Inode* inode = update.names.change(chunk->inode);
+  inode->touch(update.shown);
+  update.names.resize(chunk->inode, std::max(inode->size, chunk->index * update.state.chunk_size() + length));
+  return {};
+}
+
+void remember(EventBuilder& events, const SealChunkOp& op) { events.earlier().chunk = events.chunk(op.handle); }
+
+void report(EventBuilder& events, const SealChunkOp& op, const Decision&) {
+  if (events.earlier().chunk && !events.earlier().chunk->sealed) events.add_of_chunk("chunk.sealed", op.handle);
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,45 @@
+#include "master/state/ops/epoch_ops.h"
+
+#include "master/state/epoch.h"
+#include "master/state/event_builder.h"
+#include "master/state/state_update.h"
+
+namespace gfs::master {
+
+Result<> precheck(const MasterState& state, const BeginEpochOp& op) {
+  if (op.epoch <= state.epoch()) return fail(Code::refused, "log epoch {} is not above {}", op.epoch, state.epoch());
+  if (op.epoch > kEpochMax) return fail(Code::refused, "log epoch {}: at most {} are possible", op.epoch, kEpochMax);
+  // A master that went on from here, in a lost future, gave the numbers after the last one.
+  const std::uint64_t first = (state.names().inodes().last().value >> 32) + 2;
+  if (op.epoch < first) {
+    return fail(Code::refused, "log epoch {}: its inode numbers may have been given already; from {} on they have not",
+                op.epoch, first);
+  }
+  return {};
+}
+
+Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
+  Result<> possible = precheck(update.state, op);
+  if (!possible) return refusal(std::move(possible).error());
+  update.tables.epoch = op.epoch;
+  update.tables.disks.clear();  // what a restored master remembers of disks is older than they are
+  update.names.inodes().skip(inodes_of(update.tables.epoch));
+  // A file that was restored from the trash in the lost time is in the trash again, and that may be all that is left of
+  // it.
+  update.names.trash().postpone(update.now + MasterState::kKeptInNewEpoch);
+  return {};
+}
+
+void report(EventBuilder& events, const BeginEpochOp&, const Decision&) { events.add("epoch.began"); }
+
+Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
+  Result<> done = update.chunks.restore(op.handle, op.from, op.version, {op.held, op.members, op.primary});
+  if (!done) return refusal(std::move(done).error());
+  Decision decision;
+  decision.handle = op.handle;
+  return decision;
+}
+
+void report(EventBuilder& events, const RestoreChunkOp& op, const Decision&) { events.report_lease(op.handle); }
+
+}  // namespace gfs::master

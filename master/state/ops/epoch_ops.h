@@ -1,0 +1,33 @@
+// Ops on the start of a log epoch, and the chunks of older epochs (op_traits.h).
+#pragma once
+
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+// Begins a log epoch: the directory was restored from a copy, or its log was cut, and an operator adopted it
+// (master/state/epoch.h).
+struct BeginEpochOp {
+  static constexpr OpTraits traits{"begin_epoch", 1};
+  std::uint64_t epoch = 0;
+  GFS_FIELDS(epoch);
+};
+Result<> precheck(const MasterState& state, const BeginEpochOp& op);
+Decision apply_op(StateUpdate& update, const BeginEpochOp& op);
+void report(EventBuilder& events, const BeginEpochOp& op, const Decision& decision);
+
+// Sets a chunk of an older epoch to what servers hold. Compare-and-swap on the version, like a reconfiguration.
+// `version` belongs to this epoch.
+struct RestoreChunkOp {
+  static constexpr OpTraits traits{"restore_chunk", 1};
+  ChunkHandle handle;
+  Version from, version;
+  Version held;                   // the newest version that was reported, and ...
+  std::vector<ServerId> members;  // ... the servers that hold it. Empty: no server holds a newer one; members stay
+  ServerId primary;
+  GFS_FIELDS(handle, from, version, held, members, primary);
+};
+Decision apply_op(StateUpdate& update, const RestoreChunkOp& op);
+void report(EventBuilder& events, const RestoreChunkOp& op, const Decision& decision);
+
+}  // namespace gfs::master

@@ -1,0 +1,129 @@
+#include "master/state/ops/file_ops.h"
+
+#include <algorithm>
+#include <map>
+
+#include "master/namespace/rules.h"
+#include "master/namespace/uploads.h"
+#include "master/state/event_builder.h"
+#include "master/state/state_update.h"
+
+namespace gfs::master {
+
+Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
+
+Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
+  Result<> there = update.state.check_changeable_file(op.inode);
+  if (!there) return refusal(std::move(there).error());
+  update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
+  Inode* inode = update.names.change(op.inode);
+  inode->touch(update.shown);
+  update.names.resize(op.inode, std::max(inode->size, std::min(op.size, update.state.size_max())));
+  return {};
+}
+
+void remember(EventBuilder& events, const SetSizeOp& op) {
+  const Inode* file = events.state().names().inode(op.inode);
+  if (file != nullptr) events.earlier().value = file->size;
+}
+
+void report(EventBuilder& events, const SetSizeOp& op, const Decision&) {
+  if (events.state().names().is_unfinished(op.inode)) return;
+  if (op.changed && events.earlier().value > 0) events.add_of_file("file.changed", op.inode);
+  if (events.state().names().inode(op.inode)->size > events.earlier().value) events.add_of_file("file.grown", op.inode);
+  if (op.complete) events.add_of_file("file.complete", op.inode);
+}
+
+Result<> precheck(const MasterState& state, const TruncateOp& op) { return state.names().check_exists(op.path); }
+
+Decision apply_op(StateUpdate& update, const TruncateOp& op) {
+  Result<InodeId> file = update.names.find(op.path);
+  if (!file) return refusal(std::move(file).error());
+  Result<> there = update.state.check_changeable_file(*file);
+  if (!there) return refusal(std::move(there).error());
+  const std::uint64_t begin = update.names.retention().begin(*file);
+  if (op.size > 0 && op.size < begin)
+    return refusal(Code::not_kept,
+                   fmt::format("{} begins at byte {}: it cannot end before, except at 0", op.path, begin));
+  if (*file != op.inode) return refusal(Code::conflict, fmt::format("{} is another file by now", op.path));
+  const std::uint64_t rest = op.size % update.state.chunk_size();
+  const auto whole = static_cast<std::uint32_t>(op.size / update.state.chunk_size());
+  const ChunkHandle cut = rest == 0 ? ChunkHandle{} : update.chunks.at(op.inode, whole);
+  const std::optional<Chunk> last = cut.value != 0 ? update.chunks.find(cut) : std::nullopt;
+  if (cut != op.cut || (last && (last->configuration.version != op.version || last->shared()))) {
+    return refusal(Code::conflict, fmt::format("{}: the chunk at its new end changed meanwhile", op.path));
+  }
+  const std::uint32_t first = rest == 0 ? whole : whole + 1;
+  std::map<ChunkHandle, Version> ended;
+  for (const EndedChunk& one : op.ended) ended.emplace(one.handle, one.version);
+  for (ChunkHandle dropped : update.chunks.range(op.inode, first, kChunksMax)) {
+    const Chunk chunk = *update.chunks.find(dropped);
+    if (chunk.shared()) continue;  // frozen: it takes no writes
+    auto found = ended.find(dropped);
+    if (found == ended.end() || found->second != chunk.configuration.version)
+      return refusal(Code::conflict,
+                     fmt::format("{}: chunk {} after its new end has not been ended", op.path, dropped));
+  }
+  Inode* inode = update.names.change(op.inode);
+  const std::uint64_t length = op.partly ? std::min(inode->size, op.size) : op.size;
+  Result<> room = check_quota(update.names, inode->parent, {.bytes = length}, {.bytes = inode->size});
+  if (!room) return refusal(std::move(room).error());
+  update.chunks.cut(cut, rest);
+  (void)update.drop_chunks(op.inode, first);
+  inode->chunks = update.chunks.end(op.inode);
+  inode->touch(update.shown);
+  if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
+  update.names.retention().cut(op.inode, inode->chunks);
+  update.names.resize(op.inode, length);
+  update.tables.groups.cut(op.inode, length, update.state.index());
+  Decision decision;
+  decision.info = update.state.info(op.inode, {});
+  return decision;
+}
+
+void report(EventBuilder& events, const TruncateOp& op, const Decision& decision) {
+  bus::Event& event = events.add("file.truncated");
+  event.path = op.path;
+  event.inode = op.inode;
+  event.size = decision.info.size;
+}
+
+Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
+  Result<> there = update.state.check_changeable_file(op.inode);
+  if (!there) return refusal(std::move(there).error());
+  update.names.change(op.inode)->appends = true;
+  return {};
+}
+
+Decision apply_op(StateUpdate& update, const BeginFileOp& op) {
+  const TrashPeriod kept{update.now, update.now + MasterState::kUnfinishedKept};
+  Result<InodeId> begun =
+      begin_file(update.names, op.path, update.new_file(op.path, op.replicas, op.unasked), kept, update.shown);
+  if (!begun) return refusal(std::move(begun).error());
+  Decision decision;
+  decision.info = update.state.info(*begun, {});
+  return decision;
+}
+
+Decision apply_op(StateUpdate& update, const FinishFileOp& op) {
+  Result<> sense = check_attributes(op.attributes);
+  if (!sense) return refusal(std::move(sense).error());
+  const std::uint64_t size = std::min(op.size, update.state.size_max());
+  Result<NamedInode> finished = finish_file(update.names, op.inode, op.path, size,
+                                            {op.replace, update.trash_period(op.path, op.keep)}, update.shown);
+  if (finished) update.names.change(op.inode)->touch(update.shown);
+  return update.finish_naming(std::move(finished), op.attributes);
+}
+
+void remember(EventBuilder& events, const FinishFileOp& op) { events.remember_replaced(op.path); }
+
+void report(EventBuilder& events, const FinishFileOp& op, const Decision&) { events.report_whole(op.path); }
+
+Decision apply_op(StateUpdate& update, const DropFileOp& op) {
+  Result<std::vector<InodeId>> dropped = drop_unfinished(update.names, op.inode, update.shown);
+  if (!dropped) return refusal(std::move(dropped).error());
+  for (InodeId gone : *dropped) (void)update.drop_chunks(gone, 0);
+  return {};
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,97 @@
+// Ops on the size of a file, and files that get their name when they are complete (op_traits.h).
+#pragma once
+
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+struct SetSizeOp {
+  static constexpr OpTraits traits{"set_size", 1};
+  InodeId inode;
+  std::uint64_t size = 0;
+  bool changed = false;   // bytes that the file had before have changed
+  bool complete = false;  // its writer has closed it
+
+  // Without the two fields that came later if they are false: a request that an older master has logged keeps its
+  // digest.
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    if (!changed && !complete) return bus::named_fields<Packer>("inode", inode, "size", size).pack(packer);
+    bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete).pack(packer);
+  }
+  template <typename Later = bus::Unpacker>
+  bool unpack_fields(Later& in) {
+    return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete).unpack(in);
+  }
+};
+Result<> precheck(const MasterState& state, const SetSizeOp& op);
+Decision apply_op(StateUpdate& update, const SetSizeOp& op);
+void remember(EventBuilder& events, const SetSizeOp& op);
+void report(EventBuilder& events, const SetSizeOp& op, const Decision& decision);
+
+// A chunk whose primary accepts nothing more in this version.
+struct EndedChunk {
+  ChunkHandle handle;
+  Version version;
+  GFS_FIELDS(handle, version);
+};
+
+// Sets the size and drops the chunks after it. Before that, the primary of the chunk with the new end has cut it, in
+// `version`, and the primaries of all dropped chunks have ended them. conflict if one of these chunks has been replaced
+// or has another version by now (data acknowledged there would be lost), or if the path names another file.
+struct TruncateOp {
+  static constexpr OpTraits traits{"truncate", 1};
+  std::string path;
+  InodeId inode;
+  std::uint64_t size = 0;
+  ChunkHandle cut;  // 0: the new end is in no chunk
+  Version version;
+  std::vector<EndedChunk> ended;
+  bool partly = false;  // one step of a long truncation: the file gets no longer, and its end lies between two chunks
+  GFS_FIELDS(path, inode, size, cut, version, ended, partly);
+};
+Result<> precheck(const MasterState& state, const TruncateOp& op);
+Decision apply_op(StateUpdate& update, const TruncateOp& op);
+void report(EventBuilder& events, const TruncateOp& op, const Decision& decision);
+
+// The file accepts record appends from now on. Each of its chunks is sealed before it gets a successor.
+struct MarkAppendOp {
+  static constexpr OpTraits traits{"mark_append", 1};
+  InodeId inode;
+  GFS_FIELDS(inode);
+};
+Decision apply_op(StateUpdate& update, const MarkAppendOp& op);
+
+// Begins a file without a name (bus::BeginFile). The fields are those of CreateFileOp.
+struct BeginFileOp {
+  static constexpr OpTraits traits{"begin_file", 2};
+  std::string path;
+  std::uint32_t replicas = 0;
+  bool unasked = false;
+  GFS_FIELDS(path, replicas, unasked);
+};
+Decision apply_op(StateUpdate& update, const BeginFileOp& op);
+
+// Gives it its name. `keep`: of what it replaces, as in RemoveOp.
+struct FinishFileOp {
+  static constexpr OpTraits traits{"finish_file", 2};
+  InodeId inode;
+  std::string path;
+  std::uint64_t size = 0;
+  bool replace = false;
+  WallMs keep = 0;
+  bus::Attributes attributes;
+  GFS_FIELDS(inode, path, size, replace, keep, attributes);
+};
+Decision apply_op(StateUpdate& update, const FinishFileOp& op);
+void remember(EventBuilder& events, const FinishFileOp& op);
+void report(EventBuilder& events, const FinishFileOp& op, const Decision& decision);
+
+struct DropFileOp {
+  static constexpr OpTraits traits{"drop_file", 2};
+  InodeId inode;
+  GFS_FIELDS(inode);
+};
+Decision apply_op(StateUpdate& update, const DropFileOp& op);
+
+}  // namespace gfs::master

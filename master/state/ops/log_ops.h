@@ -1,0 +1,26 @@
+// Ops on the log's level and the sessions of clients (op_traits.h).
+#pragma once
+
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+// Raises the log's level: from here on older programs cannot read it.
+struct SetLevelOp {
+  static constexpr OpTraits traits{"set_level", 3};
+  std::uint32_t level = 0;
+  GFS_FIELDS(level);
+};
+Result<> precheck(const MasterState& state, const SetLevelOp& op);
+Decision apply_op(StateUpdate& update, const SetLevelOp& op);
+
+// The client will repeat no request any more: its session is dropped.
+struct CloseClientOp {
+  static constexpr OpTraits traits{"close_client", 1};
+  ClientId client;
+  GFS_FIELDS(client);
+};
+std::optional<Decision> already_done(const MasterState& state, const CloseClientOp& op);
+Decision apply_op(StateUpdate& update, const CloseClientOp& op);
+
+}  // namespace gfs::master

@@ -1,0 +1,79 @@
+#include "master/state/ops/pack_ops.h"
+
+#include <tuple>
+#include <utility>
+
+#include "master/namespace/naming.h"
+#include "master/namespace/uploads.h"
+#include "master/state/event_builder.h"
+#include "master/state/state_update.h"
+
+namespace gfs::master {
+
+namespace {
+
+Result<> name_packed(StateUpdate& update, const FinishPackOp& op, const bus::FinishPack::File& file) {
+  Result<> sense = check_attributes(file.attributes);
+  if (!sense) return sense;
+  const bool inside = file.size <= bus::FinishPack::kFileMax && file.offset <= update.state.chunk_size() - file.size &&
+                      (file.size == 0 || op.handle.value != 0);
+  if (!inside) return fail(Code::invalid_argument, "{}: {} bytes at {} of a pack", file.path, file.size, file.offset);
+  // An earlier file of this op may have replaced the last one of the pack.
+  if (update.names.inode(op.inode) == nullptr) return fail(Code::not_found, "pack {} is gone", op.inode);
+  Inode inode = update.new_file(file.path, op.replicas, true);
+  inode.size = file.size;
+  inode.chunks = file.size > 0 ? 1 : 0;
+  const Replacement replace{file.replace, update.trash_period(file.path, op.keep)};
+  Result<NamedInode> made = add_packed(update.names, file.path, inode, replace, update.shown);
+  if (!made) return fail(std::move(made));
+  set_attributes(update.names, made->inode, file.attributes);
+  if (file.size > 0) {
+    update.chunks.share(op.handle, made->inode, ChunkPart{file.offset, file.size});
+    if (update.chunks.find(op.handle)->goal < inode.replicas) update.chunks.set_goal(op.handle, inode.replicas);
+  }
+  // Not before: what is replaced may have been the last file of this pack.
+  for (InodeId gone : made->dropped) (void)update.drop_chunks(gone, 0);
+  return {};
+}
+
+}  // namespace
+
+// Of several files some may have their names before one is refused. So the decision is a success, with the number of
+// files that are done, and the code and text of the refusal.
+Decision apply_op(StateUpdate& update, const FinishPackOp& op) {
+  if (!update.names.is_unfinished(op.inode) && !update.names.packs().contains(op.inode))
+    return refusal(Code::not_found, fmt::format("pack {} does not exist: nobody named its files in time", op.inode));
+  const std::optional<Chunk> chunk = update.chunks.find(op.handle);
+  if (update.chunks.at(op.inode, 0) != op.handle ||
+      (chunk && (chunk->shared() ? chunk->frozen : chunk->configuration.version) != op.frozen))
+    return refusal(Code::conflict, fmt::format("chunk {} of pack {} changed meanwhile", op.handle, op.inode));
+  Decision decision;
+  for (const bus::FinishPack::File& file : op.files) {
+    const Result<> named = name_packed(update, op, file);
+    if (!named) {
+      decision.directories = static_cast<std::uint64_t>(named.error().code);
+      decision.text = named.error().message;
+      break;
+    }
+    ++decision.files;
+  }
+  if (const std::optional<Chunk> pack = update.chunks.find(op.handle); pack && pack->shared())
+    note_packed(update.names, op.inode, decision.files);
+  return decision;
+}
+
+void remember(EventBuilder& events, const FinishPackOp& op) {
+  for (const bus::FinishPack::File& file : op.files) {
+    events.remember_replaced(file.path);
+    events.earlier().packed.emplace_back(events.earlier().inode, std::exchange(events.earlier().inode_kind, {}));
+  }
+}
+
+void report(EventBuilder& events, const FinishPackOp& op, const Decision& decision) {
+  for (std::size_t i = 0; i < decision.files; ++i) {
+    std::tie(events.earlier().inode, events.earlier().inode_kind) = events.earlier().packed[i];
+    events.report_whole(op.files[i].path);
+  }
+}
+
+}  // namespace gfs::master

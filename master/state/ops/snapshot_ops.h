@@ -1,0 +1,63 @@
+// Ops on copies of trees that share chunks, and the end of sharing (op_traits.h).
+#pragma once
+
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+// Copies a tree, sharing its chunks: to a path, or, with `named`, to a read-only snapshot. `frozen`: the digest that
+// tree_chunks() returned when all chunks had been frozen; conflict if the digest differs by now. Unwritten
+// chunks are left out.
+struct SnapshotOp {
+  static constexpr OpTraits traits{"snapshot", 1};
+  std::string source, target;
+  bool named = false;
+  std::uint64_t frozen = 0;
+  GFS_FIELDS(source, target, named, frozen);
+};
+Result<> precheck(const MasterState& state, const SnapshotOp& op);
+Decision apply_op(StateUpdate& update, const SnapshotOp& op);
+void report(EventBuilder& events, const SnapshotOp& op, const Decision& decision);
+
+struct RemoveSnapshotOp {
+  static constexpr OpTraits traits{"remove_snapshot", 1};
+  std::string name;
+  GFS_FIELDS(name);
+};
+Decision apply_op(StateUpdate& update, const RemoveSnapshotOp& op);
+void report(EventBuilder& events, const RemoveSnapshotOp& op, const Decision& decision);
+
+// Reserves the handle for a copy that servers are about to make.
+struct ReserveHandleOp {
+  static constexpr OpTraits traits{"reserve_handle", 1};
+  ChunkHandle handle;
+  GFS_FIELDS(handle);
+};
+Decision apply_op(StateUpdate& update, const ReserveHandleOp& op);
+
+// Gives the file its own copy of a chunk that it shared, in version 1 on these members. conflict if the file no longer
+// has that chunk there, or if the chunk stopped being shared since it was copied: `frozen` differs then.
+struct ReplaceChunkOp {
+  static constexpr OpTraits traits{"replace_chunk", 1};
+  InodeId inode;
+  std::uint32_t index = 0;
+  ChunkHandle shared;
+  Version frozen;
+  ChunkHandle handle;
+  std::vector<ServerId> members;
+  ServerId primary;
+  GFS_FIELDS(inode, index, shared, frozen, handle, members, primary);
+};
+Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op);
+void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision& decision);
+
+// Makes the file the chunk's owner if it is the last one that has it. Otherwise nothing happens.
+struct ClaimChunkOp {
+  static constexpr OpTraits traits{"claim_chunk", 1};
+  InodeId inode;
+  std::uint32_t index = 0;
+  GFS_FIELDS(inode, index);
+};
+Decision apply_op(StateUpdate& update, const ClaimChunkOp& op);
+
+}  // namespace gfs::master

@@ -1,0 +1,77 @@
+#include "master/state/ops/trash_ops.h"
+
+#include <algorithm>
+#include <set>
+
+#include "master/namespace/removal.h"
+#include "master/namespace/uploads.h"
+#include "master/state/event_builder.h"
+#include "master/state/state_update.h"
+
+namespace gfs::master {
+
+Decision apply_op(StateUpdate& update, const RestoreOp& op) {
+  Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents, update.now, update.shown);
+  if (!restored) return refusal(std::move(restored).error());
+  Decision decision;
+  decision.info = update.state.info(*restored, {});
+  return decision;
+}
+
+void remember(EventBuilder& events, const RestoreOp& op) { events.remember_existing(EventBuilder::parent_of(op.path)); }
+
+void report(EventBuilder& events, const RestoreOp& op, const Decision& decision) {
+  events.report_made_directories(EventBuilder::parent_of(op.path));
+  bus::Event& event = events.add(events.kind_of(decision.info.inode, "restored"));
+  event.path = op.path;
+  event.inode = decision.info.inode;
+}
+
+Decision apply_op(StateUpdate& update, const ExpireOp& op) {
+  Decision decision;
+  for (InodeId item : std::set<InodeId>(op.items.begin(), op.items.end()))
+    decision.files += update.names.trash().expire(item);
+  return decision;
+}
+
+// Deleting a leaf counts more the deeper it is, because it updates all directories above it.
+Decision apply_op(StateUpdate& update, const PurgeOp& op) {
+  constexpr std::uint64_t kLevelsForOne = 8;
+  Decision decision;
+  std::uint64_t done = 0;
+  while (done < op.limit) {
+    const std::optional<UnfinishedFile> given_up = update.names.unfinished().first();
+    if (!given_up || given_up->until > update.now) break;
+    ++done;
+    for (InodeId gone : *drop_unfinished(update.names, given_up->inode, update.shown))
+      done += update.drop_chunks(gone, 0);
+  }
+  while (done < op.limit) {
+    const std::optional<TrashItem> item = update.names.trash().first();
+    if (!item || item->until > std::max(update.now, Trash::kNow)) break;
+    InodeId at = item->inode;
+    for (bool whole = false; !whole && done < op.limit;) {
+      const InodeId leaf = leaf_of(update.names, at);
+      const Inode found = *update.names.inode(leaf);
+      const bool is_file = found.type == FileType::file;
+      if (is_file) {
+        const std::uint32_t end = update.chunks.end(leaf);
+        const std::uint64_t left = op.limit - done;
+        const std::uint32_t first = end > left ? static_cast<std::uint32_t>(end - left) : 0;
+        done += update.drop_chunks(leaf, first);
+        update.names.change(leaf)->chunks = update.chunks.end(leaf);
+        if (first > 0) {
+          ++done;
+          continue;
+        }
+      }
+      (found.type != FileType::directory ? decision.files : decision.directories) += 1;
+      whole = leaf == item->inode;
+      done += 1 + erase_leaf(update.names, leaf, item->inode) / kLevelsForOne;
+      if (!whole) at = found.parent;
+    }
+  }
+  return decision;
+}
+
+}  // namespace gfs::master

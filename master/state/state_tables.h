@@ -1,0 +1,48 @@
+// StateTables: the tables of the master's state. Only ops change them (state_update.h), and checkpoints store them.
+//
+// Pure. Owned by MasterState.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "bus/messages/cluster/masters.h"
+#include "master/chunks/chunk_table.h"
+#include "master/keys/state/key_table.h"
+#include "master/namespace/namespace.h"
+#include "master/queues/state/consumer_groups.h"
+#include "master/state/alerts.h"
+#include "master/state/client_sessions.h"
+#include "master/state/cursors.h"
+#include "master/state/directives.h"
+#include "master/state/ops/server_ops.h"
+
+namespace gfs::master {
+
+// A chunkserver that the cluster knows, alive or not.
+struct KnownServer {
+  std::string control, data, rack;
+  std::string name = {};  // empty: an older program registered it
+  bool operator==(const KnownServer&) const = default;
+};
+
+struct StateTables {
+  std::uint64_t epoch = 1;
+  std::uint32_t level = 1;
+  ChunkHandle last_handle;
+  Namespace names;
+  ChunkTable chunks;
+  ClientSessions sessions;
+  std::map<ServerId, KnownServer> servers;
+  std::map<ServerId, Presence> absent;  // lost or left
+  std::map<ServerId, std::vector<SeenDisk>> disks;
+  Directives directives;
+  Alerts alerts;
+  Cursors cursors;
+  ConsumerGroups groups;
+  std::vector<bus::MasterInfo> masters;
+  KeyTable keys;
+};
+
+}  // namespace gfs::master

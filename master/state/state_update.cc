@@ -1,0 +1,76 @@
+#include "master/state/state_update.h"
+
+#include <algorithm>
+
+#include "master/namespace/rules.h"
+#include "master/namespace/uploads.h"
+
+namespace gfs::master {
+
+Inode StateUpdate::new_file(std::string_view path, std::uint32_t replicas, bool unasked) const {
+  Inode file{.type = FileType::file, .replicas = static_cast<std::uint8_t>(replicas)};
+  const bus::Policy policy = rules_above(path);
+  if (unasked && policy.replicas > 0) file.replicas = static_cast<std::uint8_t>(policy.replicas);
+  if (policy.ack > 0) file.ack = static_cast<bus::AckMode>(policy.ack);
+  return file;
+}
+
+TrashPeriod StateUpdate::trash_period(std::string_view path, WallMs keep) const {
+  if (keep > 0) {
+    const std::int64_t rule = rules_above(path).trash_ms;
+    if (rule != bus::Policy::kInherit) keep = rule;
+  }
+  return {now, keep > 0 ? now + std::min(keep, MasterState::kKeptMax) : 0};
+}
+
+Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes) {
+  if (!renamed) return refusal(std::move(renamed).error());
+  for (InodeId gone : renamed->dropped) (void)drop_chunks(gone, 0);
+  set_attributes(names, renamed->inode, attributes);
+  Decision decision;
+  decision.info = state.info(renamed->inode, {});
+  return decision;
+}
+
+std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end) {
+  const ChunkHandle pack = first == 0 && chunks.part(inode) ? chunks.at(inode, 0) : ChunkHandle{};
+  ChunkTable::Dropped gone = chunks.drop(inode, first, end);
+  for (DroppedChunk& chunk : gone.chunks) {
+    if (dropped_.size() < MasterState::kDroppedMax) dropped_.push_back(std::move(chunk));
+  }
+  if (pack.value != 0) release_pack(pack);
+  return gone.places;
+}
+
+void StateUpdate::release_pack(ChunkHandle handle) {
+  const std::optional<Chunk> chunk = chunks.find(handle);
+  if (!chunk || chunk->shared() || !names.packs().contains(chunk->inode)) return;
+  const InodeId pack = chunk->inode;
+  (void)drop_chunks(pack, 0);
+  drop_pack(names, pack);
+}
+
+bus::Policy StateUpdate::rules_above(std::string_view path) const {
+  if (names.policies().empty()) return {};
+  const std::size_t slash = path.rfind('/');
+  Result<InodeId> directory = names.find(slash == 0 || slash == path.npos ? "/" : path.substr(0, slash));
+  return directory ? effective_policy(names, *directory) : bus::Policy();
+}
+
+Result<> check_attributes(const bus::Attributes& given) {
+  constexpr std::int64_t kKeep = bus::Attributes::kKeep;
+  if (given.mode != kKeep && (given.mode < 0 || given.mode > bus::Attributes::kModeMax))
+    return fail(Code::invalid_argument, "mode {}: from 0 to {} are possible", given.mode, bus::Attributes::kModeMax);
+  for (std::int64_t id : {given.uid, given.gid}) {
+    if (id != kKeep && (id < 0 || id > bus::Attributes::kIdMax))
+      return fail(Code::invalid_argument, "user or group {}: from 0 to {} are possible", id, bus::Attributes::kIdMax);
+  }
+  const bool timed = given.mtime_ms != bus::Attributes::kKeepTime;
+  if (timed && (given.mtime_ms > MasterState::kShownMax || given.mtime_ms < -MasterState::kShownMax))
+    return fail(Code::invalid_argument, "an mtime of {} ms is out of range", given.mtime_ms);
+  if (given.mtime_ns >= 1'000'000)
+    return fail(Code::invalid_argument, "{} ns are not below a millisecond", given.mtime_ns);
+  return {};
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,53 @@
+// StateUpdate: write access to the master's state while one op is applied, and the steps that several ops share.
+//
+// Pure. Lives during MasterState::apply().
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "master/namespace/naming.h"
+#include "master/state/state.h"
+
+namespace gfs::master {
+
+class StateUpdate {
+ public:
+  StateUpdate(const MasterState& of, StateTables& writable, std::vector<DroppedChunk>& dropped)
+      : state(of),
+        tables(writable),
+        names(writable.names),
+        chunks(writable.chunks),
+        now(of.last_time()),
+        shown(of.shown_time()),
+        dropped_(dropped) {}
+
+  // A new file, with the policy of the directory that it will be in. `unasked`: `replicas` is only the cluster's default.
+  Inode new_file(std::string_view path, std::uint32_t replicas, bool unasked) const;
+  // How long the trash keeps the inode that loses this name. `keep`: as in RemoveOp.
+  TrashPeriod trash_period(std::string_view path, WallMs keep) const;
+  // Completes an op that gives a name: drops the chunks of replaced files, and sets the attributes.
+  Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
+  // Drops a file's chunks [first, end), and returns how many there were.
+  std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
+  // Drops a pack if no file has a part of it any more.
+  void release_pack(ChunkHandle handle);
+
+  const MasterState& state;
+  StateTables& tables;
+  Namespace& names;
+  ChunkTable& chunks;
+  const WallMs now;    // the master's time, for ages
+  const WallMs shown;  // the wall clock's time, for times that people read
+
+ private:
+  // The policy of the directory that holds the path's last name.
+  bus::Policy rules_above(std::string_view path) const;
+
+  std::vector<DroppedChunk>& dropped_;
+};
+
+// invalid_argument if a value is out of range.
+Result<> check_attributes(const bus::Attributes& given);
+
+}  // namespace gfs::master
