@@ -94,6 +94,24 @@ Task<EncodedReply> run_handler(S& service, Task<typename M::Reply> (S::*method)(
   co_return answer;
 }
 
+// An encoded message that is ready to be sent.
+struct Outgoing {
+  std::string_view kind;
+  Bytes body;
+  Bytes payload;
+  ServerId receiver = {};
+  Role role = {};      // 0: this node's
+  bool waits = false;  // for news
+};
+
+template <class M>
+Outgoing encode_request(M& ask) {
+  Outgoing out{M::kind, encode(ask), {}};
+  if constexpr (CarriesPayload<M>) out.payload = std::move(ask.payload);
+  if constexpr (WaitsForNews<M>) out.waits = ask.wait_ms > 0;
+  return out;
+}
+
 class Endpoint final : public Bus::Receiver {
  public:
   struct Options {
@@ -133,14 +151,14 @@ class Endpoint final : public Bus::Receiver {
 
   template <class M>
   Task<typename M::Reply> call(Peer to, M ask, CallOptions options = {}) {
-    Outgoing out{M::kind, encode(ask), {}};
-    if constexpr (CarriesPayload<M>) out.payload = std::move(ask.payload);
-    if constexpr (WaitsForNews<M>) out.waits = ask.wait_ms > 0;
-    Frames frames = co_await start_call(std::move(to), std::move(out), options);
+    Frames frames = co_await start_call(std::move(to), encode_request(ask), std::move(options));
     typename M::Reply reply = co_await decode<typename M::Reply>(frames.body);
     if constexpr (CarriesPayload<typename M::Reply>) reply.payload = std::move(frames.payload);
     co_return reply;
   }
+
+  // The same for a request that is already encoded.
+  Future<Frames> start_call(Peer to, Outgoing out, CallOptions options);
 
   // For a caller that has destroyed calls with `longest`: tells the peer that nobody waits for their answers.
   void let_go(const Address& peer) { calls_.drop_abandoned(peer); }
@@ -244,21 +262,12 @@ class Endpoint final : public Bus::Receiver {
   void on_room(const Peer& peer) override;
 
  private:
-  struct Outgoing {
-    std::string_view kind;
-    Bytes body;
-    Bytes payload;
-    ServerId receiver = {};
-    Role role = {};      // 0: this node's
-    bool waits = false;  // for news
-  };
   struct DataMethod {
     Roles senders = 0;
     std::function<Result<>(const Frames&)> run;
   };
   class Serving;
 
-  Future<Frames> start_call(Peer to, Outgoing out, CallOptions options);
   Result<> send_cast(const Peer& to, Outgoing out);
   Result<> send_push(const Address& to, Outgoing out);
   Result<> send_event(std::string topic, Outgoing out);

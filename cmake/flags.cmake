@@ -28,15 +28,20 @@ set(GFS_DEBUG_INFO "" CACHE STRING "Debug information: -g1 for lines in profiles
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 ${GFS_DEBUG_INFO}")
   gfs_own_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -ffunction-sections -fdata-sections)
-  # Most of the code is coroutines that may fail, and the default thresholds copy destructors into each of their exits.
-  # docs/design/decisions/002-toolchain.md has the effect on the time of the build and on the speed of the programs.
-  gfs_own_options("SHELL:-mllvm -inline-threshold=25" "SHELL:-mllvm -inlinehint-threshold=50")
   target_link_options(gfs_flags INTERFACE "$<$<BOOL:$<TARGET_PROPERTY:GFS_OWN>>:LINKER:--gc-sections,--icf=safe>")
 elseif(GFS_DEBUG_INFO)
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 ${GFS_DEBUG_INFO}")
 else()
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 endif()
+
+# gfs_inline_less(TARGET): for layers that consist of coroutines. The default thresholds copy destructors into each exit of
+# each coroutine, which doubles the time of the build (docs/design/decisions/002-toolchain.md).
+function(gfs_inline_less name)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    target_compile_options(${name} PRIVATE "SHELL:-mllvm -inline-threshold=25" "SHELL:-mllvm -inlinehint-threshold=50")
+  endif()
+endfunction()
 
 # What is tested is optimised, the tests need not be: that would double the time of the build.
 set(GFS_TEST_FLAGS -O0 -U_FORTIFY_SOURCE)

@@ -15,6 +15,7 @@ if(NOT GFS_LIBRARY_ONLY)  # an application installs the file alone, without link
 endif()
 target_include_directories(gfs INTERFACE ${PROJECT_SOURCE_DIR}/client_cli/c)
 gfs_precompile(gfs)
+gfs_inline_less(gfs)
 
 include(GNUInstallDirs)
 install(TARGETS gfs LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library NAMELINK_COMPONENT development)

@@ -10,6 +10,7 @@ function(gfs_program name)
   target_link_options(${name} PRIVATE -Xlinker --symbol-ordering-file=${order} LINKER:--no-warn-symbol-ordering)
   set_target_properties(${name} PROPERTIES LINK_DEPENDS ${order})
   gfs_precompile(${name})
+  gfs_inline_less(${name})
 endfunction()
 
 if(GFS_ONE_PROGRAM)

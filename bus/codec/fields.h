@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <cstring>
 #include <msgpack.hpp>
+#include <span>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -26,6 +27,23 @@ void pack_name(Packer& packer, const char (&name)[size]) {
   std::memcpy(packed + 1, name, size - 1);
   packer.pack_str_body(packed, size);
 }
+
+// A field of any type. The rare path of decoding uses it, so that it is not compiled again for each message.
+struct AnyField {
+  template <class T>
+  AnyField(std::string_view key, T& field) : name(key), value(&field), read(&read_as<T>) {}
+  template <class T>
+  static bool read_as(Unpacker& in, void* field) {
+    return unpack(in, *static_cast<T*>(field));
+  }
+
+  std::string_view name;
+  void* value;
+  bool (*read)(Unpacker&, void*);
+};
+
+// Reads that many entries of a map into the fields with their names, and skips the others.
+bool unpack_in_any_order(Unpacker& in, std::uint32_t entries, std::span<const AnyField> fields);
 
 // Names and fields in turn. A field keeps its value if its name is missing. An unknown name is skipped.
 template <typename... NamesAndFields>
@@ -61,19 +79,9 @@ class NamedFields {
       return unpack(in, field);
     };
     if (!(next(std::get<2 * I>(all_), std::get<2 * I + 1>(all_)) && ...)) return false;
-    for (; entries > 0; --entries) {
-      std::string_view name;
-      if (!in.string(name)) return false;
-      bool known = false, sound = true;
-      const auto take = [&](std::string_view field_name, auto& field) {
-        using bus::unpack;
-        if (known || field_name != name) return;
-        known = true;
-        sound = unpack(in, field);
-      };
-      (take(std::get<2 * I>(all_), std::get<2 * I + 1>(all_)), ...);
-      if (!known) sound = in.skip();
-      if (!sound) return false;
+    if (entries > 0) {
+      const std::array<AnyField, kCount> fields{AnyField(std::get<2 * I>(all_), std::get<2 * I + 1>(all_))...};
+      if (!unpack_in_any_order(in, entries, fields)) return false;
     }
     in.end();
     return true;

@@ -6,6 +6,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_executable(e2e_overwriter overwriter.cc)
 target_link_libraries(e2e_overwriter PRIVATE gfs_client)
 gfs_precompile(e2e_overwriter)
+gfs_inline_less(e2e_overwriter)
 add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli e2e_overwriter)
 
 # gfs_e2e(NAME SCRIPT [ARGUMENT...]): a test whose arguments choose classes or methods of the script.

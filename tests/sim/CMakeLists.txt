@@ -5,9 +5,11 @@ gfs_batches(gfs_sim sim_sources)
 add_library(gfs_sim STATIC ${sim_sources})  # tests/sim_checkers uses it, too
 target_link_libraries(gfs_sim PUBLIC gfs_embedded gfs_lib_cli)
 gfs_precompile(gfs_sim)
+gfs_inline_less(gfs_sim)
 add_executable(gfs-sim main.cc)
 target_link_libraries(gfs-sim PRIVATE gfs_sim gfs_lib_malloc)
 gfs_precompile(gfs-sim)
+gfs_inline_less(gfs-sim)
 
 # GFS_SIM_SEEDS=N changes the number of seeds. With a sanitizer each takes ten times as long.
 set(seeds 60)

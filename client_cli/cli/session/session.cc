@@ -84,6 +84,26 @@ trace::Ref Session::root() {
 
 std::string Session::own_key_path() { return client::own_key_path(); }
 
+Result<> Session::run_work(Work work, bool interruptible) {
+  Result<> connected = connect();
+  if (!connected) return connected;
+  if (interruptible && interrupted()) return fail(Code::cancelled, "interrupted");
+  return blocking_->run<void>([this, work = std::move(work), interruptible](Filesystem& filesystem) {
+    const trace::Scope scope(root());
+    return interruptible ? until_interrupted(*this, work, filesystem) : work(filesystem);
+  });
+}
+
+Task<> Session::until_interrupted(Session& session, Work work, Filesystem& filesystem) {
+  Promise<void> promise;
+  Future<void> first = promise.future();
+  TaskGroup group;
+  auto done = [&promise](Result<> result) { promise.set(std::move(result)); };
+  group.spawn<void>(work(filesystem), done);
+  group.spawn<void>(interruption(session, filesystem), done);
+  co_await std::move(first);
+}
+
 Task<> Session::interruption(Session& session, Filesystem& filesystem) {
   Executor& executor = session.executor();
   Output& out = session.out();

@@ -60,9 +60,13 @@ class Session {
 
   Result<> connect();
   template <class T>
-  Result<T> run(std::function<Task<T>(Filesystem&)> work);
+  Result<T> run(std::function<Task<T>(Filesystem&)> work) {
+    return run_for_result(std::move(work), true);
+  }
   template <class T>
-  Result<T> run_to_end(std::function<Task<T>(Filesystem&)> work);
+  Result<T> run_to_end(std::function<Task<T>(Filesystem&)> work) {
+    return run_for_result(std::move(work), false);
+  }
   Executor& executor() { return blocking_->executor(); }  // after connect()
 
   // An absolute, valid path. In the shell it may be relative to the current directory, with . and .. in it. The error
@@ -117,8 +121,16 @@ class Session {
 
  private:
   trace::Ref root();  // on the client's thread
+  // run() and run_to_end() without the result's type, so that they are compiled once.
+  using Work = std::function<Task<>(Filesystem&)>;
+  Result<> run_work(Work work, bool interruptible);
   template <class T>
-  static Task<T> until_interrupted(Session& session, std::function<Task<T>(Filesystem&)> work, Filesystem& filesystem);
+  Result<T> run_for_result(std::function<Task<T>(Filesystem&)> work, bool interruptible);
+  template <class T>
+  static Task<> store_result(Task<T> task, std::shared_ptr<std::optional<T>> result) {
+    result->emplace(co_await std::move(task));
+  }
+  static Task<> until_interrupted(Session& session, Work work, Filesystem& filesystem);
   // Ends with the reason to stop: Ctrl-C, or nobody reads the output. Says meanwhile if the master does not answer.
   static Task<> interruption(Session& session, Filesystem& filesystem);
 
@@ -146,40 +158,17 @@ class Session {
 };
 
 template <class T>
-Result<T> Session::run_to_end(std::function<Task<T>(Filesystem&)> work) {
-  Result<> connected = connect();
-  if (!connected) return fail(std::move(connected));
-  return blocking_->run<T>([this, &work](Filesystem& filesystem) {
-    const trace::Scope scope(root());
-    return work(filesystem);
-  });
-}
-
-template <class T>
-Result<T> Session::run(std::function<Task<T>(Filesystem&)> work) {
-  Result<> connected = connect();
-  if (!connected) return fail(std::move(connected));
-  if (interrupted()) return fail(Code::cancelled, "interrupted");
-  return blocking_->run<T>([this, work = std::move(work)](Filesystem& filesystem) {
-    const trace::Scope scope(root());
-    return until_interrupted<T>(*this, work, filesystem);
-  });
-}
-
-template <class T>
-Task<T> Session::until_interrupted(Session& session, std::function<Task<T>(Filesystem&)> work, Filesystem& filesystem) {
-  Promise<T> promise;
-  Future<T> first = promise.future();
-  TaskGroup group;
-  auto done = [&promise](Result<T> result) { promise.set(std::move(result)); };
-  auto stopped = [&promise](Result<> reason) { promise.set(fail(std::move(reason))); };
-  group.template spawn<T>(work(filesystem), std::move(done));
-  group.template spawn<void>(interruption(session, filesystem), std::move(stopped));
-  Result<T> result = co_await std::move(first).outcome();
+Result<T> Session::run_for_result(std::function<Task<T>(Filesystem&)> work, bool interruptible) {
   if constexpr (std::is_void_v<T>) {
-    co_await std::move(result);
+    return run_work(std::move(work), interruptible);
   } else {
-    co_return co_await std::move(result);
+    auto result = std::make_shared<std::optional<T>>();
+    Work storing = [work = std::move(work), result](Filesystem& filesystem) {
+      return store_result(work(filesystem), result);
+    };
+    Result<> done = run_work(std::move(storing), interruptible);
+    if (!done) return fail(std::move(done));
+    return std::move(**result);
   }
 }
 

@@ -133,8 +133,8 @@ Result<> MasterClient::note_source(const bus::Address& from, std::int64_t behind
 Task<> MasterClient::connect(std::string what, Instant deadline) {
   if (chunk_size_ != 0) co_return;
   bus::Hello hello{"gfs-client " GFS_VERSION};
-  bus::Hello::Reply reply =
-      co_await tries<bus::Hello>(std::move(hello), std::move(what), deadline, RequestId{}, AnswerFrom::any);
+  bus::Hello::Reply reply = co_await decoded<bus::Hello::Reply>(
+      tries(bus::encode_request(hello), std::move(what), deadline, RequestId{}, AnswerFrom::any, {}, {}));
   constexpr std::uint64_t kChunkMax = std::uint64_t{64} << 30;
   if (reply.cluster.nil() || reply.chunk_size == 0 || reply.chunk_size > kChunkMax ||
       reply.chunk_size % kBlockSize != 0) {
@@ -145,6 +145,35 @@ Task<> MasterClient::connect(std::string what, Instant deadline) {
   (void)masters_.learn(reply);
   expect_masters();
   chunk_size_ = reply.chunk_size;
+}
+
+Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, Instant deadline, RequestId request,
+                                      AnswerFrom from, Duration usual, RequestWindow::Slot given) {
+  RequestWindow::Slot slot = std::move(given);  // a parameter would last as long as the finished task
+  const bool hello = message.kind == bus::Hello::kind;
+  if (!hello && chunk_size_ == 0) co_await connect(what, deadline);
+  if (!slot.admitted()) co_await wait_for_turn(slot, what, deadline);
+  if (usual == Duration::zero()) usual = settings_.call_deadline;
+  if (chunk_size_ != 0) watch_.learn();
+  Executor& executor = endpoint_.executor();
+  Tries tried{Attempts(std::move(what)), deadline, request.sequence != 0};
+  while (true) {
+    if (tried.left.empty()) tried.left = to_ask(from);
+    const bus::Address to = tried.left.front();
+    tried.left.erase(tried.left.begin());
+    const Duration patience = tried.left.empty() ? usual : std::min(usual, kPatience);
+    auto behind = std::make_shared<std::int64_t>(-1);
+    bus::CallOptions options{std::min(patience, deadline - executor.now()), request, index_, behind};
+    bus::Peer peer = bus::Peer::at(to);
+    if (masters_.several() && to == masters_.leader()) watch_.note_call(message.waits);
+    Result<bus::Frames> reply = co_await endpoint_.start_call(std::move(peer), message, options).outcome();
+    const Code code = reply ? Code::ok : reply.error().code;
+    note_reached(to, reply ? nullptr : &reply.error());
+    if (!hello && from == AnswerFrom::any) co_await note_source(to, *behind, code);
+    if (reply) co_return std::move(*reply);
+    const Duration pause = co_await after_failure(tried, to, reply.error());
+    co_await executor.sleep(pause);
+  }
 }
 
 }  // namespace gfs::client

@@ -142,10 +142,11 @@ class MasterClient {
   template <class M>
   Task<typename M::Reply> repeat(M message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
                                  Duration patience = {}) {
-    bool waits = false;  // for news: that is no latency
-    if constexpr (bus::WaitsForNews<M>) waits = message.wait_ms > 0;
+    bus::Outgoing out = bus::encode_request(message);
+    const bool waits = out.waits;  // for news: that is no latency
     RequestWindow::Slot slot = request.sequence != 0 ? window_.take() : RequestWindow::Slot();
-    auto task = tries<M>(std::move(message), std::move(what), deadline, request, from, patience, std::move(slot));
+    auto task = decoded<typename M::Reply>(
+        tries(std::move(out), std::move(what), deadline, request, from, patience, std::move(slot)));
     return waits ? std::move(task) : meter_.measure(Meter::Op::metadata, std::move(task));
   }
 
@@ -160,41 +161,19 @@ class MasterClient {
     co_return std::move(reply);
   }
 
-  template <class M>
-  Task<typename M::Reply> tries(M message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
-                                Duration usual = {}, RequestWindow::Slot given = {}) {
-    RequestWindow::Slot slot = std::move(given);  // a parameter would last as long as the finished task
-    if constexpr (!std::is_same_v<M, bus::Hello>) {
-      if (chunk_size_ == 0) co_await connect(what, deadline);
+  template <class Reply>
+  static Task<Reply> decoded(Task<bus::Frames> call) {
+    bus::Frames frames = co_await std::move(call);
+    Result<Reply> reply = bus::decode<Reply>(frames.body);
+    if constexpr (bus::CarriesPayload<Reply>) {
+      if (reply) reply->payload = std::move(frames.payload);
     }
-    if (!slot.admitted()) co_await wait_for_turn(slot, what, deadline);
-    if (usual == Duration::zero()) usual = settings_.call_deadline;
-    if (chunk_size_ != 0) watch_.learn();
-    bool long_poll = false;
-    if constexpr (bus::WaitsForNews<M>) long_poll = message.wait_ms > 0;
-    Executor& executor = endpoint_.executor();
-    Tries tried{Attempts(std::move(what)), deadline, request.sequence != 0};
-    while (true) {
-      if (tried.left.empty()) tried.left = to_ask(from);
-      const bus::Address to = tried.left.front();
-      tried.left.erase(tried.left.begin());
-      const Duration patience = tried.left.empty() ? usual : std::min(usual, kPatience);
-      auto behind = std::make_shared<std::int64_t>(-1);
-      bus::CallOptions options{std::min(patience, deadline - executor.now()), request, index_, behind};
-      M copy = message;
-      bus::Peer peer = bus::Peer::at(to);
-      if (masters_.several() && to == masters_.leader()) watch_.note_call(long_poll);
-      Result<typename M::Reply> reply = co_await endpoint_.call(std::move(peer), std::move(copy), options).outcome();
-      const Code code = reply ? Code::ok : reply.error().code;
-      note_reached(to, reply ? nullptr : &reply.error());
-      if constexpr (!std::is_same_v<M, bus::Hello>) {
-        if (from == AnswerFrom::any) co_await note_source(to, *behind, code);
-      }
-      if (reply) co_return std::move(*reply);
-      const Duration pause = co_await after_failure(tried, to, reply.error());
-      co_await executor.sleep(pause);
-    }
+    co_return std::move(reply);
   }
+
+  // Sends the request until a master replies. `usual`: the deadline of one try, or zero.
+  Task<bus::Frames> tries(bus::Outgoing message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
+                          Duration usual, RequestWindow::Slot given);
 
   bus::Endpoint& endpoint_;
   const Settings& settings_;

@@ -4,6 +4,7 @@ foreach(example hello_bus hello_file append_log)
   add_executable(compat_${example} ${example}.cc)
   target_link_libraries(compat_${example} PRIVATE gfs_embedded)
   gfs_precompile(compat_${example})
+  gfs_inline_less(compat_${example})
   list(APPEND programs $<TARGET_FILE:compat_${example}>)
 endforeach()
 
