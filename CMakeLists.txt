@@ -71,6 +71,7 @@ file(GLOB_RECURSE message_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bus/me
 add_custom_command(OUTPUT codecs.cc DEPENDS ${message_headers} cmake/codecs.cmake
   COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DSOURCE=codecs.cc -P ${PROJECT_SOURCE_DIR}/cmake/codecs.cmake)
 target_sources(gfs_bus PRIVATE ${PROJECT_BINARY_DIR}/codecs.cc)
+set_source_files_properties(${PROJECT_BINARY_DIR}/codecs.cc PROPERTIES COMPILE_OPTIONS "${GFS_INLINE_LESS}")
 if(GFS_LIBRARY_ONLY)
   gfs_layer(gfs_client FOLDER client_cli/client LINK gfs_bus gfs_lib_json)
   include(cmake/libgfs.cmake)

@@ -37,10 +37,11 @@ endif()
 
 # gfs_inline_less(TARGET): for layers that consist of coroutines. The default thresholds copy destructors into each exit of
 # each coroutine, which doubles the time of the build (docs/design/decisions/002-toolchain.md).
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  set(GFS_INLINE_LESS -mllvm=-inline-threshold=25 -mllvm=-inlinehint-threshold=50)
+endif()
 function(gfs_inline_less name)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    target_compile_options(${name} PRIVATE "SHELL:-mllvm -inline-threshold=25" "SHELL:-mllvm -inlinehint-threshold=50")
-  endif()
+  target_compile_options(${name} PRIVATE ${GFS_INLINE_LESS})
 endfunction()
 
 # What is tested is optimised, the tests need not be: that would double the time of the build.
