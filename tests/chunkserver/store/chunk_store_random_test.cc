@@ -144,7 +144,7 @@ class RandomTest : public StoreTest {
   Step promise_step(const Model& before) {
     Step step{.name = "promise", .after = before, .run = {}};
     const Version version{++step.after.fence};
-    step.run = [version](ChunkStore& on) { return on.promise(kChunk, version, ServerId{}); };
+    step.run = [version](ChunkStore& on) { return on.versions().promise(kChunk, version, ServerId{}); };
     return step;
   }
   Step adopt_step(const Model& before) {
@@ -153,7 +153,7 @@ class RandomTest : public StoreTest {
     const Version version{step.after.fence};
     step.after.version = version.value;
     step.after.serial = 0;
-    step.run = [version](ChunkStore& on) { return on.adopt(kChunk, version, ServerId{}, false); };
+    step.run = [version](ChunkStore& on) { return on.versions().adopt(kChunk, version, ServerId{}, false); };
     return step;
   }
   // A copy from another server that continued from this state or from another one.

@@ -72,8 +72,9 @@ TEST_F(StoreTest, C18_LackOfDescriptorsCostsNoReplica) {
   int damages = 0;
   crowded.on_damage = [&damages](ChunkHandle, std::uint32_t, const std::string&) { ++damages; };
   for (std::uint64_t i = 1; i <= kChunks; ++i) {
-    ASSERT_TRUE(world.run(crowded.adopt(ChunkHandle{i}, Version{1}, primary, true)));
-    Result<std::uint64_t> written = world.run(crowded.write(mutation(ChunkHandle{i}, 1, 1, 0, std::to_string(i))));
+    ASSERT_TRUE(world.run(crowded.versions().adopt(ChunkHandle{i}, Version{1}, primary, true)));
+    Result<std::uint64_t> written =
+        world.run(crowded.writes().write(mutation(ChunkHandle{i}, 1, 1, 0, std::to_string(i))));
     ASSERT_TRUE(written) << written.error().text();
   }
   EXPECT_GT(few.refused, 0);
@@ -87,7 +88,7 @@ TEST_F(StoreTest, C18_LackOfDescriptorsCostsNoReplica) {
     std::vector<std::uint64_t> again;
     TaskGroup readers;
     for (std::uint64_t i : left) {
-      readers.spawn(crowded.read(ChunkHandle{i}, 0, 10), [i, &again](Result<ReadBytes> got) {
+      readers.spawn(crowded.reads().read(ChunkHandle{i}, 0, 10), [i, &again](Result<ReadBytes> got) {
         if (!got) {
           EXPECT_EQ(got.error().code, Code::overloaded) << got.error().text();
           again.push_back(i);
@@ -102,7 +103,7 @@ TEST_F(StoreTest, C18_LackOfDescriptorsCostsNoReplica) {
   }
   EXPECT_TRUE(left.empty());
   EXPECT_EQ(damages, 0);
-  EXPECT_EQ(crowded.page({}, kChunks + 1).size(), kChunks);
+  EXPECT_EQ(crowded.chunks().page({}, kChunks + 1).size(), kChunks);
 }
 
 }  // namespace
