@@ -92,6 +92,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       snapshots_(state_, journal_, layout_),
       written_(state_, journal_, servers_, layout_.truncation),
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
+      compactor_(executor_, state_, journal_, servers_, layout_.copies),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,
                  {settings_.heartbeat, settings_.lease * (MUTANT("lease_times_ten") ? 10 : 1)}),
       collector_(state_, journal_, servers_, endpoint_, settings_.collect_after),
@@ -108,8 +109,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       keys_(executor_, state_, journal_, replica.keys,
             {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.make_admin,
              [this](ServerId server) { return servers_.up(server, executor_.now()); },
-             [&replica](MasterId master) { return replica.group->answers(master); }}),
-      backups_(state_, replica.checkpointer, replica.checkpoints, settings_.keys, replica.keys),
+             [&replica](MasterId master) { return replica.group->followers().answers(master); }}),
+      backups_(state_, journal_, replica.checkpointer, replica.checkpoints, settings_.keys, replica.keys),
       orphans_(state_, servers_, settings_.orphans_kept),
       masters_(state_, journal_, replica.checkpointer, *replica.group,
                [&replica](std::uint64_t checkpoint) { return replica.leave_alone(checkpoint); }),
@@ -196,9 +197,10 @@ void Leadership::guard() {
           other);
     }
     if (!servers_.any_ahead(executor_.now())) return {};
-    return fail(Code::refused,
-                "servers have seen more of the log than this master has: its directory is older than the truth, and "
-                "nothing is changed");
+    return fail(
+        Code::refused,
+        "this master rejects all changes: its log is behind what the chunkservers have seen. Its data directory may "
+        "have been restored from an old copy");
   });
 }
 
@@ -250,7 +252,8 @@ void Leadership::start(Addresses addresses) {
   if (replica_.alone()) group_.spawn(lead_.run());
   group_.spawn(trash_.run());
   group_.spawn(retention_.run());
-  group_.spawn(packs_.run());
+  policies_.on_replicas_changed([this](InodeId file) { compactor_.note_replicas(file); });
+  group_.spawn(compactor_.run());
   group_.spawn(address_checks_.run());
   group_.spawn(repair_.run());
   if (settings_.balance_threshold > 0) group_.spawn(balance_.run());

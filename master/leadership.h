@@ -32,6 +32,7 @@
 #include "master/services/admin_service.h"
 #include "master/services/file_service.h"
 #include "master/services/operations_service.h"
+#include "master/services/pack_compactor.h"
 #include "master/services/pack_service.h"
 #include "master/services/policy_service.h"
 #include "master/services/retention_loop.h"
@@ -107,6 +108,7 @@ class Leadership {
   SnapshotService snapshots_;
   WrittenService written_;
   PackService packs_;
+  PackCompactor compactor_;
   ServerService registrar_;
   GarbageCollector collector_;
   CopyOrders copies_;

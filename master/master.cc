@@ -170,8 +170,8 @@ Task<> Master::Parts::stop() {
     replica.reset();
     co_return;
   }
-  if (leadership && !replica->alone() && replica->group->best_heir().value != 0) {
-    (void)replica->group->hand_over(replica->group->best_heir());
+  if (leadership && !replica->alone() && replica->group->followers().best_heir().value != 0) {
+    (void)replica->group->hand_over(replica->group->followers().best_heir());
     // The heir may need this one's vote.
     const auto handed = [this] { return !leadership && replica->group->raft().leader().value != 0; };
     for (const Instant end = executor.now() + kHandOver + 2 * replica->group->round();

@@ -8,13 +8,14 @@
 
 namespace gfs::bus {
 
-inline constexpr std::array<std::string_view, 30> kEventKinds{
-    "chunk.created",  "chunk.replica_added", "chunk.replica_lost", "chunk.sealed",     "chunk.version",
-    "dir.created",    "dir.removed",         "dir.renamed",        "dir.restored",     "epoch.began",
-    "file.changed",   "file.complete",       "file.created",       "file.grown",       "file.let_go",
-    "file.removed",   "file.renamed",        "file.restored",      "file.truncated",   "lease.granted",
-    "policy.changed", "quota.exceeded",      "server.back",        "server.forgotten", "server.joined",
-    "server.left",    "server.lost",         "server.marked",      "snapshot.created", "snapshot.removed",
+inline constexpr std::array<std::string_view, 32> kEventKinds{
+    "chunk.created",    "chunk.replica_added", "chunk.replica_lost", "chunk.sealed",   "chunk.version",
+    "dir.attributes",   "dir.created",         "dir.removed",        "dir.renamed",    "dir.restored",
+    "epoch.began",      "file.attributes",     "file.changed",       "file.complete",  "file.created",
+    "file.grown",       "file.let_go",         "file.removed",       "file.renamed",   "file.restored",
+    "file.truncated",   "lease.granted",       "policy.changed",     "quota.exceeded", "server.back",
+    "server.forgotten", "server.joined",       "server.left",        "server.lost",    "server.marked",
+    "snapshot.created", "snapshot.removed",
 };
 
 // As EventFilter::kinds takes it: "chunk.sealed", or "chunk." for all that begin like this.

@@ -284,7 +284,7 @@ void PrimaryOrder::commit(Chunk chunk, const OrderedWrite& write) {
   const Mutation& mutation = write.mutation;
   const bool bytes = mutation.what == MutationKind::write || mutation.what == MutationKind::append;
   ++chunk->changes;
-  if (mutation.what == MutationKind::write) {
+  if (mutation.what == MutationKind::write && !mutation.id.client.nil()) {
     bus::WriteChunk::Reply reply{mutation.serial, write.length};
     chunk->record(mutation.id, {mutation.offset, mutation.bytes.size(), mutation.digest, reply});
   } else if (mutation.what == MutationKind::append) {

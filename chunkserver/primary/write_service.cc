@@ -181,6 +181,32 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
   co_return bus::Done{};
 }
 
+// A write of one zero byte at the new end fills the gap before it with zeros.
+Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller) {
+  if (ask.length == 0 || ask.length > order_.settings().chunk_size)
+    co_await fail(Code::invalid_argument, "chunk {}: extension to {} bytes", ask.handle, ask.length);
+  PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  const auto needless = [&] { return ask.length <= chunk->end || chunk->sealed || ask.number < chunk->last_cut; };
+  if (needless()) co_return bus::Done{};
+  co_await order_.readable_around(chunk, ask.length - 1, 1);
+  co_await order_.check_current(chunk);
+  co_await order_.retry_refused(chunk);
+  chunk = co_await order_.primary_of(ask.handle, ask.version);
+  if (needless()) co_return bus::Done{};
+  if (chunk->closed > 0 || chunk->sealing)
+    co_await fail(Code::overloaded, "chunk {}: it is being sealed or truncated", ask.handle);
+  co_await order_.room(*chunk);
+  Mutation mutation;
+  mutation.offset = ask.length - 1;
+  mutation.bytes = Bytes::of(std::string(1, '\0'));
+  std::vector<std::uint32_t> wire = wire_checksums(mutation.offset, mutation.bytes);
+  mutation.checksums = wire;
+  mutation.digest = digest_of(wire);
+  const std::shared_ptr<OrderedWrite> write = co_await order_.order(chunk, std::move(mutation), std::move(wire), true);
+  co_await order_.done(chunk, write);
+  co_return bus::Done{};
+}
+
 Task<bus::Done> WriteService::release(bus::ReleaseChunk ask, bus::Caller) {
   const Version leads = order_.leads(ask.handle);
   if (ask.settle && leads.value > 0 && leads <= ask.version) {

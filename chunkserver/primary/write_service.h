@@ -1,4 +1,4 @@
-// WriteService: requests to a primary that name an offset or a whole chunk: write, sync, truncate, release.
+// WriteService: requests to a primary that name an offset or a whole chunk: write, sync, truncate, extend, release.
 //
 //   request id known?   a repeat joins the running write, or gets the recorded answer
 //   given up?           a write below the client's floor is never begun (expired)
@@ -25,6 +25,7 @@ class WriteService {
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
   Task<bus::Done> truncate(bus::TruncateChunk ask, bus::Caller caller);
+  Task<bus::Done> extend(bus::ExtendChunk ask, bus::Caller caller);
   Task<bus::Done> release(bus::ReleaseChunk ask, bus::Caller caller);
 
  private:

@@ -42,6 +42,7 @@ Task<bus::BeginBackup::Reply> BackupService::begin(bus::BeginBackup ask, bus::Ca
     do number = endpoint_->random().next();
     while (number == 0 || kept_.contains(number));
     kept_[number].used = now();
+    kept_[number].begun = journal_.now();
     group_.spawn(make(number));
     group_.spawn(watch(number));
   }
@@ -64,6 +65,7 @@ Task<> BackupService::make(std::uint64_t number) {
 }
 
 Task<> BackupService::write(std::uint64_t number) {
+  co_await hold_packs(0);
   const Checkpointer::Written written = co_await checkpointer_.now();
   if (written.index == 0) co_await fail(Code::unavailable, "nothing has ever been changed in this cluster");
   std::shared_ptr<File> file = co_await checkpoints_.file(written.index);
@@ -96,6 +98,13 @@ Task<> BackupService::watch(std::uint64_t number) {
   }
 }
 
+Task<> BackupService::hold_packs(WallMs release_before) {
+  if (state_.names().packs().size() == 0 || !state_.has_level(HoldPacksOp::traits.level)) co_return;
+  const HoldPacksOp op{true, release_before};
+  const Result<Decision> held = co_await journal_.commit(op).outcome();
+  if (!held) log::warn("packs_not_held", {{"why", held.error().text()}});
+}
+
 std::string BackupService::own_key() const {
   if (keys_ == nullptr || !keys_->used() || state_.keys().empty()) return {};
   bus::KeyFile file;
@@ -114,9 +123,13 @@ Task<bus::ReadBackup::Reply> BackupService::read(bus::ReadBackup ask, bus::Calle
   const Kept* kept = co_await find(ask.backup);
   const std::shared_ptr<File> file = kept->file;
   if (!file) co_await fail(Code::unavailable, "backup {:x} is still being written", ask.backup);
+  const std::uint64_t size = kept->about.size;
+  const WallMs begun = kept->begun;
   bus::ReadBackup::Reply reply;
   reply.payload = co_await file->read(ask.offset, kPiece);
   reply.crc = crc32c(reply.payload.view());
+  // A read at the very end confirms that the client has stored the backup. Only then are older backups dispensable.
+  if (ask.offset + reply.payload.size() == size) co_await hold_packs(reply.payload.empty() ? begun : 0);
   co_return reply;
 }
 

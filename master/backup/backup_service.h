@@ -19,6 +19,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/backup.h"
 #include "master/checkpoint/checkpointer.h"
+#include "master/journal/journal.h"
 #include "master/keys/key_directory.h"
 
 namespace gfs::master {
@@ -29,9 +30,14 @@ class BackupService {
   static constexpr Duration kSilenceMax = 60s;
 
   // `keys`: of this process; null: it never has any.
-  BackupService(const MasterState& state, Checkpointer& checkpointer, CheckpointStore& checkpoints,
+  BackupService(const MasterState& state, Journal& journal, Checkpointer& checkpointer, CheckpointStore& checkpoints,
                 const bus::Keyring* keys, const KeyDirectory& directory)
-      : state_(state), checkpointer_(checkpointer), checkpoints_(checkpoints), keys_(keys), directory_(directory) {}
+      : state_(state),
+        journal_(journal),
+        checkpointer_(checkpointer),
+        checkpoints_(checkpoints),
+        keys_(keys),
+        directory_(directory) {}
 
   void add_endorsements(std::function<std::vector<std::string>()> texts) { endorsements_ = std::move(texts); }
   void serve(bus::Endpoint& endpoint);
@@ -42,6 +48,7 @@ class BackupService {
  private:
   struct Kept {
     Instant used{};
+    WallMs begun = 0;  // the master's time
     std::optional<Error> failed;
     std::shared_ptr<File> file;  // null: not written yet
     bus::BeginBackup::Reply about;
@@ -54,9 +61,12 @@ class BackupService {
   Task<> watch(std::uint64_t number);
   // not_found; the error with which it was made.
   Result<Kept*> find(std::uint64_t number);
+  // Logs that a backup needs the current packs (pack_holds.h). The backup does not depend on the outcome.
+  Task<> hold_packs(WallMs release_before);
   std::string own_key() const;
 
   const MasterState& state_;
+  Journal& journal_;
   Checkpointer& checkpointer_;
   CheckpointStore& checkpoints_;
   const bus::Keyring* const keys_;

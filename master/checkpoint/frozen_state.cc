@@ -26,6 +26,7 @@ FrozenState::FrozenState(const MasterState& state)
       retention_(state.tables_.names.retention().freeze()),
       keys_(state.tables_.keys.freeze()),
       alerts_(state.tables_.alerts.freeze()),
+      pack_holds_(state.tables_.pack_holds.freeze()),
       groups_(state.tables_.groups.freeze()),
       attributes_(state.tables_.names.inodes().freeze_attributes()),
       links_(frozen_if_used(state.tables_.names.links())),
@@ -134,6 +135,9 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::alerts:
       piece = std::exchange(alerts_, {});
       return !piece.empty();
+    case PieceKind::pack_holds:
+      piece = std::exchange(pack_holds_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -208,6 +212,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return add_names(piece);
     case PieceKind::alerts:
       return state_.tables_.alerts.load(piece);
+    case PieceKind::pack_holds:
+      return state_.tables_.pack_holds.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }

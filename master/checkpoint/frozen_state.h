@@ -40,9 +40,10 @@ enum class PieceKind : std::uint8_t {
   masters = 20,
   keys = 21,
   names = 22,
-  alerts = 23
+  alerts = 23,
+  pack_holds = 24
 };
-inline constexpr PieceKind kLastPiece = PieceKind::alerts;
+inline constexpr PieceKind kLastPiece = PieceKind::pack_holds;
 
 class FrozenState {
  public:
@@ -64,7 +65,7 @@ class FrozenState {
   ClientSessions::Frozen sessions_;
   EntryMap::Frozen trash_;
   std::string policies_, snapshots_, directives_, cursors_, absent_, disks_, retention_, masters_, keys_, names_,
-      alerts_;
+      alerts_, pack_holds_;
   std::vector<std::string> groups_;  // in any order
   InodeTable::FrozenAttributes attributes_;
   EntryMap::Frozen links_, unfinished_, packs_;

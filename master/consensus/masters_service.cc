@@ -106,7 +106,7 @@ Result<> MastersService::check_replaced(MasterId before) const {
   const auto found = std::ranges::find(all, before, &bus::MasterInfo::id);
   if (found == all.end() || before == group_.raft().self())
     return fail(Code::refused, "master {} is no member of the group any more", before);
-  if (group_.answers(before)) return fail(Code::conflict, "master {} still answers", before);
+  if (group_.followers().answers(before)) return fail(Code::conflict, "master {} still answers", before);
   const Result<> possible = check_without(*found);
   // Once the others are there it is.
   if (!possible) return fail(Code::unavailable, "{}", possible.error().message);
@@ -116,7 +116,7 @@ Result<> MastersService::check_replaced(MasterId before) const {
 // refused: the others could not go on.
 Result<> MastersService::check_without(const bus::MasterInfo& gone) const {
   const std::size_t voters = group_.raft().members().voters.size() - (gone.learner ? 0 : 1);
-  const std::size_t useful = group_.useful(gone.id);
+  const std::size_t useful = group_.followers().useful(gone.id);
   if (useful >= voters / 2 + 1) return {};
   return fail(Code::refused, "without {} only {} of {} masters would answer and keep up, and the cluster would stop",
               gone.address, useful, voters);
@@ -129,7 +129,7 @@ std::string MastersService::needs(const std::set<std::string>& hosts) const {
     ++voters;
     const bool there = hosts.contains(std::string(bus::host_of(one.address)));
     stopped += there ? 1 : 0;
-    left += !there && group_.keeps_up(one.id) ? 1 : 0;
+    left += !there && group_.followers().keeps_up(one.id) ? 1 : 0;
   }
   if (voters == 1 || stopped == 0 || left > voters / 2) return {};
   return fmt::format("a master runs there too, and only {} of {} masters would answer and keep up", left, voters);
@@ -141,7 +141,7 @@ Task<> MastersService::run() {
     if (state_.masters().empty() || changing_) continue;
     std::vector<bus::MasterInfo> all = masters();
     const auto learner = std::ranges::find_if(
-        all, [this](const bus::MasterInfo& one) { return one.learner && group_.caught_up(one.id); });
+        all, [this](const bus::MasterInfo& one) { return one.learner && group_.followers().caught_up(one.id); });
     const bus::Address promoted = learner == all.end() ? bus::Address() : learner->address;
     if (learner != all.end()) learner->learner = false;
     if (all == state_.masters()) continue;
@@ -168,7 +168,7 @@ Task<bus::ListMasters::Reply> MastersService::list(bus::ListMasters, bus::Caller
     row.lag = raft.last() - row.index;
     row.heard_ms = heard ? to_ms(now() - follower->second.heard) : -1;
   }
-  reply.spare = static_cast<std::uint32_t>(group_.spare());
+  reply.spare = static_cast<std::uint32_t>(group_.followers().spare());
   co_return reply;
 }
 
@@ -200,13 +200,14 @@ Task<bus::TransferLead::Reply> MastersService::transfer(bus::TransferLead ask, b
   // A repeat, after the leadership has changed.
   if (ask.term != 0 && ask.term < group_.raft().term() && ask.master.empty())
     co_return bus::TransferLead::Reply{group_.address_of(group_.raft().self())};
-  MasterId heir = group_.best_heir();
+  MasterId heir = group_.followers().best_heir();
   if (!ask.master.empty()) {
     const bus::MasterInfo asked = co_await find(ask.master);
     if (asked.id == group_.raft().self()) co_return bus::TransferLead::Reply{asked.address};
-    if (asked.learner || !group_.keeps_up(asked.id))
-      co_await fail(Code::refused, "{} cannot lead now: it {}", asked.address,
-                    asked.learner || group_.answers(asked.id) ? "has not caught up yet" : "does not answer");
+    if (asked.learner || !group_.followers().keeps_up(asked.id))
+      co_await fail(
+          Code::refused, "{} cannot lead now: it {}", asked.address,
+          asked.learner || group_.followers().answers(asked.id) ? "has not caught up yet" : "does not answer");
     heir = asked.id;
   }
   if (heir.value == 0) co_await fail(Code::refused, "there is no other master that could lead");

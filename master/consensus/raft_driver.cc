@@ -256,8 +256,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   note_address(message.from, message.address);
   watch_loop();
   measure(*heard);
-  if (const auto follower = followers_.find(message.from); follower != followers_.end())
-    follower->second.servers = message.servers;
+  followers_.note_servers(message.from, message.servers);
   align();
   const auto match = [&] {
     return raft_.progress().contains(message.from) ? raft_.progress().at(message.from).match : 0;
@@ -267,7 +266,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   if (raft_.leads() && raft_.progress().contains(message.from) && match() < matched) {
     log::error("master_went_back",
                {{"master", address_of(message.from)}, {"had", matched}, {"then", "it is reseeded"}});
-    followers_.erase(message.from);
+    followers_.forget(message.from);
   }
   if (raft_.diverged()) {
     end_with(recovery_error(

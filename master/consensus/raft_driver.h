@@ -31,6 +31,7 @@
 #include "bus/messages/cluster/shadow_master.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/consensus/catch_up.h"
+#include "master/consensus/follower_progress.h"
 #include "master/consensus/raft/raft.h"
 #include "master/consensus/raft/timing.h"
 #include "master/consensus/vote_file.h"
@@ -96,19 +97,7 @@ class RaftDriver final : public OpLog {
   Task<> leave_alone(std::uint64_t checkpoint);
   // invalid_argument; unavailable.
   Result<> hand_over(MasterId to);
-  // Whether the master answered this leader lately.
-  bool answers(MasterId master) const;
-  // It answers, and takes entries as fast as they come. Only such a master can stand in for another.
-  bool keeps_up(MasterId master) const;
-  // For a learner: it keeps up, and has reached the end of the log.
-  bool caught_up(MasterId master) const;
-  // A voter answers and does not keep up, or a learner makes no progress.
-  bool any_lagging() const;
-  // Voters that keep up, this one among them, and how many of those may fail before nothing can be committed.
-  std::size_t useful(MasterId without = {}) const;
-  std::size_t spare() const;
-  // The voter that lacks least; 0: there is none that answers.
-  MasterId best_heir() const;
+  const FollowerProgress& followers() const { return followers_; }
   void note_checkpoint(std::uint64_t index);
   // This master leads with a majority that answers, or has applied what its leader had committed a moment ago.
   bool current() const;
@@ -172,7 +161,6 @@ class RaftDriver final : public OpLog {
   void give_away(MasterId heir);
   void end_with(Error error);
   Task<> end_superseded(Error why, std::uint64_t epoch);
-  Duration lag_max() const;
 
   const Parts parts_;
   Settings settings_;
@@ -186,12 +174,8 @@ class RaftDriver final : public OpLog {
   std::uint64_t elections_ = 0;                     // since the group last had a working leader
   Instant ran_{}, stalled_{};                       // when this loop last ran, and last resumed after a long stall
   std::pair<std::uint64_t, Instant> leader_heard_;  // its term, and when
-  struct Follower {
-    CatchUp log;
-    std::uint32_t servers = 0;  // that it hears from
-  };
-  std::map<MasterId, Follower> followers_;  // while this master leads
-  std::optional<CatchUp> applied_;          // while it follows
+  FollowerProgress followers_{executor(), raft_, timing_, settings_.raft.election_max};
+  std::optional<CatchUp> applied_;  // while it follows
   std::uint32_t servers_heard_ = 0;
   Instant servers_counted_{};
   std::optional<Instant> cut_off_since_;  // a follower hears from far more chunkservers

@@ -1,5 +1,4 @@
 // RaftDriver: how the members of the group are doing, and what this master concludes from it.
-#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -13,7 +12,6 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kAnswerWindow = 1s, kLagWindow = 3s, kLearnerWindow = 10s;
 constexpr Duration kStall = 60ms, kLongStall = 250ms;
 constexpr Duration kSlowWrite = 500ms;  // a leader whose disk takes longer, and a follower's does not, hands over, ...
 constexpr Duration kGiveAwayEvery = 10s;  // ... but not more often than this
@@ -42,79 +40,21 @@ void RaftDriver::measure(const raft::Message& message) {
 }
 
 void RaftDriver::watch_progress() {
+  followers_.observe();
   if (!raft_.leads()) {
-    followers_.clear();
     if (raft_.told().at == Instant{}) return;
     if (!applied_) applied_.emplace(raft_.told().commit, now());
     applied_->observe(parts_.recent.last(), raft_.told().commit, now());
     return;
   }
   applied_.reset();
-  std::erase_if(followers_, [this](const auto& one) { return !raft_.progress().contains(one.first); });
-  for (const auto& [id, progress] : raft_.progress()) {
-    CatchUp& log = followers_.try_emplace(id, Follower{{raft_.last(), now()}}).first->second.log;
-    log.observe(progress.match, raft_.last(), now());
-  }
-}
-
-Duration RaftDriver::lag_max() const { return kLagWindow + 2 * round(); }
-
-// ---- the other masters
-
-bool RaftDriver::answers(MasterId master) const {
-  if (master == raft_.self()) return true;
-  const auto follower = raft_.progress().find(master);
-  return follower != raft_.progress().end() &&
-         now() - follower->second.heard < kAnswerWindow + timing_.round_trip(now());
-}
-
-bool RaftDriver::keeps_up(MasterId master) const {
-  const auto follower = followers_.find(master);
-  if (follower == followers_.end() || MUTANT("lagging_follower_is_spare")) return answers(master);
-  // One that has not taken a single entry from this leader may have been stuck for long.
-  return answers(master) &&
-         follower->second.log.lag(now()) < (follower->second.log.reached() ? lag_max() : kAnswerWindow + round());
-}
-
-bool RaftDriver::caught_up(MasterId master) const {
-  const auto follower = followers_.find(master);
-  return follower != followers_.end() && follower->second.log.reached() && keeps_up(master);
-}
-
-bool RaftDriver::any_lagging() const {
-  return std::ranges::any_of(followers_, [this](const auto& one) {
-    if (raft_.members().votes(one.first)) return answers(one.first) && !keeps_up(one.first);
-    return one.second.log.lag(now()) > kLearnerWindow + lag_max();
-  });
-}
-
-std::size_t RaftDriver::useful(MasterId without) const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(raft_.members().voters, [&](MasterId one) { return one != without && keeps_up(one); }));
-}
-
-std::size_t RaftDriver::spare() const {
-  const std::size_t up = useful(), needed = raft_.members().majority();
-  return up > needed ? up - needed : 0;
-}
-
-MasterId RaftDriver::best_heir() const {
-  MasterId best;
-  std::uint64_t match = 0;
-  for (const auto& [id, follower] : raft_.progress()) {
-    const bool heard = now() - follower.heard < settings_.raft.election_max + timing_.round_trip(now());
-    if (!raft_.members().votes(id) || !heard || !keeps_up(id) || (best.value != 0 && follower.match <= match)) continue;
-    best = id;
-    match = follower.match;
-  }
-  return best;
 }
 
 bool RaftDriver::current() const {
   if (raft_.alone()) return true;
-  if (raft_.leads()) return leads() && now() - raft_.confirmed(now()) < kAnswerWindow + timing_.round_trip(now());
-  return raft_.leader().value != 0 && now() - raft_.told().at < lag_max() && applied_ && applied_->reached() &&
-         applied_->lag(now()) < lag_max();
+  if (raft_.leads()) return leads() && now() - raft_.confirmed(now()) < followers_.answer_window();
+  return raft_.leader().value != 0 && now() - raft_.told().at < followers_.lag_max() && applied_ &&
+         applied_->reached() && applied_->lag(now()) < followers_.lag_max();
 }
 
 // ---- handing over
@@ -126,7 +66,7 @@ void RaftDriver::give_away(MasterId heir) {
 }
 
 void RaftDriver::watch_disk() {
-  const MasterId heir = writing_ && raft_.leads() ? best_heir() : MasterId();
+  const MasterId heir = writing_ && raft_.leads() ? followers_.best_heir() : MasterId();
   if (heir.value == 0 || raft_.handing_over()) return;
   if (!overtaken_ && raft_.progress().at(heir).match > raft_.durable()) overtaken_ = now();
   // Where all disks are slow, another leader is no better.
@@ -143,18 +83,16 @@ void RaftDriver::watch_servers() {
   servers_counted_ = now();
   witnesses_.forget([this](ServerId server) { return !parts_.state.servers().contains(server); });
   servers_heard_ = witnesses_.heard(now());
-  const auto better = std::ranges::find_if(followers_, [this](const auto& one) {
-    return one.second.servers > 2 * servers_heard_ && raft_.members().votes(one.first) && caught_up(one.first);
-  });
-  if (better == followers_.end() || !raft_.leads() || MUTANT("unreachable_leader_stays")) return cut_off_since_.reset();
+  const auto [better, servers] = followers_.hearing_more_than(2 * servers_heard_);
+  if (better.value == 0 || !raft_.leads() || MUTANT("unreachable_leader_stays")) return cut_off_since_.reset();
   if (!cut_off_since_) cut_off_since_ = now();
   if (now() - *cut_off_since_ < kCutOffFor + round() || raft_.handing_over()) return;
   if (gave_away_ && now() - *gave_away_ < kGiveAwayEvery) return;
   PROBE("a leader that chunkservers cannot reach gave the leadership away");
   log::warn("leader_cut_off", {{"servers_heard", servers_heard_},
-                               {"heard_by_follower", better->second.servers},
-                               {"then", "the master at " + address_of(better->first) + " leads"}});
-  give_away(better->first);
+                               {"heard_by_follower", servers},
+                               {"then", "the master at " + address_of(better) + " leads"}});
+  give_away(better);
 }
 
 // ---- witnesses

@@ -1,6 +1,7 @@
 #include "master/layout/copy_on_write.h"
 
 #include <algorithm>
+#include <list>
 #include <set>
 
 #include "base/log.h"
@@ -21,9 +22,10 @@ constexpr Duration kStragglers = 2s;  // for slow members, once enough others ha
 // While it lives, the master does not tell readers where the chunk is.
 class CopyOnWrite::Moving {
  public:
-  Moving(CopyOnWrite& copies, Place place) : copies_(copies), place_(place) { copies_.moving_[place]; }
+  Moving(CopyOnWrite& copies, Place place) : copies_(copies), place_(place) { ++copies_.moving_[place].moves; }
   ~Moving() {
-    WaitList<> readers = std::move(copies_.moving_.extract(place_).mapped());
+    if (--copies_.moving_[place_].moves > 0) return;
+    WaitList<> readers = std::move(copies_.moving_.extract(place_).mapped().waiting);
     readers.tell();
   }
   Moving(const Moving&) = delete;
@@ -58,13 +60,24 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
   co_return ChunkHandle{};
 }
 
+Task<> CopyOnWrite::move_out(std::vector<InodeId> files) {
+  std::erase_if(files, [this](InodeId file) { return !state_.chunks().part(file); });
+  if (files.empty()) co_return;
+  const Place place{files.front(), 0};
+  files.erase(files.begin());
+  const ChunkHandle pack = state_.chunks().at(place.first, 0);
+  Together together{std::move(files), state_.chunks().find(pack)->references};
+  Task<> copied = copies_.join(place, copy(place, pack, std::move(together))).landing;
+  co_await std::move(copied);
+}
+
 Task<> CopyOnWrite::wait_until_readable(InodeId file, std::uint32_t first, std::uint32_t count) {
   while (true) {
     auto found = moving_.lower_bound({file, first});
     if (found == moving_.end() || found->first.first != file || found->first.second >= std::uint64_t{first} + count)
       co_return;
     PROBE("a reader waits until a shared chunk has been copied");
-    co_await found->second.wait();
+    co_await found->second.waiting.wait();
   }
 }
 
@@ -85,13 +98,13 @@ void CopyOnWrite::forget_unused() {
   }
 }
 
-Task<> CopyOnWrite::copy(Place place, ChunkHandle shared) {
-  Result<> copied = co_await copy_and_replace(place, shared).outcome();
+Task<> CopyOnWrite::copy(Place place, ChunkHandle shared, std::optional<Together> together) {
+  Result<> copied = co_await copy_and_replace(place, shared, std::move(together)).outcome();
   if (auto kept = reserved_.find(place); kept != reserved_.end()) kept->second.used = now();
   co_await std::move(copied);
 }
 
-Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared) {
+Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optional<Together> together) {
   const auto [file, index] = place;
   const Semaphore::Held slot = co_await copies_at_once_.take(1);
   std::vector<ServerId> members;
@@ -126,14 +139,18 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared) {
     if (again) co_await fail(Code::unavailable, "{}", copied.error().message);
     members = co_await std::move(copied);
   }
-  const Moving moving(*this, place);
+  std::vector<InodeId> sharers = together ? together->sharers : std::vector<InodeId>();
+  std::list<Moving> moving;
+  moving.emplace_back(*this, place);
+  for (const InodeId sharer : sharers) moving.emplace_back(*this, Place{sharer, 0});
   co_await fence(shared);
   const std::optional<Chunk> chunk = state_.chunks().find(shared);
-  if (!chunk || chunk->frozen != frozen) co_return;
+  if (!chunk || chunk->frozen != frozen || (together && together->references != chunk->references)) co_return;
   const bool leads = std::ranges::find(members, chunk->configuration.primary) != members.end();
   const ServerId primary = leads ? chunk->configuration.primary : members.front();
   ReplaceChunkOp op{file, index, shared, frozen, handle, std::move(members), primary};
-  Result<Decision> replaced = co_await journal_.commit(std::move(op)).outcome();
+  OpBody body = sharers.empty() ? OpBody(std::move(op)) : OpBody(MovePackedOp{std::move(op), std::move(sharers)});
+  Result<Decision> replaced = co_await journal_.commit(std::move(body)).outcome();
   // A conflict: the chunk was not shared all the time, or the file has it no more. The caller looks again.
   if (!replaced && replaced.error().code != Code::conflict) co_await fail(std::move(replaced));
   give_back(place);

@@ -15,6 +15,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -38,6 +39,9 @@ class CopyOnWrite {
 
   // The file's chunk, once no other file shares it. {0}: the file has none there.
   Task<ChunkHandle> own_chunk(InodeId file, std::uint32_t index);
+  // Moves files that have the same part of a pack into one new chunk, which they share. They may still be in the pack
+  // afterwards, if files have joined or left it meanwhile.
+  Task<> move_out(std::vector<InodeId> files);
   // Until none of these chunks is between fence and replace.
   Task<> wait_until_readable(InodeId file, std::uint32_t first, std::uint32_t count);
   // Servers are copying a chunk to this handle, which no chunk has yet.
@@ -58,12 +62,21 @@ class CopyOnWrite {
     ChunkHandle handle;
     Instant used{};  // the last try began or ended
   };
+  // The other files of move_out(), which are complete only while the pack has this number of references.
+  struct Together {
+    std::vector<InodeId> sharers;
+    std::uint64_t references;
+  };
+  struct Readers {
+    std::size_t moves = 0;
+    WaitList<> waiting;
+  };
   struct Copying;
   class Moving;
 
   Instant now() const { return endpoint_.executor().now(); }
-  Task<> copy(Place place, ChunkHandle shared);
-  Task<> copy_and_replace(Place place, ChunkHandle shared);
+  Task<> copy(Place place, ChunkHandle shared, std::optional<Together> together = {});
+  Task<> copy_and_replace(Place place, ChunkHandle shared, std::optional<Together> together);
   // The members that have the same copy. stale_version: the chunk has another version by now · conflict: the copies
   // differ, or the handle cannot be used again.
   Task<std::vector<ServerId>> copy_on_members(Chunk chunk, bus::CopyChunk ask, std::size_t least);
@@ -86,7 +99,7 @@ class CopyOnWrite {
   // State.
   std::map<Place, Reserved> reserved_;
   std::map<ChunkHandle, Place> places_;  // of the reserved handles
-  std::map<Place, WaitList<>> moving_;   // readers that wait
+  std::map<Place, Readers> moving_;
   Semaphore copies_at_once_{kCopiesAtOnce};
   SingleFlight<Place> copies_;
 };

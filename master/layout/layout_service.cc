@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/after_effects.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -15,6 +16,7 @@ namespace {
 constexpr std::uint32_t kPageMax = 256;
 constexpr int kRoundsMax = 4, kEndRoundsMax = 8;
 constexpr Duration kSealTime = 10s;
+constexpr Duration kPadAgain = 100ms;
 
 }  // namespace
 
@@ -93,6 +95,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   if (!inode->appends) {
+    co_await pad_to_size(ask.inode);
     MarkAppendOp op{ask.inode};
     (void)co_await journal_.commit(std::move(op));
   }
@@ -187,7 +190,15 @@ Task<bus::RevokeLease::Reply> LayoutService::revoke_lease(bus::RevokeLease ask, 
 }
 
 Task<bus::FileInfo> LayoutService::truncate(bus::Truncate ask, bus::Caller caller) {
-  return layout_.truncation.truncate(std::move(ask), std::move(caller));
+  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(ask), std::move(caller));
+  const Inode* file = state_.names().inode(info.inode);
+  if (file == nullptr || !file->appends) co_return info;
+  Result<> padded = co_await pad_to_size(info.inode).outcome();
+  if (!padded && padded.error().code != Code::not_found) {
+    co_await fail(
+        after_effects(std::move(padded).error(), "the file has its new size, but appends may not start there yet"));
+  }
+  co_return info;
 }
 
 Task<bus::Done> LayoutService::make_readable(bus::MakeReadable ask, bus::Caller) {
@@ -241,6 +252,54 @@ Result<> LayoutService::check_readable(ChunkHandle handle, const Chunk& chunk) {
   if (found.what == RestorePlanner::Finding::What::keep) return {};
   if (found.what == RestorePlanner::Finding::What::restore) group_.spawn(layout_.activator.activate(handle));
   return restores.check_current(handle, chunk);
+}
+
+Task<> LayoutService::pad_to_size(InodeId file) {
+  Version failed;
+  for (int round = 0;; ++round) {
+    Result<bool> complete = co_await try_to_pad(file, round, &failed).outcome();
+    if (complete && *complete) co_return;
+    if (!complete && (complete.error().code != Code::unavailable || round >= kEndRoundsMax))
+      co_await std::move(complete);
+    if (round >= kEndRoundsMax) co_await fail(Code::unavailable, "file {}: its end moves too fast", file);
+    if (!complete) co_await endpoint_.executor().sleep(kPadAgain);
+  }
+}
+
+Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
+  std::vector<InodeId> files{file};
+  co_await layout_.truncation.wait_for_cuts(std::move(files), endpoint_.executor().now() + kSealTime);
+  co_await layout_.freezer.wait_until_writable(file);
+  const Inode inode = *co_await state_.names().file(file);
+  if (inode.size <= state_.names().retention().begin(file)) co_return true;
+  const auto last = static_cast<std::uint32_t>((inode.size - 1) / state_.chunk_size());
+  const std::uint32_t end = state_.chunks().end(file);
+  const bool sealed = end > 0 && state_.chunks().find(state_.chunks().at(file, end - 1))->sealed;
+  if (end > last + 1 || (end == last + 1 && sealed)) co_return true;
+  const std::uint64_t truncations = layout_.truncation.begun();
+  // A successor seals the present chunk of an appended file, and readers would skip the gap after it.
+  const std::uint32_t index = inode.appends && end > 0 && !sealed ? end - 1 : last;
+  ChunkHandle handle = co_await layout_.copies.own_chunk(file, index);
+  if (handle.value == 0) handle = co_await allocate(file, index);
+  co_await layout_.activator.make_writable(handle, *failed);
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
+  const Inode* now = co_await state_.names().file(file);
+  const bool truncated =
+      layout_.truncation.cuts(file) || (truncations != layout_.truncation.begun() && now->size != inode.size);
+  if (primary == nullptr || truncated) co_await fail(Code::unavailable, "file {} changes all the time", file);
+  const bus::ExtendChunk ask{handle, chunk->configuration.version,
+                             std::min(inode.size - index * state_.chunk_size(), state_.chunk_size()),
+                             layout_.truncation.next_number(round)};
+  bus::Peer peer = bus::Peer::on(primary->route);
+  Result<bus::Done> done = co_await endpoint_.call(std::move(peer), ask).outcome();
+  if (!done && done.error().code == Code::unknown_kind) co_return true;  // an older server cannot pad
+  *failed = done ? Version{} : ask.version;
+  if (!done)
+    co_await fail(Code::unavailable, "chunk {} cannot be padded to the size of its file: {}", handle,
+                  done.error().text());
+  if (index < last) (void)co_await allocate(file, last);
+  co_return index == last;
 }
 
 Task<ChunkHandle> LayoutService::allocate(InodeId file, std::uint32_t index) {

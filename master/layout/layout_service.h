@@ -46,6 +46,11 @@ class LayoutService {
   Result<> check_readable(ChunkHandle handle, const Chunk& chunk);
   // The file's chunk there; makes it if there is none, and seals the last one before in a file that takes appends.
   Task<ChunkHandle> allocate(InodeId file, std::uint32_t index);
+  // A truncation that extends a file changes only its size, but an append goes to the end of the last chunk. This pads that
+  // chunk to the size of the file.
+  Task<> pad_to_size(InodeId file);
+  // Returns false if another chunk must be padded next. `failed`: the version whose primary failed in an earlier round.
+  Task<bool> try_to_pad(InodeId file, int round, Version* failed);
   // Has the primary seal the chunk, and logs its length.
   Task<> seal(ChunkHandle handle);
 

@@ -64,7 +64,7 @@ Result<> Reconfigurer::check_log(ChunkHandle handle, Version version) const {
     if (held == nullptr || held->version <= version) continue;
     log::write_limited(log::Level::error, "log_behind_a_server",
                        {{"chunk", handle}, {"version", version}, {"server", id}, {"holds", held->version}});
-    return fail(Code::refused, "chunk {} version {}: server {} holds version {}: this log is older than the truth",
+    return fail(Code::refused, "chunk {} version {}: server {} holds version {}: the master's log is out of date",
                 handle, version, id, held->version);
   }
   return {};

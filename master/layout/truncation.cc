@@ -97,10 +97,7 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller) 
       if (primary == nullptr) continue;
       op.version = chunk->configuration.version;
       begun = true;
-      // Always a new number: servers ignore an order that they had before.
-      last_cut_ =
-          std::max(last_cut_ + 1, cuts_of(settings_.epoch) + (state_.index() << 8) + static_cast<std::uint64_t>(round));
-      bus::TruncateChunk cut{op.cut, op.version, rest, last_cut_};
+      bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round)};
       bus::Peer peer = bus::Peer::on(primary->route);
       Result<bus::Done> done = co_await endpoint_.call(std::move(peer), std::move(cut)).outcome();
       if (!done) {
@@ -122,6 +119,12 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller) 
   }
   co_await fail(begun ? Code::replica_failed : Code::unavailable, "{} cannot be cut: {}", ask.path, why);
   co_return bus::FileInfo{};
+}
+
+std::uint64_t Truncation::next_number(int round) {
+  last_cut_ =
+      std::max(last_cut_ + 1, cuts_of(settings_.epoch) + (state_.index() << 8) + static_cast<std::uint64_t>(round));
+  return last_cut_;
 }
 
 Task<> Truncation::wait_for_cuts(std::vector<InodeId> files, Instant until) {

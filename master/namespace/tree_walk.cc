@@ -1,5 +1,7 @@
 #include "master/namespace/tree_walk.h"
 
+#include "master/namespace/path.h"
+
 namespace gfs::master {
 
 std::string TreeWalk::run(InodeId top, std::string_view after, const Visitor& visitor) {
@@ -53,6 +55,26 @@ bool TreeWalk::step(const Visitor& visitor) {
   if (stopped) return false;
   if (inner.value == 0 || !enter(inner, visitor)) open_.pop_back();
   return true;
+}
+
+Result<> check_path_lengths(const Namespace& names, InodeId top, std::string_view source, std::string_view target) {
+  std::size_t length = target.size();  // of the latest entry
+  // Skips directories whose entries would fit even if all their subdirectories were nested and had the longest names.
+  const auto may_exceed = [&](InodeId directory) {
+    return length + (names.usage(directory).directories + 1) * (kComponentMax + 1) > kPathMax;
+  };
+  const Inode* inode = names.inode(top);
+  const bool longer = target.size() > source.size() || source == "/";
+  if (!longer || length > kPathMax || inode == nullptr || inode->type != FileType::directory || !may_exceed(top))
+    return {};
+  const auto fits = [&](const std::string& path, InodeId) {
+    length = target.size() + 1 + path.size();
+    return length <= kPathMax;
+  };
+  (void)TreeWalk(names).run(top, {}, {fits, may_exceed});
+  if (length <= kPathMax) return {};
+  return fail(Code::invalid_argument, "an entry below {} would get a path of {} bytes, and the limit is {}", source,
+              length, kPathMax);
 }
 
 }  // namespace gfs::master

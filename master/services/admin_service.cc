@@ -137,10 +137,11 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (group_ != nullptr && !group_->raft().alone()) {
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());
-    reply.masters_spare = static_cast<std::uint32_t>(group_->spare());
-    if (!std::ranges::all_of(group_->raft().members().voters, [this](MasterId one) { return group_->answers(one); }))
+    reply.masters_spare = static_cast<std::uint32_t>(group_->followers().spare());
+    if (!std::ranges::all_of(group_->raft().members().voters,
+                             [this](MasterId one) { return group_->followers().answers(one); }))
       reply.codes.emplace_back("GFS_MASTERS_AWAY");
-    if (group_->any_lagging()) reply.codes.emplace_back("GFS_MASTERS_LAGGING");
+    if (group_->followers().any_lagging()) reply.codes.emplace_back("GFS_MASTERS_LAGGING");
     if (voters > 1 && reply.masters_spare == 0) reply.codes.emplace_back("GFS_MASTERS_NO_SPARE");
   }
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
@@ -236,6 +237,8 @@ bus::ListChunks::Chunk AdminService::describe(InodeId file, ChunkHandle handle, 
   }
   shown.sealed = chunk.sealed;
   if (chunk.sealed) shown.length = chunk.sealed_length;
+  if (const std::optional<ChunkPart> part = chunk.index == 0 ? state_.chunks().part(file) : std::nullopt)
+    shown.length = part->size;
   return shown;
 }
 

@@ -1,6 +1,7 @@
 #include "master/services/file_service.h"
 
 #include "base/mutant.h"
+#include "master/namespace/tree_walk.h"
 #include "master/services/answers/name_answers.h"
 #include "master/state/epoch.h"
 
@@ -112,6 +113,9 @@ Task<bus::Exists::Reply> FileService::exists(bus::Exists ask, bus::Caller) { co_
 Task<bus::List::Reply> FileService::list(bus::List ask, bus::Caller) { co_return answer(state_, std::move(ask)); }
 
 Task<bus::FileInfo> FileService::rename(bus::Rename ask, bus::Caller caller) {
+  if (const Result<InodeId> source = state_.names().find(ask.source)) {
+    co_await check_path_lengths(state_.names(), *source, ask.source, ask.target);
+  }
   RenameOp op{std::move(ask.source), ask.target, ask.replace};
   auto fill_in = [this](RenameOp& one) { fill_in_trash(one); };
   co_return co_await change(std::move(op), fill_in, std::move(ask.target), caller);

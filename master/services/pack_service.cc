@@ -1,9 +1,5 @@
 #include "master/services/pack_service.h"
 
-#include <algorithm>
-
-#include "base/log.h"
-
 namespace gfs::master {
 
 namespace {
@@ -72,44 +68,6 @@ Task<bus::FinishPack::Reply> PackService::finish(bus::FinishPack ask, bus::Calle
   }
   co_await fail(Code::unavailable, "the chunk of pack {} changes all the time", ask.inode);
   co_return bus::FinishPack::Reply{};
-}
-
-std::vector<InodeId> PackService::left_behind() {
-  std::vector<InodeId> files;
-  std::size_t looked = 0;
-  Pack last;
-  bool more = false;
-  state_.names().packs().walk(looked_at_.files, looked_at_.inode, [&](const Pack& pack) {
-    last = pack;
-    const ChunkHandle handle = state_.chunks().at(pack.inode, 0);
-    const std::optional<Chunk> chunk = state_.chunks().find(handle);
-    const std::uint64_t left = chunk ? chunk->references - 1 : 0;
-    if (left > 0 && left * 4 <= static_cast<std::uint64_t>(pack.files)) {
-      // The files of a pack were made after it.
-      std::size_t found = 0;
-      state_.chunks().walk_borrowed(pack.inode, [&](InodeId file, std::uint32_t, ChunkHandle has) {
-        if (has == handle) {
-          files.push_back(file);
-          ++found;
-        }
-        return found < left && files.size() < kCopiedPerTick && ++looked < kLookedPerTick;
-      });
-    }
-    more = files.size() >= kCopiedPerTick || ++looked >= kLookedPerTick;
-    return !more;
-  });
-  looked_at_ = more ? std::move(last) : Pack{};  // at the end it begins again
-  return files;
-}
-
-Task<> PackService::run() {
-  while (true) {
-    co_await endpoint_->executor().sleep(kTick);
-    for (InodeId file : left_behind()) {
-      Result<ChunkHandle> own = co_await layout_.copies.own_chunk(file, 0).outcome();
-      if (!own) log::write_limited(log::Level::warn, "pack_not_emptied", {{"file", file}, {"why", own.error().text()}});
-    }
-  }
 }
 
 }  // namespace gfs::master

@@ -98,6 +98,7 @@ Task<bus::FileInfo> PolicyService::set_replicas(bus::SetReplicas ask, bus::Calle
     Result<Decision> set = co_await set_goals(std::move(op), digest, caller).outcome();
     if (!set && set.error().code == Code::conflict) continue;  // another file has the name by now
     Decision done = co_await std::move(set);
+    if (replicas_changed_) replicas_changed_(done.info.inode);
     done.info.path = std::move(ask.path);
     co_return std::move(done.info);
   }

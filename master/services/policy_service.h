@@ -3,6 +3,8 @@
 // Owned by Master; lives on its loop.
 #pragma once
 
+#include <functional>
+
 #include "bus/endpoint.h"
 #include "bus/messages/client/policy.h"
 #include "master/journal/journal.h"
@@ -24,6 +26,7 @@ class PolicyService {
       : state_(state), journal_(journal), defaults_(defaults) {}
 
   void serve(bus::Endpoint& endpoint);
+  void on_replicas_changed(std::function<void(InodeId)> notify) { replicas_changed_ = std::move(notify); }
 
   Task<bus::FileInfo> set_policy(bus::SetPolicy ask, bus::Caller caller);
   Task<bus::Done> set_directory_policy(bus::SetDirectoryPolicy ask, bus::Caller caller);
@@ -37,6 +40,7 @@ class PolicyService {
   const MasterState& state_;
   Journal& journal_;
   const Defaults defaults_;
+  std::function<void(InodeId)> replicas_changed_;
 };
 
 }  // namespace gfs::master

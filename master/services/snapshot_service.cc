@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "master/namespace/tree_copy.h"
+#include "master/namespace/tree_walk.h"
 #include "master/services/answers/snapshot_answers.h"
 #include "master/state/tree_chunks.h"
 
@@ -19,13 +20,17 @@ void SnapshotService::serve(bus::Endpoint& endpoint) {
 Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask, bus::Caller caller) {
   const bool named = !ask.target.starts_with('/');
   const SnapshotOp op{ask.source, ask.target, named, 0};
+  const std::string path = named ? fmt::format("/{}/{}", kSnapshotsName, ask.target) : ask.target;
   const std::uint32_t digest = digest_of(op);
   std::optional<Decision> made;
   {
     Semaphore::Held turn = co_await turn_.take(1);
     Result<InodeId> head = state_.names().find(ask.source);
     const bool possible = head && check_copy(state_.names(), ask.source, ask.target, named).has_value();
-    if (possible && !state_.repeated({caller.request, digest, 0})) co_await prepare(*head);
+    if (possible && !state_.repeated({caller.request, digest, 0})) {
+      co_await check_path_lengths(state_.names(), *head, ask.source, path);
+      co_await prepare(*head);
+    }
     const Instant until = endpoint_->executor().now() + kFreezeTime;
     while (!made) {
       SnapshotOp again = op;
@@ -43,7 +48,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
   }
   bus::CreateSnapshot::Reply reply;
   reply.info = std::move(made->info);
-  reply.info.path = named ? fmt::format("/{}/{}", kSnapshotsName, ask.target) : ask.target;
+  reply.info.path = path;
   reply.files = made->files;
   reply.directories = made->directories;
   // The present count. For a repeated request the copy may have got more chunks since.

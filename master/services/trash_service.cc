@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "master/namespace/tree_walk.h"
 #include "master/services/answers/name_answers.h"
 
 namespace gfs::master {
@@ -31,6 +32,9 @@ Task<bus::ListTrash::Reply> TrashService::list(bus::ListTrash ask, bus::Caller) 
 }
 
 Task<bus::FileInfo> TrashService::restore(bus::RestoreTrash ask, bus::Caller caller) {
+  if (const auto item = state_.names().trash().find(ask.item)) {
+    co_await check_path_lengths(state_.names(), ask.item, item->path, ask.path);
+  }
   RestoreOp op{ask.item, ask.path, ask.parents};
   Decision restored = co_await journal_.commit(std::move(op), caller.request, 0, caller.index);
   restored.info.path = std::move(ask.path);

@@ -55,7 +55,8 @@ using OpBody =
                  RemoveSnapshotOp, ReserveHandleOp, ReplaceChunkOp, ClaimChunkOp, MarkServerOp, ForgetServerOp,
                  SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
                  BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
-                 TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp>;
+                 TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
+                 SetPackGoalOp, HoldPacksOp>;
 
 struct Op {
   OpHeader header;
@@ -64,7 +65,7 @@ struct Op {
 
 // The level of a log says how new a program must be to read it and its checkpoints. After an update a master writes only
 // what the log's level has, so that the program before can go on with it. `upgrade finalize` ends that.
-inline constexpr std::uint32_t kLevel = 4;
+inline constexpr std::uint32_t kLevel = 5;
 std::uint32_t level_of(const OpBody& body);
 
 // Never 0.

@@ -166,7 +166,7 @@ std::string MasterState::dump() const {
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
   if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
-         tables_.alerts.dump();
+         tables_.alerts.dump() + tables_.pack_holds.dump();
 }
 
 }  // namespace gfs::master

@@ -64,6 +64,7 @@ class MasterState {
   // Operators' settings for servers and for repair.
   const Directives& directives() const { return tables_.directives; }
   const Alerts& alerts() const { return tables_.alerts; }
+  const PackHolds& pack_holds() const { return tables_.pack_holds; }
   // Positions of event consumers.
   const Cursors& cursors() const { return tables_.cursors; }
   const ConsumerGroups& groups() const { return tables_.groups; }

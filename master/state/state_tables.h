@@ -17,6 +17,7 @@
 #include "master/state/cursors.h"
 #include "master/state/directives.h"
 #include "master/state/ops/server_ops.h"
+#include "master/state/pack_holds.h"
 
 namespace gfs::master {
 
@@ -39,6 +40,7 @@ struct StateTables {
   std::map<ServerId, std::vector<SeenDisk>> disks;
   Directives directives;
   Alerts alerts;
+  PackHolds pack_holds;
   Cursors cursors;
   ConsumerGroups groups;
   std::vector<bus::MasterInfo> masters;

@@ -46,8 +46,13 @@ void StateUpdate::release_pack(ChunkHandle handle) {
   const std::optional<Chunk> chunk = chunks.find(handle);
   if (!chunk || chunk->shared() || !names.packs().contains(chunk->inode)) return;
   const InodeId pack = chunk->inode;
+  if (tables.pack_holds.holds(pack)) return;
   (void)drop_chunks(pack, 0);
   drop_pack(names, pack);
+}
+
+void StateUpdate::release_held_packs(WallMs moved_before) {
+  for (const InodeId pack : tables.pack_holds.release(moved_before)) release_pack(chunks.at(pack, 0));
 }
 
 bus::Policy StateUpdate::rules_above(std::string_view path) const {

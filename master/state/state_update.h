@@ -30,8 +30,10 @@ class StateUpdate {
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
-  // Drops a pack if no file has a part of it any more.
+  // Drops a pack if no file has a part of it, and no backup needs it.
   void release_pack(ChunkHandle handle);
+  // Ends the holds of packs whose files moved out before that time (pack_holds.h).
+  void release_held_packs(WallMs moved_before);
 
   const MasterState& state;
   StateTables& tables;

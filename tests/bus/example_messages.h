@@ -597,6 +597,7 @@ void each_example_message(Visit&& visit) {
   visit("key.introduce.reply", Introduce::Reply{"node", {"endorsement"}});
   visit("master.meet", MeetMaster{second, "tcp://127.0.0.1:7600", 1, {"endorsement"}});
   visit("master.meet.reply", MeetMaster::Reply{master, 1, true, {{master, "tcp://127.0.0.1:7500"}}, {"endorsement"}});
+  visit("server.extend_chunk", ExtendChunk{handle, version, 5000, 7});
 }
 
 }  // namespace gfs::bus

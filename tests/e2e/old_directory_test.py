@@ -113,7 +113,7 @@ class OldDirectory(ClusterTest):
         # Clients cannot make its log longer than the original one.
         refused = cluster.cli("mkdir", "/d", check=False)
         self.assertEqual(refused.returncode, 9, refused.stderr)
-        self.assertIn(b"older than the truth", refused.stderr)
+        self.assertIn(b"its log is behind", refused.stderr)
         self.assertLess(cluster.status()["master"]["index"], last_index)
         cluster.master.kill()
         self.start_master()

@@ -96,7 +96,7 @@ class RandomOps {
   ChunkHandle chunk(const MasterState& state) { return ChunkHandle{random_.between(1, state.last_handle().value + 1)}; }
 
   OpBody body(const MasterState& state) {
-    switch (random_.below(51)) {
+    switch (random_.below(53)) {
       case 0:
       case 1:
       case 2:
@@ -179,8 +179,10 @@ class RandomOps {
         const std::vector<ServerId> members = servers(3);
         const ChunkHandle shared = state.chunks().at(inode, index);
         const std::optional<Chunk> chunk = state.chunks().find(shared);
-        return ReplaceChunkOp{inode,   index,     shared, chunk ? chunk->frozen : Version{}, state.last_handle(),
-                              members, members[0]};
+        const ReplaceChunkOp op{inode,   index,     shared, chunk ? chunk->frozen : Version{}, state.last_handle(),
+                                members, members[0]};
+        if (!state.chunks().part(inode) || random_.chance(0.5)) return op;
+        return MovePackedOp{op, {borrowed(state).first, file(state)}};
       }
       case 25: {
         const auto [inode, index] = borrowed(state);
@@ -270,6 +272,11 @@ class RandomOps {
       case 50:
         return NoteAlertOp{snapshot(), static_cast<WallMs>(random_.below(4)) - 1,
                            static_cast<WallMs>(random_.below(2) << 50) - 1};
+      case 51:
+        return HoldPacksOp{random_.chance(0.7), time_ - static_cast<WallMs>(random_.below(200'000))};
+      case 52:
+        return SetPackGoalOp{state.names().packs().first().value_or(Pack{}).inode,
+                             static_cast<std::uint32_t>(random_.below(4))};
       case 46:
         return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                           static_cast<std::uint32_t>(random_.below(4))};

@@ -52,6 +52,7 @@ const std::set<std::string> kKinds = {
     "server.clone_chunk",
     "server.collect_chunks",
     "server.configure",
+    "server.extend_chunk",
     "server.heartbeat",
     "server.list_held",
     "server.probe_address",

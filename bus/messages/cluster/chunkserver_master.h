@@ -205,6 +205,19 @@ struct TruncateChunk {
   GFS_FIELDS(handle, version, length, number);
 };
 
+// Pads a chunk with zeros to `length` bytes, so that appends continue after a truncation that extended the file. It has no
+// effect on a chunk that is longer, that is sealed, or that was truncated by a request with a higher `number`.
+struct ExtendChunk {
+  static constexpr std::string_view kind = "server.extend_chunk";
+  static constexpr Roles senders = kMaster;
+  using Reply = Done;
+  ChunkHandle handle;
+  Version version;
+  std::uint64_t length = 0;
+  std::uint64_t number = 0;  // from the same sequence as TruncateChunk::number
+  GFS_FIELDS(handle, version, length, number);
+};
+
 // Order to a future member: copy the chunk from a member ahead of time, and keep it aside. So little is left to copy
 // when the configuration with this server becomes active. A repeat copies what has changed since.
 struct CloneChunk {

@@ -27,6 +27,8 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   // A file that was restored from the trash in the lost time is in the trash again, and that may be all that is left of
   // it.
   update.names.trash().postpone(update.now + MasterState::kKeptInNewEpoch);
+  // The restored state does not need these packs, and the servers may have deleted them since.
+  update.release_held_packs(update.now + 1);
   return {};
 }
 

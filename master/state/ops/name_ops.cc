@@ -144,4 +144,22 @@ Decision apply_op(StateUpdate& update, const SetAttributesOp& op) {
   return decision;
 }
 
+void remember(EventBuilder& events, const SetAttributesOp& op) {
+  const InodeId inode = events.find(op.path);
+  if (inode.value == 0) return;
+  const bus::FileInfo was = events.state().info(inode, {});
+  const auto differs = [](std::int64_t wanted, std::int64_t is) {
+    return wanted != bus::Attributes::kKeep && wanted != is;
+  };
+  events.earlier().changes = differs(op.attributes.mode, was.mode) || differs(op.attributes.uid, was.uid) ||
+                             differs(op.attributes.gid, was.gid);
+}
+
+void report(EventBuilder& events, const SetAttributesOp& op, const Decision& decision) {
+  if (!events.earlier().changes) return;
+  bus::Event& event = events.add(events.kind_of(decision.info.inode, "attributes"));
+  event.path = op.path;
+  event.inode = decision.info.inode;
+}
+
 }  // namespace gfs::master

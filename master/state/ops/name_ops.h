@@ -86,5 +86,7 @@ struct SetAttributesOp {
 };
 Result<> precheck(const MasterState& state, const SetAttributesOp& op);
 Decision apply_op(StateUpdate& update, const SetAttributesOp& op);
+void remember(EventBuilder& events, const SetAttributesOp& op);
+void report(EventBuilder& events, const SetAttributesOp& op, const Decision& decision);
 
 }  // namespace gfs::master

@@ -1,5 +1,6 @@
 #include "master/state/ops/pack_ops.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -74,6 +75,41 @@ void report(EventBuilder& events, const FinishPackOp& op, const Decision& decisi
     std::tie(events.earlier().inode, events.earlier().inode_kind) = events.earlier().packed[i];
     events.report_whole(op.files[i].path);
   }
+}
+
+Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
+  const std::optional<ChunkPart> part = update.chunks.part(op.first.inode);
+  if (!part || op.first.index != 0)
+    return refusal(Code::conflict, fmt::format("file {} is not packed", op.first.inode));
+  Decision decision = apply_op(update, op.first);
+  if (!decision.ok()) return decision;
+  std::uint32_t goal = update.names.inode(op.first.inode)->replicas;
+  for (const InodeId sharer : op.sharers) {
+    if (update.chunks.at(sharer, 0) != op.first.shared || update.chunks.part(sharer) != part) continue;
+    (void)update.drop_chunks(sharer, 0);
+    update.chunks.share(op.first.handle, sharer);
+    goal = std::max<std::uint32_t>(goal, update.names.inode(sharer)->replicas);
+  }
+  update.chunks.set_goal(op.first.handle, goal);
+  return decision;
+}
+
+void report(EventBuilder& events, const MovePackedOp& op, const Decision& decision) {
+  report(events, op.first, decision);
+}
+
+Decision apply_op(StateUpdate& update, const SetPackGoalOp& op) {
+  if (!update.names.packs().contains(op.pack))
+    return refusal(Code::not_found, fmt::format("pack {} does not exist", op.pack));
+  if (op.goal == 0) return refusal(Code::invalid_argument, "a pack needs at least one replica");
+  update.chunks.set_goal(update.chunks.at(op.pack, 0), op.goal);
+  return {};
+}
+
+Decision apply_op(StateUpdate& update, const HoldPacksOp& op) {
+  if (op.backup) update.tables.pack_holds.note_backup(update.now);
+  update.release_held_packs(op.release_before);
+  return {};
 }
 
 }  // namespace gfs::master

@@ -3,6 +3,7 @@
 
 #include "bus/messages/client/pack.h"
 #include "master/state/op_traits.h"
+#include "master/state/ops/snapshot_ops.h"
 
 namespace gfs::master {
 
@@ -21,5 +22,34 @@ struct FinishPackOp {
 Decision apply_op(StateUpdate& update, const FinishPackOp& op);
 void remember(EventBuilder& events, const FinishPackOp& op);
 void report(EventBuilder& events, const FinishPackOp& op, const Decision& decision);
+
+// Moves a file out of its pack, as ReplaceChunkOp does, together with its copies in snapshots. They share the new chunk,
+// so they still compare as equal. A sharer that no longer has the same part of the pack is ignored.
+struct MovePackedOp {
+  static constexpr OpTraits traits{"move_packed", 5};
+  ReplaceChunkOp first;
+  std::vector<InodeId> sharers;
+  GFS_FIELDS(first, sharers);
+};
+Decision apply_op(StateUpdate& update, const MovePackedOp& op);
+void report(EventBuilder& events, const MovePackedOp& op, const Decision& decision);
+
+// Sets the number of replicas of a pack.
+struct SetPackGoalOp {
+  static constexpr OpTraits traits{"set_pack_goal", 5};
+  InodeId pack;
+  std::uint32_t goal = 0;
+  GFS_FIELDS(pack, goal);
+};
+Decision apply_op(StateUpdate& update, const SetPackGoalOp& op);
+
+// Updates the packs that are kept for backups (pack_holds.h).
+struct HoldPacksOp {
+  static constexpr OpTraits traits{"hold_packs", 5};
+  bool backup = false;        // a backup begins or ends now
+  WallMs release_before = 0;  // packs whose files moved out before this time are no longer needed
+  GFS_FIELDS(backup, release_before);
+};
+Decision apply_op(StateUpdate& update, const HoldPacksOp& op);
 
 }  // namespace gfs::master

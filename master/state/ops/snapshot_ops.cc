@@ -86,6 +86,9 @@ Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
   own.sealed = shared->sealed;
   own.sealed_length = shared->sealed_length;
   update.chunks.replace(op.shared, op.handle, own);
+  if (const std::optional<Pack> pack = packed ? update.names.packs().find(shared->inode) : std::nullopt) {
+    update.tables.pack_holds.note_move(pack->inode, pack->begun, update.now);
+  }
   update.release_pack(op.shared);
   Decision decision;
   decision.handle = op.handle;

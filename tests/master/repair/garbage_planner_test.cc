@@ -256,7 +256,7 @@ TEST_F(GarbagePlannerTest, UnknownHandlesAreNeverGarbageAndStopEverything) {
   EXPECT_TRUE(goes(1, garbage));
   EXPECT_FALSE(goes(2, later));
   EXPECT_EQ(planner.counts(server(2)).unknown, 1u);
-  EXPECT_NE(planner.held_back(now).find("older than the truth"), std::string::npos);
+  EXPECT_NE(planner.held_back(now).find("out of date"), std::string::npos);
   look(2, {});
   EXPECT_EQ(planner.held_back(now), "") << "it is gone";
   look(2, {{later, {1}, {1}}});

@@ -1,6 +1,7 @@
 // Packs over the bus: many small files have parts of one chunk. Chunks of the fake servers are 100 bytes long.
 #include <string>
 
+#include "bus/messages/backup.h"
 #include "bus/messages/client/pack.h"
 #include "tests/master/master_fixture.h"
 
@@ -95,7 +96,7 @@ TEST_F(MasterPacksTest, TheLastFilesOfAPackLeaveIt) {
   update_servers();
   const InodeId pack = make_pack();
   std::vector<File> files;
-  for (std::uint64_t i = 0; i < 20; ++i) files.push_back({"/" + std::to_string(i), i, 1});
+  for (std::uint64_t i = 0; i < 20; ++i) files.push_back({"/" + std::to_string(i), 5 * i, 5});
   ASSERT_EQ(name(pack, files).done, 20u);
   for (int i = 0; i < 14; ++i) ASSERT_TRUE(call(bus::Remove{"/" + std::to_string(i), false, true}));
   world.clock.run_for(1min);
@@ -103,6 +104,36 @@ TEST_F(MasterPacksTest, TheLastFilesOfAPackLeaveIt) {
   ASSERT_TRUE(call(bus::Remove{"/14", false, true}));
   EXPECT_TRUE(wait([&] { return !call(bus::FindChunk{handle}); }, 2min));
   EXPECT_FALSE(read("/19")->layout[0].packed);
+}
+
+TEST_F(MasterPacksTest, AFileLeavesItsPackTogetherWithItsSnapshots) {
+  update_servers();
+  ASSERT_EQ(name(make_pack(), {{"/small", 0, 10}, {"/large", 10, 90}}).done, 2U);
+  ASSERT_TRUE(call(bus::CreateSnapshot{"/small", "/copy"}));
+  ASSERT_TRUE(call(bus::Remove{"/large", false, true}));
+  ASSERT_TRUE(wait([&] { return !call(bus::FindChunk{handle}); }, 1min));
+  EXPECT_EQ(read("/small")->layout[0].handle, read("/copy")->layout[0].handle);
+}
+
+TEST_F(MasterPacksTest, APackThatABackupNeedsIsKeptUntilTheNextBackup) {
+  const auto back_up = [&](bool stored) {
+    const bus::BeginBackup::Reply begun = call(bus::BeginBackup{}).value();
+    ASSERT_TRUE(begun.ready);
+    ASSERT_EQ(call(bus::ReadBackup{begun.backup, 0}).value().payload.size(), begun.size);
+    if (stored) ASSERT_TRUE(call(bus::ReadBackup{begun.backup, begun.size}));
+  };
+  update_servers();
+  ASSERT_EQ(name(make_pack(), {{"/small", 0, 10}, {"/large", 10, 90}}).done, 2U);
+  back_up(true);
+  ASSERT_TRUE(call(bus::Remove{"/large", false, true}));
+  ASSERT_TRUE(wait([&] { return !call(bus::Stat{"/small"}).value().packed; }, 1min));
+  ASSERT_TRUE(call(bus::Checkpoint{}));
+  restart_master();
+  world.clock.run_for(1min);
+  back_up(false);
+  EXPECT_TRUE(call(bus::FindChunk{handle}));
+  back_up(true);
+  EXPECT_FALSE(call(bus::FindChunk{handle}));
 }
 
 TEST_F(MasterPacksTest, ASnapshotSharesThePartsOfAPack) {

@@ -393,7 +393,7 @@ TEST_F(SnapshotsTest, N06_ReferencesAreExactAHundredSnapshotsDeep) {
 
 TEST_F(SnapshotsTest, RandomOpsKeepReferencesExactInCheckpointsToo) {
   std::size_t shared = 0;
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     MasterState random_state;
     RandomOps ops(seed * 7);
     for (int i = 0; i < 1500; ++i) {

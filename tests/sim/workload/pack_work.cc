@@ -38,6 +38,8 @@ Task<> PackWork::one_tree() {
       (void)co_await filesystem_.remove_now(std::move(gone));
     }
   }
+  // Gives the master time to move the remaining files out of their packs.
+  if (!shared_.stopping && choices_.chance(0.1)) co_await world_.sleep(12s);
   for (const auto& [path, content] : files) {
     if (shared_.history.last_loss >= began) co_return;
     co_await look(path, content);

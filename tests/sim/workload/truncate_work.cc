@@ -70,6 +70,9 @@ Task<> TruncateWork::one_file() {
       files.emplace_back(std::move(copy), std::move(same));
     }
   }
+  if (auto& [name, model] = files.front(); !shared_.stopping && choices_.chance(0.3)) {
+    co_await append(name, &model);
+  }
   for (const auto& [name, model] : files) {
     if (shared_.history.last_loss >= began) co_return;
     co_await look(name, &model);
@@ -104,6 +107,23 @@ Task<> TruncateWork::truncate(std::string path, Model* model) {
   if (info.size != to) {
     shared_.history.found("durability", fmt::format("{} was truncated to {} bytes and has {}", path, to, info.size));
   }
+}
+
+Task<> TruncateWork::append(std::string path, Model* model) {
+  const Instant began = world_.now();
+  const std::string record(choices_.between(1, 100), 'r');
+  const std::shared_ptr<client::Appender> appender = co_await filesystem_.open_appender(path);
+  const client::Appended appended = co_await appender->append(Bytes::of(record));
+  co_await appender->close();
+  // A record that does not fit into the last chunk starts the next one.
+  const std::uint64_t chunk = shared_.plan.chunk_size;
+  const bool fits = model->size % chunk + record.size() <= chunk;
+  const std::uint64_t end = fits ? model->size : (model->size / chunk + 1) * chunk;
+  if (appended.offset != end && shared_.history.last_loss < began) {
+    shared_.history.found("durability",
+                          fmt::format("{} has {} bytes, and got a record at {}", path, model->size, appended.offset));
+  }
+  model->write(appended.offset, record);
 }
 
 Task<> TruncateWork::look(std::string path, const Model* model) {

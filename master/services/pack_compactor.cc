@@ -1,0 +1,145 @@
+#include "master/services/pack_compactor.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "base/log.h"
+#include "base/probe.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr Duration kTick = 10s;
+constexpr Duration kPause = 1ms;  // between two slices of a scan, so that requests are served
+constexpr Duration kSettledKept = 24h;
+constexpr std::size_t kSlice = 20'000;          // packs or places that are visited without a pause
+constexpr std::uint64_t kBatchFiles = 200'000;  // of all packs in one scan
+constexpr std::size_t kSharersMax = 4096;       // files in one entry of the log
+
+}  // namespace
+
+Task<> PackCompactor::run() {
+  Instant forgotten = executor_.now();
+  while (true) {
+    co_await executor_.sleep(kTick);
+    if (state_.pack_holds().expired(journal_.now())) {
+      const HoldPacksOp op{.release_before = journal_.now() - PackHolds::kHoldMax};
+      (void)co_await journal_.commit(op).outcome();
+    }
+    // Equal numbers of references can hide a change. This also drops the records of deleted packs.
+    if (executor_.now() - forgotten > kSettledKept) {
+      settled_.clear();
+      forgotten = executor_.now();
+    }
+    Batch batch = co_await find_files(changed_packs());
+    for (auto& [handle, found] : batch) {
+      const Result<> done = co_await maintain(handle, std::move(found)).outcome();
+      if (done) continue;
+      log::write_limited(log::Level::warn, "pack_not_emptied", {{"chunk", handle}, {"why", done.error().text()}});
+    }
+  }
+}
+
+void PackCompactor::note_replicas(InodeId file) {
+  if (!state_.chunks().part(file)) return;
+  const ChunkHandle handle = state_.chunks().at(file, 0);
+  settled_.erase(handle);
+  changing_.insert(handle);
+}
+
+// A pack whose files are being changed one by one waits, so that they do not move out needlessly.
+PackCompactor::Batch PackCompactor::changed_packs() {
+  Batch batch;
+  std::size_t visited = 0;
+  std::uint64_t files = 0;
+  const Pack after = std::exchange(cursor_, {});
+  state_.names().packs().walk(after.files, after.inode, [&](const Pack& pack) {
+    const ChunkHandle handle = state_.chunks().at(pack.inode, 0);
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    const auto known = settled_.find(handle);
+    const bool changed = chunk && chunk->shared() && (known == settled_.end() || known->second != chunk->references);
+    if (changed && !changing_.contains(handle)) {
+      batch[handle] = {pack.inode, chunk->references, {}};
+      files += chunk->references;
+    }
+    const bool full = ++visited >= kSlice || files >= kBatchFiles;
+    if (full) cursor_ = pack;
+    return !full;
+  });
+  changing_.clear();
+  return batch;
+}
+
+Task<PackCompactor::Batch> PackCompactor::find_files(Batch batch) {
+  InodeId from{UINT64_MAX};  // the files of a pack were created after it
+  std::uint64_t missing = 0;
+  for (const auto& [handle, found] : batch) {
+    from = std::min(from, found.pack);
+    missing += found.references - 1;
+  }
+  for (bool more = missing > 0; more;) {
+    std::size_t visited = 0;
+    more = false;
+    state_.chunks().walk_borrowed(from, [&](InodeId file, std::uint32_t, ChunkHandle handle) {
+      const auto found = batch.find(handle);
+      const std::optional<ChunkPart> part = found != batch.end() ? state_.chunks().part(file) : std::nullopt;
+      if (part) {
+        found->second.files.push_back({file, *part, state_.names().inode(file)->replicas});
+        --missing;
+      }
+      from = file.next();
+      more = missing > 0 && ++visited == kSlice;
+      return missing > 0 && !more;
+    });
+    if (more) co_await executor_.sleep(kPause);
+  }
+  co_return batch;
+}
+
+Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
+  // Whether the pack is as the scan found it, apart from the files that have moved out since.
+  const auto current = [&]() -> std::optional<Chunk> {
+    std::optional<Chunk> chunk = state_.chunks().find(handle);
+    const bool same = chunk && chunk->references == found.references && !changing_.contains(handle);
+    return same ? std::move(chunk) : std::nullopt;
+  };
+  std::optional<Chunk> chunk = current();
+  const std::uint64_t length = chunk ? length_of(handle, *chunk) : 0;
+  if (length == 0 || found.files.size() + 1 != found.references) co_return;
+  PackPlan plan = plan_pack(found.files, length);
+  for (std::vector<InodeId>& files : plan.moves) {
+    if (!current()) co_return;  // a new snapshot, for example, has files that must move along
+    found.references -= files.size();
+    co_await move_out(std::move(files));
+  }
+  chunk = current();
+  if (!chunk || plan.goal == 0) co_return;
+  if (chunk->goal != plan.goal && state_.has_level(SetPackGoalOp::traits.level)) {
+    const SetPackGoalOp op{found.pack, plan.goal};
+    (void)co_await journal_.commit(op);
+  }
+  if (current()) settled_[handle] = found.references;
+}
+
+Task<> PackCompactor::move_out(std::vector<InodeId> files) {
+  PROBE("a file was moved out of its pack in the background");
+  const std::size_t together = state_.has_level(MovePackedOp::traits.level) ? kSharersMax : 1;
+  const std::span<const InodeId> all(files);
+  for (std::size_t first = 0; first < all.size(); first += together) {
+    const std::span<const InodeId> some = all.subspan(first, std::min(together, all.size() - first));
+    std::vector<InodeId> group(some.begin(), some.end());
+    co_await copies_.move_out(std::move(group));
+  }
+}
+
+std::uint64_t PackCompactor::length_of(ChunkHandle handle, const Chunk& chunk) const {
+  std::uint64_t length = 0;
+  for (const ServerId member : chunk.configuration.members) {
+    if (const Held* held = servers_.held(member, handle)) length = std::max(length, held->length);
+  }
+  return length;
+}
+
+}  // namespace gfs::master

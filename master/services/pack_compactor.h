@@ -1,0 +1,54 @@
+// PackCompactor: keeps each pack in line with the files that it still has, as pack_plan.h decides.
+//
+// A pack does not list its files. Finding them takes a scan of the chunk table's borrowed places, so a pack is examined
+// only after its number of files or a file's replica count has changed, and many packs share one scan.
+//
+// Owned by Master; lives on its loop. Its records are soft state: a new leader examines every pack once.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "master/layout/layout.h"
+#include "master/services/pack_plan.h"
+
+namespace gfs::master {
+
+class PackCompactor {
+ public:
+  PackCompactor(Executor& executor, const MasterState& state, Journal& journal, const ServerTable& servers,
+                CopyOnWrite& copies)
+      : executor_(executor), state_(state), journal_(journal), servers_(servers), copies_(copies) {}
+
+  // Runs until it is cancelled.
+  Task<> run();
+  // Called after the replica count of a file has changed.
+  void note_replicas(InodeId file);
+
+ private:
+  struct Examined {
+    InodeId pack;
+    std::uint64_t references = 0;  // of its chunk when the scan began
+    std::vector<PackedFile> files;
+  };
+  using Batch = std::map<ChunkHandle, Examined>;
+
+  Batch changed_packs();
+  Task<Batch> find_files(Batch batch);
+  Task<> maintain(ChunkHandle handle, Examined found);
+  Task<> move_out(std::vector<InodeId> files);
+  // Returns 0 if no member has reported the chunk.
+  std::uint64_t length_of(ChunkHandle handle, const Chunk& chunk) const;
+
+  Executor& executor_;
+  const MasterState& state_;
+  Journal& journal_;
+  const ServerTable& servers_;
+  CopyOnWrite& copies_;
+  Pack cursor_;                                   // changed_packs() continues after this pack
+  std::map<ChunkHandle, std::uint64_t> settled_;  // packs that need no work, and their references at that time
+  std::set<ChunkHandle> changing_;                // packs in which a replica count changed during this tick
+};
+
+}  // namespace gfs::master

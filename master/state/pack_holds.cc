@@ -1,0 +1,54 @@
+#include "master/state/pack_holds.h"
+
+#include <algorithm>
+
+#include "base/encoding/little_endian.h"
+
+namespace gfs::master {
+
+void PackHolds::note_move(InodeId pack, WallMs created, WallMs now) {
+  if (last_backup_ > 0 && created <= last_backup_ && now - last_backup_ <= kHoldMax) moved_[pack] = now;
+}
+
+std::vector<InodeId> PackHolds::release(WallMs moved_before) {
+  std::vector<InodeId> released;
+  for (const auto& [pack, moved] : moved_) {
+    if (moved < moved_before) released.push_back(pack);
+  }
+  for (const InodeId pack : released) moved_.erase(pack);
+  return released;
+}
+
+bool PackHolds::expired(WallMs now) const {
+  return std::ranges::any_of(moved_, [now](const auto& held) { return held.second < now - kHoldMax; });
+}
+
+std::string PackHolds::freeze() const {
+  std::string piece;
+  if (last_backup_ == 0) return piece;
+  put(piece, static_cast<std::uint64_t>(last_backup_));
+  for (const auto& [pack, moved] : moved_) {
+    put(piece, pack.value);
+    put(piece, static_cast<std::uint64_t>(moved));
+  }
+  return piece;
+}
+
+Result<> PackHolds::load(std::string_view piece) {
+  ByteReader reader(piece);
+  last_backup_ = static_cast<WallMs>(reader.number<std::uint64_t>());
+  while (!reader.failed() && !reader.done()) {
+    const InodeId pack{reader.number<std::uint64_t>()};
+    moved_[pack] = static_cast<WallMs>(reader.number<std::uint64_t>());
+  }
+  if (reader.failed() || last_backup_ <= 0) return fail(Code::malformed, "the list of held packs is damaged");
+  return {};
+}
+
+std::string PackHolds::dump() const {
+  std::string text = last_backup_ == 0 ? "" : fmt::format("backup at {}\n", last_backup_);
+  for (const auto& [pack, moved] : moved_) text += fmt::format("pack {} is held since {}\n", pack, moved);
+  return text;
+}
+
+}  // namespace gfs::master

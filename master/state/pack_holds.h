@@ -1,0 +1,46 @@
+// PackHolds: the packs that are kept for the sake of a backup.
+//
+// A backup records that a small file is in a pack. If the file then moves to a chunk of its own, a restored master still
+// looks for it in the pack. Such a pack is therefore kept, even without files, until a backup that began after the move
+// is complete, but for at most kHoldMax.
+//
+// Pure: part of the state that the log rebuilds.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/id.h"
+#include "base/result.h"
+#include "base/time.h"
+
+namespace gfs::master {
+
+class PackHolds {
+ public:
+  static constexpr WallMs kHoldMax = 30LL * 24 * 3600 * 1000;
+
+  // Records that a backup may refer to every pack that exists now.
+  void note_backup(WallMs now) { last_backup_ = now; }
+  // Records that a file has moved out of a pack that was created at `created`.
+  void note_move(InodeId pack, WallMs created, WallMs now);
+  // Ends the holds of packs whose last move was before that time, and returns these packs.
+  std::vector<InodeId> release(WallMs moved_before);
+
+  bool holds(InodeId pack) const { return moved_.contains(pack); }
+  // Whether a pack has been held for longer than kHoldMax.
+  bool expired(WallMs now) const;
+
+  // Returns an empty piece if no backup was ever recorded.
+  std::string freeze() const;
+  Result<> load(std::string_view piece);
+  std::string dump() const;
+
+ private:
+  WallMs last_backup_ = 0;
+  std::map<InodeId, WallMs> moved_;  // the time of the last move, by pack
+};
+
+}  // namespace gfs::master
