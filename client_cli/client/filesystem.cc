@@ -245,8 +245,20 @@ Task<std::vector<DirectoryUsage>> Filesystem::usage(std::string path, bool below
 
 Task<FileInfo> Filesystem::rename(std::string source, std::string target, bool replace) {
   std::string what = "rename " + source + " to " + target;
-  bus::Rename ask{std::move(source), std::move(target), replace};
-  co_return co_await parts_->context.master.change(std::move(ask), std::move(what), parts_->context.deadline());
+  MasterClient& master = parts_->context.master;
+  const Instant deadline = parts_->context.deadline();
+  bus::Rename ask{source, target, replace};
+  Result<FileInfo> moved = co_await master.change(ask, what, deadline).outcome();
+  if (moved || moved.error().code != Code::not_a_directory) co_return std::move(moved);
+  // As change_path(), but for two paths.
+  const std::uint64_t index = master.last_index();
+  ask.source = co_await without_links(master, source, LastLink::kept, deadline, kMaster);
+  ask.target = co_await without_links(master, target, LastLink::kept, deadline, kMaster);
+  if (ask.source == source && ask.target == target) {
+    master.return_to_index(index);
+    co_return std::move(moved);
+  }
+  co_return co_await master.change(std::move(ask), std::move(what), deadline);
 }
 
 Task<bus::Remove::Reply> Filesystem::remove(std::string path, bool recursive) {
@@ -316,37 +328,39 @@ Task<bus::CompareTrees::Reply> Filesystem::compare_page(std::string left, std::s
 
 Task<> Filesystem::set_directory_policy(std::string path, bus::Policy policy) {
   bus::SetDirectoryPolicy ask{path, policy};
-  (void)co_await parts_->context.master.change(std::move(ask), "set the policy of " + path, parts_->context.deadline());
+  (void)co_await change_path(parts_->context.master, std::move(ask), "set the policy of " + path,
+                             parts_->context.deadline());
 }
 
 Task<FileInfo> Filesystem::set_retention(bus::SetRetention ask) {
   std::string what = "set the policy of " + ask.path;
-  co_return co_await parts_->context.master.change(std::move(ask), std::move(what), parts_->context.deadline());
+  co_return co_await change_path(parts_->context.master, std::move(ask), std::move(what), parts_->context.deadline());
 }
 
 Task<bus::GetPolicy::Reply> Filesystem::policy(std::string path) {
   bus::GetPolicy ask{path};
-  co_return co_await parts_->context.master.ask(std::move(ask), "policy of " + path, parts_->context.deadline());
+  co_return co_await ask_about_path(parts_->context.master, std::move(ask), "policy of " + path,
+                                    parts_->context.deadline());
 }
 
 Task<FileInfo> Filesystem::set_replicas(std::string path, std::uint32_t replicas) {
   bus::SetReplicas ask{path, replicas};
-  co_return co_await parts_->context.master.change(std::move(ask), "set the replicas of " + path,
-                                                   parts_->context.deadline());
+  co_return co_await change_path(parts_->context.master, std::move(ask), "set the replicas of " + path,
+                                 parts_->context.deadline());
 }
 
 Task<FileInfo> Filesystem::truncate(std::string path, std::uint64_t size) {
   bus::Truncate ask{path, size};
   FileInfo info =
-      co_await parts_->context.master.change(std::move(ask), "truncate " + path, parts_->context.deadline());
+      co_await change_path(parts_->context.master, std::move(ask), "truncate " + path, parts_->context.deadline());
   parts_->context.layouts.drop_file(info.inode);
   co_return info;
 }
 
 Task<FileInfo> Filesystem::set_ack(std::string path, bus::AckMode ack) {
   bus::SetPolicy ask{path, ack};
-  co_return co_await parts_->context.master.change(std::move(ask), "set the policy of " + path,
-                                                   parts_->context.deadline());
+  co_return co_await change_path(parts_->context.master, std::move(ask), "set the policy of " + path,
+                                 parts_->context.deadline());
 }
 
 Task<bus::ReadEvents::Reply> Filesystem::read_events(bus::ReadEvents ask) {
@@ -411,6 +425,8 @@ std::uint64_t Filesystem::chunk_size() const { return parts_->context.master.chu
 bool Filesystem::master_silent() const { return parts_->context.master.silent(); }
 
 std::optional<Staleness> Filesystem::take_staleness() { return parts_->context.master.take_staleness(); }
+
+ClusterId Filesystem::cluster() const { return parts_->context.endpoint.cluster(); }
 
 std::uint64_t Filesystem::last_index() const { return parts_->context.master.last_index(); }
 

@@ -90,7 +90,8 @@ class Filesystem : public Admin {
   static constexpr std::size_t kStoredAtOnce = 512;
   static constexpr std::uint64_t kSmallFile = 256 << 10;
   Task<std::vector<Result<>>> store_small(std::vector<SmallFile> files);
-  // A symbolic link. open(), open_appender() and list() follow links, also in the middle of a path; nothing else does.
+  // Creates a symbolic link. Links in the middle of a path are followed, except by snapshots and by tree_page(). A link at
+  // the end of a path is followed only by open(), open_appender() and list().
   Task<FileInfo> make_link(std::string path, std::string target, Finish how);
   Task<FileInfo> set_attributes(std::string path, bus::Attributes attributes);
   Task<FileInfo> make_directory(std::string path, bool parents = false);
@@ -161,6 +162,8 @@ class Filesystem : public Admin {
   void use_request(RequestId request);
   // This client's requests will not be repeated any more, so the master may forget them.
   Task<> close_client();
+  // Returns the id of the cluster, which is nil before the master's first reply.
+  ClusterId cluster() const;
   // The size of a full chunk; 0 before the first answer of the master.
   std::uint64_t chunk_size() const;
   // The master, and each shadow that may answer for it, has not answered yet, or not the latest try.

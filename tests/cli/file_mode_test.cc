@@ -30,7 +30,7 @@ TEST(FileMode, IsChangedAsChmodDoes) {
 
 TEST(FileMode, IsShownAsLsDoes) {
   client::FileInfo info;
-  EXPECT_EQ(mode_text(info), "-?????????");
+  EXPECT_EQ(mode_text(info), "-rw-r--r--");
   info.mode = 04754;
   EXPECT_EQ(mode_text(info), "-rwsr-xr--");
   info.type = client::FileType::directory;

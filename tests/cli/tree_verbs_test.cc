@@ -89,8 +89,9 @@ TEST_F(CliTrees, UpdateSendsWhatChangedAndDeletesOnlyWhenTold) {
   EXPECT_EQ(done["files"], 2);
   EXPECT_EQ(ok({"cat", remote("t/run")}), "echo hi");
   EXPECT_EQ(ok({"cat", remote("t/extra")}), "x");
-  EXPECT_EQ(ok({"put", "-r", "--update", "--delete", "--dry-run", tree, remote("t")}).find("delete"), std::string::npos)
-      << "a guess never deletes";
+  EXPECT_EQ(ok({"put", "-r", "--update", "--delete", "--dry-run", tree, remote("t")}),
+            "delete\t" + remote("t/extra") + "\n")
+      << "it is the same place";
   done = ordered_json::parse(ok({"--json", "put", "-r", "--update", "--delete", tree + "/", remote("t")}));
   EXPECT_EQ(done["deleted"], 1);
   EXPECT_EQ(ok({"ls", remote("t")}), "keys\nmore\nrun\n");

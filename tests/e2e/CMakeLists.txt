@@ -61,6 +61,10 @@ gfs_e2e(group_readiness group/readiness Readiness)
 gfs_e2e(group_machines group/readiness Machines)
 set_tests_properties(e2e_group_machines PROPERTIES SKIP_RETURN_CODE 77)
 
+gfs_e2e(files_commands files/commands)
+gfs_e2e(files_copies files/copies)
+gfs_e2e(files_packs files/packs)
+
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 

@@ -1,6 +1,7 @@
 #include "client_cli/cli/output/progress.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/units.h"
 #include "client_cli/cli/output/table.h"
@@ -48,8 +49,8 @@ Progress::Progress(Output& out, std::string label, std::optional<std::uint64_t> 
       started_(std::chrono::steady_clock::now()),
       drawn_at_(started_) {}
 
-Progress::~Progress() {
-  if (drawn_) out_.raw_error("\r\033[K");
+void Progress::clear() {
+  if (std::exchange(drawn_, false)) out_.raw_error("\r\033[K");
 }
 
 void Progress::add(std::uint64_t bytes) {

@@ -19,18 +19,25 @@ class Progress {
  public:
   // Without a total, only bytes and rate are shown, without a bar. Several files are counted, too.
   Progress(Output& out, std::string label, std::optional<std::uint64_t> total, std::uint64_t files = 1);
-  ~Progress();  // clears the line
+  ~Progress() { clear(); }
 
   void add(std::uint64_t bytes);
   void add_file() { ++files_done_; }
+  // Adds a file to the totals, for a transfer whose size is discovered while it runs.
+  void expect_file(std::uint64_t bytes) {
+    total_ = total_.value_or(0) + bytes;
+    ++files_;
+  }
+  // Removes the bar from the terminal until it is drawn again.
+  void clear();
 
  private:
   void draw();
 
   Output& out_;
   const std::string label_;
-  const std::optional<std::uint64_t> total_;
-  const std::uint64_t files_;
+  std::optional<std::uint64_t> total_;
+  std::uint64_t files_;
   const bool shown_;
   std::uint64_t done_ = 0;
   std::uint64_t files_done_ = 0;

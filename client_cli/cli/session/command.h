@@ -22,8 +22,8 @@ enum class Takes {
   verb,
 };
 
-// Verbs that take this many arguments take all that fit a pattern.
-inline constexpr std::size_t kManyArguments = 1000;
+// The limit for commands that take a list of paths. It is more than xargs passes, and more than a pattern expands to.
+inline constexpr std::size_t kManyArguments = 1'000'000;
 
 struct Command {
   std::string_view name;     // "ls", "server ls"

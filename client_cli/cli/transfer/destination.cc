@@ -1,11 +1,13 @@
 #include "client_cli/cli/transfer/destination.h"
 
+#include <algorithm>
+#include <unordered_set>
+
 #include "client_cli/cli/session/paths.h"
 
 namespace gfs::cli {
 
-Result<std::string> path_in(const Destination& destination, const Named& source, bool several,
-                            const std::function<bool()>& is_copy) {
+Result<std::string> path_in(const Destination& destination, const Named& source, bool several) {
   const std::string& path = destination.path;
   switch (destination.is) {
     case Destination::Is::missing:
@@ -20,9 +22,14 @@ Result<std::string> path_in(const Destination& destination, const Named& source,
     case Destination::Is::directory:
       break;
   }
-  if (source.directory && source.contents) return path;
-  const bool open = source.directory && !several && !destination.slash && is_copy;
-  return open && is_copy() ? path : join(path, source.name);
+  return source.directory && source.contents ? path : join(path, source.name);
+}
+
+bool may_overlap(std::span<const std::string> sources) {
+  std::unordered_set<std::string_view> names;
+  return sources.size() > 1 && std::ranges::any_of(sources, [&names](const std::string& source) {
+           return source.ends_with('/') || source.ends_with('.') || !names.insert(base_name(source)).second;
+         });
 }
 
 std::string without_dot(std::string_view text, bool& contents) {

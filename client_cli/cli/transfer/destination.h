@@ -1,7 +1,7 @@
 // Where the things go that a command names: `put A B DIR`, `get PATH LOCAL`, `cp -r SOURCE TARGET`. Pure.
 #pragma once
 
-#include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -24,10 +24,11 @@ struct Named {
   bool contents = false;  // "." or "DIR/.": what is in the directory, not the directory itself
 };
 
-// The path that it gets. `several`: there is more than one source. `is_copy` is asked whether a directory that is there
-// is an earlier copy of the source, to bring up to date, and not a place for it; empty: it never is.
-Result<std::string> path_in(const Destination& destination, const Named& source, bool several,
-                            const std::function<bool()>& is_copy = {});
+// Returns the path of the copy. `several`: there is more than one source.
+Result<std::string> path_in(const Destination& destination, const Named& source, bool several);
+
+// Whether two of these sources may have entries with the same target.
+bool may_overlap(std::span<const std::string> sources);
 
 // "DIR/." and ".": without the dot, `contents` is set.
 std::string without_dot(std::string_view text, bool& contents);

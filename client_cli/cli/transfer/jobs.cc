@@ -9,7 +9,7 @@ namespace gfs::cli {
 namespace {
 
 // Together, for all transfers of a tree. One file alone has a window of 8 MiB.
-constexpr std::uint64_t kBytesInFlight = 64 << 20;
+constexpr std::uint64_t kBytesInFlight = 32 << 20;
 constexpr std::uint64_t kBytesPerFile = 8 << 20;
 constexpr std::uint64_t kUnavailableMax = 16;
 // A group that is settled together: large enough that a wait for the disk is short beside it, and small enough for the
@@ -36,19 +36,15 @@ struct State {
     std::string advice;
   };
   std::vector<Failure> failures;
-  std::uint64_t unavailable = 0;
-  bool disk_full = false;  // of this machine
   std::uint64_t not_tried = 0;
   Semaphore bytes{kBytesInFlight};
 
-  bool stopped() const { return disk_full || unavailable >= kUnavailableMax; }
-
   void fail(Error error) {
     done.note_failure(error.code);
-    if (exit_code(error.code) == kUnavailable) ++unavailable;
+    if (exit_code(error.code) == kUnavailable) ++done.unavailable;
     std::string advice;
     if (error.code == Code::no_space && is_local(error)) {
-      if (std::exchange(disk_full, true)) return;  // those that were under way say the same
+      if (std::exchange(done.disk_full, true)) return;  // those that were under way say the same
       advice = "free some space on this machine's disk, or choose another disk";
     }
     failures.push_back({std::move(error), std::move(advice)});
@@ -57,7 +53,7 @@ struct State {
 
 Task<> run_job(State& state, Filesystem& filesystem, std::size_t index) {
   FileJob& job = state.jobs[index];
-  if (state.stopped()) {
+  if (state.done.halted()) {
     state.done.note_failure(Code::unavailable);
     ++state.not_tried;
     co_return;
@@ -99,6 +95,8 @@ Task<> for_each(std::size_t count, std::size_t limit, std::function<Task<>(std::
   co_await all_of<void>(std::move(workers));
 }
 
+bool JobsDone::halted() const { return disk_full || unavailable >= kUnavailableMax; }
+
 int JobsDone::exit() const {
   if (failed == 0) return kOk;
   return files > 0 ? kPartly : exit_code(first_failure);
@@ -122,7 +120,7 @@ Result<> run_jobs(Session& session, std::string_view verb, std::vector<FileJob> 
   if (!ran) return ran;
   if (state.not_tried > 0) {
     session.warn(fmt::format("{} more were not tried: {}", state.not_tried,
-                             state.disk_full ? "this machine's disk is full" : "the cluster is not available"));
+                             done.disk_full ? "this machine's disk is full" : "the cluster is not available"));
   }
   return {};
 }

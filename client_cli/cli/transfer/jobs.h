@@ -31,10 +31,14 @@ struct JobsDone {
   std::uint64_t bytes = 0;
   std::uint64_t failed = 0;
   Code first_failure = Code::ok;
+  std::uint64_t unavailable = 0;  // failures because the cluster was not available
+  bool disk_full = false;         // on this machine
 
   void note_failure(Code code) {
     if (failed++ == 0) first_failure = code;
   }
+  // Whether further jobs would fail, too, and are not tried.
+  bool halted() const;
   // kPartly if some failed and some did not.
   int exit() const;
 };

@@ -2,11 +2,13 @@
 
 namespace gfs::cli {
 
-Task<> RemoteReader::open_file(RemoteReader& reader, Filesystem& filesystem, std::string path, std::uint64_t from) {
+Task<> RemoteReader::open_file(RemoteReader& reader, Filesystem& filesystem, std::string path,
+                               std::optional<std::uint64_t> from) {
   Filesystem::Open how = Filesystem::Open::read;
   reader.file_ = co_await filesystem.open(std::move(path), how);
   reader.size_ = reader.file_->size();
-  reader.file_->seek(from);
+  reader.start_ = from.value_or(reader.file_->info().begin);
+  reader.file_->seek(reader.start_);
 }
 
 Task<Bytes> RemoteReader::next_piece(RemoteReader& reader) { co_return co_await reader.file_->next(); }
@@ -20,13 +22,27 @@ RemoteReader::~RemoteReader() {
   if (file_) (void)session_.run_to_end<void>([this](Filesystem&) { return drop(*this); });
 }
 
-Result<> RemoteReader::open(const std::string& path, std::uint64_t from) {
+Result<> RemoteReader::open(const std::string& path, std::optional<std::uint64_t> from) {
   return session_.run<void>(
       [this, path, from](Filesystem& filesystem) { return open_file(*this, filesystem, path, from); });
 }
 
 Result<Bytes> RemoteReader::next() {
   return session_.run<Bytes>([this](Filesystem&) { return next_piece(*this); });
+}
+
+Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from) {
+  RemoteReader reader(session);
+  Result<> opened = reader.open(path, from);
+  if (!opened) return opened;
+  while (true) {
+    Result<Bytes> piece = reader.next();
+    if (!piece) return fail(std::move(piece));
+    if (piece->empty()) return {};
+    session.out().data(piece->view());
+    Result<> written = session.out().flush();
+    if (!written) return written;
+  }
 }
 
 Task<> RemoteWriter::begin_target(RemoteWriter& writer, Filesystem& filesystem, RemoteTarget::Settings settings) {

@@ -4,7 +4,9 @@
 // The File lives on the client's thread. One call at a time.
 #pragma once
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "client_cli/cli/transfer/transfer.h"
@@ -16,20 +18,24 @@ class RemoteReader {
   explicit RemoteReader(Session& session) : session_(session) {}
   ~RemoteReader();
 
-  // `from`: where next() begins.
-  Result<> open(const std::string& path, std::uint64_t from = 0);
-  std::uint64_t size() const { return size_; }  // as of open()
-  Result<Bytes> next();                         // empty at the end
+  // `from`: the offset at which next() starts. Without it, that is the first byte that retention has kept.
+  Result<> open(const std::string& path, std::optional<std::uint64_t> from);
+  std::uint64_t remaining() const { return size_ - std::min(start_, size_); }  // as of open()
+  Result<Bytes> next();                                                        // empty at the end
 
  private:
-  static Task<> open_file(RemoteReader& reader, Filesystem& filesystem, std::string path, std::uint64_t from);
+  static Task<> open_file(RemoteReader& reader, Filesystem& filesystem, std::string path,
+                          std::optional<std::uint64_t> from);
   static Task<Bytes> next_piece(RemoteReader& reader);
   static Task<> drop(RemoteReader& reader);
 
   Session& session_;
-  std::uint64_t size_ = 0;
+  std::uint64_t start_ = 0, size_ = 0;
   std::shared_ptr<client::File> file_;  // the client's thread only
 };
+
+// Writes a file to standard output. `from` is as for RemoteReader::open().
+Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from);
 
 class RemoteWriter {
  public:

@@ -1,5 +1,8 @@
 #include "client_cli/cli/transfer/remote_tree.h"
 
+#include <algorithm>
+#include <deque>
+
 #include "client_cli/cli/session/paths.h"
 #include "client_cli/cli/transfer/local/local_attributes.h"
 #include "client_cli/cli/transfer/walk.h"
@@ -23,53 +26,102 @@ std::string resolve(const std::string& directory, std::string_view target) {
   return path;
 }
 
-Task<> remove_one(Filesystem& filesystem, TreePlan::Removal removal) {
-  Result<bus::Remove::Reply> removed = co_await filesystem.remove(removal.path, removal.directory).outcome();
-  if (!removed && removed.error().code != Code::not_found) co_await fail(std::move(removed));
-}
+// Holds one page of the master's listing.
+class RemoteCursor : public TreeCursor {
+ public:
+  RemoteCursor(Session& session, std::string top, bool for_get)
+      : TreeCursor(std::move(top)), session_(session), for_get_(for_get) {}
 
-// Parents of the top must exist.
-Task<> make_directory(Filesystem& filesystem, Step step) {
-  co_await filesystem.make_directory(step.to, !step.node.name.empty());
-}
+  Result<> open(const FileInfo& top) {
+    page_.push_back(convert(top));
+    if (top.type != FileType::directory) return {};
+    parents_.emplace_back();
+    return read_page();
+  }
 
-Task<> set_attributes_of(Filesystem& filesystem, Step step) {
-  if (step.to == "/") co_return;
-  Result<FileInfo> set = co_await filesystem.set_attributes(step.to, step.node.attributes).outcome();
-  // An older master keeps none.
-  if (!set && set.error().code != Code::unknown_kind) co_await fail(std::move(set));
-}
+  const Node* current() const override { return page_.empty() ? nullptr : &page_.front(); }
 
-Task<> make_link(Filesystem& filesystem, Step step, bool replace) {
-  Filesystem::Finish how{replace, step.node.attributes};
-  co_await filesystem.make_link(step.to, step.node.target, how);
-}
+  Result<> next() override {
+    page_.pop_front();
+    while (page_.empty() && !after_.empty()) {
+      if (Result<> read = read_page(); !read) return read;
+    }
+    return {};
+  }
+
+  Result<> skip() override {
+    const std::string name = current()->name;
+    if (name.empty()) after_.clear();
+    Result<> moved = next();
+    while (moved && is_below(name)) moved = next();
+    return moved;
+  }
+
+ private:
+  struct Parent {
+    std::string name;
+    std::string last;  // the latest entry in it
+  };
+
+  Node convert(const FileInfo& info) const {
+    Node node = node_of(info);
+    if (for_get_) node.attributes = attributes_here(node.attributes, node.type);
+    return node;
+  }
+
+  Result<> read_page() {
+    auto ask = [this](Filesystem& filesystem) { return filesystem.tree_page(top(), after_); };
+    Result<bus::ListTree::Reply> page = session_.run<bus::ListTree::Reply>(ask);
+    if (!page) return fail(std::move(page));
+    for (const bus::ListTree::Entry& entry : page->entries) {
+      Node node = convert(entry.info);
+      node.name = below(top(), entry.info.path);
+      if (Result<> placed = check_place(node); !placed) return placed;
+      page_.push_back(std::move(node));
+    }
+    after_ = std::move(page->next);
+    return {};
+  }
+
+  // An entry must follow its directory. Otherwise get could write through a link that has since become a directory.
+  Result<> check_place(const Node& node) {
+    const auto shown = [&] { return escape_for_terminal(join(top(), node.name)); };
+    if (!stays_below(node.name))
+      return fail(Code::malformed, "the master gave a name outside of the directory: {}", shown());
+    while (!cli::is_below(node.name, parents_.back().name)) parents_.pop_back();
+    Parent& parent = parents_.back();
+    const std::string_view leaf = std::string_view(node.name).substr(parent.name.empty() ? 0 : parent.name.size() + 1);
+    if (leaf.contains('/') || leaf <= parent.last) {
+      return fail(Code::conflict, "{} changed while it was listed; run the command again", shown());
+    }
+    parent.last = leaf;
+    if (node.is_directory()) parents_.push_back({node.name, {}});
+    return {};
+  }
+
+  Session& session_;
+  const bool for_get_;
+  std::deque<Node> page_;
+  std::string after_;            // where the next page starts; empty after the last page
+  std::vector<Parent> parents_;  // of the last entry of the page
+};
 
 }  // namespace
 
 Node node_of(const FileInfo& info) {
   Node node;
   node.type = info.type;
-  node.size = info.size;
+  node.size = info.size - std::min(info.begin, info.size);  // the part that retention has kept
   node.attributes = attributes_of(info);
   node.target = info.target;
   node.replicas = info.replicas;
+  node.inode = info.inode;
   return node;
 }
 
-Result<Tree> remote_tree(Session& session, const FileInfo& top) {
-  Tree tree{top.path, {}, {}};
-  Result<> walked = walk(session, top, [&](const Visit& visit) -> Result<> {
-    const std::string_view name = below(top.path, visit.info.path);
-    if (visit.depth > 0 && !stays_below(name)) {
-      return fail(Code::malformed, "the master gave a name outside of the directory: {}",
-                  escape_for_terminal(visit.info.path));
-    }
-    tree.nodes.push_back(node_of(visit.info));
-    tree.nodes.back().name = name;
-    return {};
-  });
-  if (!walked) return fail(std::move(walked));
+Result<Tree> remote_tree(Session& session, const FileInfo& top, bool for_get) {
+  auto tree = std::make_unique<RemoteCursor>(session, top.path, for_get);
+  if (Result<> opened = tree->open(top); !opened) return fail(std::move(opened));
   return tree;
 }
 
@@ -85,6 +137,14 @@ Result<FileInfo> stat_followed(Session& session, std::string& path, bool for_cha
   return fail(Code::invalid_argument, "{} leads from link to link without an end", given);
 }
 
+Result<std::string> followed_path(Session& session, std::string_view text, bool for_change) {
+  Result<std::string> path = session.path(text);
+  if (!path) return path;
+  Result<FileInfo> info = stat_followed(session, *path, for_change);
+  if (info || info.error().code == Code::not_found || info.error().code == Code::not_a_directory) return path;
+  return fail(std::move(info));
+}
+
 Result<Destination> destination_in_cluster(Session& session, std::string path, std::string_view text, bool for_change) {
   Result<FileInfo> there = stat_followed(session, path, for_change);
   if (!there && there.error().code != Code::not_found) return fail(std::move(there));
@@ -95,45 +155,50 @@ Result<Destination> destination_in_cluster(Session& session, std::string path, s
   return destination;
 }
 
-Result<std::optional<FileInfo>> Existing::find(const std::string& path) {
+RemoteTargets::RemoteTargets(Session& session, Destination destination, std::span<const std::string> sources)
+    : session_(session), destination_(std::move(destination)) {
   constexpr std::size_t kAskedOneByOne = 16;
-  using Found = std::optional<FileInfo>;
-  if (destination_.is == Destination::Is::missing) return Found();
-  if (sources_ <= kAskedOneByOne || path == destination_.path) {
+  if (sources.size() <= kAskedOneByOne) return;
+  for (const std::string& source : sources) expected_.try_emplace(join(destination_.path, base_name(source)));
+  expected_.erase(destination_.path);
+}
+
+Result<Tree> RemoteTargets::open(const std::string& path) {
+  Result<std::optional<FileInfo>> found = find(path);
+  if (!found) return fail(std::move(found));
+  const std::optional<FileInfo>& there = *found;
+  if (!there) return std::make_unique<RemoteCursor>(session_, path, false);
+  return remote_tree(session_, *there);
+}
+
+Result<std::optional<FileInfo>> RemoteTargets::find(const std::string& path) {
+  if (destination_.is == Destination::Is::missing) return std::nullopt;
+  if (!expected_.contains(path)) {
     Result<FileInfo> info = stat(session_, path);
-    if (info) return Found(std::move(*info));
-    if (info.error().code == Code::not_found) return Found();
-    return fail(std::move(info));
+    if (!info && info.error().code == Code::not_found) return std::nullopt;
+    return info;
   }
   if (!listed_) {
-    Result<std::vector<FileInfo>> all = list(session_, destination_.path);
-    if (!all) return fail(std::move(all));
-    listed_.emplace();
-    for (FileInfo& info : *all) {
-      std::string name = info.path;
-      listed_->emplace(std::move(name), std::move(info));
-    }
+    if (Result<> listed = list_destination(); !listed) return fail(std::move(listed));
+    listed_ = true;
   }
-  const auto found = listed_->find(path);
-  return found == listed_->end() ? Found() : Found(found->second);
+  return std::move(expected_.extract(path).mapped());  // a second source with this name must see what the first one did
 }
 
-Result<Tree> Existing::at(const std::string& path) {
-  Result<std::optional<FileInfo>> there = find(path);
-  if (!there) return fail(std::move(there));
-  if (!*there) return Tree{path, {}, {}};
-  return remote_tree(session_, **there);
-}
-
-Steps steps_in_cluster(bool replace) {
-  Steps steps;
-  steps.remove = remove_one;
-  steps.make_directory = make_directory;
-  steps.make_link = [replace](Filesystem& filesystem, Step step) {
-    return make_link(filesystem, std::move(step), replace);
-  };
-  steps.set_attributes = set_attributes_of;
-  return steps;
+Result<> RemoteTargets::list_destination() {
+  std::string after;
+  while (true) {
+    auto ask = [&](Filesystem& filesystem) { return filesystem.list_page(destination_.path, after); };
+    Result<bus::List::Reply> page = session_.run<bus::List::Reply>(ask);
+    if (!page) return fail(std::move(page));
+    for (const FileInfo& info : page->entries) {
+      if (const auto found = expected_.find(info.path); found != expected_.end()) found->second = info;
+    }
+    if (!page->more || page->entries.empty()) return {};
+    const std::string_view last = base_name(page->entries.back().path);
+    if (last <= after) return fail(Code::malformed, "{}: the master's pages are not in order", destination_.path);
+    after = last;
+  }
 }
 
 }  // namespace gfs::cli

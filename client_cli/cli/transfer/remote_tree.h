@@ -1,46 +1,48 @@
-// Trees of the cluster, as plans need them.
+// Reads trees in the cluster, and resolves the paths that commands name.
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <unordered_map>
 
+#include "client_cli/cli/session/session.h"
 #include "client_cli/cli/transfer/destination.h"
-#include "client_cli/cli/transfer/plan_runner.h"
-#include "client_cli/cli/transfer/tree_plan.h"
+#include "client_cli/cli/transfer/tree_cursor.h"
 
 namespace gfs::cli {
 
 Node node_of(const FileInfo& info);
-// With everything below it. Fails if the master gives a name that would lead out of it.
-Result<Tree> remote_tree(Session& session, const FileInfo& top);
+// Opens the tree at `top`. The cursor fails if the master returns a name that would lead out of the tree. `for_get`: the
+// attributes are those that this process can set on local files.
+Result<Tree> remote_tree(Session& session, const FileInfo& top, bool for_get = false);
 
 // What a path named in a command stands for: links are followed, at its end and in its middle. `path` becomes the one
 // that was found, or that is missing. `for_change`: only the master answers, never a shadow.
 Result<FileInfo> stat_followed(Session& session, std::string& path, bool for_change = false);
 
+// Returns the path that a command argument stands for, after following a link at its end. A missing path is no error here.
+Result<std::string> followed_path(Session& session, std::string_view text, bool for_change);
+
 // The last argument of put, cp, mv and ln. `text`: as it was given.
 Result<Destination> destination_in_cluster(Session& session, std::string path, std::string_view text,
                                            bool for_change = false);
 
-// What is at the targets of a command before it. Asks for a whole directory at once if that is less.
-class Existing {
+// Opens the targets of a command. With many sources, it lists the destination once instead of asking for each target.
+class RemoteTargets {
  public:
-  Existing(Session& session, Destination destination, std::size_t sources)
-      : session_(session), destination_(std::move(destination)), sources_(sources) {}
-  // Empty if there is nothing.
-  Result<Tree> at(const std::string& path);
+  RemoteTargets(Session& session, Destination destination, std::span<const std::string> sources);
+  // The tree is empty if the path does not exist.
+  Result<Tree> open(const std::string& path);
 
  private:
   Result<std::optional<FileInfo>> find(const std::string& path);
+  Result<> list_destination();
 
   Session& session_;
   const Destination destination_;
-  const std::size_t sources_;
-  std::optional<std::unordered_map<std::string, FileInfo>> listed_;  // by path
+  std::unordered_map<std::string, std::optional<FileInfo>> expected_;  // by path; empty with few sources
+  bool listed_ = false;
 };
-
-// The steps in the cluster, for put and cp; `send` is left to them.
-Steps steps_in_cluster(bool replace);
 
 }  // namespace gfs::cli

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "client_cli/cli/transfer/plan_runner.h"
+#include "client_cli/cli/transfer/steps.h"
 
 namespace gfs::cli {
 

@@ -77,6 +77,7 @@ Task<Moved> download(Filesystem& filesystem, Progress& progress, std::string rem
   std::shared_ptr<client::File> file = co_await filesystem.open(std::move(remote), how);
   const bus::Attributes attributes = attributes_here(attributes_of(file->info()), file->info().type);
   LocalTarget target = co_await LocalTarget::begin(std::move(local), onto, attributes);
+  file->seek(file->info().begin);
   std::uint64_t moved = 0;
   while (true) {
     Bytes bytes = co_await file->next();
@@ -91,24 +92,24 @@ Task<Moved> download(Filesystem& filesystem, Progress& progress, std::string rem
 }
 
 Task<Moved> salvage(Filesystem& filesystem, Progress& progress, std::string remote, std::string local,
-                    LocalTarget::Onto onto, LocalArrivals& arrivals, std::vector<Lost>* lost) {
+                    LocalTarget::Onto onto, LocalArrivals& arrivals, LostByPath* lost) {
   constexpr std::uint64_t kBlock = 64 << 10;  // one checksum covers this much
   Filesystem::Open how = Filesystem::Open::read;
-  std::shared_ptr<client::File> file = co_await filesystem.open(std::move(remote), how);
+  std::shared_ptr<client::File> file = co_await filesystem.open(remote, how);
   const bus::Attributes attributes = attributes_here(attributes_of(file->info()), file->info().type);
   LocalTarget target = co_await LocalTarget::begin(std::move(local), onto, attributes);
   std::uint64_t moved = 0;
   std::vector<Lost> gone;
   bool by_block = false;  // this piece has a damaged block
-  for (std::uint64_t at = 0; at < file->size();) {
+  for (std::uint64_t at = file->info().begin; at < file->size();) {
     const std::uint64_t unit = by_block ? kBlock : kPiece;
     const std::uint64_t size = std::min(unit - at % unit, file->size() - at);
     Result<Bytes> bytes = co_await file->read_gapless(at, size).outcome();
     const bool damaged = !bytes && bytes.error().code == Code::corrupt;
     if (damaged && !std::exchange(by_block, true)) continue;
     if (damaged) {
-      const bool goes_on = !gone.empty() && gone.back().offset + gone.back().size == at;
-      if (!goes_on) gone.push_back({at, 0});
+      const bool goes_on = !gone.empty() && gone.back().offset + gone.back().size == moved;
+      if (!goes_on) gone.push_back({moved, 0});
       gone.back().size += size;
       bytes = Bytes::of(std::string(size, '\0'));
     }
@@ -121,7 +122,7 @@ Task<Moved> salvage(Filesystem& filesystem, Progress& progress, std::string remo
   }
   co_await target.end();
   arrivals.add(std::move(target));
-  *lost = std::move(gone);
+  if (!gone.empty()) (*lost)[remote] = std::move(gone);
   co_return Moved{moved, {}};
 }
 
@@ -129,6 +130,7 @@ Task<Moved> copy(Filesystem& filesystem, Progress& progress, std::string source,
   Filesystem::Open how = Filesystem::Open::read;
   std::shared_ptr<client::File> file = co_await filesystem.open(std::move(source), how);
   settings.attributes = attributes_of(file->info());
+  file->seek(file->info().begin);
   co_return co_await send_all(filesystem, *file, progress, std::move(settings));
 }
 

@@ -7,6 +7,7 @@
 // Coroutines run on the client's thread; there they read and write local files, 1 MiB at a time.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -53,9 +54,10 @@ struct Lost {
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
 };
+using LostByPath = std::map<std::string, std::vector<Lost>>;
 // As download, but writes zeros for lost parts and lists them in `lost`, which outlives the task.
 Task<Moved> salvage(Filesystem& filesystem, Progress& progress, std::string remote, std::string local,
-                    LocalTarget::Onto onto, LocalArrivals& arrivals, std::vector<Lost>* lost);
+                    LocalTarget::Onto onto, LocalArrivals& arrivals, LostByPath* lost);
 Task<Moved> copy(Filesystem& filesystem, Progress& progress, std::string source, RemoteTarget::Settings target);
 
 }  // namespace gfs::cli

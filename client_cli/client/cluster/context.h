@@ -53,8 +53,8 @@ struct Context {
     return !own && master_may_recover(code) && executor.now() < deadline;
   }
 
-  static constexpr std::size_t kLayoutsMax = 65536;
-  static constexpr Duration kDataTime = 10min;  // for 1 MiB
+  static constexpr std::size_t kLayoutsMax = 16384;  // about 1 KiB each with keys
+  static constexpr Duration kDataTime = 10min;       // for 1 MiB
 
   const Settings settings;
   Executor& executor;

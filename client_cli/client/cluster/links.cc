@@ -1,5 +1,6 @@
 #include "client_cli/client/cluster/links.h"
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -38,6 +39,11 @@ Task<std::string> without_links(MasterClient& master, std::string path, LastLink
     bus::Stat ask{next};
     Result<bus::FileInfo> found = co_await master.ask(std::move(ask), "follow " + path, deadline, from).outcome();
     if (!found && found.error().code == Code::not_found && names.empty()) co_return next;
+    // The caller may create the missing directories.
+    if (!found && found.error().code == Code::not_found && links > 0 && std::ranges::count(names, "..") == 0) {
+      for (at = next; !names.empty(); names.pop_back()) at += "/" + names.back();
+      co_return at;
+    }
     // No link was in the way, and the names have changed since: the first answer was right.
     if (!found && links == 0 && last == LastLink::kept && found.error().outcome() == Outcome::did_not_happen &&
         (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))

@@ -1,7 +1,6 @@
 #include "client_cli/cli/commands/attributes/attribute_change.h"
 #include "client_cli/cli/commands/attributes/file_mode.h"
 #include "client_cli/cli/commands/commands.h"
-#include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/session/request_option.h"
 
 namespace gfs::cli {
@@ -36,7 +35,7 @@ const Command kChmod{
         "Example: chmod -R go-rwx /keys",
     .options = with_request_options({{'R', "recursive", "", "include directories and their contents"}}),
     .arguments_min = 2,
-    .arguments_max = kSourcesMax,
+    .arguments_max = kManyArguments,
     .run = run_chmod,
     .takes = {Takes::text, Takes::path},
 };

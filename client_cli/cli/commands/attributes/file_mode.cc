@@ -130,14 +130,14 @@ std::int64_t mode_or_default(const client::FileInfo& info) {
 std::string mode_text(const client::FileInfo& info) {
   const char type = info.type == FileType::directory ? 'd' : info.type == FileType::link ? 'l' : '-';
   if (info.type == FileType::link) return "lrwxrwxrwx";
-  if (info.mode == Attributes::kKeep) return std::string(1, type) + "?????????";
+  const std::int64_t mode = mode_or_default(info);
   std::string text = std::string(1, type) + "rwxrwxrwx";
   for (std::size_t i = 0; i < 9; ++i) {
-    if ((info.mode >> (8 - i) & 1) == 0) text[i + 1] = '-';
+    if ((mode >> (8 - i) & 1) == 0) text[i + 1] = '-';
   }
   constexpr std::string_view kSpecial = "sst", kWithoutX = "SST";
   for (std::size_t i = 0; i < 3; ++i) {
-    if ((info.mode >> (11 - i) & 1) != 0) text[3 + 3 * i] = text[3 + 3 * i] == 'x' ? kSpecial[i] : kWithoutX[i];
+    if ((mode >> (11 - i) & 1) != 0) text[3 + 3 * i] = text[3 + 3 * i] == 'x' ? kSpecial[i] : kWithoutX[i];
   }
   return text;
 }

@@ -17,7 +17,7 @@ Result<std::int64_t> changed_mode(std::string_view change, std::int64_t mode, bo
 // What a file has if nobody has set a mode.
 std::int64_t mode_or_default(const client::FileInfo& info);
 
-// "-rw-r--r--"; "?" for bits that nobody has set.
+// Returns mode_or_default() in the form "-rw-r--r--".
 std::string mode_text(const client::FileInfo& info);
 // The name on this machine, else the number; "-": nobody has set one.
 std::string user_text(std::int64_t uid);

@@ -1,12 +1,10 @@
-#include <time.h>
-
-#include <charconv>
+#include <chrono>
 
 #include "client_cli/cli/commands/commands.h"
-#include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/jobs.h"
 #include "client_cli/cli/transfer/local/local_attributes.h"
 #include "client_cli/cli/transfer/remote_tree.h"
@@ -14,24 +12,6 @@
 namespace gfs::cli {
 
 namespace {
-
-// "2026-11-24", "2026-11-24 10:30", "2026-11-24T10:30:15Z" (all UTC, as gfs-cli shows times) or "@SECONDS".
-Result<std::int64_t> seconds_of(const std::string& text) {
-  std::int64_t seconds = 0;
-  const char* end = text.data() + text.size();
-  if (text.starts_with('@')) {
-    const auto [stopped, error] = std::from_chars(text.data() + 1, end, seconds);
-    if (error == std::errc() && stopped == end) return seconds;
-  }
-  for (const char* format :
-       {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
-    tm parts{};
-    const char* stopped = ::strptime(text.c_str(), format, &parts);
-    if (stopped == end || (stopped != nullptr && std::string_view(stopped) == "Z")) return ::timegm(&parts);
-  }
-  return fail(Code::invalid_argument, "--date {}: a time looks like 2026-11-24T10:30:00Z (UTC) or @1795516200",
-              escape_for_terminal(text.substr(0, 100)));
-}
 
 std::int64_t now_ms() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -56,7 +36,7 @@ Result<bus::Attributes> time_to_set(Session& session, const Arguments& arguments
     attributes.mtime_ms = now_ms();
     return attributes;
   }
-  Result<std::int64_t> seconds = seconds_of(arguments.value("date"));
+  Result<std::int64_t> seconds = parse_time("date", arguments.value("date"));
   if (!seconds) return fail(std::move(seconds));
   attributes.mtime_ms = *seconds * 1000;
   return attributes;
@@ -114,7 +94,7 @@ const Command kTouch{
          {'d', "date", "TIME", "use this time (UTC) instead of now; @N means N seconds since 1970"},
          {'r', "reference", "PATH", "use the modification time of this file"}}),
     .arguments_min = 1,
-    .arguments_max = kSourcesMax,
+    .arguments_max = kManyArguments,
     .run = run_touch,
 };
 

@@ -93,6 +93,8 @@ Result<BackupAbout> fetch(Session& session, Sink& sink) {
   if (done) done = sink.write(encoder.end());
   if (done) done = sink.end();
   if (!done) return fail(std::move(done));
+  // Confirms that the backup is stored. Without that, the master only keeps some packs for longer.
+  (void)session.run<Bytes>([&](Filesystem& fs) { return read_backup(fs, begun->backup, about.size); });
   return about;
 }
 

@@ -255,7 +255,7 @@ const Command kOrphanRm{
         "Example: orphan rm --all",
     .options = {{0, "all", "", "discard every chunk that `orphan ls` lists"}},
     .arguments_min = 0,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_rm,
     .takes = {Takes::text},
 };

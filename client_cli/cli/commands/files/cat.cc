@@ -6,25 +6,11 @@ namespace gfs::cli {
 
 namespace {
 
-Result<> write_file(Session& session, const std::string& path, std::uint64_t from) {
-  RemoteReader reader(session);
-  Result<> opened = reader.open(path, from);
-  if (!opened) return opened;
-  while (true) {
-    Result<Bytes> piece = reader.next();
-    if (!piece) return fail(std::move(piece));
-    if (piece->empty()) return {};
-    session.out().data(piece->view());
-    Result<> written = session.out().flush();
-    if (!written) return written;
-  }
-}
-
 Result<int> run_cat(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> from = arguments.number("offset", 0, 0, UINT64_MAX / 2);
   if (!from) return fail(std::move(from));
   return for_each_path(session, "cat", arguments.rest(),
-                       [&](const std::string& path) { return write_file(session, path, *from); });
+                       [&](const std::string& path) { return write_to_output(session, path, *from); });
 }
 
 }  // namespace
@@ -39,7 +25,7 @@ const Command kCat{
         "Example: cat /logs/today | grep error",
     .options = {{0, "offset", "N", "start at this byte offset"}},
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_cat,
     .takes = {Takes::path},
 };

@@ -11,9 +11,9 @@ namespace {
 Result<> print_checksum(Session& session, const std::string& path) {
   Output& out = session.out();
   RemoteReader reader(session);
-  Result<> opened = reader.open(path);
+  Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return opened;
-  Progress progress(out, std::string(base_name(path)), reader.size());
+  Progress progress(out, std::string(base_name(path)), reader.remaining());
   std::uint32_t sum = 0;
   std::uint64_t bytes = 0;
   while (true) {
@@ -46,11 +46,12 @@ const Command kChecksum{
     .usage = "PATH...",
     .summary = "compute the CRC32C of files",
     .help =
-        "Reads each file completely and verifies every block.\n"
+        "Reads each file completely and verifies every block. Of a file with a retention\n"
+        "policy, it reads the part that is still kept.\n"
         "Example: checksum /backup/disk.img",
     .options = {},
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_checksum,
     .takes = {Takes::path},
 };

@@ -1,24 +1,54 @@
 #include "client_cli/cli/commands/commands.h"
-#include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/paths.h"
+#include "client_cli/cli/transfer/remote_steps.h"
 #include "client_cli/cli/transfer/remote_tree.h"
+#include "client_cli/cli/transfer/transfer.h"
+#include "client_cli/cli/transfer/tree_copy.h"
 
 namespace gfs::cli {
 
 namespace {
 
+Steps copy_steps(bool replace) {
+  Steps steps = remote_steps(replace);
+  steps.send = [replace](Filesystem& filesystem, Progress& progress, const Step& step) {
+    return copy(filesystem, progress, step.from, {step.to, replace, step.node.replicas, {}});
+  };
+  return steps;
+}
+
 class Copy {
  public:
-  Copy(Session& session, const Arguments& arguments, Destination target)
+  Copy(Session& session, const Arguments& arguments, Destination destination)
       : session_(session),
-        target_(std::move(target)),
+        destination_(std::move(destination)),
+        sources_(arguments.rest().data(), arguments.count() - 1),
         recursive_(arguments.has("recursive")),
-        several_(arguments.count() > 2),
-        replace_(arguments.has("force")),
-        existing_(session, target_, arguments.count() - 1) {}
+        several_(sources_.size() > 1),
+        targets_(session, destination_, sources_),
+        copy_(session, copy_steps(arguments.has("force")),
+              {.verb = "cp",
+               .choice = {.replace = arguments.has("force")},
+               .label = std::string(base_name(several_ ? destination_.path : sources_.front())),
+               .summary = (recursive_ || several_) && session.out().errors_to_terminal(),
+               .sources_overlap = may_overlap(sources_)}),
+        to_(destination_.path) {}
 
-  // Plans one source.
+  Result<int> run() {
+    for (const std::string& source : sources_) {
+      if (copy_.stopped()) break;
+      Result<> added = add(source);
+      if (!added && !several_) return fail(std::move(added));
+      if (!added) copy_.refuse(added.error());
+    }
+    const CopyDone done = copy_.finish();
+    const bool prints = session_.out().json() && done.has_result();
+    if (prints) session_.out().object({{"path", to_}, {"files", done.jobs.files}, {"size", done.jobs.bytes}});
+    return done.exit();
+  }
+
+ private:
   Result<> add(const std::string& text) {
     bool contents = false;
     Result<std::string> source = session_.path(without_dot(text, contents));
@@ -28,45 +58,33 @@ class Copy {
     if (!info) return fail(std::move(info));
     const bool directory = info->type == FileType::directory;
     if (directory && !recursive_) return fail(Code::is_a_directory, "{} is a directory", *source);
-    Result<std::string> path = path_in(target_, {name, directory, contents}, several_);
+    Result<std::string> path = path_in(destination_, {name, directory, contents}, several_);
     if (!path) return fail(std::move(path));
-    const bool inside = *source == "/" || path->starts_with(*source + "/");
+    std::string real = *path;
+    if (destination_.is == Destination::Is::missing) {  // its directory may be reached through a link
+      const Result<std::string> parent = followed_path(session_, parent_of(real), false);
+      if (parent) real = join(*parent, base_name(*path));
+    }
+    const bool inside = *source == "/" || real.starts_with(*source + "/");
     if (*path == *source || (directory && inside)) {
       return fail(Code::invalid_argument, "{} cannot be copied to itself: {}", *source, *path);
     }
     Result<Tree> tree = remote_tree(session_, *info);
     if (!tree) return fail(std::move(tree));
-    Result<Tree> there = existing_.at(*path);
+    Result<Tree> there = targets_.open(*path);
     if (!there) return fail(std::move(there));
-    plan_.add(*tree, *there, {.replace = replace_});
     if (!several_) to_ = *path;
+    copy_.add(**tree, **there);
     return {};
   }
 
-  void refuse(const std::string& text, Error error) { plan_.refused.emplace_back(text, std::move(error)); }
-
-  int run() {
-    Steps steps = steps_in_cluster(replace_);
-    steps.send = [this](Filesystem& filesystem, Progress& progress, Step step) {
-      return copy(filesystem, progress, step.from, {step.to, replace_, step.node.replicas, {}});
-    };
-    const std::string to = to_.empty() ? target_.path : to_;
-    PlanOptions options{.verb = "cp", .started = started_, .label = std::string(base_name(to))};
-    options.summary = (recursive_ || several_) && session_.out().errors_to_terminal();
-    const PlanDone done = run_plan(session_, std::move(plan_), steps, options);
-    const bool prints = session_.out().json() && done.worth_telling();
-    if (prints) session_.out().object({{"path", to}, {"files", done.jobs.files}, {"size", done.jobs.bytes}});
-    return done.exit();
-  }
-
- private:
   Session& session_;
-  const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  const Destination target_;
-  const bool recursive_, several_, replace_;
-  Existing existing_;
-  TreePlan plan_;
-  std::string to_;  // of a single source
+  const Destination destination_;
+  const std::span<const std::string> sources_;
+  const bool recursive_, several_;
+  RemoteTargets targets_;
+  TreeCopy copy_;
+  std::string to_;  // the target of a single source, or else the destination
 };
 
 Result<int> run_cp(Session& session, const Arguments& arguments) {
@@ -75,13 +93,7 @@ Result<int> run_cp(Session& session, const Arguments& arguments) {
   if (!path) return fail(std::move(path));
   Result<Destination> target = destination_in_cluster(session, *path, last);
   if (!target) return fail(std::move(target));
-  Copy copy(session, arguments, std::move(*target));
-  for (std::size_t i = 0; i + 1 < arguments.count(); ++i) {
-    Result<> added = copy.add(arguments[i]);
-    if (!added && arguments.count() == 2) return fail(std::move(added));
-    if (!added) copy.refuse(arguments[i], std::move(added).error());
-  }
-  return copy.run();
+  return Copy(session, arguments, std::move(*target)).run();
 }
 
 }  // namespace
@@ -94,12 +106,13 @@ const Command kCp{
     .help =
         "The data passes through this machine. If TARGET is a directory, the copies are\n"
         "placed in it. Each copy keeps the replica count, mode, owner and modification\n"
-        "time of its source.\n"
+        "time of its source. Of a file with a retention policy, the part that is still\n"
+        "kept is copied.\n"
         "Example: cp /logs/today /backup/",
     .options = {{'f', "force", "", "overwrite existing files"},
                 {'r', "recursive", "", "copy directories and their contents"}},
     .arguments_min = 2,
-    .arguments_max = kSourcesMax,
+    .arguments_max = kManyArguments,
     .run = run_cp,
     .takes = {Takes::path, Takes::new_path},
 };

@@ -66,7 +66,7 @@ const Command kDu{
         "Example: du -sh /logs",
     .options = {{'s', "summary", "", "print only the total for each PATH"},
                 {'h', "human", "", "print sizes with units, such as 1.2 MiB"}},
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_du,
     .takes = {Takes::path},
 };

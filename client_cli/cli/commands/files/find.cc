@@ -144,7 +144,7 @@ const Command kFind{
                 {0, "mtime", "TIME", "modified more (+) or less (-) than this long ago"},
                 {0, "newer", "PATH", "modified more recently than this file"},
                 {'0', "print0", "", "end each path with a NUL byte instead of a newline, for xargs -0"}},
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_find,
     .takes = {Takes::path},
 };

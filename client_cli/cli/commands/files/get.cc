@@ -5,17 +5,19 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <map>
 
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/paths.h"
+#include "client_cli/cli/transfer/copy_target.h"
+#include "client_cli/cli/transfer/local/case_aliases.h"
 #include "client_cli/cli/transfer/local/local_attributes.h"
 #include "client_cli/cli/transfer/local/local_steps.h"
 #include "client_cli/cli/transfer/local/local_tree.h"
 #include "client_cli/cli/transfer/remote_stream.h"
 #include "client_cli/cli/transfer/remote_tree.h"
+#include "client_cli/cli/transfer/tree_copy.h"
 #include "client_cli/cli/transfer/walk.h"
 
 namespace gfs::cli {
@@ -34,7 +36,7 @@ Destination destination_here(const std::string& text) {
 // Writes a file into a device, fifo or socket, which stays what it is. Waits for the reader of a fifo.
 Result<int> get_into(Session& session, const std::string& path, const std::string& local) {
   RemoteReader reader(session);
-  Result<> opened = reader.open(path);
+  Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return fail(std::move(opened));
   const int target = ::open(local.c_str(), O_WRONLY | O_CLOEXEC);
   if (target < 0 && errno == EINTR) return fail(Code::cancelled, "interrupted");
@@ -59,85 +61,100 @@ class Get {
  public:
   Get(Session& session, const Arguments& arguments, Choice choice, const std::string& local)
       : session_(session),
-        target_(destination_here(local)),
+        destination_(destination_here(local)),
+        sources_(arguments.rest().data(), std::max<std::size_t>(1, arguments.count() - 1)),
         recursive_(arguments.has("recursive")),
-        several_(arguments.count() > 2),
+        several_(sources_.size() > 1),
         choice_(choice),
-        dry_run_(arguments.has("dry-run")),
-        salvage_(arguments.has("salvage")) {}
+        copy_(session, steps(arguments.has("salvage")),
+              {.verb = "get",
+               .choice = choice,
+               .label = std::string(base_name(sources_.front())),
+               .summary = choice.update || ((recursive_ || several_) && session.out().errors_to_terminal()),
+               .local_target = true,
+               .sources_overlap = may_overlap(sources_)}),
+        to_(destination_.path) {}
 
-  // Plans one source.
-  Result<> add(const std::string& text) {
-    bool contents = false;
-    Result<std::string> source = session_.path(without_dot(text, contents));
-    if (!source) return fail(std::move(source));
-    const std::string name(base_name(*source));
-    Result<FileInfo> info = stat_followed(session_, *source);
-    if (!info) return fail(std::move(info));
-    const bool directory = info->type == FileType::directory;
-    if (directory && !recursive_) return fail(Code::is_a_directory, "{} is a directory", *source);
-    // "." and "DIR/" are always places to put it into. With --delete a wrong guess would delete other files.
-    const bool into = target_.path == "." || !choice_.update || choice_.remove;
-    const auto is_copy = [&] { return is_copy_of(*source, name); };
-    Result<std::string> to =
-        path_in(target_, {name, directory, contents}, several_, into ? nullptr : std::function<bool()>(is_copy));
-    if (!to) return fail(here(std::move(to).error()));
-    Result<Tree> tree = remote_tree(session_, *info);
-    if (!tree) return fail(std::move(tree));
-    for (Node& node : tree->nodes) node.attributes = attributes_here(node.attributes, node.type);
-    if (choice_.remove && holds_cluster(*to))
-      return fail(Code::refused, "{} holds the cluster of --local: --delete would delete it", *to);
-    Result<Tree> there = local_tree_or_nothing(*to);
-    if (!there) return fail(std::move(there));
-    const std::size_t refused = plan_.refused.size();
-    plan_.add(*tree, *there, choice_);
-    for (std::size_t i = refused; i < plan_.refused.size(); ++i) {
-      plan_.refused[i].second = here(std::move(plan_.refused[i].second));
+  Result<int> run() {
+    for (const std::string& source : sources_) {
+      if (copy_.stopped()) break;
+      Result<> added = add(source);
+      if (!added && !several_) return fail(std::move(added));
+      if (!added) copy_.refuse(added.error());
     }
-    if (path_.empty()) path_ = *source;
-    if (!several_) to_ = *to;
-    if (directory) {
-      continued_ = fmt::format("get -r --update {} {}", quote_word(join(*source, ".")), quote_word(*to));
-    }
-    return {};
-  }
-
-  void refuse(const std::string& text, Error error) { plan_.refused.emplace_back(text, std::move(error)); }
-
-  int run() {
-    const bool replace = choice_.replace || choice_.update;
-    LocalArrivals arrivals;
-    LostByPath lost;
-    Steps steps = steps_here(replace);
-    steps.settle = [&arrivals] { return arrivals.appear(); };
-    steps.send = [&, replace](Filesystem& filesystem, Progress& progress, Step step) {
-      const LocalTarget::Onto onto{replace, step.node.name.empty()};  // links in a tree are its own
-      if (!salvage_) return download(filesystem, progress, step.from, step.to, onto, arrivals);
-      std::vector<Lost>* of_it = &lost[step.from];
-      return salvage(filesystem, progress, step.from, step.to, onto, arrivals, of_it);
-    };
-    PlanOptions options{
-        .verb = "get", .started = started_, .label = std::string(base_name(path_)), .dry_run = dry_run_};
-    options.summary = choice_.update || ((recursive_ || several_) && session_.out().errors_to_terminal());
-    if (!continued_.empty()) options.continued = several_ ? "the same with --update" : continued_;
-    if (!dry_run_) open_directories(plan_);
-    const std::vector<std::string> changed = changed_directories(plan_);
-    const PlanDone done = run_plan(session_, std::move(plan_), steps, options);
-    if (dry_run_ || done.stopped) return done.exit();
-    const Result<> forced = force_directories(changed);
-    if (!forced) return session_.report("get", forced.error());
-    const int exit = print_done(done, lost);
+    const CopyDone done = copy_.finish(resume_);
+    if (choice_.dry_run || done.stopped) return done.exit();
+    const int exit = print_done(done);
     return done.exit() == kOk ? exit : done.exit();
   }
 
  private:
-  // With --salvage: the lost parts, by file.
-  using LostByPath = std::map<std::string, std::vector<Lost>>;
+  Result<> add(const std::string& text) {
+    bool contents = false;
+    Result<std::string> source = session_.path(without_dot(text, contents));
+    if (!source) return fail(std::move(source));
+    const std::string given = *source;
+    Result<FileInfo> info = stat_followed(session_, *source);
+    if (!info) return fail(std::move(info));
+    const Named named{std::string(base_name(given)), info->type == FileType::directory, contents};
+    if (named.directory && !recursive_) return fail(Code::is_a_directory, "{} is a directory", *source);
+    Result<CopyTarget> target =
+        choose_target(destination_, named, several_, choice_, [&] { return sides(given, *info); });
+    if (!target) return fail(on_this_machine(std::move(target).error()));
+    if (choice_.remove && holds_cluster(target->path)) {
+      return fail(Code::refused, "{} holds the cluster of --local: --delete would delete it", target->path);
+    }
+    Result<Tree> tree = remote_tree(session_, *info, true);
+    if (!tree) return fail(std::move(tree));
+    Result<Tree> there = local_target(target->path);
+    if (!there) return fail(std::move(there));
+    if (path_.empty()) path_ = *source;
+    if (!several_) to_ = target->path;
+    if (named.directory) {
+      resume_ =
+          several_ ? "the same with --update" : update_command("get", {}, join(*source, ".")) + " " + quote_word(to_);
+    }
+    copy_.add(**tree, **there, std::move(target->created));
+    return {};
+  }
 
-  // The error is about the target.
-  static Error here(Error error) {
-    if (error.why.empty()) error.why.push_back({"this machine", name_of(error.code)});
-    return error;
+  CopySides sides(const std::string& given, const FileInfo& source) {
+    return {.record = CopyRecord("get", given, absolute_path(destination_.path) + (destination_.slash ? "/" : "")),
+            .open_source = [this, source] { return remote_tree(session_, source); },
+            .source_has =
+                [this, source](const std::string& name) { return stat(session_, join(source.path, name)).has_value(); },
+            .open_target = [](const std::string& path) { return local_target(path); },
+            .identity = [this] { return local_identity(destination_.path); },
+            .destination_name = local_base_name(destination_.path),
+            .contents = update_command("get", choice_, join(given, "."))};
+  }
+
+  Steps steps(bool salvages) {
+    Steps steps = local_steps();
+    steps.settle = [this] { return arrivals_.appear(); };
+    steps.send = [this, salvages](Filesystem& filesystem, Progress& progress, const Step& step) {
+      // Only a link that the command names is followed, and only a file that was listed is replaced.
+      const LocalTarget::Onto onto{step.exists, step.node.name.empty()};
+      if (!salvages) return download(filesystem, progress, step.from, step.to, onto, arrivals_);
+      return salvage(filesystem, progress, step.from, step.to, onto, arrivals_, &lost_);
+    };
+    steps.find_alias = [this](const Step& step) { return find_alias(step); };
+    return steps;
+  }
+
+  Result<Alias> find_alias(const Step& step) {
+    Result<std::string> listed = aliases_.find(step.to);
+    if (!listed) return fail(std::move(listed));
+    if (listed->empty()) return Alias{};
+    const std::string twin = join(parent_of(step.from), base_name(*listed));
+    const Result<FileInfo> found = stat(session_, twin);
+    if (found)
+      return fail(Code::already_exists, "{} and {} cannot both be copied: the target ignores case", twin, step.from);
+    if (found.error().code != Code::not_found) return fail(found.error());
+    Result<Tree> tree = local_target(step.to, false);
+    if (!tree) return fail(std::move(tree));
+    if ((*tree)->current() == nullptr) return Alias{};
+    return Alias{std::move(*listed), std::move(*tree)};
   }
 
   // Whether the cluster in this process keeps its files there.
@@ -150,21 +167,10 @@ class Get {
     return error || std::mismatch(above.begin(), above.end(), below.begin(), below.end()).first == above.end();
   }
 
-  bool is_copy_of(const std::string& source, const std::string& name) {
-    if (local_node(join(target_.path, name), true)) return false;
-    if (local_base_name(target_.path) == name) return true;
-    Result<std::vector<std::string>> there = local_names(target_.path);
-    Result<std::vector<FileInfo>> infos = list(session_, source);
-    if (!there || !infos) return false;
-    std::vector<std::string> names;
-    for (const FileInfo& info : *infos) names.emplace_back(base_name(info.path));
-    return is_earlier_copy(std::move(*there), std::move(names));
-  }
-
   // Returns kPartly if anything is lost.
-  int print_done(const PlanDone& done, const LostByPath& lost) {
+  int print_done(const CopyDone& done) {
     Json gone = Json::array();
-    for (const auto& [of, parts] : lost) {
+    for (const auto& [of, parts] : lost_) {
       for (const Lost& part : parts) {
         session_.warn(fmt::format("{}: {} bytes at {} are damaged in every replica; wrote zeros instead",
                                   escape_for_terminal(of), part.size, part.offset));
@@ -172,11 +178,8 @@ class Get {
       }
     }
     const int exit = gone.empty() ? kOk : kPartly;
-    if (!session_.out().json() || !done.worth_telling()) return exit;
-    Json json{{"path", path_},
-              {"local", to_.empty() ? target_.path : to_},
-              {"files", done.jobs.files},
-              {"size", done.jobs.bytes}};
+    if (!session_.out().json() || !done.has_result()) return exit;
+    Json json{{"path", path_}, {"local", to_}, {"files", done.jobs.files}, {"size", done.jobs.bytes}};
     if (!gone.empty()) json["lost"] = std::move(gone);
     done.add_to(json);
     session_.out().object(std::move(json));
@@ -184,15 +187,17 @@ class Get {
   }
 
   Session& session_;
-  const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  const Destination target_;
+  const Destination destination_;
+  const std::span<const std::string> sources_;
   const bool recursive_, several_;
   const Choice choice_;
-  const bool dry_run_, salvage_;
-  TreePlan plan_;
-  std::string path_;       // of the first source
-  std::string to_;         // of a single one
-  std::string continued_;  // the command that goes on
+  LocalArrivals arrivals_;
+  LostByPath lost_;  // with --salvage
+  CaseAliases aliases_;
+  TreeCopy copy_;
+  std::string path_;    // of the first source
+  std::string to_;      // the target of a single source, or else the destination
+  std::string resume_;  // the command that continues after an interruption
 };
 
 // A device, fifo or socket. A disk is written to only with -f.
@@ -212,17 +217,13 @@ Result<int> run_get(Session& session, const Arguments& arguments) {
     Result<std::string> path = session.path(arguments[0]);
     if (!path) return fail(std::move(path));
     if (local != "-") return get_into(session, *path, local);
-    return kCat.run(session, *Arguments::parse({"--", *path}, {}));
+    const Result<> written = write_to_output(session, *path, std::nullopt);
+    if (!written) return fail(written.error());
+    return kOk;
   }
   Result<Choice> choice = choice_of(arguments);
   if (!choice) return fail(std::move(choice));
-  Get get(session, arguments, *choice, local);
-  for (std::size_t i = 0; i < sources; ++i) {
-    Result<> added = get.add(arguments[i]);
-    if (!added && sources == 1) return fail(std::move(added));
-    if (!added) get.refuse(arguments[i], std::move(added).error());
-  }
-  return get.run();
+  return Get(session, arguments, *choice, local).run();
 }
 
 }  // namespace
@@ -239,9 +240,12 @@ const Command kGet{
         "(for root) owner. An existing file is overwritten only with -f. If the target is\n"
         "a device or a FIFO, the data is written into it.\n"
         "--update downloads only entries whose type, size or time differs, so it also\n"
-        "resumes an interrupted transfer. If most names in the directory LOCAL also exist\n"
-        "in PATH, --update treats LOCAL as an earlier copy of PATH. Write PATH/. or\n"
-        "LOCAL/ to avoid this guess.\n"
+        "resumes an interrupted transfer. If the directory LOCAL is an earlier copy of\n"
+        "PATH, --update continues that copy. If that is not clear, nothing is copied;\n"
+        "write PATH/. to update LOCAL itself, or LOCAL/ to copy into it.\n"
+        "--delete deletes last, and only if nothing failed. If PATH has no files, it also\n"
+        "needs -f.\n"
+        "Of a file with a retention policy, the part that is still kept is downloaded.\n"
         "--salvage downloads a file even if some blocks are damaged in every replica. It\n"
         "writes zeros in their place, lists their positions, and exits with status 7.\n"
         "Example: get -r --update /photos ./photos-back",
@@ -252,7 +256,7 @@ const Command kGet{
                 {'n', "dry-run", "", "print the planned actions without performing them"},
                 {0, "salvage", "", "download the intact parts of a damaged file"}},
     .arguments_min = 1,
-    .arguments_max = kSourcesMax,
+    .arguments_max = kManyArguments,
     .run = run_get,
     .takes = {Takes::path, Takes::local},
 };

@@ -3,6 +3,7 @@
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
+#include "client_cli/cli/transfer/remote_tree.h"
 
 namespace gfs::cli {
 
@@ -25,7 +26,11 @@ Json policy_json(const Policy& policy) {
 
 Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
   Output& out = session.out();
-  Result<std::string> path = session.path(arguments.count() > 0 ? arguments[0] : session.in_shell() ? "." : "/");
+  Result<std::string> path = followed_path(session,
+                                           arguments.count() > 0 ? arguments[0]
+                                           : session.in_shell()  ? "."
+                                                                 : "/",
+                                           false);
   if (!path) return fail(std::move(path));
   auto ask = [path = *path](Filesystem& filesystem) { return filesystem.policy(path); };
   Result<bus::GetPolicy::Reply> policy = session.run<bus::GetPolicy::Reply>(ask);

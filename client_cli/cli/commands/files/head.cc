@@ -32,7 +32,7 @@ std::size_t take(std::string_view text, Wanted& wanted) {
 
 Result<> print_head(Session& session, const std::string& path, Wanted wanted) {
   RemoteReader reader(session);
-  Result<> opened = reader.open(path);
+  Result<> opened = reader.open(path, 0);
   if (!opened) return opened;
   while (wanted.count > 0) {
     Result<Bytes> piece = reader.next();
@@ -76,7 +76,7 @@ const Command kHead{
     .options = {{'n', "lines", "N", "print the first N lines (default 10)", true},
                 {'c', "bytes", "SIZE", "print this many bytes instead, such as 4096 or 64KiB"}},
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_head,
     .takes = {Takes::path},
 };

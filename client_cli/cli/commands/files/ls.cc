@@ -231,7 +231,7 @@ const Command kLs{
                 {'F', "classify", "", "append a slash to directories, even in a pipe"},
                 {'a', "all", "", "ignored, because all names are always shown"},
                 {'A', "almost-all", "", "ignored, like --all"}},
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_ls,
     .takes = {Takes::path},
 };

@@ -2,7 +2,6 @@
 #include <set>
 
 #include "client_cli/cli/commands/commands.h"
-#include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/paths.h"
@@ -83,7 +82,7 @@ const Command kMv{
         "Example: mv /logs/today /logs/2026-11-24",
     .options = with_request_options({{'f', "force", "", "replace an existing file"}}),
     .arguments_min = 2,
-    .arguments_max = kSourcesMax,
+    .arguments_max = kManyArguments,
     .run = run_mv,
     .takes = {Takes::path, Takes::new_path},
 };

@@ -4,20 +4,22 @@
 #include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/paths.h"
-#include "client_cli/cli/transfer/destination.h"
+#include "client_cli/cli/transfer/copy_target.h"
 #include "client_cli/cli/transfer/local/local_attributes.h"
 #include "client_cli/cli/transfer/local/local_tree.h"
+#include "client_cli/cli/transfer/remote_steps.h"
 #include "client_cli/cli/transfer/remote_stream.h"
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/small_files.h"
+#include "client_cli/cli/transfer/tree_copy.h"
 #include "client_cli/cli/transfer/walk.h"
 
 namespace gfs::cli {
 
 namespace {
 
-void print_done(Session& session, const std::string& path, const PlanDone& done) {
-  if (!session.out().json() || !done.worth_telling()) return;
+void print_done(Session& session, const std::string& path, const CopyDone& done) {
+  if (!session.out().json() || !done.has_result()) return;
   std::optional<RequestId> request = session.request();
   Json json{{"path", path}, {"files", done.jobs.files}, {"size", done.jobs.bytes}, {"req", nullptr}};
   if (request) json["req"] = request->text();
@@ -46,7 +48,7 @@ Result<int> put_stream(Session& session, const Destination& target, RemoteTarget
   Progress progress(session.out(), "-", std::nullopt);
   RemoteWriter writer(session);
   Result<> done = writer.begin(std::move(settings));
-  PlanDone sum;
+  CopyDone sum;
   sum.jobs.files = 1;
   while (done) {
     Result<std::string> piece = source.read();
@@ -62,104 +64,106 @@ Result<int> put_stream(Session& session, const Destination& target, RemoteTarget
   return kOk;
 }
 
+Steps upload_steps(bool replace, std::uint32_t replicas) {
+  Steps steps = remote_steps(replace);
+  steps.send = [replace, replicas](Filesystem& filesystem, Progress& progress, const Step& step) {
+    // A link that the command names is followed.
+    return upload(filesystem, progress, step.from, step.node.name.empty(), {step.to, replace, replicas, {}});
+  };
+  // Files that are stored together get the replica count of their directories.
+  if (replicas > 0) return steps;
+  steps.send_small = [replace](Filesystem& filesystem, Progress& progress, std::vector<Step> some) {
+    return upload_small(filesystem, progress, std::move(some), replace);
+  };
+  return steps;
+}
+
+Task<std::string> identity_of(Filesystem& filesystem, std::string path) {
+  const FileInfo info = co_await filesystem.stat_at_master(std::move(path));
+  co_return fmt::format("cluster {} inode {}", filesystem.cluster().text(), info.inode.value);
+}
+
 class Put {
  public:
-  Put(Session& session, const Arguments& arguments, Choice choice, Destination target, std::uint32_t replicas)
+  Put(Session& session, const Arguments& arguments, Choice choice, Destination destination, std::uint32_t replicas)
       : session_(session),
-        target_(std::move(target)),
-        replicas_(replicas),
+        destination_(std::move(destination)),
+        sources_(arguments.rest().data(), arguments.count() - 1),
         recursive_(arguments.has("recursive")),
-        several_(arguments.count() > 2),
+        several_(sources_.size() > 1),
         choice_(choice),
-        dry_run_(arguments.has("dry-run")),
-        existing_(session, target_, arguments.count() - 1) {}
+        targets_(session, destination_, sources_),
+        copy_(session, upload_steps(choice.replace || choice.update, replicas),
+              {.verb = "put",
+               .choice = choice,
+               .label = several_ ? std::string(base_name(destination_.path)) : local_base_name(sources_.front()),
+               .summary = choice.update || ((recursive_ || several_) && session.out().errors_to_terminal()),
+               .sources_overlap = may_overlap(sources_)}),
+        to_(destination_.path) {}
 
-  // Plans one source.
-  Result<> add(const std::string& text) {
-    bool contents = false;
-    std::string source = without_dot(text, contents);
-    Result<Node> node = local_node(source, true);
-    if (!node) return fail(std::move(node));
-    if (!node->special.empty() && !recursive_) {
-      return fail(Code::invalid_argument, "{} is {}, not a plain file (put - reads from a pipe)", source,
-                  node->special);
+  Result<int> run() {
+    for (const std::string& source : sources_) {
+      if (copy_.stopped()) break;
+      Result<> added = add(source);
+      if (!added && !several_) return fail(std::move(added));
+      if (!added) copy_.refuse(added.error());
     }
-    const bool directory = node->special.empty() && node->type == FileType::directory;
-    if (directory && !recursive_) return fail(local_error(source, EISDIR));
-    contents = contents || (source.size() > 1 && source.ends_with('/'));
-    const Named named{local_base_name(source), directory, contents};
-    const auto is_copy = [&] { return is_copy_of(source, named.name); };
-    const bool guesses = choice_.update && !choice_.remove;  // a wrong guess must not delete
-    Result<std::string> path = path_in(target_, named, several_, guesses ? std::function<bool()>(is_copy) : nullptr);
-    if (path) path = session_.path(*path);
-    if (!path) return fail(std::move(path));
-    Result<Tree> tree = directory ? local_tree(source) : Tree{source, {std::move(*node)}, {}};
-    if (!tree) return fail(std::move(tree));
-    Result<Tree> there = existing_.at(*path);
-    if (!there) return fail(std::move(there));
-    for (const Node& one : tree->nodes) {
-      if (!one.special.empty()) session_.warn(fmt::format("skipped, {}: {}", one.special, join(source, one.name)));
-    }
-    plan_.add(*tree, *there, choice_);
-    for (Error& error : tree->failed) plan_.refused.emplace_back(source, std::move(error));
-    if (!several_) to_ = *path;
-    // The slash makes it go on in the same place.
-    if (directory)
-      continued_ = fmt::format("put -r --update {} {}", quote_word(source + (source.ends_with('/') ? "" : "/")),
-                               quote_word(*path));
-    return {};
-  }
-
-  void refuse(const std::string& text, Error error) { plan_.refused.emplace_back(text, std::move(error)); }
-
-  int run() {
-    Steps steps = steps_in_cluster(choice_.replace || choice_.update);
-    steps.send = [this](Filesystem& filesystem, Progress& progress, Step step) {
-      // Links that were named are followed, those in a tree are links.
-      RemoteTarget::Settings settings{step.to, choice_.replace || choice_.update, replicas_, {}};
-      return upload(filesystem, progress, step.from, step.node.name.empty(), std::move(settings));
-    };
-    // Files that go together have the replicas that their directories want.
-    if (replicas_ == 0) {
-      steps.send_small = [replace = choice_.replace || choice_.update](Filesystem& filesystem, Progress& progress,
-                                                                       std::vector<Step> some) {
-        return upload_small(filesystem, progress, std::move(some), replace);
-      };
-    }
-    PlanOptions options{.verb = "put",
-                        .started = started_,
-                        .label = std::string(base_name(to_.empty() ? target_.path : to_)),
-                        .dry_run = dry_run_};
-    options.summary = choice_.update || ((recursive_ || several_) && session_.out().errors_to_terminal());
-    if (!continued_.empty()) options.continued = several_ ? "the same with --update" : continued_;
-    const PlanDone done = run_plan(session_, std::move(plan_), steps, options);
-    if (!dry_run_) print_done(session_, to_.empty() ? target_.path : to_, done);
+    const CopyDone done = copy_.finish(resume_);
+    if (!choice_.dry_run) print_done(session_, to_, done);
     return done.exit();
   }
 
  private:
-  bool is_copy_of(const std::string& source, const std::string& name) {
-    if (stat(session_, join(target_.path, name))) return false;
-    if (base_name(target_.path) == name) return true;
-    Result<std::vector<FileInfo>> there = list(session_, target_.path);
-    Result<std::vector<std::string>> names = local_names(source);
-    if (!there || !names) return false;
-    std::vector<std::string> found;
-    for (const FileInfo& info : *there) found.emplace_back(base_name(info.path));
-    return is_earlier_copy(std::move(found), std::move(*names));
+  Result<> add(const std::string& text) {
+    bool contents = false;
+    const std::string source = without_dot(text, contents);
+    Result<Tree> tree = local_tree(source, [this](const Error& error) { copy_.refuse(error); });
+    if (!tree) return fail(std::move(tree));
+    const Node& top = *(*tree)->current();
+    if (!top.special.empty() && !recursive_) {
+      return fail(Code::invalid_argument, "{} is {}, not a plain file (put - reads from a pipe)", source, top.special);
+    }
+    if (top.is_directory() && !recursive_) return fail(local_error(source, EISDIR));
+    const Named named{local_base_name(source), top.is_directory(),
+                      contents || (source.size() > 1 && source.ends_with('/'))};
+    Result<CopyTarget> target = choose_target(destination_, named, several_, choice_, [&] { return sides(source); });
+    Result<std::string> path = target ? session_.path(target->path) : fail(target.error());
+    if (!path) return fail(std::move(path));
+    Result<Tree> there = targets_.open(*path);
+    if (!there) return fail(std::move(there));
+    if (!several_) to_ = *path;
+    if (named.directory) {
+      const std::string command = update_command("put", {}, source.ends_with('/') ? source : source + "/");
+      resume_ = several_ ? "the same with --update" : command + " " + quote_word(*path);
+    }
+    copy_.add(**tree, **there, std::move(target->created));
+    return {};
+  }
+
+  CopySides sides(const std::string& source) {
+    auto identity = [this] {
+      auto ask = [this](Filesystem& filesystem) { return identity_of(filesystem, destination_.path); };
+      return session_.run_to_end<std::string>(ask).value_or("");
+    };
+    return {
+        .record = CopyRecord("put", absolute_path(source), destination_.path + (destination_.slash ? "/" : "")),
+        .open_source = [source] { return local_tree(source, [](const Error&) {}); },
+        .source_has = [source](const std::string& name) { return local_node(join(source, name), false).has_value(); },
+        .open_target = [this](const std::string& path) { return targets_.open(path); },
+        .identity = std::move(identity),
+        .destination_name = std::string(base_name(destination_.path)),
+        .contents = update_command("put", choice_, source + "/")};
   }
 
   Session& session_;
-  const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  const Destination target_;
-  const std::uint32_t replicas_;
+  const Destination destination_;
+  const std::span<const std::string> sources_;
   const bool recursive_, several_;
   const Choice choice_;
-  const bool dry_run_;
-  Existing existing_;
-  TreePlan plan_;
-  std::string to_;         // of a single source
-  std::string continued_;  // the command that goes on
+  RemoteTargets targets_;
+  TreeCopy copy_;
+  std::string to_;      // the target of a single source, or else the destination
+  std::string resume_;  // the command that continues after an interruption
 };
 
 Result<int> run_put(Session& session, const Arguments& arguments) {
@@ -176,13 +180,7 @@ Result<int> run_put(Session& session, const Arguments& arguments) {
   if (arguments[0] == "-" && arguments.count() == 2) {
     return put_stream(session, *target, {target->path, arguments.has("force"), copies, {}});
   }
-  Put put(session, arguments, *choice, std::move(*target), copies);
-  for (std::size_t i = 0; i + 1 < arguments.count(); ++i) {
-    Result<> added = put.add(arguments[i]);
-    if (!added && arguments.count() == 2) return fail(std::move(added));
-    if (!added) put.refuse(arguments[i], std::move(added).error());
-  }
-  return put.run();
+  return Put(session, arguments, *choice, std::move(*target), copies).run();
 }
 
 }  // namespace
@@ -200,9 +198,11 @@ const Command kPut{
         "root) owner. An existing file is replaced only with -f, and is then moved to the\n"
         "trash.\n"
         "--update uploads only entries whose type, size or time differs, so it also\n"
-        "resumes an interrupted transfer. If most names in the directory PATH also exist\n"
-        "in LOCAL, --update treats PATH as an earlier copy of LOCAL. Write LOCAL/ or\n"
-        "PATH/ to avoid this guess.\n"
+        "resumes an interrupted transfer. If the directory PATH is an earlier copy of\n"
+        "LOCAL, --update continues that copy. If that is not clear, nothing is copied;\n"
+        "write LOCAL/ to update PATH itself, or PATH/ to copy into it.\n"
+        "--delete deletes last, and only if nothing failed. If LOCAL has no files, it\n"
+        "also needs -f.\n"
         "Example: put -r --update ./photos/ /photos",
     .options = {{'f', "force", "", "replace existing files"},
                 {'r', "recursive", "", "upload directories and their contents"},
@@ -211,7 +211,7 @@ const Command kPut{
                 {'n', "dry-run", "", "print the planned actions without performing them"},
                 {0, "rep", "N", "store N replicas instead of the cluster's default"}},
     .arguments_min = 2,
-    .arguments_max = kSourcesMax,
+    .arguments_max = kManyArguments,
     .run = run_put,
     .takes = {Takes::local, Takes::new_path},
 };

@@ -73,7 +73,7 @@ const Command kRm{
                                      {'f', "force", "", "do not fail if there is nothing to remove"},
                                      {0, "now", "", "delete permanently, bypassing the trash"}}),
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_rm,
     .takes = {Takes::path},
     .missing_ok = "force",
@@ -89,7 +89,7 @@ const Command kRmdir{
         "Example: rmdir /logs/2025",
     .options = with_request_options(),
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_rmdir,
     .takes = {Takes::path},
 };

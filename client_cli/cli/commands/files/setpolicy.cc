@@ -1,12 +1,13 @@
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
-#include "client_cli/cli/transfer/walk.h"
+#include "client_cli/cli/transfer/remote_tree.h"
 
 namespace gfs::cli {
 
@@ -121,7 +122,23 @@ Result<bus::SetRetention> keep_of(const std::string& text) {
   return keep;
 }
 
-Result<int> set_keep(Session& session, const Arguments& arguments, const std::string& path) {
+// "500m" is a time and "6M" is a size, but either could have been meant as the other.
+void explain_units(Session& session, const std::string& text) {
+  for (const auto range : std::views::split(text, ',')) {
+    const std::string_view part(range);
+    const std::string_view number = part.substr(0, part.find_first_not_of("0123456789."));
+    const std::string_view unit = part.substr(part.find_first_not_of(' ', number.size()));
+    if (unit == "m") {
+      session.warn(fmt::format("--keep {0} was read as {1} minutes. Write {1}min for a time, or {1}MiB for a size",
+                               part, number));
+    } else if (unit == "M") {
+      session.warn(fmt::format(
+          "--keep {0} was read as {1} MiB. Write {1}MiB for a size, or days, as in 180d, for months", part, number));
+    }
+  }
+}
+
+Result<int> set_keep(Session& session, const Arguments& arguments) {
   for (const Rule& rule : kRules) {
     if (arguments.has(rule.option))
       return fail(Code::invalid_argument, "--keep and --{} are two changes: give them one after the other",
@@ -129,11 +146,14 @@ Result<int> set_keep(Session& session, const Arguments& arguments, const std::st
   }
   Result<bus::SetRetention> keep = keep_of(arguments.value("keep"));
   if (!keep) return fail(std::move(keep));
-  keep->path = path;
+  Result<std::string> path = followed_path(session, arguments[0], true);
+  if (!path) return fail(std::move(path));
+  keep->path = *path;
   auto set = [keep = *keep](Filesystem& filesystem) { return filesystem.set_retention(keep); };
   Result<FileInfo> done = mutate<FileInfo>(session, arguments, 1, set);
   if (!done) return fail(std::move(done));
-  Json json{{"path", path}};
+  explain_units(session, arguments.value("keep"));
+  Json json{{"path", *path}};
   if (done->type == FileType::file) {
     json = file_json(*done);
     json["ack"] = ack_text(done->ack);
@@ -145,10 +165,10 @@ Result<int> set_keep(Session& session, const Arguments& arguments, const std::st
 Result<int> run_setpolicy(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
-  if (arguments.has("keep")) return set_keep(session, arguments, *path);
+  if (arguments.has("keep")) return set_keep(session, arguments);
   Result<Policy> change = change_of(arguments);
   if (!change) return fail(std::move(change));
-  Result<FileInfo> there = stat_for_change(session, *path);
+  Result<FileInfo> there = stat_followed(session, *path, true);
   if (!there) return fail(std::move(there));
   if (there->type == FileType::file) return set_for_file(session, arguments, *path, *change);
   auto set = [path = *path, policy = *change](Filesystem& filesystem) {
@@ -186,7 +206,8 @@ const Command kSetpolicy{
         "--keep sets the retention of appended files. Data older than the given time, or\n"
         "before the most recent bytes of the given size, is deleted from the start of the\n"
         "file in whole chunks (64 MiB). Offsets do not change. --keep cannot be combined\n"
-        "with other options.\n"
+        "with other options. In its value, m means minutes and M means MiB; the spellings\n"
+        "min and MiB are unambiguous.\n"
         "Example: setpolicy /logs --keep 7d\n"
         "Example: setpolicy /metrics --ack primary --trash off --quota-bytes 200GiB",
     .options = with_request_options({{0, "ack", "primary|all", "when a write is acknowledged"},

@@ -5,6 +5,7 @@
 #include "client_cli/cli/commands/each_path.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/walk.h"
 
 namespace gfs::cli {
@@ -13,7 +14,7 @@ namespace {
 
 Result<> set_all(Session& session, FileInfo root, std::uint32_t replicas, std::uint64_t& files) {
   return walk(session, std::move(root), [&](const Visit& visit) -> Result<> {
-    if (visit.info.type == FileType::directory) return {};
+    if (visit.info.type != FileType::file) return {};
     auto set = [path = visit.info.path, replicas](Filesystem& filesystem) {
       return filesystem.set_replicas(path, replicas);
     };
@@ -36,8 +37,8 @@ Result<int> run_setrep(Session& session, const Arguments& arguments) {
                 escape_for_terminal(text.substr(0, 100)));
   }
   const Words paths(arguments.rest().begin() + 1, arguments.rest().end());
-  return for_each_path(session, "setrep", paths, [&](const std::string& path) -> Result<> {
-    Result<FileInfo> there = stat_for_change(session, path);
+  return for_each_path(session, "setrep", paths, [&](std::string path) -> Result<> {
+    Result<FileInfo> there = stat_followed(session, path, true);
     if (!there) return fail(std::move(there));
     if (there->type == FileType::directory) {
       if (!arguments.has("recursive")) {
@@ -71,7 +72,7 @@ const Command kSetrep{
         "Example: setrep -R 2 /logs/2025",
     .options = with_request_options({{'R', "recursive", "", "include all files below directories"}}),
     .arguments_min = 2,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_setrep,
     .takes = {Takes::text, Takes::path},
 };

@@ -53,7 +53,7 @@ const Command kStat{
     .help = "Example: stat /logs/today",
     .options = {},
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_stat,
     .takes = {Takes::path},
 };

@@ -2,6 +2,7 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/paths.h"
+#include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/walk.h"
 
 namespace gfs::cli {
@@ -12,7 +13,7 @@ Result<int> run_tree(Session& session, const Arguments& arguments) {
   Output& out = session.out();
   Result<std::string> path = session.path(arguments.count() > 0 ? arguments[0] : session.in_shell() ? "." : "/");
   if (!path) return fail(std::move(path));
-  Result<FileInfo> root = stat(session, *path);
+  Result<FileInfo> root = stat_followed(session, *path);
   if (!root) return fail(std::move(root));
   std::vector<std::string> bars;  // by depth: what is drawn before deeper entries
   std::uint64_t files = 0;

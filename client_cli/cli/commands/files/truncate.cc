@@ -3,16 +3,17 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/cli/transfer/remote_tree.h"
 
 namespace gfs::cli {
 
 namespace {
 
 Result<int> run_truncate(Session& session, const Arguments& arguments) {
-  Result<std::string> path = session.path(arguments[0]);
-  if (!path) return fail(std::move(path));
   Result<std::uint64_t> size = parse_size(arguments[1]);
   if (!size) return fail(std::move(size));
+  Result<std::string> path = followed_path(session, arguments[0], true);
+  if (!path) return fail(std::move(path));
   auto cut = [path = *path, size = *size](Filesystem& filesystem) { return filesystem.truncate(path, size); };
   Result<FileInfo> done = mutate<FileInfo>(session, arguments, 1, cut);
   if (!done) return fail(std::move(done));
@@ -29,7 +30,7 @@ const Command kTruncate{
     .summary = "shrink or extend a file",
     .help =
         "An extended file is padded with zeros. The operation is ordered with the writes\n"
-        "to the file.\n"
+        "to the file, and later appends go to the new end.\n"
         "Example: truncate /logs/today 64MiB",
     .options = with_request_options(),
     .arguments_min = 2,

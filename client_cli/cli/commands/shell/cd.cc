@@ -1,6 +1,6 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/cli/transfer/walk.h"
+#include "client_cli/cli/transfer/remote_tree.h"
 
 namespace gfs::cli {
 
@@ -11,7 +11,8 @@ Result<int> run_cd(Session& session, const Arguments& arguments) {
   Result<std::string> path =
       back ? Result<std::string>(session.directory_before()) : session.path(arguments.count() > 0 ? arguments[0] : "/");
   if (!path) return fail(std::move(path));
-  Result<FileInfo> info = stat(session, *path);
+  std::string followed = *path;  // the prompt keeps the name of a link
+  Result<FileInfo> info = stat_followed(session, followed);
   if (!info) return fail(std::move(info));
   if (info->type != FileType::directory) return fail(Code::not_a_directory, "{} is a file", *path);
   session.set_directory(*path);

@@ -39,7 +39,7 @@ const Command kSnapshotRm{
         "Example: snapshot rm monday",
     .options = with_request_options(),
     .arguments_min = 1,
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_snapshot_rm,
     .takes = {Takes::snapshot},
 };

@@ -62,7 +62,7 @@ const Command kTrashPurge{
         "Example: trash purge --older-than 12h",
     .options = {{0, "older-than", "TIME", "purge items removed at least this long ago"},
                 {0, "all", "", "purge all items"}},
-    .arguments_max = 1000,
+    .arguments_max = kManyArguments,
     .run = run_trash_purge,
     .takes = {Takes::trashed},
 };

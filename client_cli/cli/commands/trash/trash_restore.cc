@@ -1,4 +1,5 @@
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/trash/restore_many.h"
 #include "client_cli/cli/commands/trash/trash_items.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
@@ -9,6 +10,11 @@ namespace gfs::cli {
 namespace {
 
 Result<int> run_trash_restore(Session& session, const Arguments& arguments) {
+  if (arguments.count() == 0 && !arguments.has("since")) {
+    return fail(Code::invalid_argument, "name an item or a path, or give --since");
+  }
+  if (arguments.has("recursive") || arguments.has("since")) return restore_many(session, arguments);
+  if (arguments.has("force")) return fail(Code::invalid_argument, "-f needs -r or --since");
   Result<TrashItem> item = find_in_trash(session, arguments[0]);
   if (!item) return fail(std::move(item));
   Result<std::string> target = arguments.count() > 1 ? session.path(arguments[1]) : Result<std::string>(item->path);
@@ -28,15 +34,22 @@ Result<int> run_trash_restore(Session& session, const Arguments& arguments) {
 const Command kTrashRestore{
     .name = "trash restore",
     .group = "Trash",
-    .usage = "[-p] ITEM|PATH [TARGET]",
-    .summary = "restore an item from the trash",
+    .usage = "[-p] ITEM|PATH [TARGET] | [-f] -r PATH | [-f] --since TIME [PATH]",
+    .summary = "restore items from the trash",
     .help =
         "ITEM is an id from `trash ls`, such as @1f3. PATH is the original path; if it\n"
         "was removed several times, the latest item is restored. An existing file is\n"
         "never replaced. Give TARGET to restore the item under another name.\n"
-        "Example: trash restore /logs/today /logs/yesterday",
-    .options = with_request_options({{'p', "parents", "", "create missing parents"}}),
-    .arguments_min = 1,
+        "-r restores all items at or below PATH. --since restores those that were removed\n"
+        "or replaced since TIME, as they were at that time. TIME is an age such as 2h, or\n"
+        "a UTC time such as 2026-11-24T03:00. Both skip paths that exist, unless -f is\n"
+        "given, which moves the current entries to the trash.\n"
+        "Example: trash restore /logs/today /logs/yesterday\n"
+        "Example: trash restore -f --since 2h /photos",
+    .options = with_request_options({{'p', "parents", "", "create missing parents"},
+                                     {'r', "recursive", "", "restore all items at or below PATH"},
+                                     {0, "since", "TIME", "restore all items that were removed since TIME"},
+                                     {'f', "force", "", "with -r or --since: replace existing entries"}}),
     .arguments_max = 2,
     .run = run_trash_restore,
     .takes = {Takes::trashed, Takes::new_path},

@@ -134,10 +134,7 @@ Result<> LocalTarget::appear() {
     if (name_it(descriptor_, hidden) != 0) return failed(path_, errno);
     temporary_ = std::move(hidden);
   }
-  int result = replace_ ? ::rename(temporary_.c_str(), path_.c_str())
-                        : ::renameat2(AT_FDCWD, temporary_.c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE);
-  // Some file systems do not support RENAME_NOREPLACE; there the check in begin() has to do.
-  if (result != 0 && errno == EINVAL && !replace_) result = ::rename(temporary_.c_str(), path_.c_str());
+  const int result = replace_ ? ::rename(temporary_.c_str(), path_.c_str()) : rename_to_new(temporary_, path_);
   if (result != 0) return failed(path_, errno);
   temporary_.clear();
   return {};
@@ -156,6 +153,16 @@ std::vector<std::pair<std::string, Error>> LocalArrivals::appear() {
   }
   targets_.clear();
   return errors;
+}
+
+int rename_to_new(const std::string& from, const std::string& to) {
+  const int result = ::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE);
+  if (result == 0 || errno != EINVAL) return result;
+  // This file system does not support RENAME_NOREPLACE.
+  struct stat found{};
+  if (::lstat(to.c_str(), &found) != 0) return ::rename(from.c_str(), to.c_str());
+  errno = EEXIST;
+  return -1;
 }
 
 Result<> force_directories(const std::vector<std::string>& directories) {

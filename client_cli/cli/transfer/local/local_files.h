@@ -94,6 +94,9 @@ class LocalArrivals {
   std::vector<LocalTarget> targets_;
 };
 
+// Works like rename(2), but fails with EEXIST instead of replacing `to`.
+int rename_to_new(const std::string& from, const std::string& to);
+
 // Forces what was changed in these directories to the disk: names, links and attributes.
 Result<> force_directories(const std::vector<std::string>& directories);
 

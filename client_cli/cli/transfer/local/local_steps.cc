@@ -5,47 +5,75 @@
 
 #include <cerrno>
 #include <filesystem>
-#include <set>
 
 #include "client_cli/cli/session/paths.h"
 #include "client_cli/cli/transfer/local/local_attributes.h"
+#include "client_cli/cli/transfer/local/local_files.h"
 #include "client_cli/cli/transfer/local/local_tree.h"
 
 namespace gfs::cli {
 
 namespace {
 
+template <class T>
+Task<T> completed(Result<T> result) {
+  co_return co_await std::move(result);
+}
+
 Result<> done(const std::string& path, int result) {
   if (result == 0) return {};
   return fail(local_error(path, errno));
 }
 
-Result<> remove(const TreePlan::Removal& removal) {
+// Makes a directory of this user writable. Root needs no permissions.
+void open_directory(const std::string& path) {
+  struct stat found{};
+  if (::geteuid() == 0 || ::stat(path.c_str(), &found) != 0 || (found.st_mode & S_IRWXU) == S_IRWXU) return;
+  (void)::chmod(path.c_str(), found.st_mode | S_IRWXU);  // if this fails, the change in the directory reports the error
+}
+
+// Follows no links.
+Result<> remove(const std::string& path) {
+  Result<Tree> tree = local_target(path, false);
+  Result<> walked = tree ? Result<>() : fail(tree.error());
+  for (; walked && (*tree)->current() != nullptr; walked = (*tree)->next()) {
+    if ((*tree)->current()->is_directory()) open_directory(join(path, (*tree)->current()->name));
+  }
   std::error_code error;
-  std::filesystem::remove_all(removal.path, error);  // follows no links
-  if (error) return fail(local_error(removal.path, error.value()));
+  std::filesystem::remove_all(path, error);
+  if (error) return fail(local_error(path, error.value()));
   return {};
 }
 
+Result<std::optional<std::uint64_t>> fingerprint(const std::string& path) {
+  Result<Tree> tree = local_target(path, false);
+  if (!tree) return fail(std::move(tree));
+  if ((*tree)->current() == nullptr) return std::nullopt;
+  return take_fingerprint(**tree);
+}
+
 Result<> make_directory(const Step& step) {
-  // Until it has its own mode nobody else may enter it.
+  // Other users cannot enter it until it has its own mode.
   const mode_t mode = step.node.attributes.mode == bus::Attributes::kKeep ? 0777 : 0700;
-  struct stat found{};
   if (::mkdir(step.to.c_str(), mode) == 0) return {};
   const int number = errno;
-  if (number == EEXIST && ::stat(step.to.c_str(), &found) == 0 && S_ISDIR(found.st_mode)) return {};
+  // Another process may have created it. A name that differs in case belongs to another directory of the source.
+  bool listed = false;
+  const auto note = [&](std::string_view name) { listed = listed || name == base_name(step.to); };
+  const Result<Node> there = local_node(step.to, false);
+  if (there && there->is_directory() && for_each_local_name(parent_of(step.to), note) && listed) return {};
   return fail(local_error(step.to, number));
 }
 
-Result<> make_link(const Step& step, bool replace) {
-  const std::string written = replace ? temporary_beside(step.to) : step.to;
+Result<> make_link(const Step& step) {
+  const std::string written = step.exists ? temporary_beside(step.to) : step.to;
   Result<> made = done(step.to, ::symlink(step.node.target.c_str(), written.c_str()));
   if (!made) return made;
-  if (int number = set_attributes(written, true, step.node.attributes); number != 0) {
-    return fail(local_error(step.to, number));
+  if (const int number = set_attributes(written, true, step.node.attributes); number != 0) {
+    made = fail(local_error(step.to, number));
   }
-  if (!replace) return {};
-  made = done(step.to, ::rename(written.c_str(), step.to.c_str()));
+  if (!step.exists) return made;
+  if (made) made = done(step.to, ::rename(written.c_str(), step.to.c_str()));
   if (!made) ::unlink(written.c_str());
   return made;
 }
@@ -58,42 +86,22 @@ Result<> set_attributes_of(const Step& step) {
 
 }  // namespace
 
-Steps steps_here(bool replace) {
+Steps local_steps() {
   Steps steps;
-  steps.remove = [](Filesystem&, TreePlan::Removal removal) -> Task<> { co_await remove(removal); };
-  steps.make_directory = [](Filesystem&, Step step) -> Task<> { co_await make_directory(step); };
-  steps.make_link = [replace](Filesystem&, Step step) -> Task<> { co_await make_link(step, replace); };
-  steps.set_attributes = [](Filesystem&, Step step) -> Task<> { co_await set_attributes_of(step); };
+  steps.make_directory = [](Filesystem&, const Step& step) { return completed(make_directory(step)); };
+  steps.make_link = [](Filesystem&, const Step& step) { return completed(make_link(step)); };
+  steps.set_attributes = [](Filesystem&, const Step& step) { return completed(set_attributes_of(step)); };
+  steps.rename = [](Filesystem&, const Step& step) {
+    return completed(done(step.to, rename_to_new(step.from, step.to)));
+  };
+  steps.fingerprint = [](Filesystem&, const std::string& path) { return completed(fingerprint(path)); };
+  steps.remove = [](Filesystem&, const std::string& path, bool) { return completed(remove(path)); };
+  steps.open_directory = [](Filesystem&, const Step& step) {
+    open_directory(step.to);
+    return completed(Result<>());
+  };
+  steps.sync_directories = force_directories;
   return steps;
-}
-
-Result<Tree> local_tree_or_nothing(const std::string& path) {
-  Result<Node> node = local_node(path, true);
-  if (!node && node.error().code == Code::not_found) return Tree{path, {}, {}};
-  if (!node) return fail(std::move(node));
-  if (node->special.empty() && node->type == FileType::directory) return local_tree(path);
-  return Tree{path, {std::move(*node)}, {}};
-}
-
-void open_directories(TreePlan& plan) {
-  if (::geteuid() == 0) return;
-  for (Step& step : plan.finished) {
-    struct stat found{};
-    const bool closed = ::stat(step.to.c_str(), &found) == 0 && (found.st_mode & S_IRWXU) != S_IRWXU;
-    if (!closed || found.st_uid != ::geteuid() || ::chmod(step.to.c_str(), found.st_mode | S_IRWXU) != 0) continue;
-    std::int64_t& mode = step.node.attributes.mode;
-    if (mode == bus::Attributes::kKeep) mode = found.st_mode & bus::Attributes::kModeMax;
-  }
-}
-
-std::vector<std::string> changed_directories(const TreePlan& plan) {
-  std::set<std::string> names;
-  for (const Step& step : plan.files) names.insert(parent_of(step.to));
-  for (const Step& step : plan.links) names.insert(parent_of(step.to));
-  for (const Step& step : plan.attributes) names.insert(parent_of(step.to));
-  for (const Step& step : plan.finished) names.insert(step.to);
-  for (const Step& step : plan.directories) names.insert(parent_of(step.to));
-  return {names.begin(), names.end()};
 }
 
 }  // namespace gfs::cli

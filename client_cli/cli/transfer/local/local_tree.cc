@@ -1,6 +1,7 @@
 #include "client_cli/cli/transfer/local/local_tree.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,14 +10,18 @@
 #include <climits>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <memory>
+#include <optional>
+#include <vector>
 
+#include "client_cli/cli/output/interrupt.h"
 #include "client_cli/cli/session/paths.h"
 #include "client_cli/cli/transfer/local/local_attributes.h"
 
 namespace gfs::cli {
 
-using client::FileType;
+using bus::FileType;
 
 namespace {
 
@@ -25,6 +30,97 @@ std::string_view special_kind(mode_t mode) {
   if (S_ISSOCK(mode)) return "a socket";
   return "a device";
 }
+
+// The sorted names of a directory. A large directory is read several times, each time for the next kWindow names.
+class SortedNames {
+ public:
+  explicit SortedNames(std::string directory) : directory_(std::move(directory)) {}
+
+  // Returns an empty name at the end.
+  Result<std::string> next() {
+    if (at_ == names_.size() && more_) {
+      if (Result<> read = read_window(); !read) return fail(std::move(read));
+    }
+    return at_ < names_.size() ? names_[at_++] : std::string();
+  }
+
+ private:
+  static constexpr std::size_t kWindow = 1 << 16;
+
+  Result<> read_window() {
+    const std::string after = names_.empty() ? std::string() : names_.back();
+    std::string limit;  // larger names belong to a later window
+    names_.clear();
+    at_ = 0;
+    more_ = false;
+    Result<> read = for_each_local_name(directory_, [&](std::string_view name) {
+      if (name <= after || (more_ && name > limit)) return;
+      names_.emplace_back(name);
+      if (names_.size() < 2 * kWindow) return;
+      std::ranges::nth_element(names_, names_.begin() + kWindow - 1);
+      names_.resize(kWindow);
+      limit = names_.back();
+      more_ = true;
+    });
+    std::ranges::sort(names_);
+    return read;
+  }
+
+  std::string directory_;
+  std::vector<std::string> names_;
+  std::size_t at_ = 0;
+  bool more_ = true;
+};
+
+class LocalCursor : public TreeCursor {
+ public:
+  LocalCursor(std::string top, std::optional<Node> node, std::function<void(const Error&)> unreadable)
+      : TreeCursor(std::move(top)), current_(std::move(node)), unreadable_(std::move(unreadable)) {}
+
+  const Node* current() const override { return current_ ? &*current_ : nullptr; }
+
+  Result<> next() override {
+    if (current_ && current_->is_directory())
+      open_.push_back({current_->name, SortedNames(join(top(), current_->name))});
+    return skip();
+  }
+
+  Result<> skip() override {
+    current_.reset();
+    while (!current_ && !open_.empty()) {
+      if (interrupted()) return fail(Code::cancelled, "interrupted");
+      Directory& directory = open_.back();
+      const Result<std::string> leaf = directory.names.next();
+      if (!leaf) unreadable_(leaf.error());
+      if (!leaf || leaf->empty()) {
+        open_.pop_back();
+      } else {
+        read(directory.name.empty() ? *leaf : join(directory.name, *leaf));
+      }
+    }
+    return {};
+  }
+
+ private:
+  struct Directory {
+    std::string name;
+    SortedNames names;
+  };
+
+  void read(std::string name) {
+    Result<Node> node = local_node(join(top(), name), false);
+    if (!node) {
+      unreadable_(node.error());
+      return;
+    }
+    node->name = std::move(name);
+    current_ = std::move(*node);
+  }
+
+  std::optional<Node> current_;
+  const std::function<void(const Error&)> unreadable_;
+  std::vector<Directory> open_;  // the directories above the current entry
+};
 
 }  // namespace
 
@@ -38,6 +134,11 @@ Error local_error(const std::string& path, int number) {
                     : number == ENOSPC || number == EDQUOT ? Code::no_space
                                                            : Code::io_error;
   return {code, fmt::format("{}: {}", path, std::strerror(number)), {{"this machine", std::strerror(number)}}};
+}
+
+Error on_this_machine(Error error) {
+  if (error.why.empty()) error.why.push_back({"this machine", name_of(error.code)});
+  return error;
 }
 
 Result<Node> local_node(const std::string& path, bool follow) {
@@ -55,7 +156,6 @@ Result<Node> local_node(const std::string& path, bool follow) {
     const ssize_t size = ::readlink(path.c_str(), target, sizeof target);
     if (size < 0) return fail(local_error(path, errno));
     node.target.assign(target, static_cast<std::size_t>(size));
-    node.leads_to_directory = ::stat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode);
   } else if (S_ISREG(found.st_mode)) {
     node.size = static_cast<std::uint64_t>(found.st_size);
   } else {
@@ -64,52 +164,38 @@ Result<Node> local_node(const std::string& path, bool follow) {
   return node;
 }
 
-Result<std::vector<std::string>> local_names(const std::string& path) {
-  std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(path.c_str()), ::closedir);
-  if (!directory) return fail(local_error(path, errno));
-  std::vector<std::string> names;
-  while (true) {
-    errno = 0;
-    dirent* entry = ::readdir(directory.get());
-    if (entry == nullptr && errno != 0) return fail(local_error(path, errno));
-    if (entry == nullptr) break;
-    std::string name = entry->d_name;
-    if (name != "." && name != "..") names.push_back(std::move(name));
-  }
-  std::ranges::sort(names);
-  return names;
+Result<Tree> local_tree(const std::string& top, std::function<void(const Error&)> unreadable) {
+  Result<Node> node = local_node(top, true);
+  if (!node) return fail(std::move(node));
+  if (node->is_directory() && ::faccessat(AT_FDCWD, top.c_str(), R_OK, AT_EACCESS) != 0)
+    return fail(local_error(top, errno));
+  return std::make_unique<LocalCursor>(top, std::move(*node), std::move(unreadable));
 }
 
-Result<Tree> local_tree(const std::string& top) {
-  Result<Node> root = local_node(top, true);
-  if (!root) return fail(std::move(root));
-  Tree tree{top, {}, {}};
-  tree.nodes.push_back(std::move(*root));
-  std::vector<std::string> directories{""};  // those of the deepest level are last
-  while (!directories.empty()) {
-    const std::string directory = std::move(directories.back());
-    directories.pop_back();
-    Result<std::vector<std::string>> names = local_names(join(top, directory));
-    if (!names && directory.empty()) return fail(std::move(names));
-    if (!names) {
-      tree.failed.push_back(std::move(names).error());
-      continue;
-    }
-    const std::size_t first = directories.size();
-    for (const std::string& name : *names) {
-      std::string path = directory.empty() ? name : join(directory, name);
-      Result<Node> node = local_node(join(top, path), false);
-      if (!node) {
-        tree.failed.push_back(std::move(node).error());
-        continue;
-      }
-      if (node->special.empty() && node->type == FileType::directory) directories.push_back(path);
-      node->name = std::move(path);
-      tree.nodes.push_back(std::move(*node));
-    }
-    std::reverse(directories.begin() + static_cast<std::ptrdiff_t>(first), directories.end());
+Result<Tree> local_target(const std::string& top, bool follow) {
+  Result<Node> node = local_node(top, follow);
+  if (!node && node.error().code != Code::not_found) return fail(std::move(node));
+  return std::make_unique<LocalCursor>(top, node ? std::optional(std::move(*node)) : std::nullopt, [](const Error&) {});
+}
+
+Result<> for_each_local_name(const std::string& directory, const std::function<void(std::string_view)>& visit) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(directory.c_str()), ::closedir);
+  if (!stream) return fail(local_error(directory, errno));
+  while (true) {
+    errno = 0;
+    const dirent* entry = ::readdir(stream.get());
+    if (entry == nullptr && errno != 0) return fail(local_error(directory, errno));
+    if (entry == nullptr) return {};
+    const std::string_view name = entry->d_name;
+    if (name != "." && name != "..") visit(name);
   }
-  return tree;
+}
+
+std::string absolute_path(const std::string& path) {
+  std::error_code ignored;
+  std::string absolute = std::filesystem::absolute(path, ignored).lexically_normal();
+  if (absolute.size() > 1 && absolute.ends_with('/')) absolute.pop_back();
+  return absolute;
 }
 
 std::string local_base_name(const std::string& path) {

@@ -1,24 +1,32 @@
-// Trees of this machine, as they are now, in the same order every time.
+// Reads trees on this machine.
 #pragma once
 
+#include <functional>
 #include <string>
 
-#include "client_cli/cli/transfer/tree_plan.h"
+#include "client_cli/cli/transfer/tree_cursor.h"
 
 namespace gfs::cli {
 
 // One path, without what is below it. `follow`: a link stands for what it leads to. Errors as for opening it.
 Result<Node> local_node(const std::string& path, bool follow);
-// A directory with everything below it, links as links. `Tree::failed` has what could not be read there.
-Result<Tree> local_tree(const std::string& top);
+// Opens the tree at `top`, which is followed if it is a link. Links below it are not followed. An entry below the top that
+// cannot be read is passed to `unreadable`; an unreadable directory then appears to be empty.
+Result<Tree> local_tree(const std::string& top, std::function<void(const Error&)> unreadable);
+// Opens the target of a copy. The tree is empty if `top` does not exist, and unreadable entries are left out.
+Result<Tree> local_target(const std::string& top, bool follow = true);
 
-// The names in a directory, in order.
-Result<std::vector<std::string>> local_names(const std::string& path);
+// Calls `visit` for each name in a directory, in no particular order.
+Result<> for_each_local_name(const std::string& directory, const std::function<void(std::string_view)>& visit);
 
+// Returns the path relative to the root, without following links and without a trailing slash.
+std::string absolute_path(const std::string& path);
 // The last name of a local path, also of "." and "..".
 std::string local_base_name(const std::string& path);
 
 // For a system call on `path` that failed with this errno.
 Error local_error(const std::string& path, int number);
+// Marks an error as being about this machine, unless it names a place already.
+Error on_this_machine(Error error);
 
 }  // namespace gfs::cli
