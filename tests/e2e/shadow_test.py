@@ -129,6 +129,28 @@ class Shadow(ClusterTest):
         self.wait_caught_up()
         self.assertEqual(self.gfs(self.shadow_address, "ls", "/", options=["--stale-ok"]).stdout, done.stdout)
 
+    def test_every_changing_command_exits_with_5(self):
+        self.cluster.cli("-c", "mkdir /d /empty /gone; touch /d/f; rm -r /gone")
+        self.cluster.cli("-c", "snapshot create /d old; cursor set c now")
+        self.cluster.cli("put", "-", "/d/data", stdin=b"data")
+        self.wait_caught_up()
+        server = self.cluster.chunkservers[0].address
+        handle = self.cluster.json("chunk", "ls", "/d/data")[0]["handle"]
+        for line in ("put - /new", f"put {__file__} /new", "append /d/f", "rappend /d/f", "truncate /d/f 1",
+                     "mkdir /new", "rmdir /empty", "rm /d/f", "mv /d/f /new", "cp /d/f /new", "ln -s f /new",
+                     "chmod 600 /d/f", "chown 1 /d/f", "touch /new", "setrep 2 /d/f", "setpolicy /d --replicas 2",
+                     "setpolicy /d --keep 1d", "trash restore /gone", "trash restore -r /", "trash purge --all",
+                     "snapshot create /d new", "snapshot restore old /new", "snapshot rm old", "cursor set d now",
+                     "cursor rm c", "group rm /d/f g", f"server drain {server}", f"server undrain {server}",
+                     f"server maint {server} --for 1min", f"server forget {server}", f"master add {server}",
+                     "upgrade finalize", "repair pause", "repair resume", "repair limit --server 1MiB",
+                     "rebalance start", "rebalance stop", f"lease revoke {handle}", "checkpoint now",
+                     "gc allow --up-to 1", "health mute GFS_SERVERS_LOST 1h", "health unmute GFS_SERVERS_LOST",
+                     "key invite --name new", "key revoke new"):
+            with self.subTest(line):
+                done = self.gfs(self.shadow_address, *line.split(), options=["--stale-ok"], stdin=b"x\n")
+                self.assertEqual(done.returncode, NOT_ALLOWED, done.stderr)
+
     def test_refuses_reads_until_it_has_caught_up(self):
         self.shadow.kill()
         self.cluster.master.kill()
