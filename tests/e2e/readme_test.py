@@ -14,8 +14,8 @@ class Readme(unittest.TestCase):
 
     def test_the_printed_commands_work(self):
         with open(os.path.join(SOURCE, "README.md")) as file:
-            blocks = re.findall(r"```sh\n(.*?)```", file.read(), re.S)
-        commands = [line for block in blocks for line in block.splitlines() if line.startswith("scripts/run ")]
+            session = re.search(r"```console\n(.*?)```", file.read(), re.S)[1]
+        commands = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session, re.M)
         self.assertGreaterEqual(len(commands), 2, "README.md shows how to put a file and read it back")
         data = os.path.join(SOURCE, "gfs-data")
         kept = None
@@ -23,11 +23,10 @@ class Readme(unittest.TestCase):
             kept = tempfile.mkdtemp(dir=SOURCE, prefix="build/kept-")
             shutil.move(data, kept)
         try:
-            for command in commands:
+            for command, output in commands:
                 done = subprocess.run(command.split("#")[0], shell=True, cwd=SOURCE, capture_output=True, timeout=1800)
                 self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr.decode()}")
-            with open(os.path.join(SOURCE, "README.md"), "rb") as file:
-                self.assertEqual(done.stdout, file.read())
+                self.assertEqual(done.stdout.decode(), output)
         finally:
             shutil.rmtree(data, ignore_errors=True)
             if kept:
