@@ -90,8 +90,8 @@ class Filesystem : public Admin {
   static constexpr std::size_t kStoredAtOnce = 512;
   static constexpr std::uint64_t kSmallFile = 256 << 10;
   Task<std::vector<Result<>>> store_small(std::vector<SmallFile> files);
-  // Creates a symbolic link. Links in the middle of a path are followed, except by snapshots and by tree_page(). A link at
-  // the end of a path is followed only by open(), open_appender() and list().
+  // Creates a symbolic link. Links in the middle of a path are followed, except by snapshots, restore_trash() and
+  // tree_page(). A link at the end of a path is followed only by open(), open_appender() and list().
   Task<FileInfo> make_link(std::string path, std::string target, Finish how);
   Task<FileInfo> set_attributes(std::string path, bus::Attributes attributes);
   Task<FileInfo> make_directory(std::string path, bool parents = false);
