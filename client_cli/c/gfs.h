@@ -115,7 +115,7 @@ GFS_API void gfs_disconnect(gfs_client* client);
 /* Writes the client's metrics in the Prometheus text format, without contacting a server. Like snprintf(), it writes at
  * most `size` bytes including the terminating NUL, and returns the length of the full text. */
 GFS_API int64_t gfs_metrics(gfs_client* client, char* into, size_t size);
-/* Returns the version of the library, such as "0.3.0". */
+/* Returns the version of the library, such as "0.4.0". */
 GFS_API const char* gfs_version(void);
 
 /* Flags. Each function lists the flags that it accepts, and fails with GFS_INVALID_ARGUMENT for any other. */
