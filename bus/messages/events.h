@@ -179,27 +179,41 @@ struct ReadEvents {
 
 // Stores a position under a name at the master, durably, for a consumer that returns later. The master keeps the events
 // after the slowest cursor, up to a limit.
+//
+// A key that is limited to a directory can see and change only the cursors that were created by keys for that directory
+// or for directories in it.
 //   not_found: `advance` of a cursor that does not exist
+//   already_exists: the cursor is outside the scope of the caller's key
 //   events_lapsed
-//   too_large: there are already 1000 cursors
+//   too_large: there are already 1000 cursors, or 100 for the caller's directory
 struct SetCursor {
   static constexpr std::string_view kind = "cursor.set";
   static constexpr Roles senders = kWriters;
+  static constexpr std::int64_t kKeep = -1;
+  Places places() const { return Places::none(); }
   struct Reply {
-    EventPosition at;  // the position of the cursor now
-    GFS_FIELDS(at);
+    EventPosition at;             // the position of the cursor now
+    std::int64_t allowed_ms = 0;  // as in ListCursors
+    GFS_FIELDS(at, allowed_ms);
   };
   std::string name;                    // 1 to 255 bytes, without control characters
-  ReadFrom from = ReadFrom::position;  // not cursor
+  ReadFrom from = ReadFrom::position;  // cursor: the position does not change, even if it has lapsed
   EventPosition at;                    // the last event that was processed
   bool advance = false;  // to acknowledge: moves an existing cursor, only forwards, so a late copy does no harm
-  GFS_FIELDS(name, from, at, advance);
+  // The cluster reports GFS_MIRROR_BEHIND if the consumer has not sent `caught_up` for this long. 0: never.
+  std::int64_t due_ms = kKeep;
+  bool caught_up = false;  // the consumer has no work left
+  bool has_note = false;   // `note` replaces the stored note
+  std::string note = {};   // the consumer's status, at most 1024 bytes; the master does not interpret it
+  bool allow = false;      // an operator confirms the work that the consumer is holding back
+  GFS_FIELDS(name, from, at, advance, due_ms, caught_up, has_note, note, allow);
 };
 
 // Deletes a cursor. not_found.
 struct RemoveCursor {
   static constexpr std::string_view kind = "cursor.remove";
   static constexpr Roles senders = kWriters;
+  Places places() const { return Places::none(); }
   using Reply = Done;
   std::string name;
   GFS_FIELDS(name);
@@ -209,12 +223,18 @@ struct RemoveCursor {
 struct ListCursors {
   static constexpr std::string_view kind = "cursor.list";
   static constexpr Roles senders = kAnyClient;
+  Places places() const { return Places::none(); }
   struct Cursor {
     std::string name;
     EventPosition at;
-    std::int64_t moved_ms = 0;  // when it was last set (the master's time)
-    bool lapsed = false;        // the events after it are not kept any more
-    GFS_FIELDS(name, at, moved_ms, lapsed);
+    std::int64_t moved_ms = 0;    // when it was last set (the master's time)
+    bool lapsed = false;          // the events after it are not kept any more
+    std::string scope = {};       // the directory of the limited key that created it; empty: the key had no limit
+    std::int64_t due_ms = 0;      // as in SetCursor
+    std::int64_t behind_ms = 0;   // with `due_ms`: the time since the last `caught_up`, or since `due_ms` was first set
+    std::string note = {};        // as in SetCursor
+    std::int64_t allowed_ms = 0;  // when `allow` was last sent; it increases each time. 0: never
+    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms);
   };
   struct Reply {
     std::vector<Cursor> cursors;  // by name

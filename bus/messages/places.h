@@ -23,6 +23,7 @@ struct Places {
     bool changes = false;  // the bytes there
   };
   std::optional<Part> part = {};
+  std::optional<std::string_view> snapshot = {};  // the name of a snapshot that is created or removed
 
   static Places none() { return {}; }
   static Places of_chunk(ChunkHandle handle) { return {.part = Part{.handle = handle}}; }

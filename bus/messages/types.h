@@ -103,7 +103,9 @@ struct FileInfo {
   std::string target;               // of a link, as it was given
   bool packed = false;              // `size` is exact: the bytes are in a pack, which nobody writes to
   std::uint64_t begin = 0;          // the first byte that is kept (SetRetention)
-  GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin);
+  bool appends = false;             // records have been appended to the file, so its chunks may end in gaps
+  GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin,
+             appends);
 };
 
 // A chunkserver as others reach it.

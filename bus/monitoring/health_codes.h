@@ -85,6 +85,9 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_REPAIR_HELD_BACK",
                "many servers were lost at the same time, so re-replication waits 5 minutes, except for chunks with "
                "only one replica left"},
+    HealthCode{"GFS_MIRROR_BEHIND",
+               "a mirror has not caught up within its due time; `mirror ls` shows the reason, and `cursor rm` removes "
+               "the cursor of a mirror that you no longer run"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
     HealthCode{"GFS_COLLECTION_REFUSED",

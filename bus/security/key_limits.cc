@@ -21,7 +21,7 @@ struct KeyLimits::Share {
 Result<> KeyLimits::check_scope(std::string_view kind, const std::optional<Places>& places,
                                 const Caller& caller) const {
   const bool anywhere = places && places->along.empty() && places->at.empty() && places->below.empty() &&
-                        places->inodes.empty() && places->pack.value == 0 && !places->part;
+                        places->inodes.empty() && places->pack.value == 0 && !places->part && !places->snapshot;
   if (anywhere) return {};
   if (!places || !scope_check_) {
     return fail(Code::not_allowed, "the key of {} is only for {}, and {} is not limited to that directory",

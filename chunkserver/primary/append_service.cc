@@ -18,6 +18,13 @@ constexpr Duration kAskTime = 2s;
 constexpr Duration kSyncTime = 10s;
 constexpr std::int64_t kSkewMaxMs = 60 * 1000;  // a client may know a later time of the master than this server
 
+// The condition of a conditional append. The end includes the mutations that are ordered but not committed yet.
+Result<> check_end(const PrimaryChunk& chunk, std::uint64_t chunk_size, std::uint64_t expected) {
+  const std::uint64_t end = chunk.configuration.index * chunk_size + chunk.end;
+  if (end == expected || MUTANT("append_without_offset")) return {};
+  return fail(Code::conflict, "chunk {}: the file ends at byte {}, not at {}", chunk.handle, end, expected);
+}
+
 }  // namespace
 
 Result<std::uint64_t> AppendService::size_of(const bus::AppendChunk& ask) {
@@ -63,6 +70,7 @@ Task<AppendService::Batch> AppendService::gather(bus::AppendChunk ask, RequestId
 }
 
 Task<bus::AppendChunk::Reply> AppendService::append(bus::AppendChunk ask, bus::Caller caller) {
+  if (ask.size > 0) ask.sizes = {ask.size};
   const std::size_t records = ask.sizes.size();
   Result<bus::AppendChunk::Reply> reply = co_await append_once(std::move(ask), std::move(caller)).outcome();
   if (reply) {
@@ -122,6 +130,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
       std::uint64_t length = chunk->end;
       co_return bus::AppendChunk::Reply{record.index, record.offset, length, true};
     }
+    if (ask.size > 0) co_await check_end(*chunk, order_.settings().chunk_size, ask.at);
     const Result<> readable = co_await order_.readable_around(chunk, chunk->end, question.size).outcome();
     if (chunk->ended || chunk->changes != changes) continue;
     // Bytes after a lost block could not be read, either.

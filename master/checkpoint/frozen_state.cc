@@ -63,6 +63,7 @@ FrozenState::FrozenState(const MasterState& state)
     put(masters_, static_cast<std::uint8_t>(one.learner));
     put_text(masters_, one.address);
   }
+  cursor_statuses_ = state.tables_.cursors.freeze_statuses();
   if (state.tables_.level < 3) return;  // the program before is to read it
   put(names_, state.tables_.level);
   for (const auto& [id, server] : state.tables_.servers) {
@@ -137,6 +138,9 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
       return !piece.empty();
     case PieceKind::pack_holds:
       piece = std::exchange(pack_holds_, {});
+      return !piece.empty();
+    case PieceKind::cursor_statuses:
+      piece = std::exchange(cursor_statuses_, {});
       return !piece.empty();
   }
   return false;
@@ -214,6 +218,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.alerts.load(piece);
     case PieceKind::pack_holds:
       return state_.tables_.pack_holds.load(piece);
+    case PieceKind::cursor_statuses:
+      return state_.tables_.cursors.load_statuses(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }

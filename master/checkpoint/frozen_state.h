@@ -41,9 +41,10 @@ enum class PieceKind : std::uint8_t {
   keys = 21,
   names = 22,
   alerts = 23,
-  pack_holds = 24
+  pack_holds = 24,
+  cursor_statuses = 25
 };
-inline constexpr PieceKind kLastPiece = PieceKind::pack_holds;
+inline constexpr PieceKind kLastPiece = PieceKind::cursor_statuses;
 
 class FrozenState {
  public:
@@ -58,6 +59,7 @@ class FrozenState {
 
   std::uint64_t index_;
   PieceKind at_ = PieceKind::head;
+  std::string cursor_statuses_;
   std::string head_, servers_;
   InodeTable::Frozen inodes_;
   EntryMap::Frozen entries_;

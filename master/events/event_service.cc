@@ -16,12 +16,13 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kHeadEvery = 1s, kWaitMax = 30s;
-constexpr Duration kOnTheWay = 200ms;          // an answer leaves this long before the caller's deadline
-constexpr std::size_t kBytesMax = 1 << 20;     // of events in one answer
-constexpr std::uint32_t kEventsMax = 16384;    // in one answer
-constexpr std::size_t kPackedMin = 2048;       // bytes: smaller answers are not compressed
-constexpr std::size_t kBlocksAtOnce = 16;      // that one call searches; then it answers with the position it reached
-constexpr std::int64_t kDeliveriesPerMs = 40;  // up to this rate the shortest pause is kept
+constexpr Duration kOnTheWay = 200ms;        // an answer leaves this long before the caller's deadline
+constexpr std::size_t kBytesMax = 1 << 20;   // of events in one answer
+constexpr std::uint32_t kEventsMax = 16384;  // in one answer
+constexpr std::size_t kPackedMin = 2048;     // bytes: smaller answers are not compressed
+constexpr std::size_t kBlocksAtOnce = 16;    // that one call searches; then it answers with the position it reached
+constexpr std::size_t kCursorTextsMax = 512 << 10;  // bytes of scopes and notes in a list, so that it fits in a message
+constexpr std::int64_t kDeliveriesPerMs = 40;       // up to this rate the shortest pause is kept
 
 // The first bytes of a bus::EventList with `count` events.
 std::string list_header(std::uint32_t count) {
@@ -31,6 +32,15 @@ std::string list_header(std::uint32_t count) {
       "\xdd");
   for (int shift = 24; shift >= 0; shift -= 8) header += static_cast<char>(count >> shift & 255);
   return header;
+}
+
+// The directory to which the caller's key is limited; empty: it has no limit.
+std::string directory_of(const bus::Caller& caller) { return caller.sender ? caller.sender->path : std::string(); }
+
+Result<> check_visible(const Cursors& cursors, std::string_view name, const bus::Caller& caller) {
+  const Cursor* cursor = cursors.find(name);
+  if (cursor == nullptr || in_scope(*cursor, directory_of(caller))) return {};
+  return fail(Code::not_allowed, "cursor {} belongs to another key", name);
 }
 
 bool takes_all(const bus::EventFilter& filter) { return filter == bus::EventFilter(); }
@@ -268,6 +278,7 @@ Task<bus::ReadEvents::Reply> EventService::read(bus::ReadEvents ask, bus::Caller
   const std::shared_ptr<const bus::Identity> sender = caller.sender;
   const bool limited = sender && !sender->path.empty();
   if (limited) ask.lz4 = false;
+  if (ask.from == bus::ReadFrom::cursor) co_await check_visible(state_.cursors(), ask.name, caller);
   bus::ReadEvents::Reply reply = co_await read_all(std::move(ask), std::move(caller));
   if (!limited || reply.count == 0) co_return reply;
   bus::EventList list = co_await bus::decode<bus::EventList>(reply.payload);
@@ -315,26 +326,45 @@ Task<bus::ReadEvents::Reply> EventService::read_all(bus::ReadEvents ask, bus::Ca
 }
 
 Task<bus::SetCursor::Reply> EventService::set_cursor(bus::SetCursor ask, bus::Caller caller) {
-  if (ask.from == bus::ReadFrom::cursor) co_await fail(Code::invalid_argument, "a cursor cannot be set to a cursor");
-  const std::uint32_t digest =
-      digest_of(SetCursorOp{ask.name, ask.at, ask.advance});  // of the request, not of the position that `now` means
-  const bus::EventPosition at = co_await begin_of(ask.from, ask.at, {});
-  SetCursorOp op{ask.name, at, ask.advance};
+  if (ask.due_ms < bus::SetCursor::kKeep)
+    co_await fail(Code::invalid_argument, "a cursor's due time cannot be negative");
+  if (!ask.has_note) ask.note.clear();
+  if (ask.note.size() > Cursors::kNoteMax)
+    co_await fail(Code::too_large, "a cursor's note has at most {} bytes, not {}", Cursors::kNoteMax, ask.note.size());
+  SetCursorOp op{ask.name, ask.at, ask.advance};
+  op.report = {directory_of(caller), ask.due_ms, ask.caught_up, ask.allow, ask.has_note, std::move(ask.note)};
+  const std::uint32_t digest = digest_of(op);  // of the request, not of the position that `now` means
+  if (ask.from == bus::ReadFrom::cursor) {
+    op.at = {};  // advancing to the lowest position leaves the cursor where it is
+    op.advance = true;
+  } else {
+    op.at = co_await begin_of(ask.from, ask.at, {});
+  }
+  bus::SetCursor::Reply reply{op.at};
   (void)co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
-  const Cursor* cursor = state_.cursors().find(ask.name);
-  co_return bus::SetCursor::Reply{cursor != nullptr ? cursor->at : at};
+  if (const Cursor* cursor = state_.cursors().find(ask.name)) reply = {cursor->at, cursor->status.allowed};
+  co_return reply;
 }
 
 Task<bus::Done> EventService::remove_cursor(bus::RemoveCursor ask, bus::Caller caller) {
+  co_await check_visible(state_.cursors(), ask.name, caller);
   RemoveCursorOp op{std::move(ask.name)};
   (void)co_await journal_.commit(std::move(op), caller.request, 0, caller.index);
   co_return bus::Done{};
 }
 
-Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::Caller) {
+Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::Caller caller) {
   bus::ListCursors::Reply reply;
-  for (const auto& [name, cursor] : state_.cursors().all())
-    reply.cursors.push_back({name, cursor.at, cursor.moved, cursor.at < events_.oldest()});
+  const std::string directory = directory_of(caller);
+  std::size_t text_bytes = 0;
+  for (const auto& [name, cursor] : state_.cursors().all()) {
+    if (!in_scope(cursor, directory)) continue;
+    const CursorStatus& status = cursor.status;
+    text_bytes += status.scope.size() + status.note.size();
+    const bool fits = text_bytes <= kCursorTextsMax;
+    reply.cursors.push_back({name, cursor.at, cursor.moved, cursor.at < events_.oldest(), fits ? status.scope : "",
+                             status.due, status.behind(journal_.now()), fits ? status.note : "", status.allowed});
+  }
   reply.oldest = events_.oldest();
   reply.last = events_.last();
   reply.bytes = events_.bytes();

@@ -49,6 +49,7 @@ class HealthFindings {
   explicit HealthFindings(const HealthFacts& facts) : facts_(facts) {
     for (const HealthFacts::Master& one : facts.masters) look_at(one);
     for (const HealthFacts::Chunkserver& one : facts.servers) look_at(one);
+    look_at(facts.overdue);
   }
 
   const std::vector<Diagnosis::Finding>& all() const { return all_; }
@@ -119,6 +120,18 @@ class HealthFindings {
       if (one.state == "up" && disk.state == bus::DiskState::slow)
         add(one, "GFS_DISKS_SLOW", "has a slow disk, " + disk.name, info);
     }
+  }
+
+  // Cursors belong to no machine, so they share one finding, and one alert.
+  void look_at(const std::vector<HealthFacts::OverdueCursor>& cursors) {
+    const std::string code = "GFS_MIRROR_BEHIND";
+    if (cursors.empty() || !has_code(facts_, code)) return;
+    std::vector<std::string> clauses;
+    for (const HealthFacts::OverdueCursor& one : cursors)
+      clauses.push_back(fmt::format("{} has not caught up for {}", one.name, spoken_time(one.behind)));
+    const std::string text = "the cursor " + list_of_names(clauses);
+    all_.push_back({code, {}, text});
+    first_.try_emplace(code, HealthCause{text, "`gfs-cli mirror ls` shows the reason."});
   }
 
   const HealthFacts& facts_;

@@ -39,6 +39,10 @@ struct HealthFacts {
     Silence silence = {};
     std::optional<std::int64_t> clock_ahead_ms = {};
   };
+  struct OverdueCursor {
+    std::string name;
+    Duration behind{};
+  };
 
   bus::ClusterStatus::Reply status;
   std::vector<Chunkserver> servers;
@@ -46,6 +50,7 @@ struct HealthFacts {
   std::size_t needed_for_writing = 1;  // chunkservers
   std::int64_t fewest_replicas = 0;    // of any chunk; replicas on suspect servers are included
   std::uint64_t last_replicas = 0;     // chunks that have one replica and should have more
+  std::vector<OverdueCursor> overdue = {};
 };
 
 struct Diagnosis {

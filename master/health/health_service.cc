@@ -25,6 +25,11 @@ Task<HealthService::Report> HealthService::report() {
   facts.needed_for_writing = from_.admin.needed_for_writing();
   facts.fewest_replicas = chunks.fewest_servers;
   facts.last_replicas = chunks.lacking_by_sound[1];
+  const WallMs now = from_.state.time_at(executor_.now());
+  for (const auto& [name, cursor] : from_.state.cursors().all()) {
+    if (cursor.status.overdue(now))
+      facts.overdue.push_back({name, std::chrono::milliseconds(cursor.status.behind(now))});
+  }
   report.diagnosis = diagnose(facts);
   co_return report;
 }

@@ -13,6 +13,10 @@ Result<> check_limit_path(const Namespace& names, std::string_view path);
 // not_allowed; not_found: the file is gone.
 Result<> check_inside(const Namespace& names, const bus::Caller& caller, const bus::Places& places);
 
+// A limited key can create, read, list and remove the snapshots of its directory whose names begin with "mirror:". Other
+// snapshots are out of its reach, so a stolen key cannot delete the directory's history.
+bool may_list_snapshot(const bus::Caller& caller, std::string_view name, std::string_view source);
+
 // Holds keys to their limits there. Everything outlives the endpoint.
 void limit_keys(bus::Endpoint& endpoint, std::function<Result<const Namespace*>()> names);
 

@@ -100,13 +100,16 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
     MarkAppendOp op{ask.inode};
     (void)co_await journal_.commit(std::move(op));
   }
+  if (ask.first > 0) co_await advance_towards(ask.inode, ask.first);
   for (int round = 0; round < kEndRoundsMax; ++round) {
     (void)co_await state_.names().file(ask.inode);
     co_await layout_.freezer.wait_until_writable(ask.inode);
     const std::uint32_t end = state_.chunks().end(ask.inode);
     ChunkHandle last = end > 0 ? state_.chunks().at(ask.inode, end - 1) : ChunkHandle{};
     if (last.value == 0 || state_.chunks().find(last)->sealed) {
-      (void)co_await allocate(ask.inode, end);
+      // A file without chunks begins after those that have expired.
+      const auto begin = static_cast<std::uint32_t>(state_.names().retention().begin(ask.inode) / state_.chunk_size());
+      (void)co_await allocate(ask.inode, std::max(end, begin));
       continue;
     }
     const ChunkHandle before = last;
@@ -126,6 +129,20 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   }
   co_await fail(Code::unavailable, "file {}: its end moves too fast", ask.inode);
   co_return bus::LocateForAppend::Reply{};
+}
+
+// Skipped chunks are created and sealed while empty. Readers skip such a gap, whereas a hole would read as zeros.
+Task<> LayoutService::advance_towards(InodeId file, std::uint32_t first) {
+  if (first >= kChunksMax)
+    co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", first, kChunksMax);
+  co_await layout_.freezer.wait_until_writable(file);
+  const std::uint32_t end = state_.chunks().end(file);
+  if (end == 0) {
+    MarkAppendOp op{file, first};
+    (void)co_await journal_.commit(std::move(op));
+  } else if (end <= first) {
+    (void)co_await allocate(file, end);
+  }
 }
 
 Task<bus::Done> LayoutService::chunk_sealed(bus::ChunkSealed ask, bus::Caller caller) {

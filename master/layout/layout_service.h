@@ -51,6 +51,8 @@ class LayoutService {
   // A truncation that extends a file changes only its size, but an append goes to the end of the last chunk. This pads that
   // chunk to the size of the file.
   Task<> pad_to_size(InodeId file);
+  // One step of bus::LocateForAppend::first.
+  Task<> advance_towards(InodeId file, std::uint32_t first);
   // Lets appends continue at the new end of a file that was truncated.
   Task<bus::FileInfo> after_truncation(bus::FileInfo info);
   // Returns false if another chunk must be padded next. `failed`: the version whose primary failed in an earlier round.

@@ -147,6 +147,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
     if (group_->followers().any_lagging()) reply.codes.emplace_back("GFS_MASTERS_LAGGING");
     if (voters > 1 && reply.masters_spare == 0) reply.codes.emplace_back("GFS_MASTERS_NO_SPARE");
   }
+  const auto overdue = [time = state_.time_at(now())](const auto& one) { return one.second.status.overdue(time); };
+  if (std::ranges::any_of(state_.cursors().all(), overdue)) reply.codes.emplace_back("GFS_MIRROR_BEHIND");
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
   if (reserve_.spent()) reply.codes.emplace_back("GFS_MASTER_DISK_FULL");
   const bool second = !servers_.other_master().empty();

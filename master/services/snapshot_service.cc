@@ -122,8 +122,8 @@ Task<Decision> SnapshotService::try_to_create(SnapshotOp op, std::uint32_t diges
   co_return co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
 }
 
-Task<bus::ListSnapshots::Reply> SnapshotService::list(bus::ListSnapshots ask, bus::Caller) {
-  co_return answer(state_, ask);
+Task<bus::ListSnapshots::Reply> SnapshotService::list(bus::ListSnapshots ask, bus::Caller caller) {
+  co_return answer(state_, ask, caller);
 }
 
 Task<bus::RemoveSnapshot::Reply> SnapshotService::remove(bus::RemoveSnapshot ask, bus::Caller caller) {

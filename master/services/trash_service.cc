@@ -66,8 +66,10 @@ Task<> TrashService::run() {
 // quiet master that restarts each day would keep its trash, old records and mutes for ever.
 Task<> TrashService::note_time() {
   const Namespace& names = state_.names();
-  const bool ages = names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty() ||
-                    !state_.alerts().all().empty();
+  const bool ages =
+      names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty() ||
+      !state_.alerts().all().empty() ||
+      std::ranges::any_of(state_.cursors().all(), [](const auto& one) { return one.second.status.due > 0; });
   if (!ages || journal_.now() - state_.last_time() < kNoteAfter) co_return;
   ExpireOp nothing;
   (void)co_await journal_.commit(std::move(nothing));

@@ -100,9 +100,9 @@ Task<bus::ListTrash::Reply> ShadowService::list_trash(bus::ListTrash ask, bus::C
   co_return reply;
 }
 
-Task<bus::ListSnapshots::Reply> ShadowService::list_snapshots(bus::ListSnapshots ask, bus::Caller) {
+Task<bus::ListSnapshots::Reply> ShadowService::list_snapshots(bus::ListSnapshots ask, bus::Caller caller) {
   const MasterState* there = co_await state();
-  co_return answer(*there, ask);
+  co_return answer(*there, ask, caller);
 }
 
 Task<bus::CompareTrees::Reply> ShadowService::compare_trees(bus::CompareTrees ask, bus::Caller) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/encoding/little_endian.h"
+#include "master/namespace/path.h"
 
 namespace gfs::master {
 
@@ -14,6 +15,10 @@ bool is_name(std::string_view name) {
 }
 
 }  // namespace
+
+bool in_scope(const Cursor& cursor, std::string_view directory) {
+  return directory.empty() || is_in(directory, cursor.status.scope);
+}
 
 const Cursor* Cursors::find(std::string_view name) const {
   auto found = cursors_.find(name);
@@ -29,13 +34,25 @@ Result<> Cursors::check(std::string_view name, bool advance) const {
   return {};
 }
 
+Result<> Cursors::check_scope(std::string_view name, std::string_view directory) const {
+  if (directory.empty()) return {};
+  if (const Cursor* cursor = find(name)) {
+    if (in_scope(*cursor, directory)) return {};
+    return fail(Code::already_exists, "cursor {} belongs to another key; choose a different name", name);
+  }
+  const auto own =
+      std::ranges::count_if(cursors_, [&](const auto& one) { return one.second.status.scope == directory; });
+  if (static_cast<std::size_t>(own) < kMostInScope) return {};
+  return fail(Code::too_large, "the keys for {} already have {} cursors, which is the limit", directory, own);
+}
+
 Result<> Cursors::set(std::string_view name, Cursor cursor, bool advance) {
   Result<> possible = check(name, advance);
   if (!possible) return possible;
   auto found = cursors_.find(name);
   if (found == cursors_.end()) found = cursors_.emplace(std::string(name), cursor).first;
   if (advance) cursor.at = std::max(cursor.at, found->second.at);
-  found->second = cursor;
+  found->second = std::move(cursor);
   return {};
 }
 
@@ -73,10 +90,45 @@ Result<> Cursors::load(std::string_view piece) {
   return {};
 }
 
+std::string Cursors::freeze_statuses() const {
+  std::string text;
+  for (const auto& [name, cursor] : cursors_) {
+    const CursorStatus& status = cursor.status;
+    if (status == CursorStatus()) continue;
+    put_text(text, name);
+    put_text(text, status.scope);
+    for (const WallMs time : {status.due, status.caught_up, status.allowed})
+      put(text, static_cast<std::uint64_t>(time));
+    put_text(text, status.note);
+  }
+  return text;
+}
+
+Result<> Cursors::load_statuses(std::string_view piece) {
+  ByteReader taker(piece);
+  while (!taker.done()) {
+    const auto cursor = cursors_.find(taker.text());
+    CursorStatus status;
+    status.scope = taker.text();
+    for (WallMs* time : {&status.due, &status.caught_up, &status.allowed})
+      *time = static_cast<WallMs>(taker.number<std::uint64_t>());
+    status.note = taker.text();
+    if (taker.failed() || cursor == cursors_.end() || status.due < 0 || status.caught_up < 0)
+      return fail(Code::malformed, "the status of a cursor is damaged, or its cursor does not exist");
+    cursor->second.status = std::move(status);
+  }
+  return {};
+}
+
 std::string Cursors::dump() const {
   std::string text;
-  for (const auto& [name, cursor] : cursors_)
+  for (const auto& [name, cursor] : cursors_) {
     text += fmt::format("cursor {} {} {}\n", name, cursor.at.text(), cursor.moved);
+    const CursorStatus& status = cursor.status;
+    if (status == CursorStatus()) continue;
+    text += fmt::format("  scope {} due {} caught up {} allowed {} note {}\n", status.scope, status.due,
+                        status.caught_up, status.allowed, status.note);
+  }
   return text;
 }
 

@@ -13,16 +13,36 @@
 
 namespace gfs::master {
 
+// The state of a cursor besides its position. bus::SetCursor explains the fields.
+struct CursorStatus {
+  std::string scope;
+  WallMs due = 0;
+  WallMs caught_up = 0;  // in the master's time, which is not affected by jumps of the wall clock
+  WallMs allowed = 0;
+  std::string note;
+  bool operator==(const CursorStatus&) const = default;
+
+  // 0 without a due time.
+  WallMs behind(WallMs now) const { return due > 0 && now > caught_up ? now - caught_up : 0; }
+  bool overdue(WallMs now) const { return behind(now) > due; }
+};
+
 struct Cursor {
   bus::EventPosition at;  // the last event that was processed
   WallMs moved = 0;       // the last time it was set
+  CursorStatus status = {};
   bool operator==(const Cursor&) const = default;
 };
+
+// Whether a key that is limited to `directory` may use the cursor. An empty directory stands for a key without a limit.
+bool in_scope(const Cursor& cursor, std::string_view directory);
 
 class Cursors {
  public:
   static constexpr std::size_t kMost = 1000;
   static constexpr std::size_t kNameMax = 255;
+  static constexpr std::size_t kNoteMax = 1024;
+  static constexpr std::size_t kMostInScope = 100;  // so that one limited key cannot use up all cursors
 
   // nullptr: it does not exist.
   const Cursor* find(std::string_view name) const;
@@ -30,6 +50,8 @@ class Cursors {
 
   // The error that set() would return: invalid_argument (a bad name), not_found (`advance`), too_large.
   Result<> check(std::string_view name, bool advance) const;
+  // Whether a key that is limited to `directory` may set the cursor: already_exists, too_large.
+  Result<> check_scope(std::string_view name, std::string_view directory) const;
   // `advance`: moves an existing cursor, and only forwards.
   Result<> set(std::string_view name, Cursor cursor, bool advance);
   // False: it did not exist.
@@ -38,6 +60,9 @@ class Cursors {
   std::string freeze() const;
   // Adds what freeze() returned; malformed.
   Result<> load(std::string_view piece);
+  // The statuses have their own piece, which is empty if no cursor has one. It is loaded after the cursors.
+  std::string freeze_statuses() const;
+  Result<> load_statuses(std::string_view piece);
   std::string dump() const;
 
  private:

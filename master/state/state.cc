@@ -146,6 +146,7 @@ bus::FileInfo MasterState::info(InodeId id, std::string path) const {
     info.packed = inode->chunks == 1 && tables_.chunks.part(id).has_value();
     info.begin = tables_.names.retention().begin(id);
     info.ack = inode->ack;
+    info.appends = inode->appends;
   }
   return info;
 }

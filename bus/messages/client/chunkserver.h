@@ -64,6 +64,10 @@ struct WriteChunk {
 //   record_expired: the batch is older than the records that are kept; it is never executed (again)
 //   invalid_argument: this id had other content before
 //   not_primary, stale_version, lease_lost, replica_failed: as for WriteChunk
+//
+// A conditional append gives `size` and `at` instead of `sizes`, so that an older server rejects it rather than ignores
+// the condition.
+//   conflict: the file does not end at `at`; the message has the real end
 struct AppendChunk {
   static constexpr std::string_view kind = "chunk.append";
   static constexpr Roles senders = kWriters;
@@ -83,13 +87,17 @@ struct AppendChunk {
   std::int64_t asked_ms = 0;         // the master's time when this batch was first tried (the same on every try)
   std::vector<std::uint32_t> crcs;   // only with payload: of its 64 KiB pieces
   Bytes payload;
-  GFS_FIELDS(handle, version, sizes, digest, previous, asked_ms, crcs);
+  std::uint32_t size = 0;  // of the one record of a conditional append; 0: the append is unconditional
+  std::uint64_t at = 0;    // with `size`: the offset in the file that the record must get
+  GFS_FIELDS(handle, version, sizes, digest, previous, asked_ms, crcs, size, at);
 };
 
 // Asks what a replica holds: version, serial and the checksums of its blocks. For `chunk info|verify` and for resyncs.
 struct InspectChunk {
   static constexpr std::string_view kind = "chunk.inspect";
   static constexpr Roles senders = kAnyClient | kChunkserver;
+  // The reply describes the whole chunk, so a ticket for a part of a pack is not enough.
+  Places places() const { return {.part = Places::Part{handle, 0, UINT64_MAX, records}}; }
   struct Reply {
     Version version;  // the last version in which it was equal to all members
     Version fence;    // it refuses mutations of any older version

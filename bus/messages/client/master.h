@@ -56,6 +56,9 @@ struct MakeDirectory {
 
 // Begins a file that has no name yet: nobody finds it before FinishFile. The errors are those of CreateFile, except
 // already_exists. Without FinishFile it goes by itself, an hour after its last new chunk or SetSize.
+//
+// With `resume` the reply is that unfinished file, if it still exists and was begun for the same path. Its size is the
+// last one that SetSize reported. Otherwise the master begins a new file.
 struct BeginFile {
   static constexpr std::string_view kind = "master.begin_file";
   static constexpr Roles senders = kWriters;
@@ -63,7 +66,9 @@ struct BeginFile {
   using Reply = FileInfo;
   std::string path;            // where it will be: the rules of that directory apply
   std::uint32_t replicas = 0;  // as in CreateFile
-  GFS_FIELDS(path, replicas);
+  std::int64_t keep_ms = 0;    // as in SetSize
+  InodeId resume = {};
+  GFS_FIELDS(path, replicas, keep_ms, resume);
 };
 
 // Gives a begun file its name, size and attributes in one step. With `replace` it takes the place of a file or link,
@@ -226,6 +231,10 @@ struct LocateForWrite {
 
 // Asks for the chunk to append to, with an active version: the file's last one, or a new one if that is sealed. All
 // chunks before it are sealed, and their append records are imported before it takes any append.
+//
+// A client that copies a log with its offsets uses `first` to reach a later chunk. A file without chunks then begins at
+// that chunk, as if the earlier ones had expired. Any other file advances by one chunk per request, until its last
+// chunk is `first`: the master seals the last chunk, even if it is empty.
 struct LocateForAppend {
   static constexpr std::string_view kind = "master.locate_for_append";
   static constexpr Roles senders = kWriters;
@@ -238,7 +247,8 @@ struct LocateForAppend {
   InodeId inode;
   Version failed;  // as in LocateForWrite, for the chunk that was the last one
   ServerId unreachable;
-  GFS_FIELDS(inode, failed, unreachable);
+  std::uint32_t first = 0;  // the lowest chunk index that the client wants
+  GFS_FIELDS(inode, failed, unreachable, first);
 };
 
 // Sets the size of a file. A file that grows reads as zeros there, and gets no chunk. Ordered with the writes.
@@ -313,7 +323,9 @@ struct SetSize {
   bool has_from = false;   // `from` is given: older clients leave it out
   std::uint64_t from = 0;  // the first byte written at a position since the last report; kNowhere: only appends
   bool complete = false;   // the writer has closed the file
-  GFS_FIELDS(inode, size, has_from, from, complete);
+  // Keeps an unfinished file this long from now on, at most 7 days. Ignored below log level 6.
+  std::int64_t keep_ms = 0;
+  GFS_FIELDS(inode, size, has_from, from, complete, keep_ms);
 };
 
 // Writes a checkpoint of the master's state now, so that a restart needs no older log.

@@ -18,6 +18,10 @@ namespace gfs::bus {
 struct CreateSnapshot {
   static constexpr std::string_view kind = "master.create_snapshot";
   static constexpr Roles senders = kWriters;
+  Places places() const {
+    return target.starts_with('/') ? Places{.at = {source}, .below = {target}}
+                                   : Places{.at = {source}, .snapshot = target};
+  }
   struct Reply {
     FileInfo info;  // of the copy
     std::uint64_t files = 0, directories = 0, chunks = 0;
@@ -32,6 +36,7 @@ struct CreateSnapshot {
 struct ListSnapshots {
   static constexpr std::string_view kind = "master.list_snapshots";
   static constexpr Roles senders = kAnyClient;
+  Places places() const { return Places::none(); }
   struct Snapshot {
     std::string name;
     std::string source;
@@ -54,6 +59,7 @@ struct ListSnapshots {
 struct RemoveSnapshot {
   static constexpr std::string_view kind = "master.remove_snapshot";
   static constexpr Roles senders = kWriters;
+  Places places() const { return {.snapshot = name}; }
   struct Reply {
     std::uint64_t files = 0, directories = 0;
     GFS_FIELDS(files, directories);

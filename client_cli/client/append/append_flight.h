@@ -30,6 +30,7 @@ struct FileAppender::Flight {
   bool along = false;                       // the request carries the bytes, because pushing them failed
   std::optional<bus::Departure> departure;  // of the pushed bytes
   bool arriving = false;                    // the bytes have left since the last try: they need not be pushed again
+  std::optional<std::uint64_t> offset;      // in the file, of a conditional append
   WaitList<> landed;                        // the batch has an outcome
 
   ChunkAt chunk(const FileInfo& info) const { return {info.inode, at->layout.index, info.path}; }

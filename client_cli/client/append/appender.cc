@@ -48,6 +48,13 @@ Task<Appended> FileAppender::append_as(std::uint64_t sequence, Bytes record) {
   co_return co_await std::move(done);
 }
 
+Result<Future<Appended>> FileAppender::append_at(std::uint64_t offset, Bytes record) {
+  if (Result<> valid = check(record); !valid) return fail(std::move(valid));
+  Result<Future<Appended>> done = enqueue(next_sequence_++, std::move(record), true);
+  if (done) offsets_.push_back(offset);
+  return done;
+}
+
 Task<std::int64_t> FileAppender::now_ms() {
   std::shared_ptr<const Target> last =
       co_await locate_last({}, {}, context_.executor.now() + context_.settings.deadline);
@@ -99,6 +106,10 @@ void FileAppender::pump() {
     auto flight = std::make_shared<Flight>(Flight{.batch = std::move(batch), .attempts = Attempts(std::move(what))});
     flight->id = {client_, flight->batch.first};
     if (kept_ && flight->batch.first <= repeats_to_) flight->asked_ms = asked_ms_;
+    if (!offsets_.empty()) {
+      flight->offset = offsets_.front();
+      offsets_.pop_front();
+    }
     flight->number = ++batches_;
     flight->from = taken_ + 1;
     flight->started = now;

@@ -23,6 +23,7 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -49,6 +50,9 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<Appended> append(Bytes record);
   Task<Appended> append_as(std::uint64_t sequence, Bytes record);
+  // Appends the record only if it gets this offset in the file; else conflict. Every record of this appender must be
+  // appended in this way.
+  Result<Future<Appended>> append_at(std::uint64_t offset, Bytes record);
   Task<std::int64_t> now_ms();
   // Changes AppendOptions::repeats_to and asked_ms for the records that have not been sent yet.
   void expect_repeats(std::uint64_t to, std::int64_t asked_ms) {
@@ -112,6 +116,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   std::int64_t asked_ms_;
   std::uint64_t next_sequence_;
   AppendQueue queue_;
+  std::deque<std::uint64_t> offsets_;             // append_at(): of the records in the queue
   std::uint64_t given_ = 0;                       // records put into the queue so far
   std::uint64_t taken_ = 0;                       // records taken out of it
   std::uint64_t batches_ = 0;                     // made so far

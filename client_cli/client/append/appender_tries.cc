@@ -28,6 +28,10 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       continue;
     }
     bus::AppendChunk question{flight->at->layout.handle, flight->at->layout.version, batch.sizes, batch.digest};
+    if (flight->offset) {
+      question.size = std::exchange(question.sizes, {}).front();
+      question.at = *flight->offset;
+    }
     if (batch.bytes.size() <= kAppendInlineMax || flight->along) {
       question.crcs = batch.crcs;
       question.payload = batch.bytes;
@@ -234,6 +238,8 @@ Task<> FileAppender::recover(std::shared_ptr<Flight> flight, Error error, Server
   bool no_predecessor = rule.change == Change::predecessor && flight->previous == 0;
   ServerId primary = flight->at && server == flight->at->layout.primary ? server : ServerId{};
   bool again = flight->in_a_row.again(error.code, rule, primary) && !no_predecessor;
+  if (error.code == Code::invalid_argument && flight->offset)
+    error = {Code::wrong_version, "the chunkserver cannot append at a given offset; upgrade it to 0.4.0 or later", {}};
   if (error.code == Code::invalid_argument) error.code = Code::conflict;  // the id was used for another request
   flight->unreachable = {};
   switch (rule.change) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "master/keys/path_limit.h"
+
 namespace gfs::master {
 
 namespace {
@@ -160,7 +162,7 @@ class Comparison {
 
 }  // namespace
 
-bus::ListSnapshots::Reply answer(const MasterState& state, const bus::ListSnapshots& ask) {
+bus::ListSnapshots::Reply answer(const MasterState& state, const bus::ListSnapshots& ask, const bus::Caller& caller) {
   const Namespace& names = state.names();
   bus::ListSnapshots::Reply reply;
   const std::uint32_t limit = std::clamp<std::uint32_t>(ask.limit, 1, kPageMax);
@@ -171,6 +173,7 @@ bus::ListSnapshots::Reply answer(const MasterState& state, const bus::ListSnapsh
       return false;
     }
     const Snapshots::Origin& origin = *names.snapshots().find(head);
+    if (!may_list_snapshot(caller, name, origin.path)) return true;
     const Inode& inode = *names.inode(head);
     bus::ListSnapshots::Snapshot one;
     one.name = name;

@@ -1,15 +1,40 @@
 #include "master/state/ops/cursor_ops.h"
 
+#include <algorithm>
+
 #include "master/state/state_update.h"
 
 namespace gfs::master {
 
+namespace {
+
+void apply_report(CursorStatus& status, const SetCursorOp::Report& report, const StateUpdate& update) {
+  const bool watched = status.due > 0;
+  if (report.due >= 0) status.due = report.due;
+  // A consumer that restarts sets its due time again, which must not hide that it is behind.
+  if (report.caught_up || (status.due > 0 && !watched)) status.caught_up = update.now;
+  if (report.allow) status.allowed = std::max(update.shown, status.allowed + 1);
+  if (report.has_note) status.note = report.note;
+}
+
+}  // namespace
+
+std::uint32_t needed_level(const SetCursorOp& op) {
+  return op.report == SetCursorOp::Report() ? SetCursorOp::traits.level : 6;
+}
+
 Result<> precheck(const MasterState& state, const SetCursorOp& op) {
-  return state.cursors().check(op.name, op.advance);
+  Result<> possible = state.cursors().check(op.name, op.advance);
+  return possible ? state.cursors().check_scope(op.name, op.report.scope) : std::move(possible);
 }
 
 Decision apply_op(StateUpdate& update, const SetCursorOp& op) {
-  Result<> set = update.tables.cursors.set(op.name, {op.at, update.shown}, op.advance);
+  Result<> possible = precheck(update.state, op);
+  if (!possible) return refusal(std::move(possible).error());
+  const Cursor* before = update.tables.cursors.find(op.name);
+  Cursor cursor{op.at, update.shown, before != nullptr ? before->status : CursorStatus{.scope = op.report.scope}};
+  apply_report(cursor.status, op.report, update);
+  Result<> set = update.tables.cursors.set(op.name, std::move(cursor), op.advance);
   return set ? Decision() : refusal(std::move(set).error());
 }
 

@@ -12,8 +12,29 @@ struct SetCursorOp {
   std::string name;
   bus::EventPosition at;
   bool advance = false;
-  GFS_FIELDS(name, at, advance);
+  // The change of its CursorStatus, as in bus::SetCursor.
+  struct Report {
+    std::string scope;  // the directory of the caller's key
+    WallMs due = bus::SetCursor::kKeep;
+    bool caught_up = false, allow = false, has_note = false;
+    std::string note;
+    bool operator==(const Report&) const = default;
+    GFS_FIELDS(scope, due, caught_up, allow, has_note, note);
+  };
+  Report report = {};
+
+  // Without an empty report, so that an older master can read the op and computes the same digest.
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    if (report == Report()) return bus::named_fields<Packer>("name", name, "at", at, "advance", advance).pack(packer);
+    bus::named_fields<Packer>("name", name, "at", at, "advance", advance, "report", report).pack(packer);
+  }
+  template <typename Later = bus::Unpacker>
+  bool unpack_fields(Later& in) {
+    return bus::named_fields<Later>("name", name, "at", at, "advance", advance, "report", report).unpack(in);
+  }
 };
+std::uint32_t needed_level(const SetCursorOp& op);
 Result<> precheck(const MasterState& state, const SetCursorOp& op);
 Decision apply_op(StateUpdate& update, const SetCursorOp& op);
 

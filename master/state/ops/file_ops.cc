@@ -10,12 +10,19 @@
 
 namespace gfs::master {
 
+namespace {
+
+constexpr WallMs kUnfinishedKeptMax = 7ll * 24 * 3600 * 1000;
+
+}  // namespace
+
 Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
 
 Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
-  update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
+  update.names.unfinished().extend(op.inode,
+                                   update.now + std::clamp(op.keep, MasterState::kUnfinishedKept, kUnfinishedKeptMax));
   Inode* inode = update.names.change(op.inode);
   inode->touch(update.shown);
   update.names.resize(op.inode, std::max(inode->size, std::min(op.size, update.state.size_max())));
@@ -94,7 +101,23 @@ Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
   update.names.change(op.inode)->appends = true;
+  const bool empty = update.chunks.end(op.inode) == 0 &&
+                     update.names.inode(op.inode)->size == update.names.retention().begin(op.inode);
+  const std::uint64_t begin = op.first * update.state.chunk_size();
+  if (empty && op.first < kChunksMax && begin > update.names.retention().begin(op.inode)) {
+    update.names.resize(op.inode, begin);
+    trim_head(update.names, op.inode, begin);
+  }
   return {};
+}
+
+void remember(EventBuilder& events, const MarkAppendOp& op) {
+  events.earlier().value = events.state().names().retention().begin(op.inode);
+}
+
+void report(EventBuilder& events, const MarkAppendOp& op, const Decision&) {
+  const std::uint64_t begin = events.state().names().retention().begin(op.inode);
+  if (begin != events.earlier().value) events.add_of_file("file.let_go", op.inode).length = begin;
 }
 
 Decision apply_op(StateUpdate& update, const BeginFileOp& op) {

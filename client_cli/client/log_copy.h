@@ -1,0 +1,80 @@
+// Copies an appended file (a log) so that every byte keeps its offset, and every gap after a sealed chunk stays a gap.
+//
+//   std::unique_ptr<LogWriter> copy = co_await LogWriter::open(target, "/sites/yard/log");
+//   while (true) {
+//     Written piece = co_await read_log(*source, copy->end());
+//     if (piece.bytes.empty()) break;
+//     co_await copy->append(piece.offset, std::move(piece.bytes));
+//   }
+//   co_await copy->sync();
+//
+// The length of the copy is the only position. Each append names the offset that it must get, and the primary rejects
+// it if the file ends elsewhere. Neither a crash nor a second writer can therefore duplicate a record.
+//
+// Used on the thread of the Filesystem, which outlives the writer.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "client_cli/client/filesystem.h"
+
+namespace gfs::client {
+
+class FileAppender;
+class OpenFile;
+
+// Like File::read_written(), but the bytes do not end in the middle of a record (record_format.h). They exceed 1 MiB
+// only if they are a single record.
+Task<Written> read_log(File& log, std::uint64_t offset);
+
+// One call at a time. After an error every call fails, and the caller opens the file again.
+//   conflict: another writer has moved the end of the file. Nothing was written in the wrong place.
+//   sealed: the file has a gap where the bytes belong, so this copy cannot be continued.
+//   wrong_version, unknown_kind: the cluster has not been upgraded yet.
+class LogWriter {
+ public:
+  // Creates the file if it is missing.
+  static Task<std::unique_ptr<LogWriter>> open(Filesystem& filesystem, std::string path);
+  explicit LogWriter(std::shared_ptr<OpenFile> file);
+  ~LogWriter();
+
+  const FileInfo& info() const;
+  // The offset after the last byte, including the appends that are in flight.
+  std::uint64_t end() const { return end_; }
+
+  // Appends at most 16 MiB atomically. `offset` is end() or the start of a later chunk. Returns as soon as the bytes
+  // fit into the window, so an error may be reported by a later call.
+  Task<> append(std::uint64_t offset, Bytes bytes);
+  // Returns when the whole file is on the disks of its servers and the master knows its size.
+  Task<> sync();
+
+ private:
+  struct Writing;
+  struct Sent {
+    std::uint64_t offset = 0, size = 0;
+    Future<Appended> done;
+  };
+
+  // Runs a step unless an earlier one has failed or was cancelled.
+  Task<> guarded(Task<> step);
+  Task<> send(std::uint64_t offset, Bytes bytes);
+  Task<> settle_oldest();
+  Task<> sync_end();
+  // Seals the last chunk at end(), and continues in the chunk with this index.
+  Task<> skip_to(std::uint32_t index);
+  // Turns a conflict into `sealed` if no append can ever get this offset.
+  Task<Error> explain(Error error, std::uint64_t offset);
+
+  const std::shared_ptr<OpenFile> file_;
+  const std::unique_ptr<Writing> writing_;
+  std::uint64_t end_;
+  bool appends_;  // the master knows that the file is a log
+  std::deque<Sent> sent_;
+  std::uint64_t bytes_in_flight_ = 0;
+  std::optional<Error> failed_;
+};
+
+}  // namespace gfs::client
