@@ -18,3 +18,7 @@ foreach(bench IN LISTS benches)
   gfs_precompile(${name})
   gfs_inline_less(${name})
 endforeach()
+
+# For scripts/bench.
+add_executable(delay_line compare/delay_line.cc)
+target_link_libraries(delay_line PRIVATE gfs_flags)

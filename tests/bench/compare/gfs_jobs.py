@@ -1,0 +1,80 @@
+"""The jobs of gfs. Each function starts a new cluster in `directory`."""
+
+import json
+import statistics
+from pathlib import Path
+
+import measure
+from far_network import FarNetwork
+from gfs_cluster import GfsCluster
+from measure import Daemons, Samples, per_gib, seconds_of
+from workload import FAR_ROUND_TRIP, MIB, SMALL, SMALL_FILES, Workload
+
+APPENDS = ((measure.APPEND_ONE, 1, 1, 3000), (measure.APPEND_MANY, 16, 1, 20000),
+           (measure.APPEND_PIPELINED, 1, 512, 60000))  # the metric, writers, records in flight, records in all
+COUNTING_ROUND_TRIP = 0.050
+
+
+def on_loopback(programs: Path, keys: bool, work: Workload, directory: Path) -> Samples:
+    if not work.jobs & {"large", "small", "append"}:
+        return
+    with Daemons(directory) as daemons:
+        cluster = GfsCluster(daemons, programs, keys)
+        if "small" in work.jobs:
+            for metric, writers, count in SMALL_FILES:
+                result = cluster.json("bench", "write", "--size", SMALL, "--count", count, "--in-flight", writers)
+                yield metric, result[0]["files_per_second"]
+        if "append" in work.jobs:
+            for metric, writers, in_flight, count in APPENDS:
+                result = cluster.json("bench", "append", "--size", SMALL, "--count", count, "--writers", writers,
+                                      "--in-flight", in_flight)
+                yield metric, result[0]["per_second"]
+        if "large" in work.jobs:
+            yield from per_gib(lambda: cluster.cli("put", work.large, "/large"), work.size, measure.WRITE_CPU,
+                               measure.WRITE_TIME)
+            measure.evict(directory)
+            yield from per_gib(lambda: cluster.cli("cat", "/large", keep_output=False), work.size, measure.READ_CPU,
+                               measure.READ_TIME)
+
+
+def embedded(programs: Path, work: Workload, directory: Path) -> Samples:
+    if "local" not in work.jobs:
+        return
+    bench = [programs / "gfs-cli", "--local", directory / "cluster", "--json", "bench"]
+    rows = map(json.loads, measure.run([*bench, "meta", "--count", 30000]).splitlines())
+    yield measure.LOCAL_STATS, next(row["per_second"] for row in rows if row["bench"] == "stat")
+    appends = measure.run([*bench, "append", "--size", SMALL, "--count", 60000, "--writers", 1, "--in-flight", 512])
+    yield measure.LOCAL_APPENDS, json.loads(appends)["per_second"]
+
+
+def far_away(programs: Path, keys: bool, work: Workload, directory: Path) -> Samples:
+    """The data is on tmpfs, so that the links are the limit and not the one disk that the chunkservers share."""
+    if "far" not in work.jobs and not (keys and "trips" in work.jobs):
+        return
+    measure.run(["mount", "-t", "tmpfs", "-o", "size=75%", "tmpfs", directory])
+    try:
+        with FarNetwork(work.delay_line) as network, Daemons(directory) as daemons:
+            cluster = GfsCluster(daemons, programs, keys, network.servers, network.client)
+            if keys and "trips" in work.jobs:
+                yield from round_trips(cluster, network, work)
+            if "far" in work.jobs:
+                network.set_round_trip(FAR_ROUND_TRIP)
+                yield measure.FAR_PUT, work.size / MIB / seconds_of(lambda: cluster.cli("put", work.large, "/large"))
+                took = seconds_of(lambda: cluster.cli("cat", "/large", keep_output=False))
+                yield measure.FAR_GET, work.size / MIB / took
+    finally:
+        measure.run(["umount", directory])
+
+
+def round_trips(cluster: GfsCluster, network: FarNetwork, work: Workload) -> Samples:
+    """A command's round trips are the time that a delay adds to it, divided by that delay."""
+
+    def medians(round_trip: float) -> list[float]:
+        network.set_round_trip(round_trip)
+        paths = [f"/tiny-{round_trip}-{number}" for number in range(3)]
+        puts = [seconds_of(lambda: cluster.cli("put", work.tiny, path)) for path in paths]
+        cats = [seconds_of(lambda: cluster.cli("cat", path, keep_output=False)) for path in paths]
+        return [statistics.median(puts), statistics.median(cats)]
+
+    for metric, near, far in zip((measure.PUT_TRIPS, measure.CAT_TRIPS), medians(0), medians(COUNTING_ROUND_TRIP)):
+        yield metric, (far - near) / COUNTING_ROUND_TRIP

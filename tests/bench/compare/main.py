@@ -1,0 +1,125 @@
+"""Compares two builds of gfs with each other, with plain baselines and with peers. scripts/bench runs this.
+
+Each run starts every system anew, one after the other, in an order that changes from run to run. All of it happens in
+network, mount and process namespaces that end with this program, so it needs root. Data is written to TMPDIR.
+The exit status is 1 if a job is more than 15 % slower than with the earlier build, and 2 if gfs has failed.
+"""
+
+import argparse
+import itertools
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import baselines
+import gfs_jobs
+import measure
+import peers
+from gfs_cluster import has_keys
+from report import GFS, KEYS, Report
+from workload import MIB, Workload
+
+JOBS = ("large", "small", "append", "local", "far", "trips")
+NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
+Step = Callable[[Workload, Path], measure.Samples]
+
+
+def gfs_systems(name: str, programs: Path) -> dict[str, list[Step]]:
+    def steps(keys: bool) -> list[Step]:
+        return [partial(gfs_jobs.on_loopback, programs, keys), partial(gfs_jobs.far_away, programs, keys)]
+
+    plain: dict[str, list[Step]] = {name: [*steps(False), partial(gfs_jobs.embedded, programs)]}
+    return plain | ({name + KEYS: steps(True)} if has_keys(programs) else {})
+
+
+def other_systems(options: argparse.Namespace) -> dict[str, list[Step]]:
+    systems: dict[str, list[Step]] = {}
+    if options.no_peers:
+        return systems
+    if shutil.which("mfsmaster") and os.path.exists("/dev/fuse"):
+        systems["MooseFS"] = [peers.moosefs]
+    else:
+        print("MooseFS is not measured: it needs its Debian packages and /dev/fuse", file=sys.stderr)
+    if options.weed and options.weed.exists():
+        systems["SeaweedFS"] = [partial(peers.seaweedfs, options.weed.resolve())]
+    else:
+        print("SeaweedFS is not measured: installing it needs micromamba", file=sys.stderr)
+    return systems | {"direct I/O": [baselines.direct_io], "TCP": [baselines.tcp_chain]}
+
+
+def compare(options: argparse.Namespace) -> int:
+    measure.run(["ip", "link", "set", "lo", "up"])
+    measure.run(["ip", "address", "add", peers.ADDRESS, "dev", "lo"])
+    root: Path = options.inside
+    os.environ |= {"HOME": str(root), "XDG_STATE_HOME": str(root), "XDG_CONFIG_HOME": str(root)}
+    for name in [name for name in os.environ if name.startswith("GFS_")]:
+        del os.environ[name]
+    versions = gfs_systems(GFS, options.programs.resolve()) | gfs_systems(options.name, options.earlier.resolve())
+    systems = versions | other_systems(options)
+    work = Workload(root, options.mib * MIB, set(options.only), options.delay_line.resolve())
+    report = Report(list(systems), options.name)
+    failed = False
+    numbers = itertools.count()
+    for run in range(options.runs):
+        for system in reversed(systems) if run % 2 else systems:
+            for step in systems[system]:
+                directory = root / str(next(numbers))
+                directory.mkdir()
+                try:
+                    for metric, value in step(work, directory):
+                        report.add(run, system, metric, value)
+                        print(f"run {run + 1}: {system}: {metric.name}: {value:.2f} {metric.unit}", file=sys.stderr)
+                except (measure.Failed, OSError) as error:
+                    print(f"FAILED: {system}: {error}", file=sys.stderr)
+                    failed = failed or system in versions
+                shutil.rmtree(directory, ignore_errors=True)
+                os.sync()
+    print(f"{options.runs} runs, {os.cpu_count()} cores, large files of {options.mib} MiB\n\n{report.text()}\n")
+    print("\n".join(report.regressions()) or f"No job is more than 15 % slower than with {options.name}.")
+    if options.plot:
+        report.plot(options.plot)
+    return 2 if failed else 1 if report.regressions() else 0
+
+
+def job_list(text: str) -> list[str]:
+    unknown = set(text.split(",")) - set(JOBS)
+    if unknown:
+        raise argparse.ArgumentTypeError(f"no such job: {', '.join(sorted(unknown))}; there are {', '.join(JOBS)}")
+    return text.split(",")
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError("it must be at least 1")
+    return int(text)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("programs", type=Path, help="the directory of the programs to measure")
+    parser.add_argument("earlier", type=Path, help="the directory of the programs to compare them with")
+    parser.add_argument("--name", default="earlier", help="the name of the earlier build in the tables")
+    parser.add_argument("--delay-line", type=Path, required=True, help="the program built from delay_line.cc")
+    parser.add_argument("--weed", type=Path, help="the program of SeaweedFS")
+    parser.add_argument("--runs", type=positive, default=3)
+    parser.add_argument("--mib", type=positive, default=1024, help="the size of the large file")
+    parser.add_argument("--only", type=job_list, default=JOBS, help=f"some of {','.join(JOBS)}")
+    parser.add_argument("--no-peers", action="store_true", help="measure only the two builds")
+    parser.add_argument("--plot", type=Path, help="write a plot to this PNG or SVG file")
+    parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)  # the data directory, once in the namespaces
+    options = parser.parse_args()
+    if options.inside:
+        return compare(options)
+    if os.geteuid() != 0:
+        parser.error("creating the namespaces needs root")
+    with tempfile.TemporaryDirectory(prefix="gfs-bench-") as root:
+        return subprocess.run([*NAMESPACES, sys.executable, "-u", *sys.argv, "--inside", root]).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,129 @@
+"""Runs programs, and measures the time and the CPU time of a job."""
+
+import os
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+STEP_SECONDS = 600  # the most that one command may take
+
+
+@dataclass(frozen=True)
+class Metric:
+    name: str
+    unit: str
+    more_is_better: bool
+
+
+WRITE_CPU = Metric("large write, CPU", "s/GiB", False)
+WRITE_TIME = Metric("large write, time", "s/GiB", False)
+READ_CPU = Metric("large read, CPU", "s/GiB", False)
+READ_TIME = Metric("large read, time", "s/GiB", False)
+SMALL_ONE = Metric("4 KiB files, one at a time", "files/s", True)
+SMALL_MANY = Metric("4 KiB files, 16 at a time", "files/s", True)
+APPEND_ONE = Metric("4 KiB appends, one waiting writer", "records/s", True)
+APPEND_MANY = Metric("4 KiB appends, 16 waiting writers", "records/s", True)
+APPEND_PIPELINED = Metric("4 KiB appends, pipelined", "records/s", True)
+LOCAL_STATS = Metric("stats with --local", "stats/s", True)
+LOCAL_APPENDS = Metric("pipelined appends with --local", "records/s", True)
+FAR_PUT = Metric("large put, 20 ms round trip", "MiB/s", True)
+FAR_GET = Metric("large get, 20 ms round trip", "MiB/s", True)
+CAT_TRIPS = Metric("cat of a tiny file", "round trips", False)
+PUT_TRIPS = Metric("put of a tiny file", "round trips", False)
+METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
+           LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS)
+
+Samples = Iterator[tuple[Metric, float]]
+
+
+class Failed(Exception):
+    """A program of a measured system has failed."""
+
+
+def run(command: Sequence[object], keep_output: bool = True) -> str:
+    words = list(map(str, command))
+    try:
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, timeout=STEP_SECONDS,
+                              stdout=subprocess.PIPE if keep_output else subprocess.DEVNULL)
+    except subprocess.TimeoutExpired as error:
+        raise Failed(str(error)) from None
+    if done.returncode != 0:
+        raise Failed(f"{' '.join(words)} exited with status {done.returncode}: {done.stderr[-2000:]}")
+    return done.stdout or ""
+
+
+def wait_for(what: str, attempt: Callable[[], object], seconds: float = 90) -> None:
+    """Repeats `attempt` until it returns a true value without failing."""
+    deadline = time.monotonic() + seconds
+    reason = ""
+    while time.monotonic() < deadline:
+        try:
+            if attempt():
+                return
+        except (Failed, OSError) as error:
+            reason = f": {error}"
+        time.sleep(0.1)
+    raise Failed(f"waited {seconds} s for {what}{reason}")
+
+
+class Daemons:
+    """Background processes, each with a log file. They are killed at the end of the `with` block."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.processes: list[subprocess.Popen[bytes]] = []
+
+    def __enter__(self) -> "Daemons":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for process in reversed(self.processes):
+            process.kill()
+            process.wait()
+
+    def start(self, name: str, command: Sequence[object], ready: str = "") -> None:
+        """Returns when the log contains `ready`."""
+        log = self.directory / f"{name}.log"
+        with log.open("wb") as file:
+            self.processes.append(subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, stdout=file,
+                                                   stderr=file, cwd=self.directory))
+        try:
+            wait_for(f"{name} to start", lambda: ready in log.read_text(errors="replace"))
+        except Failed as error:
+            raise Failed(f"{error}:\n{log.read_text(errors='replace')[-2000:]}") from None
+
+
+def machine_cpu_seconds() -> float:
+    """The busy time of all cores. It includes the kernel's threads, which write back the page cache."""
+    user, nice, system, _, _, interrupts, soft_interrupts = map(int, Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + interrupts + soft_interrupts) / os.sysconf("SC_CLK_TCK")
+
+
+def seconds_of(job: Callable[[], object]) -> float:
+    begun = time.monotonic()
+    job()
+    return time.monotonic() - begun
+
+
+def per_gib(job: Callable[[], object], size: int, cpu: Metric, elapsed: Metric) -> Samples:
+    os.sync()
+    before = machine_cpu_seconds()
+    took = seconds_of(job)
+    used = machine_cpu_seconds() - before
+    yield cpu, used * 2**30 / size
+    yield elapsed, took * 2**30 / size
+
+
+def evict(directory: Path) -> None:
+    """Removes the files below `directory` from the page cache, and leaves the rest of the cache alone."""
+    os.sync()
+    for parent, _, names in os.walk(directory):
+        for name in names:
+            try:
+                descriptor = os.open(os.path.join(parent, name), os.O_RDONLY)
+            except OSError:
+                continue  # a socket, or a file that has just been removed
+            os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
+            os.close(descriptor)

@@ -1,0 +1,119 @@
+"""MooseFS and SeaweedFS, each with three data servers and three replicas, and set to sync what they acknowledge."""
+
+import http.client
+import os
+import threading
+import time
+from pathlib import Path
+
+import measure
+from measure import Daemons, Failed, Samples, per_gib, run, wait_for
+from workload import Workload, small_files
+
+ADDRESS = "10.9.9.1"  # main.py adds it to the loopback device; MooseFS accepts no chunkserver on 127.0.0.1
+
+
+def start_moosefs(daemons: Daemons, mounts: list[Path]) -> None:
+    root = daemons.directory
+
+    def serve(program: str, name: str, ready: str, **settings: object) -> None:
+        settings |= {"WORKING_USER": "root", "WORKING_GROUP": "root", "NICE_LEVEL": 0, "DATA_PATH": root / name}
+        (root / f"{name}.cfg").write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
+        daemons.start(name, [program, "-f", "-c", root / f"{name}.cfg", "start"], ready)
+
+    (root / "master").mkdir()
+    (root / "master/metadata.mfs").write_text("MFSM NEW")
+    (root / "exports").write_text("* / rw,alldirs,admin,maproot=0:0\n")
+    serve("mfsmaster", "master", "initialized properly", EXPORTS_FILENAME=root / "exports", CHANGELOG_SAVE_MODE=2)
+    for number in range(3):
+        name = f"chunkserver-{number}"
+        (root / name / "disk").mkdir(parents=True)
+        (root / f"{name}.disks").write_text(f"{root}/{name}/disk\n")
+        serve("mfschunkserver", name, "connected to Master", HDD_CONF_FILENAME=root / f"{name}.disks",
+              HDD_FSYNC_BEFORE_CLOSE=1, MASTER_HOST=ADDRESS, CSSERV_LISTEN_PORT=9422 + number)
+    for mount in mounts:
+        mount.mkdir()
+        daemons.start(mount.name, ["mfsmount", "-f", "-H", ADDRESS, "-o", "mfsnice=0", mount], "my st_dev")
+    run(["mfssetgoal", "-r", "3", mounts[0]])
+
+    def has_three_replicas() -> bool:
+        probe = mounts[0] / f"probe-{time.monotonic_ns()}"
+        probe.write_text("x")
+        return "3 copies" in run(["mfscheckfile", probe])
+
+    wait_for("three replicas in MooseFS", has_three_replicas)
+
+
+def moosefs(work: Workload, directory: Path) -> Samples:
+    """The file is read through a second mount, which has none of it in its cache."""
+    if not work.jobs & {"large", "small"}:
+        return
+    writer, reader = directory / "writer", directory / "reader"
+
+    def store(name: str, content: bytes) -> None:
+        with (writer / name).open("wb", buffering=0) as file:
+            file.write(content)
+            os.fsync(file.fileno())
+
+    (directory / "servers").mkdir()
+    try:
+        with Daemons(directory / "servers") as daemons:
+            start_moosefs(daemons, [writer, reader])
+            if "small" in work.jobs:
+                yield from small_files(store)
+            if "large" in work.jobs:
+                write = ["dd", f"if={work.large}", f"of={writer}/large", "bs=1M", "conv=fsync"]
+                yield from per_gib(lambda: run(write), work.size, measure.WRITE_CPU, measure.WRITE_TIME)
+                measure.evict(daemons.directory)
+                read = ["dd", f"if={reader}/large", "of=/dev/null", "bs=1M"]
+                yield from per_gib(lambda: run(read), work.size, measure.READ_CPU, measure.READ_TIME)
+    finally:
+        for line in Path("/proc/self/mounts").read_text().splitlines():
+            if line.split()[1] in (str(writer), str(reader)):
+                run(["umount", "--lazy", line.split()[1]])
+
+
+def start_seaweedfs(daemons: Daemons, weed: Path) -> None:
+    here = [f"-ip={ADDRESS}", f"-ip.bind={ADDRESS}"]
+    master = f"-master={ADDRESS}:9333"
+    daemons.start("master", [weed, "master", *here, "-mdir=.", "-telemetry=false", "-defaultReplication=002",
+                             "-volumeSizeLimitMB=2048", "-peers=none"])
+    for number in range(3):
+        (daemons.directory / f"volume-{number}").mkdir()
+        daemons.start(f"volume-{number}", [weed, "volume", *here, master, f"-port={8080 + number}",
+                                           f"-dir=volume-{number}", "-max=16"])
+    daemons.start("filer", [weed, "filer", *here, master, "-port=8888", "-defaultStoreDir=."])
+
+
+def seaweedfs(weed: Path, work: Workload, directory: Path) -> Samples:
+    """Files go through the filer's HTTP interface, with `fsync=true`."""
+    if not work.jobs & {"large", "small"}:
+        return
+    thread = threading.local()
+
+    def store(name: str, content: bytes) -> None:
+        connection = getattr(thread, "connection", None) or http.client.HTTPConnection(ADDRESS, 8888, timeout=60)
+        thread.connection = None
+        connection.request("PUT", f"/{name}?fsync=true", content)
+        response = connection.getresponse()
+        answer = response.read()
+        if response.status >= 300:
+            raise Failed(f"SeaweedFS answered {response.status}: {answer!r}")
+        thread.connection = connection
+
+    def stores() -> bool:
+        store("probe", b"x")
+        return True
+
+    with Daemons(directory) as daemons:
+        start_seaweedfs(daemons, weed)
+        wait_for("SeaweedFS to store a file", stores)
+        if "small" in work.jobs:
+            yield from small_files(store)
+        if "large" in work.jobs:
+            curl = ["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--output", "/dev/null"]
+            url = f"http://{ADDRESS}:8888/large"
+            yield from per_gib(lambda: run([*curl, "--upload-file", work.large, f"{url}?fsync=true"]), work.size,
+                               measure.WRITE_CPU, measure.WRITE_TIME)
+            measure.evict(directory)
+            yield from per_gib(lambda: run([*curl, url]), work.size, measure.READ_CPU, measure.READ_TIME)

@@ -1,0 +1,36 @@
+"""The sizes and inputs that all measured systems share."""
+
+import os
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from measure import SMALL_MANY, SMALL_ONE, Samples
+
+MIB = 2**20
+SMALL = 4096
+SMALL_FILES = ((SMALL_ONE, 1, 500), (SMALL_MANY, 16, 2000))  # the metric, files at a time, files in all
+FAR_ROUND_TRIP = 0.020
+
+
+class Workload:
+    """`large` is a file of random bytes that stays in the page cache. `jobs` names what is measured."""
+
+    def __init__(self, directory: Path, size: int, jobs: set[str], delay_line: Path) -> None:
+        self.size, self.jobs, self.delay_line = size, jobs, delay_line
+        self.large, self.tiny = directory / "large", directory / "tiny"
+        self.tiny.write_bytes(os.urandom(100))
+        with self.large.open("wb") as file:
+            for _ in range(size // MIB):
+                file.write(os.urandom(MIB))
+
+
+def small_files(store: Callable[[str, bytes], None]) -> Samples:
+    """Measures a system whose `store` returns when a file is on its disks."""
+    content = os.urandom(SMALL)
+    for metric, writers, count in SMALL_FILES:
+        begun = time.monotonic()
+        with ThreadPoolExecutor(writers) as pool:
+            list(pool.map(store, [f"small-{writers}-{number}" for number in range(count)], [content] * count))
+        yield metric, count / (time.monotonic() - begun)
