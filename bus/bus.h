@@ -137,6 +137,13 @@ class Bus {
   // To a node's data address. overloaded: the queue is full, also while the connection is being made.
   virtual Result<> push(const Address& to, Frames frames) = 0;
 
+  // Begins to connect to an address that will probably be used soon, so that the handshake overlaps with other work.
+  // Only a hint: nobody is told if it fails.
+  enum class Port : std::uint8_t { control, data };
+  virtual void connect_ahead(const Address&, Port) {}
+  // The round-trip time to the most distant peer that this node is connected to; zero if it is not known.
+  virtual Duration round_trip() const { return {}; }
+
   // Topics are matched by prefix.
   virtual Result<> publish(std::string topic, Frames frames) = 0;
   // Whether there is any subscriber. Without one, events need not be built.

@@ -204,6 +204,7 @@ class SimBus final : public Bus {
   Result<ListenAt> listen(const ListenAt& at) override;
   Result<> send(const Peer& to, Frames frames) override;
   Result<> push(const Address& to, Frames frames) override;
+  Duration round_trip() const override { return 2 * network_.faults_.delay_min; }
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;

@@ -255,6 +255,7 @@ Result<> ChunkServer::Parts::listen() {
 
 void ChunkServer::Parts::serve(ServerId self) {
   Services& to = *services;
+  to.replica.on_peers = [&to](const std::vector<bus::Address>& peers) { to.pushes.expect(peers); };
   to.replica.on_fenced = [&to](ChunkHandle handle, Version version) {
     to.order.end_below(handle, version);
     to.growth.changed(handle);

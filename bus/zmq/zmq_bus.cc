@@ -222,9 +222,21 @@ Result<> ZmqBus::push(const Address& to, Frames frames) {
   return count_sent(send_on_link(ZmqLink::Kind::data, to, std::move(frames)), size);
 }
 
+void ZmqBus::connect_ahead(const Address& to, Port port) {
+  const ZmqLink::Kind kind = port == Port::data ? ZmqLink::Kind::data : ZmqLink::Kind::control;
+  const bool room = links(kind).size() < limits_.connections_max / 2;  // the rest is for connections that are needed
+  if (room && to.starts_with("tcp://")) (void)link_to(kind, to);
+}
+
 Result<> ZmqBus::send_on_link(ZmqLink::Kind kind, const Address& to, Frames frames) {
+  Result<ZmqLink*> link = link_to(kind, to);
+  if (!link) return fail(std::move(link));
+  return (*link)->send(std::move(frames));
+}
+
+Result<ZmqLink*> ZmqBus::link_to(ZmqLink::Kind kind, const Address& to) {
   auto found = links(kind).find(to);
-  if (found != links(kind).end()) return found->second->send(std::move(frames));
+  if (found != links(kind).end()) return found->second.get();
   Result<Transport> transport = check_dial_address(to);
   if (!transport) return fail(std::move(transport));
   if (links(kind).size() >= limits_.connections_max)
@@ -233,13 +245,11 @@ Result<> ZmqBus::send_on_link(ZmqLink::Kind kind, const Address& to, Frames fram
   auto link = std::make_shared<ZmqLink>(poller_, hosts_, owner, kind, to, limits_, keys_);
   auto resting = resting_.find(to);
   Result<> started = link->start(resting == resting_.end() ? Instant{} : resting->second);
-  if (started) started = link->send(std::move(frames));
   if (!started) {
     link->close();
-    return started;
+    return fail(std::move(started));
   }
-  links(kind).emplace(to, std::move(link));
-  return {};
+  return links(kind).emplace(to, std::move(link)).first->second.get();
 }
 
 void ZmqBus::hang_up(const Peer& peer) {
@@ -270,6 +280,7 @@ void ZmqBus::on_link_up(ZmqLink& link) {
   resting_.erase(link.address());
   refusals_.connected(link.address());
   ++counters_.connections;
+  round_trip_ = std::max(round_trip_, link.round_trip());
 }
 
 void ZmqBus::on_link_message(ZmqLink& link, const Parts& parts) {
@@ -296,10 +307,12 @@ void ZmqBus::on_link_down(ZmqLink& link, const LinkLoss& loss) {
 
 void ZmqBus::sweep() {
   Instant now = loop_.now();
+  round_trip_ = {};
   for (Links* all : {&controls_, &pushes_}) {
     for (auto link = all->begin(); link != all->end();) {
       bool unused = link->second->last_used() + limits_.unused < now && !link->second->waiting();
       if (unused) link->second->close();
+      if (!unused) round_trip_ = std::max(round_trip_, link->second->round_trip());
       link = unused ? all->erase(link) : std::next(link);
     }
   }

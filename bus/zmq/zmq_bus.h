@@ -55,6 +55,8 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   void stop_listening(const ListenAt& at);
   Result<> send(const Peer& to, Frames frames) override;
   Result<> push(const Address& to, Frames frames) override;
+  void connect_ahead(const Address& to, Port port) override;
+  Duration round_trip() const override { return round_trip_; }
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;
@@ -122,6 +124,8 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
 
   Result<> check_size(const Frames& frames) const;
   Result<> send_back(const std::string& route, const Frames& frames);
+  // The link to this address, which is dialled if there is none.
+  Result<ZmqLink*> link_to(ZmqLink::Kind kind, const Address& to);
   Result<> send_on_link(ZmqLink::Kind kind, const Address& to, Frames frames);
   Links& links(ZmqLink::Kind kind) { return kind == ZmqLink::Kind::control ? controls_ : pushes_; }
   Result<> count_sent(Result<> sent, std::size_t size);
@@ -157,6 +161,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   std::shared_ptr<ZmqReceiver> xpub_;
   Links controls_;
   Links pushes_;
+  Duration round_trip_{};                                             // the longest of the links
   std::unordered_map<std::string, std::shared_ptr<LentBytes>> lent_;  // large answers on their way, by route
   std::map<Address, Instant> tried_;                                  // by reaches(): not again before this time
   Refusals refusals_;

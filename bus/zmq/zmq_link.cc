@@ -218,6 +218,11 @@ Bus::Traffic ZmqLink::traffic() const {
   return traffic;
 }
 
+Duration ZmqLink::round_trip() const {
+  const std::optional<TcpTraffic> tcp = state_ == State::connected ? tcp_traffic(descriptor_) : std::nullopt;
+  return tcp ? tcp->round_trip : Duration::zero();
+}
+
 void ZmqLink::close() {
   state_ = State::closed;
   poller_.loop().cancel(timer_);

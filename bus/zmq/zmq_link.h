@@ -64,6 +64,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   bool used() const { return given_ > 0; }
   const Bus::Ends& ends() const { return ends_; }
   Bus::Traffic traffic() const;
+  // The shortest one that the kernel has measured; zero if the link is not connected over tcp.
+  Duration round_trip() const;
 
   // Whose key answers; nil: there are no keys.
   const PublicKey& peer() const { return peer_; }

@@ -240,18 +240,25 @@ Task<> ConfigureService::adopt(bus::Configure ask, bus::ReplicaState base) {
       others.push_back(member);
     }
   }
+  const auto adoption_by = [&](ServerId server) {
+    bus::AdoptVersion its = adoption;
+    for (const bus::Member& member : ask.members) {
+      if (member.server != server) its.peers.push_back(member.data);
+    }
+    return its;
+  };
   // The adoption of an unwritten chunk fences off older versions. For other chunks the promise did that, and this
   // server adopts last: a process that starts with an adopted version may have been its active primary.
   if (ask.virgin) {
-    (void)co_await replica_.adopt(adoption);
+    (void)co_await replica_.adopt(adoption_by(self_));
     adopted_here_[ask.handle] = ask.version;
   }
   std::vector<Task<>> adoptions;
-  for (const bus::Member& member : others) adoptions.push_back(adopt_there(member, adoption));
+  for (const bus::Member& member : others) adoptions.push_back(adopt_there(member, adoption_by(member.server)));
   std::vector<Result<>> adopted = co_await all_of(std::move(adoptions));
   Error error = failed(ask, "adopt it", others, adopted);
   if (!error.why.empty()) co_await fail(std::move(error));
-  if (!ask.virgin) (void)co_await replica_.adopt(adoption);
+  if (!ask.virgin) (void)co_await replica_.adopt(adoption_by(self_));
   adopted_here_[ask.handle] = ask.version;
 }
 

@@ -40,6 +40,12 @@ Result<> check_bounds(const bus::PushFragment& fragment) {
 
 }  // namespace
 
+void PushService::expect(const std::vector<bus::Address>& peers) {
+  for (std::size_t i = 0; i < peers.size() && i < kChainMax; ++i) {
+    if (peers[i].size() <= kAddressMax) endpoint_.bus().connect_ahead(peers[i], bus::Bus::Port::data);
+  }
+}
+
 void PushService::push(bus::PushFragment fragment) {
   const Instant begun = endpoint_.executor().now();
   Result<> accepted = check_bounds(fragment);

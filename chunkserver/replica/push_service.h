@@ -18,6 +18,9 @@ class PushService {
   PushService(bus::Endpoint& endpoint, Staging& staging) : endpoint_(endpoint), staging_(staging) {}
 
   void push(bus::PushFragment fragment);
+  // Connects to the servers that fragments may soon be forwarded to. Otherwise the first fragment would wait for the
+  // handshakes of its chain, one after the other.
+  void expect(const std::vector<bus::Address>& peers);
 
  private:
   bus::Endpoint& endpoint_;

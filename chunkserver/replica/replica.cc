@@ -77,6 +77,7 @@ Task<bus::AdoptVersion::Reply> Replica::adopt_version(bus::AdoptVersion ask, bus
 }
 
 Task<std::uint64_t> Replica::adopt(bus::AdoptVersion ask) {
+  if (on_peers) on_peers(ask.peers);
   const ChunkHandle handle = ask.handle;
   const Version version = ask.version;
   std::optional<ChunkInfo> before = disks_.find(handle);

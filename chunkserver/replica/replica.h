@@ -60,6 +60,8 @@ class Replica {
 
   // Called when a version was promised or adopted: mutations of older versions have ended.
   std::function<void(ChunkHandle, Version)> on_fenced;
+  // Called before an adoption, with the data addresses of the chunk's other members; may be empty.
+  std::function<void(const std::vector<bus::Address>&)> on_peers;
   // Called for each applied mutation (for tests); may be empty.
   std::function<void(ChunkHandle, Version, Serial, RequestId)> on_applied;
 

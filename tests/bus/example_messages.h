@@ -212,7 +212,8 @@ void each_example_message(Visit&& visit) {
   visit("chunk.length", ChunkLength{handle, version, true, 4096, 1000});
   visit("chunk.length.reply", ChunkLength::Reply{165536, version, true});
 
-  visit("replica.adopt", AdoptVersion{handle, version, server, true, state, "tcp://127.0.0.1:7510"});
+  visit("replica.adopt",
+        AdoptVersion{handle, version, server, true, state, "tcp://127.0.0.1:7510", {"tcp://127.0.0.1:7511"}});
   visit("replica.adopt.reply", AdoptVersion::Reply{5000});
   visit("replica.apply", ApplyWrite{handle,
                                     version,

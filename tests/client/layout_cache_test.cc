@@ -156,6 +156,22 @@ TEST(ReplicaChoice, PrefersReplicasThatAreUpThenThoseNearby) {
       << "a failure counts only for a while";
 }
 
+TEST(ReplicaChoice, KeepsOneOrderForTheChunksOfAFileAndSpreadsFiles) {
+  Random random(4);
+  ReplicaChoice choice(random);
+  bus::ChunkLayout chunk = layout(0, 1);
+  for (int i = 0; i < 3; ++i) chunk.members.push_back(member(random, fmt::format("tcp://10.0.0.{}:1", i)));
+  std::set<ServerId> of_one_file, of_many;
+  for (std::uint64_t number = 1; number <= 30; ++number) {
+    chunk.handle = {number};
+    std::ranges::rotate(chunk.members, chunk.members.begin() + 1);
+    of_one_file.insert(choice.order_for_file(chunk, InodeId{7}, kStart).front().server);
+    of_many.insert(choice.order_for_file(chunk, InodeId{number}, kStart).front().server);
+  }
+  EXPECT_EQ(of_one_file.size(), 1U);
+  EXPECT_EQ(of_many.size(), 3U);
+}
+
 TEST(ReplicaChoice, SpreadsChunksOverEqualReplicas) {
   Random random(4);
   std::set<ServerId> first;

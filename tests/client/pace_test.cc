@@ -13,7 +13,11 @@ constexpr std::uint64_t kMiB = 1 << 20;
 // A connection that carries `rate` bytes a second, one piece after the other.
 class Connection {
  public:
-  Connection(Pace& pace, std::uint64_t rate) : pace_(pace), rate_(rate) {}
+  Connection(Pace& pace, std::uint64_t rate, Duration round_trip = {})
+      : pace_(pace), rate_(rate), round_trip_(round_trip) {}
+
+  Duration took() const { return now_ - Instant{}; }
+  std::uint64_t widest() const { return widest_; }
 
   // As a reader does it: asks for as much as it may, waits for the oldest, and so on.
   void carry(std::uint64_t bytes) {
@@ -21,13 +25,14 @@ class Connection {
       while (bytes > 0 && (under_way_.empty() || waiting_ + pace_.piece() <= pace_.window())) {
         const std::uint64_t size = std::min(bytes, pace_.piece());
         free_ = std::max(free_, now_ + 1ms) + Duration(1s) * size / rate_;
-        under_way_.push_back({Pace::Leg(pace_, size, now_), free_, size});
+        under_way_.push_back({Pace::Leg(pace_, size, now_), free_ + round_trip_, size});
         waiting_ += size;
         bytes -= size;
       }
       Piece& first = under_way_.front();
       now_ = std::max(now_, first.there);
-      first.leg.arrived(now_);
+      first.leg.arrived(now_, 4 * round_trip_);
+      widest_ = std::max(widest_, pace_.window());
       waiting_ -= first.size;
       under_way_.pop_front();
     }
@@ -42,13 +47,16 @@ class Connection {
 
   Pace& pace_;
   const std::uint64_t rate_;
+  const Duration round_trip_;
+  std::uint64_t widest_ = 0;
   Instant now_{}, free_{};
   std::uint64_t waiting_ = 0;
   std::deque<Piece> under_way_;
 };
 
 TEST(PaceTest, AFastConnectionKeepsTheWholeWindow) {
-  Pace pace(4 * kMiB);
+  std::uint64_t spare = 16 * kMiB;
+  Pace pace(4 * kMiB, spare);
   EXPECT_EQ(pace.piece(), kMiB);
   Connection(pace, 100 * kMiB).carry(100 * kMiB);
   EXPECT_EQ(pace.window(), 4 * kMiB);
@@ -57,7 +65,8 @@ TEST(PaceTest, AFastConnectionKeepsTheWholeWindow) {
 
 TEST(PaceTest, TheWindowIsWhatASlowConnectionCarriesInASecond) {
   for (const std::uint64_t rate : {kMiB, kMiB / 4, kMiB / 10}) {
-    Pace pace(4 * kMiB);
+    std::uint64_t spare = 16 * kMiB;
+    Pace pace(4 * kMiB, spare);
     Connection(pace, rate).carry(20 * kMiB);
     EXPECT_GE(pace.window(), rate / 3) << rate;
     EXPECT_LE(pace.window(), rate * 5 / 4) << rate;
@@ -67,14 +76,38 @@ TEST(PaceTest, TheWindowIsWhatASlowConnectionCarriesInASecond) {
 }
 
 TEST(PaceTest, TheWindowGrowsAgainWithinAFewRounds) {
-  Pace pace(4 * kMiB);
+  std::uint64_t spare = 16 * kMiB;
+  Pace pace(4 * kMiB, spare);
   Connection(pace, kMiB / 10).carry(10 * kMiB);
   Connection(pace, 100 * kMiB).carry(8 * kMiB);
   EXPECT_EQ(pace.window(), 4 * kMiB);
 }
 
+TEST(PaceTest, TheWindowFillsALongLinkAndIsReturnedAfterwards) {
+  std::uint64_t spare = 16 * kMiB;
+  Pace pace(4 * kMiB, spare);
+  Connection connection(pace, 100 * kMiB, 80ms);
+  connection.carry(1000 * kMiB);
+  EXPECT_LT(connection.took(), 11s);
+  EXPECT_EQ(connection.widest(), 12 * kMiB);
+  EXPECT_EQ(pace.window(), 4 * kMiB);
+  EXPECT_EQ(spare, 16 * kMiB);
+}
+
+TEST(PaceTest, TheWindowGrowsOnlyAsFarAsTheLinkAndTheBudgetAllow) {
+  std::uint64_t spare = kMiB;
+  Pace pace(4 * kMiB, spare);
+  Connection slow(pace, 20 * kMiB, 20ms);
+  slow.carry(100 * kMiB);
+  EXPECT_EQ(slow.widest(), 4 * kMiB);
+  Connection fast(pace, 100 * kMiB, 80ms);
+  fast.carry(100 * kMiB);
+  EXPECT_EQ(fast.widest(), 5 * kMiB);
+}
+
 TEST(PaceTest, ASmallReadFromASlowDiskChangesNothing) {
-  Pace pace(4 * kMiB);
+  std::uint64_t spare = 16 * kMiB;
+  Pace pace(4 * kMiB, spare);
   const Instant begun{};
   Pace::Leg(pace, 4096, begun).arrived(begun + 3s);
   EXPECT_EQ(pace.window(), 4 * kMiB);

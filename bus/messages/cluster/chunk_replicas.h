@@ -83,8 +83,9 @@ struct AdoptVersion {
   ServerId primary;     // the sender
   bool virgin = false;  // the chunk was never active: a missing replica is an empty one, and `base` is ignored
   ReplicaState base;
-  std::string address;  // of the primary, for AskCommitted
-  GFS_FIELDS(handle, version, primary, virgin, base, address);
+  std::string address;              // of the primary, for AskCommitted
+  std::vector<Address> peers = {};  // the data addresses of the other members, which pushed bytes may be forwarded to
+  GFS_FIELDS(handle, version, primary, virgin, base, address, peers);
 };
 
 // Reads verified bytes of a replica, of whatever version, to resync another one. At most 1 MiB.

@@ -170,6 +170,14 @@ Result<> NodeBus::send(const Peer& to, Frames frames) {
 
 Result<> NodeBus::push(const Address& to, Frames frames) { return way_to(to, true).push(to, std::move(frames)); }
 
+void NodeBus::connect_ahead(const Address& to, Port port) {
+  if (!keys_.used() || !keys_.beside()) way_to(to, port == Port::data).connect_ahead(to, port);
+}
+
+Duration NodeBus::round_trip() const {
+  return std::max(open_ ? open_->round_trip() : Duration(), keyed_ ? keyed_->round_trip() : Duration());
+}
+
 void NodeBus::hang_up(const Peer& peer) {
   for (std::optional<ZmqBus>* bus : {&open_, &keyed_}) {
     if (*bus) (*bus)->hang_up(peer);

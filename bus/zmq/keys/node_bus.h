@@ -29,6 +29,8 @@ class NodeBus final : public Bus {
   Result<ListenAt> listen(const ListenAt& at) override;
   Result<> send(const Peer& to, Frames frames) override;
   Result<> push(const Address& to, Frames frames) override;
+  void connect_ahead(const Address& to, Port port) override;
+  Duration round_trip() const override;
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;

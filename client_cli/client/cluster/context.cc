@@ -9,6 +9,8 @@ namespace gfs::client {
 
 namespace {
 
+constexpr Duration kLongLink = 2ms;  // its round trip
+
 Settings within_bounds(Settings settings) {
   settings.fragment = std::clamp(settings.fragment, kBlockSize, kFragmentMax);
   settings.window = std::max(settings.window, settings.fragment);
@@ -33,6 +35,11 @@ Context::Context(Executor& executor_given, Random& random_given, bus::Bus& bus, 
     // The list names the masters of today, and the first read or write needs it.
     if (std::exchange(first, false)) (void)key_watch->refresh();
   });
+}
+
+std::vector<bus::Member> Context::members_for(InodeId file, const bus::ChunkLayout& layout) {
+  if (layout.packed || endpoint.bus().round_trip() < kLongLink) return replicas.order(layout, executor.now());
+  return replicas.order_for_file(layout, file, executor.now());
 }
 
 }  // namespace gfs::client

@@ -52,7 +52,12 @@ struct Context {
   bool may_fly_again(bool own, Code code, Instant deadline) const {
     return !own && master_may_recover(code) && executor.now() < deadline;
   }
+  // The members that the bytes of a file are read from or pushed to, the best first.
+  std::vector<bus::Member> members_for(InodeId file, const bus::ChunkLayout& layout);
+  // How long the first call to a server takes if nothing is slow but the network: it includes the handshake.
+  Duration first_call_time() { return kRoundTripsOfFirstCall * endpoint.bus().round_trip(); }
 
+  static constexpr int kRoundTripsOfFirstCall = 8;
   static constexpr std::size_t kLayoutsMax = 16384;  // about 1 KiB each with keys
   static constexpr Duration kDataTime = 10min;       // for 1 MiB
 
@@ -67,6 +72,7 @@ struct Context {
   ReplicaChoice replicas;
   HedgeClock hedges;
   WriteFloors floors;
+  std::uint64_t spare_window = 2 * settings.window;  // what the windows of all files may still grow by (Pace)
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.
   SingleFlight<std::tuple<InodeId, std::uint32_t, LayoutCache::Question>, bus::ChunkLayout> locating_to_read;

@@ -12,6 +12,7 @@ namespace {
 constexpr std::int64_t kBehindMax = std::int64_t{1000} * 3600 * 24 * 365;  // in ms
 // The longest pauses while the masters elect a leader, and while none answers.
 constexpr Duration kElectionPauseMax = 1s, kSilencePauseMax = 4s;
+constexpr std::size_t kDialledAtOnce = 5;
 
 }  // namespace
 
@@ -117,6 +118,10 @@ Result<> MasterClient::note_source(const bus::Address& from, std::int64_t behind
 
 Task<> MasterClient::connect(std::string what, Instant deadline) {
   if (chunk_size_ != 0) co_return;
+  // Any of them may be the leader, and one handshake after the other would take twice as long.
+  if (masters_.several() && masters_.all().size() <= kDialledAtOnce) {
+    for (const bus::Address& one : masters_.all()) endpoint_.bus().connect_ahead(one, bus::Bus::Port::control);
+  }
   bus::Hello hello{"gfs-client " GFS_VERSION};
   bus::Hello::Reply reply = co_await decoded<bus::Hello::Reply>(
       tries(bus::encode_request(hello), std::move(what), deadline, RequestId{}, AnswerFrom::any, {}, {}));

@@ -1,5 +1,6 @@
 #include "client_cli/client/cluster/replica_choice.h"
 
+#include <algorithm>
 #include <string_view>
 
 namespace gfs::client {
@@ -13,7 +14,25 @@ bool on_this_host(const bus::Address& address) {
 }
 
 std::vector<bus::Member> ReplicaChoice::order(const bus::ChunkLayout& layout, Instant now) const {
-  std::vector<bus::Member> ordered;
+  std::vector<bus::Member> members = layout.members;
+  if (members.empty()) return members;
+  std::ranges::rotate(members,
+                      members.begin() + static_cast<std::ptrdiff_t>((salt_ + layout.handle.value) % members.size()));
+  return ranked(members, now);
+}
+
+std::vector<bus::Member> ReplicaChoice::order_for_file(const bus::ChunkLayout& layout, InodeId file,
+                                                       Instant now) const {
+  std::vector<bus::Member> members = layout.members;
+  std::ranges::sort(members, {}, [&](const bus::Member& member) {
+    std::uint64_t seed = salt_ ^ file.value;
+    for (const std::uint8_t byte : member.server.bytes) seed = seed * 257 + byte;
+    return Random(seed).next();
+  });
+  return ranked(members, now);
+}
+
+std::vector<bus::Member> ReplicaChoice::ranked(const std::vector<bus::Member>& members, Instant now) const {
   auto rank = [&](const bus::Member& member) {
     auto is_in = [&](const Until& servers) {
       auto found = servers.find(member.server);
@@ -22,9 +41,9 @@ std::vector<bus::Member> ReplicaChoice::order(const bus::ChunkLayout& layout, In
     const bool unwell = !member.up || is_in(avoided_);
     return (unwell ? 4 : is_in(slow_) ? 2 : 0) + (on_this_host(member.control) ? 0 : 1);
   };
+  std::vector<bus::Member> ordered;
   for (int wanted = 0; wanted <= 5; ++wanted) {
-    for (std::size_t i = 0; i < layout.members.size(); ++i) {
-      const bus::Member& member = layout.members[(salt_ + layout.handle.value + i) % layout.members.size()];
+    for (const bus::Member& member : members) {
       if (rank(member) == wanted) ordered.push_back(member);
     }
   }

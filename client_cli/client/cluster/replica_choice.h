@@ -27,6 +27,9 @@ class ReplicaChoice {
 
   // All members, the best first.
   std::vector<bus::Member> order(const bus::ChunkLayout& layout, Instant now) const;
+  // The same, but the seeded choice is the same for all chunks of the file. Over a long link, a change of the server
+  // would cost a handshake and TCP's slow start for each chunk.
+  std::vector<bus::Member> order_for_file(const bus::ChunkLayout& layout, InodeId file, Instant now) const;
 
   void failed(ServerId server, Instant now);
   void worked(ServerId server) { avoided_.erase(server); }
@@ -37,6 +40,8 @@ class ReplicaChoice {
   static constexpr std::size_t kAvoidedMax = 1024;
 
   using Until = std::map<ServerId, Instant>;
+  // Moves the members that should be preferred to the front, and keeps the order otherwise.
+  std::vector<bus::Member> ranked(const std::vector<bus::Member>& members, Instant now) const;
   static void avoid(Until& servers, ServerId server, Instant now);
 
   const std::uint64_t salt_;

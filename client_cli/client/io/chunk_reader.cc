@@ -85,7 +85,7 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
     bool may_recover = layout->members.empty();
     bool only_old_layout = false, unsure = false;
     std::optional<Error> open;  // of a replica that may have the bytes but could not answer now
-    std::vector<bus::Member> members = context_.replicas.order(*layout, context_.executor.now());
+    std::vector<bus::Member> members = context_.members_for(at.inode, *layout);
     const bool bad = std::erase_if(members, [&](const bus::Member& one) { return damaged.contains(one.server); }) > 0;
     if (bad) last = {Code::corrupt, fmt::format("chunk {}: every replica that answers is damaged", layout->handle), {}};
     while (!members.empty() && context_.executor.now() < deadline) {
@@ -187,7 +187,7 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
   group.spawn(read_from(first, at, layout, offset, size, deadline),
               [&race](Result<Committed> got) { race.end(race.first, std::move(got)); });
   const Instant begun = context_.executor.now();
-  const Duration after = context_.hedges.after();
+  const Duration after = std::max(context_.hedges.after(), context_.first_call_time());
   bus::Bus::Traffic seen;
   // While its bytes are coming, another replica's would only take the same way.
   for (bool coming = true; coming && !race.over();) {
@@ -394,6 +394,12 @@ Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, s
       continue;
     }
     const bool stale_ok = purpose != For::writing && context_.master.on_shadow();
+    // The primary is asked for the length, and the first read may go to another member.
+    if (purpose == For::reading && !layout->packed && !layout->members.empty()) {
+      context_.endpoint.bus().connect_ahead(context_.members_for(inode, *layout).front().control,
+                                            bus::Bus::Port::control);
+    }
+    patience = std::max(patience, context_.first_call_time());
     Result<std::uint64_t> length =
         co_await length_of({inode, last, path}, *layout, stale_ok, patience, attempts, deadline).outcome();
     if (length && *length > 0) co_return std::max(page->size, last * context_.master.chunk_size() + *length);

@@ -72,7 +72,7 @@ Task<ChunkVersion> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
                       Attempts(fmt::format("write of {} bytes at {} of {}", bytes.size(), offset, at.text()))};
   while (true) {
     bus::Member primary = co_await next_primary(operation);
-    std::vector<bus::Member> chain = context_.replicas.order(operation.layout, context_.executor.now());
+    std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
     std::ranges::rotate(chain, chain.begin() + operation.first_hop % static_cast<unsigned>(chain.size()));
     fragment.handle = operation.layout.handle;
     Result<> pushed = push(context_.endpoint, chain, fragment);

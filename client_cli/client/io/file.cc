@@ -11,6 +11,9 @@ namespace gfs::client {
 namespace {
 
 constexpr Duration kKeepEvery = 10min;  // the master keeps an unfinished file for an hour
+// The round trips that a window should cover. A write passes the chain, the primary and the secondaries, and a new chunk
+// has to be located and activated first.
+constexpr int kReadRoundTrips = 4, kWriteRoundTrips = 12;
 constexpr std::string_view kWritten = "the earlier data was written";
 
 // One error for several failed parts: the first error, with the reasons of all.
@@ -47,7 +50,8 @@ OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, F
       purpose_(purpose),
       size_(info_.size),
       append_at_(info_.size),
-      writing_(context.settings.window),
+      reading_(kReadsMax * kFragmentMax, context.spare_window),
+      writing_(context.settings.window, context.spare_window),
       window_(context.settings.window),
       ahead_(context.master.chunk_size(), context.settings.read_ahead, reading_,
              [this](std::uint64_t offset, std::uint64_t size) {
@@ -84,7 +88,8 @@ Task<Bytes> OpenFile::read(std::uint64_t offset, std::uint64_t size) {
   }
   Range range{offset, std::string(size, '\0')};
   std::vector<Task<>> reads;
-  for (std::uint64_t i = 0; i < kReadsMax; ++i) reads.push_back(read_pieces(&range));
+  for (std::uint64_t i = 0; i < std::max(kReadsMax, reading_.window() / kFragmentMax); ++i)
+    reads.push_back(read_pieces(&range));
   (void)co_await all_of(std::move(reads));
   if (range.failed) co_await fail(std::move(*range.failed));
   co_return Bytes::of(std::move(range.bytes));
@@ -161,12 +166,14 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
 
 Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps gaps, Instant deadline) {
   std::string what = "waiting for earlier reads of " + info_.path;
-  Semaphore::Held slot = co_await take_from(reads_, 1, std::move(what), deadline);
+  // Where the window has grown, each piece takes as much less of it.
+  const std::uint64_t share = kReadsMax * kFragmentMax / std::max(kReadsMax, reading_.window() / kFragmentMax);
+  Semaphore::Held slot = co_await take_from(reads_, share, std::move(what), deadline);
   std::uint64_t chunk_size = context_.master.chunk_size();
   ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
   Pace::Leg leg(reading_, size, context_.executor.now());
   ChunkReader::Committed got = co_await reader_.read_committed(std::move(at), offset % chunk_size, size, deadline);
-  leg.arrived(context_.executor.now());
+  leg.arrived(context_.executor.now(), kReadRoundTrips * context_.endpoint.bus().round_trip());
   if (gaps == Gaps::zeros) co_return extended(std::move(got.bytes), size);
   co_return got.sealed ? std::move(got.bytes) : extended(std::move(got.bytes), size);
 }
@@ -223,7 +230,7 @@ Instant OpenFile::moved_on(Instant deadline) const {
   return later > deadline + context_.settings.deadline / 5 ? later : deadline;
 }
 
-// Where the window has shrunk, each byte takes as much more of it.
+// Where the window has shrunk, each byte takes as much more of it, and less where it has grown.
 Task<Semaphore::Held> OpenFile::take_window(std::uint64_t size, Instant deadline) {
   const std::uint64_t whole = context_.settings.window;
   const double share = static_cast<double>(whole) / static_cast<double>(writing_.window());
@@ -261,7 +268,7 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
   if (purpose_ == For::writing_unfinished || purpose_ == For::writing_hidden)
     written_[fragment.chunk].note(version, fragment.offset, {bytes.size(), crc32c(bytes.data(), bytes.size())});
   wrote_ = context_.executor.now();
-  leg.arrived(wrote_);
+  leg.arrived(wrote_, kWriteRoundTrips * context_.endpoint.bus().round_trip());
   unsynced_[fragment.chunk].note(++writes_, handle);
   size_ = std::max(size_, end);
 }

@@ -2,7 +2,7 @@
 // and remembers which chunks sync() must force to disk.
 //
 // * All writes together have at most Settings::window bytes in flight, all reads kReadsMax pieces of 1 MiB. Over a slow
-//   connection both are less (Pace).
+//   connection both are less, and over a long and fast one they are more (Pace).
 // * The deadline of an operation moves on with each part that is done.
 // * If append() fails to write some bytes, the next append() returns the error, and so does every later sync() and
 //   close(): the file has a gap there, so nothing after it may count as safe. The outcome is that of these bytes.
@@ -130,11 +130,11 @@ class OpenFile final : public File {
   std::map<std::uint32_t, Unsynced> unsynced_;           // by chunk: the writes since its last sync
   std::map<std::uint32_t, WrittenRanges> written_;       // their checksums, if the file has no other writer
   std::optional<Error> append_error_;
-  Pace reading_{kReadsMax * kFragmentMax};
+  Pace reading_;
   Pace writing_;
   Semaphore window_;
   Semaphore append_turn_{1};
-  Semaphore reads_{kReadsMax};
+  Semaphore reads_{kReadsMax * kFragmentMax};
   InFlight in_flight_;
   ReadAhead ahead_;
   TaskGroup group_;  // appends in flight

@@ -7,11 +7,13 @@
 namespace gfs::client {
 
 void ReadAhead::fill(std::uint64_t end) {
-  while (position_ < end && pieces_.size() < kPiecesMax) {
+  const std::uint64_t grown = pace_.window() - std::min(pace_.window(), kPiecesMax * kFragmentMax);
+  const std::uint64_t bytes_max = bytes_max_ < kPiecesMax * kFragmentMax ? bytes_max_ : bytes_max_ + grown;
+  while (position_ < end && pieces_.size() < kPiecesMax + grown / kFragmentMax) {
     std::uint64_t in_chunk = position_ % chunk_size_;
     std::uint64_t size = std::min({kFragmentMax - in_chunk % kFragmentMax, chunk_size_ - in_chunk, end - position_,
                                    pace_.piece() - in_chunk % kBlockSize});
-    if (!pieces_.empty() && bytes_ + size > std::min(bytes_max_, pace_.window())) return;
+    if (!pieces_.empty() && bytes_ + size > std::min(bytes_max, pace_.window())) return;
     auto promise = std::make_shared<Promise<Bytes>>();
     pieces_.push_back({position_, size, promise->future()});
     group_.spawn<Bytes>(read_(position_, size), [promise](Result<Bytes> bytes) { promise->set(std::move(bytes)); });
