@@ -90,7 +90,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
-      snapshots_(state_, journal_, layout_),
+      snapshots_(state_, journal_, layout_, executor_, settings_.snapshot_step),
+      scheduler_(state_, journal_, snapshots_, executor_),
       written_(state_, journal_, servers_, layout_.truncation),
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
       compactor_(executor_, state_, journal_, servers_, layout_.copies),
@@ -163,6 +164,11 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   collector_.keep_orphans(settings_.orphans_kept);
   collector_.spare([this](ChunkHandle handle) { return layout_.copies.is_copying(handle); });
   layouts_.on_located([this](ChunkHandle handle) { collector_.note_located(handle); });
+  files_.before_finishing([this](InodeId file) {
+    const bool exists = state_.names().inode(file) != nullptr;
+    return layout_.freezer.wait_until_writable(exists ? state_.names().directory_of(file) : file);
+  });
+  admin_.watch_schedules([this] { return scheduler_.failing(); });
   admin_.watch_disk(replica.disk_watch);
   admin_.show_group(*replica.group);
   trash_.give_way([this] { return admin_.space().due_from_trash; });
@@ -176,6 +182,7 @@ Leadership::~Leadership() {
   // What these requests did is known to the next leader, so that they can be repeated there.
   endpoint_.leader().end(Error{Code::lost_link, "this master lost the leadership of its group", {}});
   state_.stop_clock();
+  state_.on_attach({});
 }
 
 Result<> Leadership::check_serving() const {
@@ -220,6 +227,7 @@ void Leadership::serve() {
   policies_.serve(endpoint_);
   layouts_.serve();
   snapshots_.serve(endpoint_);
+  scheduler_.serve(endpoint_);
   written_.serve(endpoint_);
   packs_.serve(endpoint_);
   registrar_.serve(endpoint_);
@@ -247,6 +255,7 @@ void Leadership::serve() {
 void Leadership::start(Addresses addresses) {
   addresses_ = std::move(addresses);
   state_.start_clock(executor_.now(), executor_.wall_now());
+  state_.on_attach([this](InodeId directory, InodeId inode) { layout_.freezer.note_opened(directory, inode); });
   serve();
   if (gossip_bus_ != nullptr) join_gossip(addresses_);
   note_host({});
@@ -257,6 +266,8 @@ void Leadership::start(Addresses addresses) {
   if (replica_.alone()) group_.spawn(lead_.run());
   group_.spawn(trash_.run());
   group_.spawn(retention_.run());
+  group_.spawn(snapshots_.run());
+  group_.spawn(scheduler_.run());
   policies_.on_replicas_changed([this](InodeId file) { compactor_.note_replicas(file); });
   group_.spawn(compactor_.run());
   group_.spawn(address_checks_.run());

@@ -36,6 +36,7 @@
 #include "master/services/pack_service.h"
 #include "master/services/policy_service.h"
 #include "master/services/retention_loop.h"
+#include "master/services/snapshot_scheduler.h"
 #include "master/services/snapshot_service.h"
 #include "master/services/trash_service.h"
 #include "master/services/tree_service.h"
@@ -106,6 +107,7 @@ class Leadership {
   Layout layout_;
   LayoutService layouts_;
   SnapshotService snapshots_;
+  SnapshotScheduler scheduler_;
   WrittenService written_;
   PackService packs_;
   PackCompactor compactor_;

@@ -66,6 +66,7 @@ struct Settings {
   std::uint64_t trash_items = 1'000'000;               // more items than this are deleted early
   std::uint64_t chunk_size = 64ull << 20;              // for tests only; never changes in the life of a cluster
   std::uint32_t cut_max = 4096;                        // chunks that one log entry removes when a file is truncated
+  std::uint32_t snapshot_step = 2000;                  // names and chunks that one log entry copies for a snapshot
   Duration let_go_every = 1min;                        // how often appended files let go of what is old
   bus::Keyring* keys = nullptr;                  // of this process; null: the cluster has none, and never gets any
   bus::KeepKey keep_key;                         // called when the cluster's keys have changed

@@ -90,6 +90,7 @@ inline constexpr std::array kHealthCodes{
                "the cursor of a mirror that you no longer run"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
+    HealthCode{"GFS_SNAPSHOTS_FAILING", "a scheduled snapshot has failed; `snapshot schedule` shows the reason"},
     HealthCode{"GFS_COLLECTION_REFUSED",
                "some servers have reached their limit for quarantining deleted chunks; check `gc status`, and run `gc "
                "allow` if the deletions are intended"},

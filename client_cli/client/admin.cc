@@ -254,6 +254,19 @@ Task<std::vector<bus::ListMutes::Mute>> Admin::mutes() {
   co_return (co_await parts_->context.master.ask(bus::ListMutes(), "list mutes", parts_->context.deadline())).mutes;
 }
 
+Task<> Admin::set_snapshot_schedule(std::string path, Duration every, std::uint32_t keep) {
+  bus::SetSnapshotSchedule ask{path, to_ms(every), keep};
+  (void)co_await parts_->context.master.change(std::move(ask), "schedule snapshots of " + path,
+                                               parts_->context.deadline());
+}
+
+Task<std::vector<bus::ListSnapshotSchedules::Schedule>> Admin::snapshot_schedules() {
+  Context& context = parts_->context;
+  bus::ListSnapshotSchedules::Reply reply = co_await context.master.ask(
+      bus::ListSnapshotSchedules(), "list snapshot schedules", context.deadline(), MasterClient::AnswerFrom::master);
+  co_return std::move(reply.schedules);
+}
+
 Task<> Admin::test_alert() {
   Context& context = parts_->context;
   const bus::TestAlert::Reply reply =

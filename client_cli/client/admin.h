@@ -18,6 +18,7 @@
 #include "bus/messages/client/masters.h"
 #include "bus/messages/client/repair.h"
 #include "bus/messages/client/scrub.h"
+#include "bus/messages/client/snapshot.h"
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/gossip.h"
 #include "bus/messages/keys.h"
@@ -46,6 +47,10 @@ class Admin {
   Task<std::vector<bus::ListMutes::Mute>> mutes();
   // conflict: the leader has nowhere to send it. io_error: it was not delivered.
   Task<> test_alert();
+
+  // Snapshot schedules. A `keep` of 0 ends the schedule, or, if `every` is 0 too, all schedules of the path.
+  Task<> set_snapshot_schedule(std::string path, Duration every, std::uint32_t keep);
+  Task<std::vector<bus::ListSnapshotSchedules::Schedule>> snapshot_schedules();
 
   // Chunks and leases.
   Task<std::vector<bus::ListChunks::Chunk>> chunks(std::string path);

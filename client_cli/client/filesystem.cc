@@ -12,7 +12,8 @@ namespace gfs::client {
 namespace {
 
 constexpr MasterClient::AnswerFrom kMaster = MasterClient::AnswerFrom::master;
-constexpr Duration kSnapshotTime = 15s;                       // of one try: the master gives the writers it halts 10 s
+constexpr Duration kSnapshotTime = 15s;  // of one try: the master gives the writers it halts 10 s
+constexpr Duration kSnapshotWait = 3s;   // between two reports that a large snapshot is in progress
 constexpr std::uint32_t kEventsMax = (1 << 20) + (64 << 10);  // bytes in one answer
 
 std::string hidden_beside(const std::string& path, Random& random) {
@@ -329,9 +330,23 @@ Task<std::uint64_t> Filesystem::purge_trash(std::vector<InodeId> items) {
 
 Task<bus::CreateSnapshot::Reply> Filesystem::create_snapshot(std::string source, std::string target) {
   std::string what = "snapshot of " + source + " as " + target;
-  bus::CreateSnapshot ask{std::move(source), std::move(target)};
-  co_return co_await parts_->context.master.change(std::move(ask), std::move(what), parts_->context.deadline(),
-                                                   kSnapshotTime);
+  MasterClient& master = parts_->context.master;
+  Instant deadline = parts_->context.deadline();
+  const Duration wait = std::clamp<Duration>((deadline - parts_->context.executor.now()) / 3, 100ms, kSnapshotWait);
+  const bus::CreateSnapshot ask{std::move(source), std::move(target), static_cast<std::uint32_t>(to_ms(wait))};
+  Task<bus::CreateSnapshot::Reply> first = master.change(ask, what, deadline, kSnapshotTime);
+  const RequestId request = master.last_request();
+  Instant asked = parts_->context.executor.now();
+  Result<bus::CreateSnapshot::Reply> reply = co_await std::move(first).outcome();
+  while (reply && reply->pending) {
+    // The time in which the master made progress does not count against the deadline.
+    deadline += std::min(parts_->context.executor.now() - asked, 2 * wait);
+    asked = parts_->context.executor.now();
+    reply = co_await master.change_again(ask, what, deadline, request, kSnapshotTime).outcome();
+    // The master continues without its client, so the snapshot may still appear.
+    if (!reply && master_may_recover(reply.error().code)) reply.error().code = Code::deadline;
+  }
+  co_return std::move(reply);
 }
 
 Task<bus::ListSnapshots::Reply> Filesystem::snapshots_page(std::string after) {

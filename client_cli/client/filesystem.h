@@ -138,7 +138,8 @@ class Filesystem : public Admin {
 
   // Copies a file or tree as it is at one moment during this call: with everything acknowledged before the call, and
   // nothing begun after it. `target` is a free path or, without a leading slash, the name of a read-only snapshot in
-  // /.snapshots. May take longer than other changes, because writers there are halted first.
+  // /.snapshots. May take longer than other changes, because writers there are halted first. The deadline is extended
+  // while the master reports progress.
   Task<bus::CreateSnapshot::Reply> create_snapshot(std::string source, std::string target);
   // One page of the named snapshots, by name; pass its last name as `after` for the next one. snapshots(): all pages.
   Task<bus::ListSnapshots::Reply> snapshots_page(std::string after = {});

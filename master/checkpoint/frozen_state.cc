@@ -31,7 +31,9 @@ FrozenState::FrozenState(const MasterState& state)
       attributes_(state.tables_.names.inodes().freeze_attributes()),
       links_(frozen_if_used(state.tables_.names.links())),
       unfinished_(frozen_if_used(state.tables_.names.unfinished())),
-      packs_(frozen_if_used(state.tables_.names.packs())) {
+      packs_(frozen_if_used(state.tables_.names.packs())),
+      schedules_(state.tables_.schedules.freeze()) {
+  if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
   put(head_, static_cast<std::uint64_t>(state.last_time_));
   put(head_, state.tables_.last_handle.value);
@@ -142,6 +144,13 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::cursor_statuses:
       piece = std::exchange(cursor_statuses_, {});
       return !piece.empty();
+    case PieceKind::pending_copy:
+      if (next_of_copy_ == pending_copy_.size()) return false;
+      piece = std::move(pending_copy_[next_of_copy_++]);
+      return true;
+    case PieceKind::schedules:
+      piece = std::exchange(schedules_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -220,6 +229,10 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.pack_holds.load(piece);
     case PieceKind::cursor_statuses:
       return state_.tables_.cursors.load_statuses(piece);
+    case PieceKind::pending_copy:
+      return PendingCopy::load(piece, state_.tables_.names.pending_copy());
+    case PieceKind::schedules:
+      return state_.tables_.schedules.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }
@@ -321,6 +334,11 @@ Result<MasterState> StateLoader::finish() {
   Result<> owned =
       state_.tables_.chunks.check_loaded([this](InodeId inode) { return state_.check_file(inode).has_value(); });
   if (!owned) return fail(std::move(owned));
+  for (const auto& [key, schedule] : state_.schedules().all()) {
+    const auto exists = [this](InodeId head) { return state_.names().snapshots().find(head) != nullptr; };
+    if (!std::ranges::all_of(schedule.snapshots, exists))
+      return fail(Code::malformed, "the schedule of {} has a snapshot that does not exist", key.path);
+  }
   return std::move(state_);
 }
 

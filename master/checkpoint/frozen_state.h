@@ -42,9 +42,11 @@ enum class PieceKind : std::uint8_t {
   names = 22,
   alerts = 23,
   pack_holds = 24,
-  cursor_statuses = 25
+  cursor_statuses = 25,
+  pending_copy = 26,
+  schedules = 27
 };
-inline constexpr PieceKind kLastPiece = PieceKind::cursor_statuses;
+inline constexpr PieceKind kLastPiece = PieceKind::schedules;
 
 class FrozenState {
  public:
@@ -71,6 +73,9 @@ class FrozenState {
   std::vector<std::string> groups_;  // in any order
   InodeTable::FrozenAttributes attributes_;
   EntryMap::Frozen links_, unfinished_, packs_;
+  std::string schedules_;
+  std::vector<std::string> pending_copy_;
+  std::size_t next_of_copy_ = 0;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

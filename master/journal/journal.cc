@@ -46,6 +46,15 @@ Result<> Journal::may_write(const OpBody& body) const {
 
 Task<Decision> Journal::commit(OpBody body, RequestId request, std::uint32_t digest,
                                std::shared_ptr<std::uint64_t> index) {
+  return enqueue(std::move(body), request, digest, std::move(index), {});
+}
+
+Task<Decision> Journal::commit_if(Condition condition, OpBody body, RequestId request, std::uint32_t digest) {
+  return enqueue(std::move(body), request, digest, {}, std::move(condition));
+}
+
+Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t digest,
+                                std::shared_ptr<std::uint64_t> index, Condition condition) {
   Op op{{request, digest, now(), ahead()}, std::move(body)};
   if (name_of_ && !request.client.nil()) op.header.by = name_of_(request.client);
   std::string text = encode_op(op);
@@ -67,7 +76,8 @@ Task<Decision> Journal::commit(OpBody body, RequestId request, std::uint32_t dig
   if (closed_) co_await fail(Code::shutting_down, "the master is stopping");
   if (waiting_.size() >= kWaitingMax)
     co_await fail(Code::overloaded, "{} changes are already waiting for the log", waiting_.size());
-  Waiting& waiting = waiting_.emplace_back(Waiting{std::move(op), std::move(text), std::move(index), {}});
+  Waiting& waiting =
+      waiting_.emplace_back(Waiting{std::move(op), std::move(text), std::move(index), {}, std::move(condition)});
   Future<Decision> decided = waiting.promise.future();
   trace::Span span = trace::Span::child("log.commit");
   if (!writing_) {
@@ -80,10 +90,20 @@ Task<Decision> Journal::commit(OpBody body, RequestId request, std::uint32_t dig
   co_return std::move(decision);
 }
 
+// All earlier batches are applied by now. So an op with a condition begins a batch, and is checked here.
 std::vector<Journal::Waiting> Journal::take_batch() {
+  if (Waiting& first = waiting_.front(); first.condition) {
+    Result<> holds = first.promise.abandoned() ? fail(Code::cancelled, "its caller is gone") : first.condition();
+    if (!holds) {
+      first.promise.set(fail(std::move(holds)));
+      waiting_.erase(waiting_.begin());
+      return {};
+    }
+    first.condition = {};
+  }
   std::size_t bytes = 0;
   auto end = waiting_.begin();
-  while (end != waiting_.end() && bytes < kBatchBytesMax) bytes += (end++)->text.size();
+  while (end != waiting_.end() && bytes < kBatchBytesMax && !end->condition) bytes += (end++)->text.size();
   std::vector<Waiting> batch(std::make_move_iterator(waiting_.begin()), std::make_move_iterator(end));
   waiting_.erase(waiting_.begin(), end);
   return batch;
@@ -93,6 +113,7 @@ Task<> Journal::write_batches() {
   co_await executor_.sleep(Duration::zero());  // ops of this turn of the loop join the batch
   while (!waiting_.empty()) {
     std::vector<Waiting> batch = take_batch();
+    if (batch.empty()) continue;
     Result<std::uint64_t> durable = co_await write_batch(batch).outcome();
     ++batches_;
     std::uint64_t index = durable ? *durable - batch.size() : 0;

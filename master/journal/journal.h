@@ -40,6 +40,10 @@ class Journal {
   // set to the log entry that decided, also on a refusal; for a repeated request, to the entry of the first one.
   Task<Decision> commit(OpBody body, RequestId request = {}, std::uint32_t digest = 0,
                         std::shared_ptr<std::uint64_t> index = {});
+  // The same, but the op is logged only if `condition` holds in the very state that the op will be applied to. Otherwise
+  // the result is the condition's error. The op is dropped if its caller goes away before that check.
+  using Condition = std::function<Result<>()>;
+  Task<Decision> commit_if(Condition condition, OpBody body, RequestId request = {}, std::uint32_t digest = 0);
 
   // unknown_kind: the program that used the log before could not read such an op, and one may go back to it.
   Result<> may_write(const OpBody& body) const;
@@ -77,8 +81,11 @@ class Journal {
     std::string text;
     std::shared_ptr<std::uint64_t> index;
     Promise<Decision> promise;
+    Condition condition;  // may be empty
   };
 
+  Task<Decision> enqueue(OpBody body, RequestId request, std::uint32_t digest, std::shared_ptr<std::uint64_t> index,
+                         Condition condition);
   Task<> write_batches();
   Task<std::uint64_t> write_batch(std::vector<Waiting>& batch);
   Task<> restore_reserve();

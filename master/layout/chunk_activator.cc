@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
 
@@ -35,12 +36,27 @@ Task<> ChunkActivator::add_member(ChunkHandle handle, ServerId learner) {
   co_await activate(handle);
 }
 
+Task<> ChunkActivator::make_writable(ChunkHandle handle, Version failed) {
+  co_await make_ready(handle, failed, false);
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (chunk && !must_be_frozen(handle, *chunk)) opened_(chunk->inode);
+}
+
 bool ChunkActivator::is_active(ChunkHandle handle, const Chunk& chunk) const {
   if (!active_.is_led(handle, chunk)) return false;
   if (must_be_frozen(handle, chunk) && !active_.is_frozen(handle, chunk)) return false;
   const Inode* inode = state_.names().inode(chunk.inode);
   if (inode != nullptr && inode->ack != chunk.configuration.ack) return false;
   return health_.all_usable(handle, chunk.configuration);
+}
+
+bool ChunkActivator::must_be_frozen(ChunkHandle handle, const Chunk& chunk) const {
+  return chunk.shared() || frozen_.contains(handle) || is_in_closed_tree(chunk.inode) ||
+         awaits_copy(state_.names(), chunk.inode);
+}
+
+bool ChunkActivator::is_in_closed_tree(InodeId inode) const {
+  return std::ranges::any_of(closed_trees_, [&](InodeId head) { return state_.names().is_within(inode, head); });
 }
 
 void ChunkActivator::forget_if(const std::function<bool(ChunkHandle)>& gone) {
@@ -121,6 +137,7 @@ Task<bool> ChunkActivator::order(ChunkHandle handle, Chunk chunk) {
   for (ServerId server : configuration.members) sessions.push_back(session_of(server));
   const std::optional<Chunk> before = state_.chunks().find(handle);
   const bool frozen = before && must_be_frozen(handle, *before);
+  if (before && !frozen) opened_(before->inode);
   // Then it may repeat its first answer: an earlier master asked, and could not log it any more.
   const Held* led = servers_.held(configuration.primary, handle);
   const bool led_before = led != nullptr && led->version == configuration.version;

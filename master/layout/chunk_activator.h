@@ -54,20 +54,24 @@ class ChunkActivator {
 
   // Active and open for writes; or active and frozen. Returns early when the other one is needed by now: the caller
   // looks again. not_found: the chunk was removed meanwhile.
-  Task<> make_writable(ChunkHandle handle, Version failed = {}) { return make_ready(handle, failed, false); }
+  Task<> make_writable(ChunkHandle handle, Version failed = {});
   Task<> make_frozen(ChunkHandle handle) { return make_ready(handle, {}, true); }
 
   // The chunk's version is active, as far as the master knows, and nothing asks for another one.
   bool is_active(ChunkHandle handle, const Chunk& chunk) const;
   // `chunk`: as it is now.
-  bool must_be_frozen(ChunkHandle handle, const Chunk& chunk) const {
-    return chunk.shared() || (!frozen_.empty() && frozen_.contains(handle));
-  }
+  bool must_be_frozen(ChunkHandle handle, const Chunk& chunk) const;
   // No version of these chunks takes mutations until the same handles are given to allow_writes(). Counted.
   void forbid_writes(const std::vector<ChunkHandle>& chunks) { frozen_.insert(chunks.begin(), chunks.end()); }
   void allow_writes(const std::vector<ChunkHandle>& chunks) {
     for (ChunkHandle chunk : chunks) frozen_.erase(frozen_.find(chunk));
   }
+  // The same for the chunks of all files in a tree. Counted.
+  void close_tree(InodeId head) { closed_trees_.insert(head); }
+  void open_tree(InodeId head) { closed_trees_.erase(closed_trees_.find(head)); }
+  bool is_in_closed_tree(InodeId inode) const;
+  // `opened` is called with the file of a chunk whenever that chunk may begin to take mutations.
+  void on_opened(std::function<void(InodeId file)> opened) { opened_ = std::move(opened); }
 
   std::size_t size() const { return inactive_.size() + failed_.size() + renewals_.size(); }
   // Drops the records of chunks that no longer exist.
@@ -111,9 +115,11 @@ class ChunkActivator {
   const RestorePlanner& restores_;
   Executor& executor_;
   const Duration suspect_after_;
+  std::function<void(InodeId)> opened_ = [](InodeId) {};
 
   // State.
   std::multiset<ChunkHandle> frozen_;        // for snapshots that are being made
+  std::multiset<InodeId> closed_trees_;      // likewise
   std::map<ChunkHandle, Failure> inactive_;  // could not be made active, since when
   std::map<ChunkHandle, Failure> failed_;    // clients could not use it, since when
   std::map<ChunkHandle, Renewal> renewals_;  // since it was active last

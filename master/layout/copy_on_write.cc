@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
 
@@ -47,11 +48,10 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
     const Chunk chunk = *state_.chunks().find(handle);
     const Place place{file, index};
     if (!chunk.shared() && !copies_.flies(place)) {
-      if (chunk.inode != file) {
-        ClaimChunkOp op{file, index};
-        (void)co_await journal_.commit(std::move(op));
-      }
-      co_return handle;
+      if (chunk.inode == file && !awaits_copy(state_.names(), file)) co_return handle;
+      ClaimChunkOp op{file, index};
+      (void)co_await journal_.commit(std::move(op));
+      continue;
     }
     Task<> copied = copies_.join(place, copy(place, handle)).landing;
     co_await std::move(copied);

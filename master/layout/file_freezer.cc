@@ -21,6 +21,12 @@ Task<> run_in_windows(std::vector<Task<>> tasks) {
 
 }  // namespace
 
+FileFreezer::FileFreezer(const MasterState& state, const ActiveVersions& active, ChunkActivator& activator,
+                         Executor& executor)
+    : state_(state), active_(active), activator_(activator), executor_(executor) {
+  activator_.on_opened([this](InodeId file) { note_opened(file, file); });
+}
+
 FileFreezer::Freeze::Freeze(FileFreezer& freezer, std::vector<InodeId> files)
     : freezer_(freezer), files_(std::move(files)) {
   freezer_.files_.insert(files_.begin(), files_.end());
@@ -30,6 +36,27 @@ FileFreezer::Freeze::~Freeze() {
   for (InodeId file : files_) freezer_.files_.erase(freezer_.files_.find(file));
   freezer_.activator_.allow_writes(chunks_);
   freezer_.thawed_.tell();
+}
+
+FileFreezer::TreeWatch::TreeWatch(FileFreezer& freezer, InodeId head) : freezer_(freezer), head_(head) {
+  freezer_.watches_.push_back(this);
+}
+
+FileFreezer::TreeWatch::~TreeWatch() {
+  std::erase(freezer_.watches_, this);
+  if (!closed_) return;
+  freezer_.activator_.open_tree(head_);
+  freezer_.thawed_.tell();
+}
+
+void FileFreezer::TreeWatch::close() {
+  if (!std::exchange(closed_, true)) freezer_.activator_.close_tree(head_);
+}
+
+void FileFreezer::note_opened(InodeId place, InodeId inode) {
+  for (TreeWatch* watch : watches_) {
+    if (state_.names().is_within(place, watch->head_)) watch->opened_.insert(inode);
+  }
 }
 
 Task<> FileFreezer::freeze(Freeze& by, std::vector<ChunkHandle> chunks, Instant until) {
@@ -53,7 +80,7 @@ Task<> FileFreezer::activate(std::vector<ChunkHandle> chunks) {
 }
 
 Task<> FileFreezer::wait_until_writable(InodeId file) {
-  while (files_.contains(file)) {
+  while (files_.contains(file) || activator_.is_in_closed_tree(file)) {
     PROBE("a writer waits until a snapshot is made");
     co_await thawed_.wait();
   }

@@ -20,8 +20,7 @@ namespace gfs::master {
 
 class FileFreezer {
  public:
-  FileFreezer(const MasterState& state, const ActiveVersions& active, ChunkActivator& activator, Executor& executor)
-      : state_(state), active_(active), activator_(activator), executor_(executor) {}
+  FileFreezer(const MasterState& state, const ActiveVersions& active, ChunkActivator& activator, Executor& executor);
 
   // While it lives, nothing in these files changes: writers wait, and the chunks given to freeze() are active and
   // frozen.
@@ -39,11 +38,35 @@ class FileFreezer {
     std::vector<ChunkHandle> chunks_;
   };
 
+  // While it lives, it collects the inodes in a tree that may have got writable chunks: files that were opened for
+  // writing, and files and directories that were moved into the tree or within it.
+  class TreeWatch {
+   public:
+    TreeWatch(FileFreezer& freezer, InodeId head);
+    ~TreeWatch();
+    TreeWatch(const TreeWatch&) = delete;
+    TreeWatch& operator=(const TreeWatch&) = delete;
+
+    // From now on writers in the tree wait, and every chunk in it that is activated is frozen.
+    void close();
+    bool closed() const { return closed_; }
+    std::set<InodeId>& opened() { return opened_; }
+
+   private:
+    friend class FileFreezer;
+    FileFreezer& freezer_;
+    const InodeId head_;
+    bool closed_ = false;
+    std::set<InodeId> opened_;
+  };
+  // Adds `inode` to the watches of the trees that contain `place`.
+  void note_opened(InodeId place, InodeId inode);
+
   // Until the chunks are frozen. unavailable, with the name of a chunk: it was not frozen in time.
   Task<> freeze(Freeze& by, std::vector<ChunkHandle> chunks, Instant until);
   // Activates the chunks that are not active, as far as possible: then a freeze takes less time.
   Task<> activate(std::vector<ChunkHandle> chunks);
-  // Until no freeze has the file.
+  // Until no freeze has the file or directory, and no closed tree contains it.
   Task<> wait_until_writable(InodeId file);
 
  private:
@@ -58,6 +81,7 @@ class FileFreezer {
 
   // State.
   std::multiset<InodeId> files_;  // once for each freeze
+  std::vector<TreeWatch*> watches_;
   WaitList<> thawed_;
 };
 

@@ -316,7 +316,8 @@ Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
   const Inode* now = co_await state_.names().file(file);
   const bool truncated =
       layout_.truncation.cuts(file) || (truncations != layout_.truncation.begun() && now->size != inode.size);
-  if (primary == nullptr || truncated) co_await fail(Code::unavailable, "file {} keeps changing", file);
+  if (primary == nullptr || truncated || layout_.activator.must_be_frozen(handle, *chunk))
+    co_await fail(Code::unavailable, "file {} keeps changing", file);
   const bus::ExtendChunk ask{handle, chunk->configuration.version,
                              std::min(inode.size - index * state_.chunk_size(), state_.chunk_size()),
                              layout_.truncation.next_number(round)};

@@ -5,6 +5,7 @@
 #include "base/after_effects.h"
 #include "base/probe.h"
 #include "master/state/epoch.h"
+#include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
 
@@ -100,7 +101,7 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       }
       const std::optional<Chunk> chunk = state_.chunks().find(op.cut);
       const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
-      if (primary == nullptr) continue;
+      if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) continue;
       op.version = chunk->configuration.version;
       begun = true;
       bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round)};
@@ -142,6 +143,10 @@ Task<> Truncation::wait_for_cuts(std::vector<InodeId> files, Instant until) {
   }
 }
 
+bool Truncation::cuts_within(InodeId head) const {
+  return std::ranges::any_of(cutting_, [&](InodeId file) { return state_.names().is_within(file, head); });
+}
+
 std::vector<ChunkHandle> Truncation::lost_chunks(InodeId file, std::uint64_t size) const {
   const std::uint64_t first = (size + state_.chunk_size() - 1) / state_.chunk_size();
   return state_.chunks().range(file, static_cast<std::uint32_t>(first), kChunksMax);
@@ -176,7 +181,7 @@ Task<> Truncation::end_all(std::vector<ChunkHandle> handles) {
   for (auto at = handles.begin(); at != handles.end();) {
     for (; at != handles.end() && releases.size() < kReleasesAtOnce; ++at) {
       const std::optional<Chunk> chunk = state_.chunks().find(*at);
-      if (!chunk || chunk->shared()) continue;  // frozen
+      if (!chunk || chunk->shared() || awaits_copy(state_.names(), chunk->inode)) continue;  // frozen
       auto ended = ended_.find(*at);
       if (ended != ended_.end() && ended->second == chunk->configuration.version) continue;
       releases.push_back(end(*at));

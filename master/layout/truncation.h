@@ -48,6 +48,7 @@ class Truncation {
   // Until none of the files is being cut. unavailable: not before `until`.
   Task<> wait_for_cuts(std::vector<InodeId> files, Instant until);
   bool cuts(InodeId file) const { return cutting_.contains(file); }
+  bool cuts_within(InodeId head) const;
   // Returns the number for a request that changes the length of a chunk. Servers ignore requests that arrive late.
   std::uint64_t next_number(int round);
   // How many truncations have begun: a length that was asked for before one may be outdated.

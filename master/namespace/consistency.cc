@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/namespace/path.h"
+
 namespace gfs::master {
 
 namespace {
@@ -53,6 +55,10 @@ Result<> check_entries(Namespace& names) {
     entries += head->type == FileType::directory ? head->size : 0;
     return true;
   });
+  if (names.pending_copy()) {
+    const Inode& head = *names.inode(names.pending_copy()->head);
+    entries += head.type == FileType::directory ? head.size : 0;
+  }
   if (heads && entries != names.entries().size())
     return fail(Code::malformed, "directories count {} entries, but there are {}", entries, names.entries().size());
   return heads;
@@ -73,6 +79,21 @@ Result<> check_snapshots(const Namespace& names) {
   if (known != found->size || known != names.snapshots().size())
     return fail(Code::malformed, "the snapshots' directory has {} entries, {} of them known, for {} snapshots",
                 found->size, known, names.snapshots().size());
+  return {};
+}
+
+// Checks the head of the pending copy, and that the copy of each open directory is a directory in it.
+Result<> check_pending_copy(const Namespace& names) {
+  if (!names.pending_copy()) return {};
+  const PendingCopy& copy = *names.pending_copy();
+  bool sound = copy.head != Namespace::kRoot && names.inode(copy.head)->parent.value == 0 &&
+               !names.trash().contains(copy.head) && !names.nameless_path(copy.head) &&
+               split_path(copy.request.source).has_value();
+  for (const auto& [source, directory] : copy.open) {
+    sound = sound && source < copy.head && names.is_within(directory.copy, copy.head) &&
+            names.inode(directory.copy)->type == FileType::directory;
+  }
+  if (!sound) return fail(Code::malformed, "the unfinished snapshot, inode {}, is damaged", copy.head);
   return {};
 }
 
@@ -111,6 +132,8 @@ Result<> add_up(Namespace& names) {
   });
   // Orders the directories from the heads down, then sums up in reverse: children come before their parents.
   std::vector<InodeId> order{Namespace::kRoot};
+  const InodeId pending = names.pending_copy() ? names.pending_copy()->head : InodeId{};
+  if (pending.value != 0 && names.inode(pending)->type == FileType::directory) order.push_back(pending);
   Usage trashed;
   names.trash().walk(0, {}, [&](const TrashItem& item) {
     if (names.inode(item.inode)->type == FileType::directory) {
@@ -130,7 +153,7 @@ Result<> add_up(Namespace& names) {
   for (std::size_t i = order.size(); i-- > 1;) {
     const Usage below = names.whole(order[i]);
     if (i < heads) {
-      trashed += below;
+      if (order[i] != pending) trashed += below;
     } else {
       names.stored_usage(names.inode(order[i])->parent) += below;
     }
@@ -148,8 +171,11 @@ Result<> check_loaded(Namespace& names) {
        {names.trash().check_loaded(), names.unfinished().check_loaded(), names.packs().check_loaded()}) {
     if (!sound) return sound;
   }
+  if (names.pending_copy() && names.inode(names.pending_copy()->head) == nullptr)
+    return fail(Code::malformed, "the unfinished snapshot, inode {}, does not exist", names.pending_copy()->head);
+  const std::size_t roots = names.pending_copy() ? 2 : 1;
   if (names.inodes().size() !=
-      names.entries().size() + 1 + names.trash().size() + names.unfinished().size() + names.packs().size()) {
+      names.entries().size() + roots + names.trash().size() + names.unfinished().size() + names.packs().size()) {
     return fail(Code::malformed, "{} inodes with {} entries, {} trees in the trash and {} files without a name",
                 names.inodes().size(), names.entries().size(), names.trash().size(),
                 names.unfinished().size() + names.packs().size());
@@ -170,7 +196,8 @@ Result<> check_loaded(Namespace& names) {
                                check_nameless(names, names.packs()), check_links(names)}) {
     if (!rest) return rest;
   }
-  return add_up(names);
+  Result<> added = add_up(names);  // finds circles, in which the next check would not end
+  return added ? check_pending_copy(names) : std::move(added);
 }
 
 std::string dump_names(const Namespace& names) {
@@ -213,6 +240,7 @@ std::string dump_names(const Namespace& names) {
   names.unfinished().walk(0, {}, nameless);
   names.packs().walk(0, {}, nameless);
   text += names.trash().dump() + names.policies().dump() + names.snapshots().dump() + names.retention().dump();
+  if (names.pending_copy()) text += names.pending_copy()->dump();
   for (InodeId id : {Namespace::kRoot, InodeId{}}) {
     text += usage_text(names.usage(id));
   }

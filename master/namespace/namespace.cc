@@ -151,15 +151,18 @@ bool Namespace::is_unfinished(InodeId file) const {
   return found != nullptr && found->parent.value == 0 && unfinished_.contains(file);
 }
 
-bool Namespace::is_in_snapshot(InodeId id) const {
-  const InodeId directory = snapshots_.directory();
-  if (directory.value == 0) return false;
-  while (id != directory) {
+bool Namespace::is_within(InodeId id, InodeId top) const {
+  if (top.value == 0) return false;
+  while (id != top) {
     const Inode* found = inode(id);
     if (found == nullptr || found->parent.value == 0) return false;
     id = found->parent;
   }
   return true;
+}
+
+bool Namespace::is_in_snapshot(InodeId id) const {
+  return is_within(id, snapshots_.directory()) || (pending_copy_ && is_within(id, pending_copy_->head));
 }
 
 Result<> Namespace::check_changeable(InodeId id) const {
@@ -195,22 +198,28 @@ void Namespace::resize(InodeId file, std::uint64_t size) {
 InodeId Namespace::add(const Place& place, Inode inode, WallMs now) {
   inode.touch(now);
   const InodeId id = inodes_.add(inode);
-  attach(place, id, now);
+  insert(place, id, now);
   return id;
 }
 
 void Namespace::attach(const Place& place, InodeId id, WallMs now) {
+  if (observer_ != nullptr) observer_->before_attach(place.parent, id);
+  insert(place, id, now);
+}
+
+void Namespace::insert(const Place& place, InodeId id, WallMs now) {
   const bool fresh = entries_.insert(place.parent, place.name, id, placed());
   CHECK(fresh, "names are unique in their directory");
-  change(id)->parent = place.parent;
+  inodes_.change(id)->parent = place.parent;
   touch(place.parent, 1, now);
   grow(place.parent, whole(id));
 }
 
 void Namespace::detach(const Place& place, InodeId id, WallMs now) {
+  announce_change(id);
   const bool named = entries_.erase(place.parent, place.name, placed());
   CHECK(named, "only an existing entry is removed");
-  change(id)->parent = {};
+  inodes_.change(id)->parent = {};
   touch(place.parent, -1, now);
   shrink(place.parent, whole(id));
 }

@@ -30,6 +30,7 @@
 #include "master/namespace/inode_table.h"
 #include "master/namespace/link_targets.h"
 #include "master/namespace/nameless_files.h"
+#include "master/namespace/pending_copy.h"
 #include "master/namespace/retention.h"
 #include "master/namespace/snapshots.h"
 #include "master/namespace/trash.h"
@@ -44,6 +45,16 @@ struct Usage {
   Usage& operator+=(const Usage& more);
   Usage& operator-=(const Usage& less);
   bool operator==(const Usage&) const = default;
+};
+
+// Hears of changes to existing inodes before they are made.
+class NamespaceObserver {
+ public:
+  virtual ~NamespaceObserver() = default;
+  // The inode is about to change, to lose its name, or to be deleted. The observer may add inodes and entries.
+  virtual void before_change(InodeId id) = 0;
+  // The inode, which has no name, is about to get one in this directory.
+  virtual void before_attach(InodeId directory, InodeId id) = 0;
 };
 
 class Namespace {
@@ -95,7 +106,9 @@ class Namespace {
   // The path with which an unfinished file or a pack was begun; nothing for other inodes.
   std::optional<std::string> nameless_path(InodeId file) const;
   bool is_unfinished(InodeId file) const;
-  // True in a read-only snapshot, and for the directory of all snapshots.
+  // True if `id` is `top`, or is below it.
+  bool is_within(InodeId id, InodeId top) const;
+  // True in a read-only snapshot, for the directory of all snapshots, and in the pending copy.
   bool is_in_snapshot(InodeId id) const;
   // refused if is_in_snapshot().
   Result<> check_changeable(InodeId id) const;
@@ -119,11 +132,22 @@ class Namespace {
   auto& policies(this auto& self) { return self.policies_; }
   auto& retention(this auto& self) { return self.retention_; }
   auto& snapshots(this auto& self) { return self.snapshots_; }
+  auto& pending_copy(this auto& self) { return self.pending_copy_; }
+
+  // At most one observer; nullptr for none. It does not see changes that are made directly in the tables.
+  void observe(NamespaceObserver* observer) { observer_ = observer; }
+  // Call this before such a direct change to an inode or to its entry.
+  void announce_change(InodeId id) {
+    if (observer_ != nullptr) observer_->before_change(id);
+  }
 
   // Changes that check nothing. `now` is for the modification times of directories.
 
   // For all attributes except the size, which resize() changes.
-  Inode* change(InodeId id) { return inodes_.change(id); }
+  Inode* change(InodeId id) {
+    announce_change(id);
+    return inodes_.change(id);
+  }
   void resize(InodeId file, std::uint64_t size);
   InodeId add(const Place& place, Inode inode, WallMs now);
   // Gives a name to an inode that has none; removes the name.
@@ -145,6 +169,7 @@ class Namespace {
 
  private:
   Error nothing_below(InodeId id, std::string_view path) const;
+  void insert(const Place& place, InodeId id, WallMs now);
 
   EntryMap entries_;
   InodeTable inodes_;
@@ -155,6 +180,8 @@ class Namespace {
   LinkTargets links_;
   UnfinishedFiles unfinished_;
   Packs packs_;
+  std::optional<PendingCopy> pending_copy_;
+  NamespaceObserver* observer_ = nullptr;
   // Derived from the rest, like each inode's parent.
   std::unordered_map<std::uint64_t, Usage> usage_;  // by directory, without empty ones; for look-ups only
 };

@@ -118,6 +118,7 @@ InodeId leaf_of(const Namespace& names, InodeId item) {
 }
 
 std::size_t erase_leaf(Namespace& names, InodeId leaf, InodeId item) {
+  names.announce_change(leaf);
   const InodeId parent = names.inode(leaf)->parent;
   const std::size_t updated = names.shrink(parent, names.whole(leaf));
   if (leaf == item) {

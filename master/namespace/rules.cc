@@ -78,6 +78,7 @@ Result<> set_retention(Namespace& names, InodeId id, std::optional<Retention::Ru
 }
 
 void trim_head(Namespace& names, InodeId file, std::uint64_t begin) {
+  names.announce_change(file);
   const std::uint64_t before = names.retention().begin(file);
   names.retention().set_begin(file, begin);
   const InodeId parent = names.inode(file)->parent;

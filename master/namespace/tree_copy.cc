@@ -32,12 +32,21 @@ Result<Namespace::Place> place_of_copy(const Namespace& names, std::string_view 
   return Namespace::Place{{}, target};  // yet to be made
 }
 
-// The usage of a copy. A snapshot of the root does not contain the snapshots.
-Usage copied_usage(const Namespace& names, InodeId source) {
-  Usage what = names.whole(source);
-  if (source == Namespace::kRoot && names.snapshots().directory().value != 0)
-    what -= names.whole(names.snapshots().directory());
-  return what;
+Result<> check_free(const Namespace& names, const Namespace::Place& to, std::string_view target, bool named) {
+  if (to.parent.value == 0 || names.entries().find(to.parent, to.name).value == 0) return {};
+  return fail(Code::already_exists, "{}{} exists already", named ? "snapshot " : "", target);
+}
+
+Result<> check_count(const Namespace& names, bool named) {
+  if (!named || !names.snapshots().full()) return {};
+  return fail(Code::too_large, "there are {} snapshots already, which is the limit", Snapshots::kMax);
+}
+
+// Creates the directory of the snapshots if the copy is the first one in it.
+void prepare_place(Namespace& names, Namespace::Place& to, WallMs now) {
+  if (to.parent.value != 0) return;
+  to.parent = names.add({Namespace::kRoot, kSnapshotsName}, Inode{.type = FileType::directory}, now);
+  names.snapshots().begin(to.parent);
 }
 
 }  // namespace
@@ -48,20 +57,13 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
   if (!possible) return fail(std::move(possible));
   const InodeId from = *names.find(source);
   Namespace::Place to = *place_of_copy(names, target, named);
-  if (to.parent.value == 0) {
-    to.parent = names.add({Namespace::kRoot, kSnapshotsName}, Inode{.type = FileType::directory}, now);
-    names.snapshots().begin(to.parent);
-  }
+  prepare_place(names, to, now);
   CopiedTree copied;
   copied.what = copied_usage(names, from);
-  Inode head = *names.inode(from);
-  head.parent = {};
-  copied.head = names.inodes().add(head);
+  copied.head = copy_inode(names, from, {});
   std::vector<std::pair<InodeId, InodeId>> directories;
   auto made = [&](InodeId old, InodeId copy) {
-    if (names.inode(copy)->type == FileType::link) names.links().add(copy, names.links().find(old));
     if (names.inode(copy)->type != FileType::directory) {
-      if (const std::uint64_t begin = names.retention().begin(old); begin > 0) names.retention().set_begin(copy, begin);
       copied.files.push_back(copy);
       return;
     }
@@ -81,9 +83,7 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
     });
     names.change(copy)->size = children.size();
     for (const auto& [name, child] : children) {
-      Inode inode_of_copy = *names.inode(child);
-      inode_of_copy.parent = copy;
-      const InodeId id = names.inodes().add(inode_of_copy);
+      const InodeId id = copy_inode(names, child, copy);
       names.entries().insert(copy, name, id, names.placed());
       made(child, id);
     }
@@ -93,27 +93,62 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
   return copied;
 }
 
-Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named) {
+Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named,
+                    std::uint64_t names_max) {
   Result<InodeId> from = names.find(source);
   if (!from) return fail(std::move(from));
   Result<Namespace::Place> to = place_of_copy(names, target, named);
   if (!to) return fail(std::move(to));
-  if (to->parent.value != 0 && names.entries().find(to->parent, to->name).value != 0)
-    return fail(Code::already_exists, "{}{} exists already", named ? "snapshot " : "", target);
+  if (Result<> free = check_free(names, *to, target, named); !free) return free;
   for (InodeId above = to->parent; above.value != 0 && !(named && *from == Namespace::kRoot);
        above = names.inode(above)->parent) {
     if (above == *from)
       return fail(Code::invalid_argument, "{} cannot be copied into itself ({})", source,
                   named ? fmt::format("/{}", kSnapshotsName) : std::string(target));
   }
-  if (named && names.snapshots().full())
-    return fail(Code::too_large, "there are {} snapshots already, which is the limit", Snapshots::kMax);
+  if (Result<> allowed = check_count(names, named); !allowed) return allowed;
   const Usage what = copied_usage(names, *from);
-  if (what.names() > kCopiedAtOnce) {
+  if (what.names() > names_max) {
     return fail(Code::too_large, "{} has {} files and directories: at most {} can be copied at once", source,
-                what.names(), kCopiedAtOnce);
+                what.names(), names_max);
   }
   return check_quota(names, to->parent.value != 0 ? to->parent : Namespace::kRoot, what);
+}
+
+Usage copied_usage(const Namespace& names, InodeId source) {
+  Usage what = names.whole(source);
+  if (source == Namespace::kRoot && names.snapshots().directory().value != 0)
+    what -= names.whole(names.snapshots().directory());
+  return what;
+}
+
+InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
+  Inode inode = *names.inode(source);
+  inode.parent = parent;
+  inode.chunks = 0;
+  if (inode.type == FileType::directory) inode.size = 0;
+  const InodeId copy = names.inodes().add(inode);
+  if (inode.type == FileType::link) names.links().add(copy, names.links().find(source));
+  if (const std::uint64_t begin = names.retention().begin(source); begin > 0) names.retention().set_begin(copy, begin);
+  return copy;
+}
+
+Result<> name_copy(Namespace& names, InodeId head, const CopyRequest& request, WallMs taken, WallMs now) {
+  Result<Namespace::Place> to = place_of_copy(names, request.target, request.named);
+  if (!to) return fail(std::move(to));
+  for (const Result<>& allowed :
+       {check_free(names, *to, request.target, request.named), check_count(names, request.named),
+        check_quota(names, to->parent.value != 0 ? to->parent : Namespace::kRoot, names.whole(head))}) {
+    if (!allowed) return allowed;
+  }
+  prepare_place(names, *to, now);
+  names.attach(*to, head, now);
+  if (request.named) names.snapshots().add(head, {request.source, taken});
+  return {};
+}
+
+std::string path_of_copy(std::string_view target, bool named) {
+  return named ? fmt::format("/{}/{}", kSnapshotsName, target) : std::string(target);
 }
 
 std::vector<InodeId> files_below(const Namespace& names, InodeId head) {

@@ -53,6 +53,7 @@ class AdminService {
   void show_group(const RaftDriver& group) { group_ = &group; }
   // Outlives this.
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
+  void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
   // The number of servers that a new chunk needs.
   std::size_t needed_for_writing() const;
   // Of the servers that are up.
@@ -87,6 +88,7 @@ class AdminService {
   const Settings settings_;
   const DiskWatch* disk_ = nullptr;
   const RaftDriver* group_ = nullptr;
+  std::function<bool()> schedule_fails_;
   std::string address_;
   std::string host_;
   const gossip::GossipService* members_ = nullptr;

@@ -2,124 +2,113 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "master/namespace/path.h"
 #include "master/namespace/tree_copy.h"
-#include "master/namespace/tree_walk.h"
 #include "master/services/answers/snapshot_answers.h"
 #include "master/state/tree_chunks.h"
 
 namespace gfs::master {
 
+namespace {
+
+constexpr Duration kTick = 1s;
+constexpr Duration kWaitMin = 100ms;  // before a reply that says `pending`
+constexpr Duration kPause = 1ms;      // between two steps, so that requests are served however fast the log is
+constexpr int kSourcesMax = 8;        // how often the source may be replaced during one attempt
+
+// With an `inode` of {0} the op can only be refused.
+BeginCopyOp begin_op(const CopyRequest& request, InodeId inode) {
+  return {request.source,    request.target,      request.named,  inode,
+          request.id.client, request.id.sequence, request.digest, request.every};
+}
+
+// No request could name an entry whose path is longer than kPathMax.
+Result<> check_longest_path(const CopyRequest& request, std::size_t below) {
+  const std::size_t target = path_of_copy(request.target, request.named).size();
+  const bool longer = target > request.source.size() || request.source == "/";
+  if (!longer || below == 0 || target + below <= kPathMax) return {};
+  return fail(Code::invalid_argument, "an entry below {} would get a path of {} bytes, and the limit is {}",
+              request.source, target + below, kPathMax);
+}
+
+Result<> check_size_for_one_entry(const MasterState& state, const CopyRequest& request, InodeId head) {
+  if (copied_usage(state.names(), head).names() <= kCopiedAtOnce && tree_chunks(state, head)) return {};
+  if (state.has_level(BeginCopyOp::traits.level))
+    return fail(Code::unavailable, "{} grew while it was being frozen", request.source);
+  return fail(
+      Code::too_large,
+      "{} has more than {} names or chunks; a snapshot of this size is possible after `gfs-cli upgrade finalize`",
+      request.source, kCopiedAtOnce);
+}
+
+}  // namespace
+
 void SnapshotService::serve(bus::Endpoint& endpoint) {
-  endpoint_ = &endpoint;
   endpoint.serve<&SnapshotService::create>(*this);
   endpoint.serve<&SnapshotService::list>(*this);
   endpoint.serve<&SnapshotService::remove>(*this);
   endpoint.serve<&SnapshotService::compare>(*this);
 }
 
+Task<> SnapshotService::run() {
+  while (true) {
+    if (state_.names().pending_copy() && large_turn_.available() > 0) {
+      PROBE("a leader completes a snapshot that was begun earlier");
+      const Result<Decision> done = co_await copy(state_.names().pending_copy()->request).outcome();
+      if (!done) log::write_limited(log::Level::warn, "snapshot_not_finished", {{"why", done.error().text()}});
+    }
+    co_await executor_.sleep(kTick);
+  }
+}
+
+Task<Decision> SnapshotService::copy(CopyRequest request) {
+  const Key key{request.id, request.digest};
+  if (!attempts_.flies(key) && !is_pending(request)) {
+    if (std::optional<Decision> before = state_.repeated({request.id, request.digest, 0})) co_return *std::move(before);
+  }
+  const bool in_steps = needs_steps(request);
+  Semaphore& turns = in_steps ? large_turn_ : small_turn_;
+  Semaphore::Held turn;
+  if (!attempts_.flies(key)) turn = co_await turns.take(1);
+  Task<Decision> landing = attempts_.join(key, attempt(std::move(request), in_steps, std::move(turn))).landing;
+  co_return co_await std::move(landing);
+}
+
 Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask, bus::Caller caller) {
   const bool named = !ask.target.starts_with('/');
-  const SnapshotOp op{ask.source, ask.target, named, 0};
-  const std::string path = named ? fmt::format("/{}/{}", kSnapshotsName, ask.target) : ask.target;
-  const std::uint32_t digest = digest_of(op);
-  std::optional<Decision> made;
-  {
-    Semaphore::Held turn = co_await turn_.take(1);
-    Result<InodeId> head = state_.names().find(ask.source);
-    const bool possible = head && check_copy(state_.names(), ask.source, ask.target, named).has_value();
-    if (possible && !state_.repeated({caller.request, digest, 0})) {
-      co_await check_path_lengths(state_.names(), *head, ask.source, path);
-      co_await prepare(*head);
-    }
-    const Instant until = endpoint_->executor().now() + kFreezeTime;
-    while (!made) {
-      SnapshotOp again = op;
-      Result<Decision> tried = co_await try_to_create(std::move(again), digest, caller, until).outcome();
-      if (tried) {
-        made = *std::move(tried);
-      } else if (tried.error().code != Code::conflict) {
-        co_await std::move(tried);
-      } else if (endpoint_->executor().now() >= until) {
-        co_await fail(Code::unavailable, "{}: its contents keep changing: {}", ask.source, tried.error().message);
-      } else {
-        PROBE("a chunk changed between its freezing and the snapshot");
-      }
-    }
-  }
+  const CopyRequest request{ask.source, ask.target, named, caller.request,
+                            digest_of(SnapshotOp{ask.source, ask.target, named, 0})};
+  const Duration wait = ask.wait_ms == 0 ? Duration(24h) : std::max<Duration>(ask.wait_ms * 1ms, kWaitMin);
   bus::CreateSnapshot::Reply reply;
-  reply.info = std::move(made->info);
-  reply.info.path = path;
-  reply.files = made->files;
-  reply.directories = made->directories;
-  // The present count. For a repeated request the copy may have got more chunks since.
-  if (state_.names().inode(reply.info.inode) != nullptr) {
-    Result<TreeChunks> tree = tree_chunks(state_, reply.info.inode);
-    if (tree) reply.chunks = tree->chunks.size();
+  Result<Decision> made = fail(Code::deadline, "");
+  // Without progress the request stays unanswered, so that the deadline of its client applies.
+  for (bool late = true; late && !reply.pending;) {
+    const std::uint64_t before = progress_;
+    const Instant until = executor_.now() + wait;
+    Task<Decision> copied = copy(request);
+    made = co_await with_deadline(executor_, until, "snapshot", std::move(copied)).outcome();
+    late = !made && made.error().code == Code::deadline && executor_.now() >= until;
+    reply.pending = late && ask.wait_ms != 0 && progress_ != before;
+  }
+  if (reply.pending) co_return reply;
+  const std::optional<Decision> recorded = state_.repeated({request.id, request.digest, 0});
+  if (recorded && caller.index) *caller.index = recorded->index;
+  Decision decision = co_await std::move(made);
+  if (!decision.ok()) co_await fail(decision.error());
+  reply.info = std::move(decision.info);
+  reply.info.path = path_of_copy(ask.target, named);
+  reply.files = decision.files;
+  reply.directories = decision.directories;
+  reply.chunks = decision.handle.value;
+  // SnapshotOp does not record the number, so this is the present one. A writable copy may have got more chunks since.
+  const Namespace& names = state_.names();
+  if (reply.chunks == 0 && names.inode(reply.info.inode) != nullptr &&
+      (names.whole(reply.info.inode).names() <= step_ || !state_.has_level(BeginCopyOp::traits.level))) {
+    if (const Result<TreeChunks> tree = tree_chunks(state_, reply.info.inode)) reply.chunks = tree->chunks.size();
   }
   log::info("snapshot_made",
             {{"source", ask.source}, {"path", reply.info.path}, {"files", reply.files}, {"chunks", reply.chunks}});
   co_return reply;
-}
-
-// Prepares the chunks while writers continue. Failures show later, when the tree is frozen.
-Task<> SnapshotService::prepare(InodeId head) {
-  Result<TreeChunks> tree = tree_chunks(state_, head);
-  if (!tree) co_return;
-  for (ChunkHandle handle : tree->unwritten) (void)co_await layout_.reconfigurer.restore(handle).outcome();
-  const Instant until = endpoint_->executor().now() + kWarmTime;
-  (void)co_await with_deadline(endpoint_->executor(), until, "warming",
-                               layout_.freezer.activate(std::move(tree->unfrozen)))
-      .outcome();
-}
-
-// Records the sizes of files that are being written, so that the copy has the length of its contents.
-Task<> SnapshotService::save_sizes(TreeChunks tree) {
-  std::vector<Task<Decision>> saves;
-  std::size_t done = tree.files.size();  // the size of this file is settled
-  for (auto place = tree.chunks.rbegin(); place != tree.chunks.rend(); ++place) {
-    if (place->file == done) continue;
-    if (place->index == 0 && state_.chunks().part(tree.files[place->file])) continue;  // its size is known
-    const std::optional<std::uint64_t> length =
-        layout_.active.length_of(place->handle, *state_.chunks().find(place->handle));
-    if (length && *length == 0) continue;  // the chunk before it decides
-    done = place->file;
-    const InodeId file = tree.files[place->file];
-    const std::uint64_t size = place->index * state_.chunk_size() + length.value_or(0);
-    if (!length || size <= state_.names().inode(file)->size) continue;
-    SetSizeOp op{file, size};
-    saves.push_back(journal_.commit(std::move(op)));
-  }
-  for (Result<Decision>& saved : co_await all_of(std::move(saves))) (void)saved;
-}
-
-Task<Decision> SnapshotService::try_to_create(SnapshotOp op, std::uint32_t digest, bus::Caller caller, Instant until) {
-  Result<InodeId> head = state_.names().find(op.source);
-  const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
-  Result<TreeChunks> tree = fail(Code::not_found, "");
-  if (!repeat && head && check_copy(state_.names(), op.source, op.target, op.named)) tree = tree_chunks(state_, *head);
-  // If the op is impossible, apply() decides so, and the decision is recorded.
-  if (!tree) co_return co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
-  co_await layout_.truncation.wait_for_cuts(tree->files, until);
-  // Files may have come and gone until here. The digest reveals new ones.
-  FileFreezer::Freeze freeze(layout_.freezer, std::move(tree->files));
-  co_await layout_.freezer.freeze(freeze, std::move(tree->unfrozen), until);
-  // A client that learned before where to write is revealed by the digest, or is refused by the primary.
-  head = state_.names().find(op.source);
-  if (!head) co_await fail(Code::conflict, "{} was removed meanwhile", op.source);
-  tree = tree_chunks(state_, *head);
-  if (!tree) co_await fail(Code::conflict, "{}", tree.error().message);
-  for (ChunkHandle handle : tree->unwritten) {
-    if (!layout_.restores.is_old(handle, *state_.chunks().find(handle))) continue;
-    co_await fail(Code::unavailable, "chunk {}: it is unknown whether it was written to: servers have to report first",
-                  handle);
-  }
-  for (ChunkHandle handle : tree->unfrozen) {
-    if (!layout_.active.is_frozen(handle, *state_.chunks().find(handle)))
-      co_await fail(Code::conflict, "chunk {} is not frozen", handle);
-  }
-  op.frozen = tree->digest;
-  co_await save_sizes(*std::move(tree));
-  co_return co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
 }
 
 Task<bus::ListSnapshots::Reply> SnapshotService::list(bus::ListSnapshots ask, bus::Caller caller) {
@@ -134,6 +123,97 @@ Task<bus::RemoveSnapshot::Reply> SnapshotService::remove(bus::RemoveSnapshot ask
 
 Task<bus::CompareTrees::Reply> SnapshotService::compare(bus::CompareTrees ask, bus::Caller) {
   co_return co_await answer(state_, ask);
+}
+
+bool SnapshotService::is_pending(const CopyRequest& request) const {
+  const std::optional<PendingCopy>& pending = state_.names().pending_copy();
+  return pending && pending->request.id == request.id && pending->request.digest == request.digest;
+}
+
+bool SnapshotService::needs_steps(const CopyRequest& request) const {
+  if (is_pending(request) || request.every != 0) return true;
+  const Namespace& names = state_.names();
+  const Result<InodeId> head = names.find(request.source);
+  if (!head || !state_.has_level(BeginCopyOp::traits.level)) return false;
+  std::uint64_t size = copied_usage(names, *head).names();
+  if (size > step_) return true;
+  for (const InodeId file : files_below(names, *head)) size += names.inode(file)->chunks;
+  return size > step_;
+}
+
+Task<Decision> SnapshotService::attempt(CopyRequest request, bool in_steps, Semaphore::Held turn) {
+  const Semaphore::Held held = std::move(turn);  // a parameter would last as long as the finished task
+  const Namespace& names = state_.names();
+  if (in_steps && is_pending(request)) co_return co_await finish_pending();
+  if (in_steps && names.pending_copy()) {
+    Result<Decision> earlier = co_await finish_pending().outcome();
+    if (!earlier && names.pending_copy()) co_await fail(std::move(earlier));
+  }
+  for (int round = 0; round < kSourcesMax; ++round) {
+    const bool possible = !state_.repeated({request.id, request.digest, 0}) &&
+                          check_copy(names, request.source, request.target, request.named, UINT64_MAX);
+    Task<Decision> next;
+    if (possible) {
+      next = capture(request, in_steps, *names.find(request.source));
+    } else if (in_steps) {
+      next = journal_.commit(begin_op(request, {}), request.id, request.digest);  // records the refusal
+    } else {
+      next = journal_.commit(SnapshotOp{request.source, request.target, request.named, 0}, request.id, request.digest);
+    }
+    Result<Decision> decided = co_await std::move(next).outcome();
+    if (decided && possible && in_steps) co_return co_await finish_pending();
+    if (decided || decided.error().code != Code::conflict) co_return std::move(decided);
+  }
+  co_return fail(Code::unavailable, "{} keeps being replaced", request.source);
+}
+
+Task<Decision> SnapshotService::capture(CopyRequest request, bool in_steps, InodeId head) {
+  const Namespace& names = state_.names();
+  if (!in_steps) co_await check_size_for_one_entry(state_, request, head);
+  TreeFreeze freeze(state_, journal_, layout_, executor_, head, step_, progress_);
+  co_await freeze.prepare();
+  const auto still_possible = [&] {
+    const Result<InodeId> source = names.find(request.source);
+    return source && *source == head && check_copy(names, request.source, request.target, request.named, UINT64_MAX);
+  };
+  const Journal::Condition is_frozen = [&]() -> Result<> {
+    if (!still_possible()) return fail(Code::conflict, "{} was replaced meanwhile", request.source);
+    if (Result<> frozen = freeze.check(); !frozen) return frozen;
+    return check_longest_path(request, freeze.longest_path());
+  };
+  const Instant until = executor_.now() + kFreezeTime;
+  while (true) {
+    co_await freeze.close(until);
+    if (!still_possible()) co_await fail(Code::conflict, "{} was replaced meanwhile", request.source);
+    Task<Decision> logged;
+    if (in_steps) {
+      logged = journal_.commit_if(is_frozen, begin_op(request, head));
+    } else {
+      co_await check_size_for_one_entry(state_, request, head);
+      const SnapshotOp op{request.source, request.target, request.named, tree_chunks(state_, head)->digest};
+      logged = journal_.commit_if(is_frozen, op, request.id, request.digest);
+    }
+    Result<Decision> decided = co_await std::move(logged).outcome();
+    if (decided || decided.error().code != Code::conflict) co_return std::move(decided);
+    if (executor_.now() >= until)
+      co_await fail(Code::unavailable, "{}: its contents keep changing: {}", request.source, decided.error().message);
+  }
+}
+
+Task<Decision> SnapshotService::finish_pending() {
+  const std::optional<PendingCopy>& pending = state_.names().pending_copy();
+  const InodeId head = pending->head;
+  const CopyRequest request = pending->request;
+  while (pending && !pending->open.empty()) {
+    const ContinueCopyOp step{head, step_};
+    (void)co_await journal_.commit(step);
+    ++progress_;
+    co_await executor_.sleep(kPause);
+  }
+  const FinishCopyOp finish{head, request.source};
+  // The journal would not apply an op whose request id has expired, or has been used for something else.
+  const RequestId id = state_.repeated({request.id, request.digest, 0}) ? RequestId{} : request.id;
+  co_return co_await journal_.commit(finish, id, request.digest);
 }
 
 }  // namespace gfs::master

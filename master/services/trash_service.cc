@@ -68,7 +68,7 @@ Task<> TrashService::note_time() {
   const Namespace& names = state_.names();
   const bool ages =
       names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty() ||
-      !state_.alerts().all().empty() ||
+      !state_.alerts().all().empty() || !state_.schedules().all().empty() ||
       std::ranges::any_of(state_.cursors().all(), [](const auto& one) { return one.second.status.due > 0; });
   if (!ages || journal_.now() - state_.last_time() < kNoteAfter) co_return;
   ExpireOp nothing;

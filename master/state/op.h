@@ -11,6 +11,7 @@
 #include "master/queues/state/queue_ops.h"
 #include "master/state/ops/alert_ops.h"
 #include "master/state/ops/chunk_ops.h"
+#include "master/state/ops/copy_ops.h"
 #include "master/state/ops/cursor_ops.h"
 #include "master/state/ops/epoch_ops.h"
 #include "master/state/ops/file_ops.h"
@@ -56,7 +57,7 @@ using OpBody =
                  SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
                  BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
                  TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
-                 SetPackGoalOp, HoldPacksOp>;
+                 SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp>;
 
 struct Op {
   OpHeader header;

@@ -66,7 +66,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   tables_.level = std::max(tables_.level, level_of(op.body));
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
   if (observer_ != nullptr) observer_->before(op);
-  StateUpdate update(*this, tables_, dropped_);
+  StateUpdate update(*this, tables_, dropped_, attached_);
   Decision decision = std::visit([&](const auto& one) { return apply_op(update, one); }, op.body);
   decision.index = index;
   if (observer_ != nullptr) observer_->after(op, decision);
@@ -168,7 +168,7 @@ std::string MasterState::dump() const {
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
   if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
-         tables_.alerts.dump() + tables_.pack_holds.dump();
+         tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump();
 }
 
 }  // namespace gfs::master

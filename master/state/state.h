@@ -14,6 +14,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -65,6 +66,7 @@ class MasterState {
   const Directives& directives() const { return tables_.directives; }
   const Alerts& alerts() const { return tables_.alerts; }
   const PackHolds& pack_holds() const { return tables_.pack_holds; }
+  const SnapshotSchedules& schedules() const { return tables_.schedules; }
   // Positions of event consumers.
   const Cursors& cursors() const { return tables_.cursors; }
   const ConsumerGroups& groups() const { return tables_.groups; }
@@ -105,6 +107,10 @@ class MasterState {
   std::vector<DroppedChunk> take_dropped() { return std::exchange(dropped_, {}); }
   // At most one observer; nullptr for none. It is not part of the state: assigning another state replaces it, too.
   void observe(StateObserver* observer) { observer_ = observer; }
+  // `attached` is called, during apply(), before an existing inode gets a name in a directory. Like the observer, it is not
+  // part of the state.
+  using Attached = std::function<void(InodeId directory, InodeId inode)>;
+  void on_attach(Attached attached) { attached_ = std::move(attached); }
 
   // not_found, is_a_directory; invalid_argument for a link.
   Result<> check_file(InodeId inode) const;
@@ -139,6 +145,7 @@ class MasterState {
   std::optional<Clock> clock_;
   std::vector<DroppedChunk> dropped_;
   StateObserver* observer_ = nullptr;
+  Attached attached_;
 };
 
 }  // namespace gfs::master

@@ -18,6 +18,7 @@
 #include "master/state/directives.h"
 #include "master/state/ops/server_ops.h"
 #include "master/state/pack_holds.h"
+#include "master/state/snapshot_schedules.h"
 
 namespace gfs::master {
 
@@ -41,6 +42,7 @@ struct StateTables {
   Directives directives;
   Alerts alerts;
   PackHolds pack_holds;
+  SnapshotSchedules schedules;
   Cursors cursors;
   ConsumerGroups groups;
   std::vector<bus::MasterInfo> masters;

@@ -3,9 +3,15 @@
 #include <algorithm>
 
 #include "master/namespace/rules.h"
+#include "master/namespace/tree_copy.h"
 #include "master/namespace/uploads.h"
+#include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
+
+void StateUpdate::before_change(InodeId id) {
+  if (names.pending_copy()) StepwiseCopy(names, chunks).preserve(id);
+}
 
 Inode StateUpdate::new_file(std::string_view path, std::uint32_t replicas, bool unasked) const {
   Inode file{.type = FileType::file, .replicas = static_cast<std::uint8_t>(replicas)};
@@ -33,6 +39,7 @@ Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attri
 }
 
 std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end) {
+  before_change(inode);
   const ChunkHandle pack = first == 0 && chunks.part(inode) ? chunks.at(inode, 0) : ChunkHandle{};
   ChunkTable::Dropped gone = chunks.drop(inode, first, end);
   for (DroppedChunk& chunk : gone.chunks) {
@@ -53,6 +60,19 @@ void StateUpdate::release_pack(ChunkHandle handle) {
 
 void StateUpdate::release_held_packs(WallMs moved_before) {
   for (const InodeId pack : tables.pack_holds.release(moved_before)) release_pack(chunks.at(pack, 0));
+}
+
+void StateUpdate::abandon_copy() {
+  const std::optional<PendingCopy> copy = std::exchange(names.pending_copy(), std::nullopt);
+  if (!copy) return;
+  std::vector<InodeId> files;
+  drop_tree(names, copy->head, path_of_copy(copy->request.target, copy->request.named), files, shown);
+  for (const InodeId gone : files) (void)drop_chunks(gone, 0);
+}
+
+void StateUpdate::before_attach(InodeId directory, InodeId id) {
+  StepwiseCopy(names, chunks).note_attach(directory, id);
+  if (attached_) attached_(directory, id);
 }
 
 bus::Policy StateUpdate::rules_above(std::string_view path) const {

@@ -1,5 +1,7 @@
 // StateUpdate: write access to the master's state while one op is applied, and the steps that several ops share.
 //
+// It observes the namespace, so that a pending copy keeps each inode as it was (stepwise_copy.h).
+//
 // Pure. Lives during MasterState::apply().
 #pragma once
 
@@ -11,16 +13,26 @@
 
 namespace gfs::master {
 
-class StateUpdate {
+class StateUpdate : private NamespaceObserver {
  public:
-  StateUpdate(const MasterState& of, StateTables& writable, std::vector<DroppedChunk>& dropped)
+  StateUpdate(const MasterState& of, StateTables& writable, std::vector<DroppedChunk>& dropped,
+              const MasterState::Attached& attached)
       : state(of),
         tables(writable),
         names(writable.names),
         chunks(writable.chunks),
         now(of.last_time()),
         shown(of.shown_time()),
-        dropped_(dropped) {}
+        dropped_(dropped),
+        attached_(attached) {
+    names.observe(this);
+  }
+  ~StateUpdate() override { names.observe(nullptr); }
+  StateUpdate(const StateUpdate&) = delete;
+  StateUpdate& operator=(const StateUpdate&) = delete;
+
+  // An op calls this before it examines or changes the chunks of a file directly: they may become shared.
+  void before_change(InodeId id) override;
 
   // A new file, with the policy of the directory that it will be in. `unasked`: `replicas` is only the cluster's default.
   Inode new_file(std::string_view path, std::uint32_t replicas, bool unasked) const;
@@ -34,6 +46,8 @@ class StateUpdate {
   void release_pack(ChunkHandle handle);
   // Ends the holds of packs whose files moved out before that time (pack_holds.h).
   void release_held_packs(WallMs moved_before);
+  // Deletes the pending copy, if there is one.
+  void abandon_copy();
 
   const MasterState& state;
   StateTables& tables;
@@ -43,10 +57,12 @@ class StateUpdate {
   const WallMs shown;  // the wall clock's time, for times that people read
 
  private:
+  void before_attach(InodeId directory, InodeId id) override;
   // The policy of the directory that holds the path's last name.
   bus::Policy rules_above(std::string_view path) const;
 
   std::vector<DroppedChunk>& dropped_;
+  const MasterState::Attached& attached_;
 };
 
 // invalid_argument if a value is out of range.

@@ -13,7 +13,7 @@ namespace gfs::bus {
 //   already_exists
 //   invalid_argument: into itself, or an invalid name
 //   quota_exceeded
-//   too_large: more names and chunks than one log entry can copy
+//   too_large: before log level 6, more names and chunks than one log entry can copy
 //   unavailable: the primary of a chunk does not answer; nothing was done
 struct CreateSnapshot {
   static constexpr std::string_view kind = "master.create_snapshot";
@@ -25,11 +25,14 @@ struct CreateSnapshot {
   struct Reply {
     FileInfo info;  // of the copy
     std::uint64_t files = 0, directories = 0, chunks = 0;
-    GFS_FIELDS(info, files, directories, chunks);
+    bool pending = false;  // the master is still working on it: repeat the request with the same id
+    GFS_FIELDS(info, files, directories, chunks, pending);
   };
   std::string source;
   std::string target;  // a path; without a leading slash: the name of a read-only snapshot
-  GFS_FIELDS(source, target);
+  // If it is not 0, the master replies `pending` after this time, provided that the work has made progress.
+  std::uint32_t wait_ms = 0;
+  GFS_FIELDS(source, target, wait_ms);
 };
 
 // Asks for one page of the named snapshots, by name.
@@ -66,6 +69,40 @@ struct RemoveSnapshot {
   };
   std::string name;
   GFS_FIELDS(name);
+};
+
+// Makes the leader snapshot `path` at an interval, and keep the newest `keep` of these snapshots. A schedule is identified
+// by its path and interval. `keep` 0 ends it, or, if `every_ms` is 0, all schedules of the path; their snapshots stay.
+//   not_found: the path, or the schedule to end
+//   invalid_argument, too_large: a value is out of range, or there are too many schedules
+struct SetSnapshotSchedule {
+  static constexpr std::string_view kind = "master.set_snapshot_schedule";
+  static constexpr Roles senders = kWriters;
+  using Reply = Done;
+  std::string path;
+  std::int64_t every_ms = 0;
+  std::uint32_t keep = 0;
+  GFS_FIELDS(path, every_ms, keep);
+};
+
+// Asks for all schedules, by path and interval.
+struct ListSnapshotSchedules : Done {
+  static constexpr std::string_view kind = "master.list_snapshot_schedules";
+  static constexpr Roles senders = kAnyClient;
+  struct Schedule {
+    std::string path;
+    std::int64_t every_ms = 0;
+    std::uint32_t keep = 0;
+    std::uint32_t snapshots = 0;  // that it has now
+    std::string newest;           // the name of the latest one; empty: it has none
+    std::int64_t due_in_ms = 0;   // until the next snapshot; 0: it is due
+    std::string error;            // of the latest attempt; empty: that succeeded
+    GFS_FIELDS(path, every_ms, keep, snapshots, newest, due_in_ms, error);
+  };
+  struct Reply {
+    std::vector<Schedule> schedules;
+    GFS_FIELDS(schedules);
+  };
 };
 
 // Asks how two files or trees differ, by path, one page at a time. No data is read: files count as equal only if they

@@ -97,6 +97,7 @@ const std::vector<const Command*>& commands() {
                                                &kSnapshotDiff,
                                                &kSnapshotRestore,
                                                &kSnapshotRm,
+                                               &kSnapshotSchedule,
                                                &kWatch,
                                                &kEventsTail,
                                                &kCursorLs,

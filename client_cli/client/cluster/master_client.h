@@ -90,9 +90,17 @@ class MasterClient {
   }
   template <class M>
   Task<typename M::Reply> change(M message, std::string what, Instant deadline, Duration patience = {}) {
-    if (given_)
-      return change_as<M>(std::move(message), std::move(what), deadline, *std::exchange(given_, {}), patience);
+    if (given_) {
+      last_request_ = *std::exchange(given_, {});
+      return change_as<M>(std::move(message), std::move(what), deadline, last_request_, patience);
+    }
     return repeat<M>(std::move(message), std::move(what), deadline, next_request(), AnswerFrom::master, patience);
+  }
+  // Repeats a change that the master has reported to be still in progress.
+  template <class M>
+  Task<typename M::Reply> change_again(M message, std::string what, Instant deadline, RequestId request,
+                                       Duration patience) {
+    return repeat<M>(std::move(message), std::move(what), deadline, request, AnswerFrom::master, patience);
   }
   // A change that is a step of another one; use_request() is meant for that other one.
   template <class M>
@@ -151,7 +159,6 @@ class MasterClient {
   template <class M>
   Task<typename M::Reply> change_as(M message, std::string what, Instant deadline, RequestId request,
                                     Duration patience) {
-    last_request_ = request;
     Result<typename M::Reply> reply =
         co_await repeat<M>(std::move(message), std::move(what), deadline, request, AnswerFrom::master, patience)
             .outcome();

@@ -76,6 +76,9 @@ void report(EventBuilder& events, const ReconfigureOp& op, const Decision&) {
 }
 
 Decision apply_op(StateUpdate& update, const ActivateOp& op) {
+  // A pending copy leaves out the chunks that were unwritten when it began.
+  const std::optional<Chunk> chunk = update.names.pending_copy() ? update.chunks.find(op.handle) : std::nullopt;
+  if (chunk && chunk->configuration.unwritten) update.before_change(chunk->inode);
   update.chunks.activated(op.handle, op.version);
   return {};
 }

@@ -29,6 +29,8 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   update.names.trash().postpone(update.now + MasterState::kKeptInNewEpoch);
   // The restored state does not need these packs, and the servers may have deleted them since.
   update.release_held_packs(update.now + 1);
+  // The files that it has not copied yet may have been written to in the lost time.
+  update.abandon_copy();
   return {};
 }
 

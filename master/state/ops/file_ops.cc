@@ -55,6 +55,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
         fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", op.path, begin));
   if (*file != op.inode)
     return refusal(Code::conflict, fmt::format("{} was replaced by another file meanwhile", op.path));
+  update.before_change(op.inode);
   const std::uint64_t rest = op.size % update.state.chunk_size();
   const auto whole = static_cast<std::uint32_t>(op.size / update.state.chunk_size());
   const ChunkHandle cut = rest == 0 ? ChunkHandle{} : update.chunks.at(op.inode, whole);

@@ -20,7 +20,6 @@ Decision apply_op(StateUpdate& update, const SnapshotOp& op) {
     return refusal(Code::conflict, fmt::format("{}: a chunk of it changed after it was frozen", op.source));
   Result<CopiedTree> copied = copy_tree(update.names, op.source, op.target, op.named, update.shown);
   if (!copied) return refusal(std::move(copied).error());
-  for (InodeId copy : copied->files) update.names.change(copy)->chunks = 0;
   for (const TreeChunks::Place& place : tree->chunks) {
     const InodeId copy = copied->files[place.file];
     update.chunks.share(place.handle, copy,
@@ -42,8 +41,10 @@ void report(EventBuilder& events, const SnapshotOp& op, const Decision& decision
 }
 
 Decision apply_op(StateUpdate& update, const RemoveSnapshotOp& op) {
+  const InodeId head = update.names.child(update.names.snapshots().directory(), op.name);
   Result<RemovedTree> removed = remove_snapshot(update.names, op.name, update.shown);
   if (!removed) return refusal(std::move(removed).error());
+  update.tables.schedules.note_removed(head);
   for (InodeId gone : removed->files) (void)update.drop_chunks(gone, 0);
   Decision decision;
   decision.files = removed->what.files;
@@ -68,6 +69,7 @@ Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
   const bool packed = op.index == 0 && update.chunks.part(op.inode).has_value();
   Result<> there = packed ? update.state.check_file(op.inode) : update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
+  update.before_change(op.inode);
   const std::optional<Chunk> shared = update.chunks.find(op.shared);
   const bool as_expected =
       shared && shared->shared() && shared->frozen == op.frozen && update.chunks.at(op.inode, op.index) == op.shared;
@@ -103,6 +105,7 @@ void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision&) {
 }
 
 Decision apply_op(StateUpdate& update, const ClaimChunkOp& op) {
+  update.before_change(op.inode);
   const ChunkHandle handle = update.chunks.at(op.inode, op.index);
   const std::optional<Chunk> chunk = handle.value != 0 ? update.chunks.find(handle) : std::nullopt;
   if (chunk && !chunk->shared()) update.chunks.claim(handle, op.inode, update.names.inode(op.inode)->replicas);

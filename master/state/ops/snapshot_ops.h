@@ -51,7 +51,8 @@ struct ReplaceChunkOp {
 Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op);
 void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision& decision);
 
-// Makes the file the chunk's owner if it is the last one that has it. Otherwise nothing happens.
+// Makes the file the chunk's owner if it is the last one that has it. Otherwise nothing happens. A file that
+// awaits a pending copy is copied first, so its chunk is shared afterwards.
 struct ClaimChunkOp {
   static constexpr OpTraits traits{"claim_chunk", 1};
   InodeId inode;

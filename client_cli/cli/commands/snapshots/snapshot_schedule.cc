@@ -1,0 +1,86 @@
+#include "base/units.h"
+#include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/output/table.h"
+#include "client_cli/cli/session/exit_code.h"
+
+namespace gfs::cli {
+
+namespace {
+
+using Schedule = bus::ListSnapshotSchedules::Schedule;
+
+Json schedule_json(const Schedule& schedule) {
+  return {{"path", schedule.path},
+          {"every_ms", schedule.every_ms},
+          {"keep", schedule.keep},
+          {"snapshots", schedule.snapshots},
+          {"newest", schedule.newest.empty() ? Json(nullptr) : Json(schedule.newest)},
+          {"due_in_ms", schedule.due_in_ms},
+          {"error", schedule.error.empty() ? Json(nullptr) : Json(schedule.error)}};
+}
+
+Result<int> list_schedules(Session& session) {
+  Output& out = session.out();
+  auto ask = [](Filesystem& filesystem) { return filesystem.snapshot_schedules(); };
+  Result<std::vector<Schedule>> schedules = session.run<std::vector<Schedule>>(ask);
+  if (!schedules) return fail(std::move(schedules));
+  const auto time = [&out](std::int64_t ms) {
+    return out.to_terminal() ? format_duration(std::chrono::milliseconds(ms)) : std::to_string(ms);
+  };
+  Table table({"PATH", ">EVERY", ">KEEP", ">SNAPSHOTS", ">DUE IN", "NEWEST", "STATE"});
+  for (const Schedule& one : *schedules) {
+    if (out.json()) {
+      out.object(schedule_json(one));
+      continue;
+    }
+    table.add({out.name(one.path), time(one.every_ms), std::to_string(one.keep), std::to_string(one.snapshots),
+               time(one.due_in_ms), one.newest.empty() ? "-" : out.name(one.newest),
+               one.error.empty() ? "ok" : "failed: " + out.name(one.error)});
+  }
+  if (!out.json() && !schedules->empty()) table.print(out);
+  return kOk;
+}
+
+Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) {
+  const bool off = arguments.has("off"), has_every = arguments.has("every"), has_keep = arguments.has("keep");
+  if (arguments.count() == 0 && !off && !has_every && !has_keep) return list_schedules(session);
+  if (arguments.count() == 0 || (off ? has_keep : !has_every || !has_keep))
+    return fail(Code::invalid_argument, "give a PATH, and either --every and --keep, or --off");
+  Result<std::string> path = session.path(arguments[0]);
+  if (!path) return fail(std::move(path));
+  const Result<Duration> every = has_every ? parse_duration(arguments.value("every")) : Duration::zero();
+  if (!every) return fail(Code::invalid_argument, "--every: {}", every.error().message);
+  if (has_every && *every < 1s) return fail(Code::invalid_argument, "--every: the shortest interval is 1s");
+  Result<std::uint64_t> keep = arguments.number("keep", 0, 1, 999);
+  if (!keep) return fail(std::move(keep));
+  auto work = [&](Filesystem& filesystem) {
+    return filesystem.set_snapshot_schedule(*path, *every, static_cast<std::uint32_t>(*keep));
+  };
+  Result<> done = session.run<void>(work);
+  if (!done) return fail(std::move(done));
+  return kOk;
+}
+
+}  // namespace
+
+const Command kSnapshotSchedule{
+    .name = "snapshot schedule",
+    .group = "Snapshots",
+    .usage = "[PATH --every TIME --keep N | PATH --off]",
+    .summary = "set, list or end snapshot schedules",
+    .help =
+        "The leader snapshots PATH now and then at each interval, and deletes all but the\n"
+        "newest N of these snapshots. A path can have schedules with different intervals.\n"
+        "Without arguments, lists the schedules. Piped output is tab-separated: path,\n"
+        "interval in milliseconds, keep, snapshots, milliseconds until the next snapshot,\n"
+        "newest snapshot and state.\n"
+        "Example: snapshot schedule /photos --every 1d --keep 7",
+    .options = {{0, "every", "TIME", "the interval, such as 1h or 1d"},
+                {0, "keep", "N", "the number of snapshots to keep"},
+                {0, "off", "", "end the path's schedules, or the one with --every"}},
+    .arguments_max = 1,
+    .run = run_snapshot_schedule,
+    .takes = {Takes::new_path},
+};
+
+}  // namespace gfs::cli

@@ -1,0 +1,54 @@
+// Ops that copy a tree in steps (master/state/stepwise_copy.h), and the schedules of such copies (op_traits.h).
+#pragma once
+
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+// Fixes the moment that the copy shows. The leader logs it only while all chunks of the source are frozen. The fields are
+// those of CopyRequest. conflict: another copy is pending, or the source is not `inode`.
+struct BeginCopyOp {
+  static constexpr OpTraits traits{"begin_copy", 6};
+  std::string source, target;
+  bool named = false;
+  InodeId inode;
+  ClientId client = {};
+  std::uint64_t sequence = 0;
+  std::uint32_t digest = 0;
+  WallMs every = 0;
+  GFS_FIELDS(source, target, named, inode, client, sequence, digest, every);
+};
+Result<> precheck(const MasterState& state, const BeginCopyOp& op);
+Decision apply_op(StateUpdate& update, const BeginCopyOp& op);
+
+// Copies about `limit` more names and chunks. conflict: `head` is not that of the pending copy.
+struct ContinueCopyOp {
+  static constexpr OpTraits traits{"continue_copy", 6};
+  InodeId head;
+  std::uint32_t limit = 0;
+  GFS_FIELDS(head, limit);
+};
+Decision apply_op(StateUpdate& update, const ContinueCopyOp& op);
+
+// Gives the pending copy its name. If the target is taken by now, or a quota forbids it, the op deletes the copy and
+// refuses. conflict: `head` is not that of a complete pending copy. `Decision::handle` is the number of its chunks.
+struct FinishCopyOp {
+  static constexpr OpTraits traits{"finish_copy", 6};
+  InodeId head;
+  std::string path;  // of the source, for the event
+  GFS_FIELDS(head, path);
+};
+Decision apply_op(StateUpdate& update, const FinishCopyOp& op);
+void report(EventBuilder& events, const FinishCopyOp& op, const Decision& decision);
+
+// See bus::SetSnapshotSchedule.
+struct SetScheduleOp {
+  static constexpr OpTraits traits{"set_schedule", 6};
+  std::string path;
+  WallMs every = 0;
+  std::uint32_t keep = 0;
+  GFS_FIELDS(path, every, keep);
+};
+Decision apply_op(StateUpdate& update, const SetScheduleOp& op);
+
+}  // namespace gfs::master
