@@ -113,7 +113,7 @@ Task<> SnapshotScheduler::delete_surplus(Key key) {
   const auto surplus = [this, &key] {
     const SnapshotSchedules::Schedule* schedule = find(key);
     if (schedule == nullptr || schedule->snapshots.size() <= schedule->keep) return InodeId{};
-    return MUTANT("schedule_deletes_newest") ? schedule->snapshots.back() : schedule->snapshots.front();
+    return MUTANT("schedule_keeps_all") ? InodeId{} : schedule->snapshots.front();
   };
   for (InodeId head = surplus(); head.value != 0; head = surplus()) {
     // An operator may delete a snapshot, reuse its name, or change the schedule at the same time.

@@ -611,6 +611,11 @@ void each_example_message(Visit&& visit) {
                                                         {{master, "http://127.0.0.1:7504/"}}});
   visit("master.stat_inode", StatInode{InodeId{7}});
   visit("master.truncate_inode", TruncateInode{InodeId{7}, 5000});
+
+  visit("master.set_snapshot_schedule", SetSnapshotSchedule{"/a", 3600000, 24});
+  visit("master.list_snapshot_schedules", ListSnapshotSchedules{});
+  visit("master.list_snapshot_schedules.reply",
+        ListSnapshotSchedules::Reply{{{"/a", 3600000, 24, 2, "a-1h-20260101T000000Z", 5000, "/a does not exist"}}});
 }
 
 }  // namespace gfs::bus

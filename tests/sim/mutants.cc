@@ -148,6 +148,12 @@ void many_snapshots(Plan& plan) {
   plan.append_batch = std::min<std::uint64_t>(plan.append_batch, 64 << 10);
 }
 
+// The same, with a log entry for each name.
+void snapshots_in_steps(Plan& plan) {
+  many_snapshots(plan);
+  plan.snapshot_step = 1;
+}
+
 // Three masters that lead in turn, and clients that use the names all the time.
 void grouped(Plan& plan) {
   naming(plan);
@@ -290,6 +296,19 @@ const std::vector<Mutant>& mutants() {
        "I28",
        {"delay", "loss"},
        many_snapshots},
+      {"copy_misses_changes",
+       kMaster,
+       "an inode is not copied for a pending snapshot before it changes",
+       "I28",
+       {"delay"},
+       snapshots_in_steps},
+      {"frozen_once",
+       kMaster,
+       "a file that is written after its slice of a tree was frozen is not frozen again",
+       "I28",
+       {"delay"},
+       snapshots_in_steps},
+      {"schedule_keeps_all", kMaster, "a schedule never deletes a snapshot", "I28", {"delay"}, snapshots_in_steps},
       {"raft_any_log_wins",
        kMaster,
        "a master is elected though it lacks committed entries",

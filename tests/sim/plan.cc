@@ -106,6 +106,7 @@ Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults,
   if (random.below(4) == 0 || !plan.mutant.empty()) plan.snapshots = 0;
   if (random.below(3) == 0 && plan.mutant.empty()) plan.append_kept = plan.chunk_size / 2;
   choose_masters(plan, masters, may_replace, exactly);
+  plan.snapshot_step = random.pick(std::vector<std::uint32_t>{1, 2, 5, 2000});
   return plan;
 }
 
@@ -161,9 +162,9 @@ std::string Plan::text() const {
     out += many_victims ? " victims: any" : fmt::format(" victim cs{}", victim);
   out += fmt::format(
       "; think {:.0f} ms linger {:.0f} s deadline {:.0f} s names {} writes {} appends {} reads {} kept {} records {} "
-      "scans {} truncates {} snapshots {} packs {}",
+      "scans {} truncates {} snapshots {} (step {}) packs {}",
       to_seconds(think) * 1e3, to_seconds(linger), to_seconds(deadline), names, writes, appends, reads, kept, records,
-      scans, truncates, snapshots, packs);
+      scans, truncates, snapshots, snapshot_step, packs);
   out += fmt::format(
       "; chunks {} groups {}+{} files {} bytes {}; append files {} room {} record {} large {} batch {} in flight {} "
       "kept {}",

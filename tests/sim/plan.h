@@ -102,8 +102,9 @@ struct Plan {
   Duration lease = 60s;
   Duration heartbeat = 1s;
   Duration layout_age = 30s;
-  std::uint32_t cut_max = 4096;  // chunks that one step of a truncation removes
-  Duration collect_after = 20s;  // age at which garbage is collected
+  std::uint32_t cut_max = 4096;        // chunks that one step of a truncation removes
+  std::uint32_t snapshot_step = 2000;  // names and chunks that one step of a snapshot copies
+  Duration collect_after = 20s;        // age at which garbage is collected
   Duration quarantine_time = 72h;
   std::uint64_t collect_limit = 1'000'000;  // no operator is there to allow more
   std::string mutant;

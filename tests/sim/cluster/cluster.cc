@@ -182,6 +182,7 @@ void Cluster::run_master(int number) {
   settings.log_reserve = plan_.log_reserve;
   settings.chunk_size = plan_.chunk_size;
   settings.cut_max = plan_.cut_max;
+  settings.snapshot_step = plan_.snapshot_step;
   settings.let_go_every = 3s;
   settings.collect_after = plan_.collect_after;
   settings.lease = plan_.lease;

@@ -47,6 +47,7 @@ Client::Client(SimExecutor& world, bus::SimNetwork& network, Shared& shared, int
       append_work_(world, shared, number, choices_, filesystem_),
       truncate_work_(world, shared, choices_, filesystem_),
       snapshot_work_(world, shared, choices_, filesystem_),
+      tree_work_(world, node_, shared, choices_, filesystem_),
       pack_work_(world, shared, choices_, filesystem_) {
   start_clock(node_, clock);
   tasks_.spawn(run(), [this](Result<>) { finished_ = true; });
@@ -95,6 +96,8 @@ Task<> Client::run() {
     Result<> done = co_await one().outcome();
     check_result(doing_, began + stood_still_, done);
   }
+  doing_ = "ending schedules";
+  if (shared_.plan.snapshots > 0 && !limited_) (void)co_await tree_work_.end_schedules().outcome();
   doing_ = "finished";
 }
 
@@ -130,7 +133,10 @@ Task<> Client::one() {
   if (is(plan.records, "records")) co_await append_work_.append_some();
   if (is(plan.scans, "scans")) co_await append_work_.look();
   if (is(plan.truncates, "truncates")) co_await truncate_work_.one_file();
-  if (is(plan.snapshots, "snapshots")) co_await snapshot_work_.make_or_look();
+  if (is(plan.snapshots, "snapshots")) {
+    const bool tree = choices_.chance(0.25);
+    co_await (tree ? tree_work_.one_tree() : snapshot_work_.make_or_look());
+  }
   if (is(plan.packs, "packs")) co_await pack_work_.one_tree();
 }
 

@@ -9,6 +9,7 @@
 #include "tests/sim/workload/append_work.h"
 #include "tests/sim/workload/pack_work.h"
 #include "tests/sim/workload/snapshot_work.h"
+#include "tests/sim/workload/tree_work.h"
 #include "tests/sim/workload/truncate_work.h"
 #include "tests/sim/workload/workload.h"
 
@@ -87,6 +88,7 @@ class Client {
   AppendWork append_work_;
   TruncateWork truncate_work_;
   SnapshotWork snapshot_work_;
+  TreeWork tree_work_;
   PackWork pack_work_;
   TaskGroup tasks_;
 };

@@ -42,16 +42,22 @@ Task<> SnapshotWork::make() {
     source = snapshot.path;
     snapshot.name.clear();
   }
+  std::string below;  // the path of the file in the copy
+  if (!of_another && choices_.chance(0.3)) {
+    below = source.substr(source.rfind('/'));
+    source.resize(source.size() - below.size());
+  }
   const std::uint64_t number = snapshot.number = ++shared_.last_snapshot;
   if (choices_.chance(0.5)) {
     snapshot.name = fmt::format("s{}", number);
-    snapshot.path = "/.snapshots/" + snapshot.name;
+    snapshot.top = "/.snapshots/" + snapshot.name;
   } else {
     co_await filesystem_.make_directory("/snap", true);
-    snapshot.path = fmt::format("/snap/{}", number);
+    snapshot.top = fmt::format("/snap/{}", number);
   }
+  snapshot.path = snapshot.top + below;
   const Instant asked = world_.now();
-  std::string target = snapshot.name.empty() ? snapshot.path : snapshot.name;
+  std::string target = snapshot.name.empty() ? snapshot.top : snapshot.name;
   (void)co_await filesystem_.create_snapshot(std::move(source), std::move(target));
   if (!of_another) {
     snapshot.asked = snapshot.moment = asked;
@@ -140,7 +146,7 @@ Task<> SnapshotWork::remove() {
   const KnownSnapshot snapshot = std::move(shared_.snapshots[gone]);
   shared_.snapshots.erase(shared_.snapshots.begin() + static_cast<std::ptrdiff_t>(gone));
   if (snapshot.name.empty()) {
-    (void)co_await filesystem_.remove(snapshot.path, false);
+    (void)co_await filesystem_.remove(snapshot.top, true);
   } else {
     (void)co_await filesystem_.remove_snapshot(snapshot.name);
   }

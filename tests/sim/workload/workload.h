@@ -47,6 +47,7 @@ struct Writer {
 struct KnownSnapshot {
   std::uint64_t number = 0;
   std::string path, name;  // without a name it is an ordinary tree
+  std::string top;         // of the copy: `path` itself, or the directory that contains it
   std::size_t file = 0;
   bool appended = false;  // the source is an append file, else a data file
   Instant asked{}, made{};
