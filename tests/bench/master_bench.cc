@@ -4,14 +4,15 @@
 //   memory      resident bytes per file (names of 16 characters, 1000 to a directory) and per chunk of three members
 //   checkpoint  (cat:M21) creates in a closed loop: their latency and the delay of the loop's timers, without a
 //               checkpoint and while one is written; memory during it; then a restart from it
-//   snapshot    how long the loop is blocked by a snapshot of trees of 1,000, 10,000 and as many files as possible,
-//               one chunk each, and by its end; bytes for each shared chunk
+//   snapshot    the steps that create and remove a snapshot of N / 10 and of N files with one chunk each; its bytes per
+//               file. snapshot_bench.py measures a whole cluster
 #include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <functional>
 #include <set>
@@ -25,8 +26,7 @@
 #include "base/units.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/journal/journal.h"
-#include "master/namespace/tree_copy.h"
-#include "master/state/tree_chunks.h"
+#include "master/master.h"
 #include "tests/bench/processes.h"
 
 namespace gfs::bench {
@@ -259,8 +259,21 @@ void checkpoint(const Options& options) {
   std::filesystem::remove_all(directory);
 }
 
-void snapshot(const Options&) {
-  for (std::uint64_t files : {std::uint64_t{1000}, std::uint64_t{10'000}, kCopiedAtOnce / 1001 * 1000}) {
+// Applies `op` until `done`. Returns the total time and that of the longest op, as text.
+std::string in_steps(MasterState& state, const OpBody& op, const std::function<bool()>& done) {
+  double total = 0, longest = 0;
+  while (!done()) {
+    const std::clock_t start = std::clock();
+    apply(state, op);
+    const double step = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+    total += step;
+    longest = std::max(longest, step);
+  }
+  return fmt::format("{:.2f} s of CPU, the longest step {:.1f} ms", total, 1e3 * longest);
+}
+
+void snapshot(const Options& options) {
+  for (const std::uint64_t files : {options.files / 10, options.files}) {
     MasterState state;
     apply(state, MakeDirectoryOp{"/all", false});
     add_files(state, 0, files);
@@ -270,24 +283,16 @@ void snapshot(const Options&) {
       apply(state, RenameOp{directory, "/all" + directory, false});
     }
     const std::uint64_t before = resident();
-    const InodeId head = must(state.names().find("/all"), "finding it");
-    const std::uint64_t frozen = must(tree_chunks(state, head), "its digest").digest;
-    auto start = std::chrono::steady_clock::now();
-    apply(state, SnapshotOp{"/all", "s", true, frozen});
-    const double made = seconds_since(start);
+    apply(state, BeginCopyOp{"/all", "s", true, must(state.names().find("/all"), "finding it")});
+    const PendingCopy& copy = *state.names().pending_copy();
+    const ContinueCopyOp step{copy.head, Settings().snapshot_step};
+    const std::string made = in_steps(state, step, [&] { return copy.open.empty(); });
+    apply(state, FinishCopyOp{step.head, "/all"});
     const std::uint64_t with = resident();
-    start = std::chrono::steady_clock::now();
     apply(state, RemoveSnapshotOp{"s"});
-    const double removed = seconds_since(start);
-    start = std::chrono::steady_clock::now();
-    std::size_t purges = 0;
-    for (; state.names().trash().size() > 0; ++purges) apply(state, PurgeOp{1000});
-    std::printf(
-        "snapshot   %llu files and chunks: made in %.1f ms (%.2f us each), %.1f bytes each; its end %.2f ms and %zu "
-        "steps of %.2f ms\n",
-        static_cast<unsigned long long>(files), 1e3 * made, 1e6 * made / static_cast<double>(files),
-        static_cast<double>(with - before) / static_cast<double>(files), 1e3 * removed, purges,
-        purges > 0 ? 1e3 * seconds_since(start) / static_cast<double>(purges) : 0.0);
+    const std::string removed = in_steps(state, PurgeOp{1000}, [&] { return state.names().trash().size() == 0; });
+    fmt::print("snapshot   {} files and chunks: {:.1f} bytes each; created in {}; removed in {}\n", files,
+               static_cast<double>(with - before) / static_cast<double>(files), made, removed);
   }
 }
 

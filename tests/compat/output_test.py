@@ -28,6 +28,7 @@ truncate /made/file 3 | setrep 2 /made/file | setpolicy /made --ack primary | rm
 mkdir /made/empty | rmdir /made/empty
 trash ls | trash restore /made/moved | trash purge --all
 snapshot create /made one | snapshot ls | snapshot diff monday /tree | snapshot restore one /again | snapshot rm one
+snapshot schedule /made --every 1d --keep 1 | snapshot schedule | snapshot schedule /made --off
 cursor set me beginning | cursor ls | cursor rm me | events tail -n 100000 | watch / --from beginning -n 50
 repair status | repair ls | repair resume | repair limit --server 32MiB
 rebalance status | rebalance stop | rebalance start

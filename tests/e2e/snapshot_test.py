@@ -184,6 +184,21 @@ class Verbs(ClusterTest):
         self.cli("snapshot", "rm", "first", "--req", f"{client}:2")
         self.assertEqual(len(self.lines("snapshot", "ls")), 1)
 
+    def test_a_schedule_is_set_listed_and_ended(self):
+        self.put(b"one", "/one")
+        for wrong in (("/one",), ("/one", "--every", "1h"), ("/one", "--every", "10ms", "--keep", "1"),
+                      ("/one", "--every", "1h", "--keep", "0"), ("/one", "--off", "--keep", "1"), ("--off",)):
+            self.refused(2, "snapshot", "schedule", *wrong)
+        self.refused(3, "snapshot", "schedule", "/none", "--every", "1h", "--keep", "1")
+        self.cli("snapshot", "schedule", "/one", "--every", "1h", "--keep", "3")
+        self.cluster.restart_leader()
+        wait_for("the first snapshot", lambda: self.cluster.json("snapshot", "schedule")[0]["newest"])
+        path, every, keep, count, _, newest, state = self.lines("snapshot", "schedule")[0].split("\t")
+        self.assertEqual((path, every, keep, count, state), ("/one", "3600000", "3", "1", "ok"))
+        self.cli("snapshot", "schedule", "/one", "--off")
+        self.refused(3, "snapshot", "schedule", "/one", "--off")
+        self.assertEqual(self.cat(f"/.snapshots/{newest}"), b"one")
+
 
 class Writer(threading.Thread):
     """Writes 1, 2, 3, ... into its files in turn, each after the acknowledgement of the last one."""

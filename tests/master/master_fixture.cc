@@ -290,7 +290,8 @@ Result<> MasterTest::start_master(bool format) {
   if (gossips) gossip_bus.emplace(world.network, world.clock, "master");
   settings.gossip = kMasterAddress + ".gossip";
   bus::Bus* gossip = gossip_bus ? &*gossip_bus : nullptr;
-  master = std::make_unique<Master>(world.clock, world.random, *master_bus, *disk, settings, gossip);
+  Executor& clock = master_clock ? static_cast<Executor&>(*master_clock) : world.clock;
+  master = std::make_unique<Master>(clock, world.random, *master_bus, *disk, settings, gossip);
   return world.clock.run(master->start());
 }
 

@@ -177,7 +177,8 @@ class MasterTest : public testing::Test {
   Settings settings;
   std::unique_ptr<Disk> disk;
   std::optional<bus::SimBus> master_bus, gossip_bus;
-  bool gossips = false;  // the master joins the gossip, at sim://master.gossip
+  bool gossips = false;                      // the master joins the gossip, at sim://master.gossip
+  std::optional<NodeExecutor> master_clock;  // for steps of its wall clock; nothing: the master uses that of the world
   std::unique_ptr<Master> master;
   std::optional<Error> fatal;
   std::vector<std::unique_ptr<FakeServer>> servers;

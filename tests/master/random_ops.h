@@ -10,7 +10,8 @@ namespace gfs::master {
 
 class RandomOps {
  public:
-  explicit RandomOps(std::uint64_t seed) : random_(seed) {}
+  // `width`: the different names that a directory can have. With few of them, more ops find their paths.
+  explicit RandomOps(std::uint64_t seed, std::uint64_t width = 12) : random_(seed), width_(width) {}
 
   // The caller gives the op its index in the log.
   Op next(const MasterState& state) {
@@ -31,7 +32,7 @@ class RandomOps {
   std::string path() {
     std::string path;
     for (std::uint64_t depth = random_.between(1, 3); depth > 0; --depth)
-      path += "/n" + std::to_string(random_.below(12));
+      path += "/n" + std::to_string(random_.below(width_));
     return path;
   }
   ServerId server() {
@@ -95,7 +96,24 @@ class RandomOps {
   }
   ChunkHandle chunk(const MasterState& state) { return ChunkHandle{random_.between(1, state.last_handle().value + 1)}; }
 
+  // The next op of a stepwise copy, or a change of a schedule.
+  OpBody copying(const MasterState& state) {
+    const std::string source = random_.chance(0.3) ? "/" : "/n" + std::to_string(random_.below(width_));
+    if (random_.chance(0.1)) return SetScheduleOp{source, 1000, static_cast<std::uint32_t>(random_.below(3))};
+    if (const std::optional<PendingCopy>& copy = state.names().pending_copy()) {
+      if (copy->open.empty()) return FinishCopyOp{copy->head, copy->request.source};
+      return ContinueCopyOp{copy->head, static_cast<std::uint32_t>(random_.between(1, 8))};
+    }
+    const bool named = random_.chance(0.6);
+    return BeginCopyOp{.source = source,
+                       .target = named ? snapshot() : path(),
+                       .named = named,
+                       .inode = state.names().find(source).value_or(InodeId{}),
+                       .every = 1000};
+  }
+
   OpBody body(const MasterState& state) {
+    if (random_.chance(0.08)) return copying(state);
     switch (random_.below(53)) {
       case 0:
       case 1:
@@ -288,6 +306,7 @@ class RandomOps {
   }
 
   Random random_;
+  std::uint64_t width_;
   WallMs time_ = 1000;
   std::uint64_t last_sequence_ = 0;
 };

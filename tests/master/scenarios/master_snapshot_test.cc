@@ -478,5 +478,155 @@ TEST_F(SnapshotServiceTest, N05_ACrashLeavesTheWholeSnapshotOrNone) {
   EXPECT_GT(none, 3);
 }
 
+// The tree /d has more names than one step copies.
+class LargeSnapshotTest : public SnapshotServiceTest {
+ protected:
+  void SetUp() override {
+    settings.snapshot_step = 1;
+    kill_master();
+    ASSERT_TRUE(start_master());
+    add_servers(3);
+    call(bus::MakeDirectory{"/d"});
+    for (int i = 0; i < 8; ++i) {
+      files.push_back(make_file("/d/f" + std::to_string(i)));
+      layouts.push_back(written(files.back()));
+    }
+  }
+  void slow_down(Duration each) {
+    for (const auto& one : servers) one->configure_takes = each;
+  }
+  // Whether the latest order for the chunk was to freeze it.
+  bool frozen(const bus::ChunkLayout& layout) {
+    const std::vector<bus::Configure>& orders = server(found(layout.handle).chunk.primary).configured;
+    return std::ranges::find(orders.rbegin(), orders.rend(), layout.handle, &bus::Configure::handle)->frozen;
+  }
+  // Returns when the first file is copied, and the last one is not.
+  void run_until_copying() {
+    while (found(layouts.front().handle).references == 1) world.clock.step();
+    ASSERT_EQ(found(layouts.back().handle).references, 1u);
+  }
+
+  std::vector<InodeId> files;
+  std::vector<bus::ChunkLayout> layouts;
+};
+
+TEST_F(LargeSnapshotTest, WritersContinueWhileTheTreeIsWalked) {
+  const InodeId outside = make_file("/outside");
+  const bus::ChunkLayout moved = written(outside);
+  slow_down(500ms);
+  auto made = begin(bus::CreateSnapshot{"/d", "s"});
+  world.clock.run_for(1200ms);
+  ASSERT_TRUE(frozen(layouts[0]));
+  ASSERT_TRUE(call(bus::Rename{"/outside", "/d/a"})) << "to a place that the walk has passed";
+  const bus::ChunkLayout again = written(files[0]);
+  EXPECT_FALSE(*made);
+  EXPECT_EQ(again.handle, layouts[0].handle);
+  EXPECT_FALSE(frozen(again));
+  ASSERT_TRUE(wait([&] { return made->has_value(); }));
+  EXPECT_EQ((**made).value().chunks, 9u);
+  EXPECT_TRUE(frozen(again));
+  EXPECT_TRUE(frozen(moved));
+  EXPECT_EQ(call(bus::Stat{"/.snapshots/s/a"}).value().size, 100u);
+}
+
+TEST_F(LargeSnapshotTest, AFileThatIsNotCopiedYetIsCopiedForItsWriter) {
+  auto made = begin(bus::CreateSnapshot{"/d", "s"});
+  run_until_copying();
+  EXPECT_NE(written(files.back()).handle, layouts.back().handle);
+  ASSERT_TRUE(wait([&] { return made->has_value(); }));
+  EXPECT_EQ(reading(inode_of("/.snapshots/s/f7")).layout.at(0).handle, layouts.back().handle);
+}
+
+TEST_F(LargeSnapshotTest, N05_TheNextMasterCompletesItForTheSameRequest) {
+  auto made = begin(bus::CreateSnapshot{"/d", "s"}, request(1));
+  run_until_copying();
+  group.cancel();
+  restart_master();
+  ASSERT_TRUE(call_until_ok(bus::Stat{"/.snapshots/s/f7"})) << "without the client";
+  EXPECT_EQ(create("/d", "s", request(1)).value().chunks, 8u);
+  EXPECT_EQ(create("/d", "s", request(2)).error().code, Code::already_exists);
+  ASSERT_TRUE(call(bus::RemoveSnapshot{"s"}));
+  EXPECT_EQ(create("/d", "s", request(2)).error().code, Code::already_exists) << "the log remembers the error";
+}
+
+TEST_F(LargeSnapshotTest, AClientHearsOfProgressAndOnlyOfThat) {
+  slow_down(500ms);
+  const bus::CreateSnapshot ask{"/d", "s", 1000};
+  int pending = 0;
+  while (call(ask, request(1)).value().pending) ++pending;
+  EXPECT_GE(pending, 3);
+  for (const InodeId file : files) written(file);
+  for (const auto& one : servers) one->die();
+  Result<bus::CreateSnapshot::Reply> stuck = call(bus::CreateSnapshot{"/d", "t", 1000}, request(2));
+  if (stuck && stuck->pending) stuck = call(bus::CreateSnapshot{"/d", "t", 1000}, request(2));
+  EXPECT_EQ(stuck.error().code, Code::unavailable);
+}
+
+class ScheduleTest : public SnapshotServiceTest {
+ protected:
+  std::vector<std::string> names() {
+    std::vector<std::string> all;
+    for (const auto& one : call(bus::ListSnapshots{}).value().snapshots) all.push_back(one.name);
+    return all;
+  }
+  bus::ListSnapshotSchedules::Schedule schedule() { return call(bus::ListSnapshotSchedules{}).value().schedules.at(0); }
+  bool failing() { return std::ranges::count(call(bus::ClusterStatus{}).value().codes, "GFS_SNAPSHOTS_FAILING") > 0; }
+};
+
+TEST_F(ScheduleTest, ItKeepsTheNewestOfItsOwnSnapshots) {
+  call(bus::MakeDirectory{"/a/b", true});
+  ASSERT_TRUE(create("/a/b", "manual"));
+  ASSERT_TRUE(call(bus::SetSnapshotSchedule{"/a/b", 60'000, 2}));
+  std::vector<std::string> made;
+  for (int minute = 0; minute < 4; ++minute) {
+    world.clock.run_for(minute == 0 ? 2s : 60s);
+    made.push_back(schedule().newest);
+    if (minute == 1) restart_master();
+  }
+  EXPECT_THAT(made[0], testing::MatchesRegex("a-b-1m-[0-9]{8}T[0-9]{6}Z"));
+  world.clock.run_for(10s);
+  EXPECT_THAT(names(), UnorderedElementsAre("manual", testing::Gt(made[1]), schedule().newest));
+  ASSERT_TRUE(call(bus::SetSnapshotSchedule{"/a/b", 60'000, 1}));
+  world.clock.run_for(2s);
+  const std::string newest = schedule().newest;
+  ASSERT_TRUE(call(bus::SetSnapshotSchedule{"/a/b", 0, 0}));
+  world.clock.run_for(120s);
+  EXPECT_THAT(names(), UnorderedElementsAre("manual", newest));
+}
+
+TEST_F(ScheduleTest, StepsOfTheWallClockChangeOnlyNames) {
+  kill_master();
+  master_clock.emplace(world.clock);
+  ASSERT_TRUE(start_master());
+  call(bus::MakeDirectory{"/a"});
+  ASSERT_TRUE(call(bus::SetSnapshotSchedule{"/a", 60'000, 1}));
+  world.clock.run_for(2s);
+  for (const Duration step : {Duration(-60s), Duration(24h * 400), Duration(-24h * 800)}) {
+    const std::string before = schedule().newest;
+    master_clock->step_wall(step);
+    world.clock.run_for(50s);
+    EXPECT_THAT(names(), UnorderedElementsAre(before));
+    world.clock.run_for(10s);
+    EXPECT_THAT(names(), UnorderedElementsAre(testing::Ne(before)));
+  }
+}
+
+TEST_F(ScheduleTest, AFailureRaisesAHealthCodeAndDeletesNothing) {
+  call(bus::MakeDirectory{"/a"});
+  ASSERT_TRUE(call(bus::SetSnapshotSchedule{"/a", 10'000, 1}));
+  world.clock.run_for(2s);
+  EXPECT_FALSE(failing());
+  const std::vector<std::string> before = names();
+  ASSERT_TRUE(call(bus::Rename{"/a", "/b"}));
+  world.clock.run_for(30s);
+  EXPECT_TRUE(failing());
+  EXPECT_THAT(schedule().error, HasSubstr("/a does not exist"));
+  EXPECT_EQ(names(), before);
+  ASSERT_TRUE(call(bus::Rename{"/b", "/a"}));
+  world.clock.run_for(45s);
+  EXPECT_FALSE(failing());
+  EXPECT_NE(names(), before);
+}
+
 }  // namespace
 }  // namespace gfs::master
