@@ -164,6 +164,11 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The trash has trash_items items: the oldest go early"}
+      - alert: GfsSnapshotsFailing
+        expr: max by (code) (gfs_health_check{code="GFS_SNAPSHOTS_FAILING"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "A snapshot schedule cannot create its snapshots"}
       - alert: GfsCollectionRefused
         expr: max by (code) (gfs_health_check{code="GFS_COLLECTION_REFUSED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m

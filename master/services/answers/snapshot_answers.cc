@@ -11,7 +11,7 @@ namespace {
 using bus::CompareTrees;
 
 constexpr std::uint32_t kPageMax = 1000;
-constexpr std::size_t kLookedAtMost = 10'000;
+constexpr std::size_t kLookedAtMost = 5000;
 constexpr std::size_t kCursorMax = 8192;
 
 struct Entry {
@@ -114,7 +114,7 @@ class Comparison {
     if (inode(left).type == FileType::link)
       return state_.names().links().find(left) == state_.names().links().find(right);
     if (state_.chunks().part(left) != state_.chunks().part(right)) return false;
-    // Up to the first difference. Files that share all their chunks have at most as many as one snapshot can have.
+    // Up to the first difference.
     for (std::uint32_t first = 0;;) {
       const std::vector<ChunkHandle> one = written(left, first), other = written(right, first);
       looked_at_ += one.size() + other.size();
