@@ -37,7 +37,7 @@ PARTS = {
     " < health < alerts shadow < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
-    " < operations transfer",
+    " < operations transfer < mirror",
     "client_cli/cli": "output < session < transfer commands/commands.h < commands < .",
 }
 

@@ -25,6 +25,7 @@ extern const Command kBackup, kRestore, kOrphanLs, kOrphanGet, kOrphanRm;
 extern const Command kCheckpointNow, kLogStat, kLogDump, kLogRepair;
 extern const Command kConsume, kGroupLs, kGroupRm;
 extern const Command kWatch, kEventsTail, kCursorLs, kCursorSet, kCursorRm;
+extern const Command kMirror, kMirrorLs, kMirrorAllow;
 extern const Command kGcStatus, kGcLs, kGcAllow, kGcRestore, kGcPurge;
 extern const Command kBenchRead, kBenchWrite, kBenchAppend, kBenchMeta;
 extern const Command kHelp, kVersion, kCd, kPwd, kHistory, kQuit, kExit;

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::transfer {
@@ -12,20 +13,6 @@ using bus::FileType;
 using Action = Step::Action;
 
 namespace {
-
-bool same_content(const Node& source, const Node& there) {
-  if (source.type != there.type) return false;
-  if (source.type == FileType::link) return source.target == there.target;
-  return source.size == there.size && source.attributes.mtime_ms == there.attributes.mtime_ms;
-}
-
-// An attribute that the source does not have matches any value.
-bool same_attributes(const Attributes& source, const Attributes& there) {
-  const auto same = [](std::int64_t wanted, std::int64_t is) { return wanted == Attributes::kKeep || wanted == is; };
-  const bool same_time = source.mtime_ms == Attributes::kKeepTime ||
-                         (source.mtime_ms == there.mtime_ms && source.mtime_ns == there.mtime_ns);
-  return same(source.mode, there.mode) && same(source.uid, there.uid) && same(source.gid, there.gid) && same_time;
-}
 
 std::string_view kind_of(const Node& node) {
   if (node.type == FileType::link) return "a link";

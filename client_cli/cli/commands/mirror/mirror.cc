@@ -1,0 +1,184 @@
+#include "client_cli/client/mirror/mirror.h"
+
+#include <algorithm>
+
+#include "base/runtime/event_loop.h"
+#include "base/units.h"
+#include "bus/address.h"
+#include "bus/zmq/zmq_bus.h"
+#include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/mirror/cluster_target.h"
+#include "client_cli/client/mirror/disk_target.h"
+#include "client_cli/client/transfer/local/local_tree.h"
+
+namespace gfs::cli {
+
+namespace {
+
+constexpr std::size_t kMirrorNameMax = 200;
+constexpr std::uint64_t kMirrorRateMin = 1024;
+constexpr std::uint64_t kMirrorWindow = 2 << 20;  // of each log; an outage repeats this much
+constexpr Duration kMirrorDue = 15min;
+
+struct MirrorJob {
+  mirror::Options options;
+  std::string path;                         // of the target
+  std::optional<client::Settings> cluster;  // empty for a local disk
+  mirror::Totals totals;
+};
+
+// The connection to the target cluster. It shares the thread of the source's client.
+struct TargetClient {
+  TargetClient(EventLoop& loop, Random& random, const client::Settings& settings)
+      : keys(settings.keys), bus(loop, random) {
+    if (keys) bus.use_keys(*keys);
+    filesystem.emplace(loop, random, bus, settings);
+  }
+
+  std::shared_ptr<bus::Keyring> keys;
+  bus::ZmqBus bus;
+  std::optional<Filesystem> filesystem;
+};
+
+Task<> run_mirror(MirrorJob& job, Filesystem& source) {
+  Random random(Random::seed_from_machine());
+  std::optional<TargetClient> client;
+  std::unique_ptr<mirror::Target> target;
+  if (job.cluster) {
+    client.emplace(static_cast<EventLoop&>(source.executor()), random, *job.cluster);
+    target = mirror::cluster_target(*client->filesystem, job.path);
+  } else {
+    target = co_await mirror::disk_target(source.executor(), job.path);
+  }
+  mirror::Mirror mirror(source, *target, random, job.options);
+  co_await mirror.run();
+  job.totals = mirror.totals();
+}
+
+// Removes the snapshots that an interrupted mirror may have left.
+Task<> remove_mirror_snapshots(Filesystem& source, std::string name) {
+  (void)co_await source.remove_snapshot(mirror::cursor_name(name)).outcome();
+  (void)co_await source.remove_snapshot(mirror::file_snapshot_name(name)).outcome();
+}
+
+Result<> parse_mirror_target(Session& session, const Arguments& arguments, MirrorJob& job) {
+  const std::string to = arguments.value("to");
+  if (to.empty()) return fail(Code::invalid_argument, "--to is required: local, a key file, or tcp://HOST:PORT");
+  if (to == "local") {
+    if (arguments[1].empty()) return fail(Code::invalid_argument, "the target directory must not be empty text");
+    job.options.target = job.path = absolute_path(arguments[1]);
+    return {};
+  }
+  if (!arguments[1].starts_with('/'))
+    return fail(Code::invalid_argument, "the target in a cluster must begin with a slash");
+  Result<std::string> path = session.path(arguments[1]);
+  if (!path) return fail(std::move(path));
+  job.path = std::move(*path);
+  client::Settings& settings = job.cluster.emplace();
+  const bool is_address = to.contains("://");
+  if (is_address) {
+    if (auto addresses = bus::master_addresses(to); !addresses) return fail(std::move(addresses));
+    settings.master = to;
+  }
+  if (Result<std::string> key = client::use_key(settings, is_address ? "" : to); !key) return fail(std::move(key));
+  if (settings.master.empty()) return fail(Code::invalid_argument, "the key file {} names no master", to);
+  settings.deadline = session.options().timeout;
+  settings.call_deadline = std::min(settings.call_deadline, settings.deadline);
+  settings.window = kMirrorWindow;
+  job.options.target = fmt::format("{} at {}", job.path, is_address ? to : absolute_path(to));
+  return {};
+}
+
+Result<Duration> mirror_duration(const Arguments& arguments, std::string_view option, Duration absent) {
+  if (!arguments.has(option)) return absent;
+  Result<Duration> time = parse_duration(arguments.value(option));
+  if (time && *time >= 1s && *time <= 366 * 24h) return time;
+  return fail(Code::invalid_argument, "--{} must be a time between 1s and 366d, such as 15m", option);
+}
+
+Result<> parse_mirror_options(const Arguments& arguments, MirrorJob& job) {
+  mirror::Options& options = job.options;
+  std::string derived = job.path == "/" ? "root" : job.path.substr(1);
+  std::ranges::replace_if(
+      derived, [](unsigned char letter) { return letter == '/' || letter == ':' || letter <= ' '; }, '-');
+  options.name = arguments.value("name", derived.substr(0, kMirrorNameMax));
+  if (options.name.empty() || options.name.size() > kMirrorNameMax ||
+      options.name.find_first_of("/:") != std::string::npos)
+    return fail(Code::invalid_argument, "--name must have 1 to {} bytes, without / and :", kMirrorNameMax);
+  options.remove = arguments.has("delete");
+  options.once = arguments.has("once");
+  Result<std::uint64_t> rate = arguments.size("rate", 0, 1024 * GiB);
+  if (!rate) return fail(std::move(rate));
+  if (arguments.has("rate") && *rate < kMirrorRateMin)
+    return fail(Code::invalid_argument, "--rate must be at least 1KiB");
+  options.rate = *rate;
+  Result<Duration> every = mirror_duration(arguments, "every", {});
+  if (!every) return fail(std::move(every));
+  options.every = *every;
+  Result<Duration> due = mirror_duration(arguments, "due", options.once ? Duration() : kMirrorDue + 2 * *every);
+  if (!due) return fail(std::move(due));
+  options.due = *due;
+  return {};
+}
+
+Result<int> start_mirror(Session& session, const Arguments& arguments) {
+  MirrorJob job;
+  Result<std::string> source = session.path(arguments[0]);
+  if (!source) return fail(std::move(source));
+  job.options.source = std::move(*source);
+  job.options.warn = [&session](const std::string& text) { session.warn(text); };
+  if (Result<> parsed = parse_mirror_target(session, arguments, job); !parsed) return fail(std::move(parsed));
+  if (Result<> parsed = parse_mirror_options(arguments, job); !parsed) return fail(std::move(parsed));
+  if (session.options().stale_ok) return fail(Code::invalid_argument, "a mirror cannot use --stale-ok");
+
+  const TerminationCaught caught;
+  Result<> ran = session.run<void>([&job](Filesystem& filesystem) { return run_mirror(job, filesystem); });
+  if (!ran && ran.error().code == Code::cancelled) {
+    (void)session.run_to_end<void>([&job](Filesystem& filesystem) {
+      Executor& executor = filesystem.executor();
+      return with_deadline(executor, executor.now() + 2s, "", remove_mirror_snapshots(filesystem, job.options.name));
+    });
+    return kInterrupted;
+  }
+  if (!ran) return fail(std::move(ran));
+  const mirror::Totals& totals = job.totals;
+  if (session.out().json()) {
+    session.out().object({{"name", job.options.name},
+                          {"files", totals.files},
+                          {"bytes", totals.bytes},
+                          {"removed", totals.removed},
+                          {"failed", totals.failed}});
+  } else {
+    session.out().note(fmt::format("{} files copied, {} sent, {} files removed", totals.files,
+                                   format_size(totals.bytes), totals.removed));
+  }
+  return totals.failed > 0 ? kPartly : kOk;
+}
+
+}  // namespace
+
+const Command kMirror{
+    .name = "mirror",
+    .group = "Mirrors",
+    .usage = "SOURCE TARGET --to local|KEYFILE|tcp://HOST:PORT [--name NAME] ...",
+    .summary = "keep a copy of a directory in another cluster or on a disk",
+    .help =
+        "Copies SOURCE to the empty directory TARGET, and then copies changes as they\n"
+        "happen. It resumes after any outage or restart. Files appear whole, and records\n"
+        "keep their offsets. Mass deletions wait for `mirror allow`.\n"
+        "Example: mirror /cameras /sites/yard --to centre.key --rate 2MiB",
+    .options = {{0, "to", "WHERE", "local for this machine, or the key file or address of the target cluster"},
+                {0, "name", "NAME", "the name in `mirror ls`; by default TARGET with - for /"},
+                {0, "delete", "", "move files that were removed from SOURCE to the target's trash"},
+                {0, "rate", "RATE", "send at most this many bytes per second, such as 2MiB"},
+                {0, "every", "TIME", "copy from a snapshot at this interval, instead of continuously"},
+                {0, "once", "", "exit when the target is equal"},
+                {0, "due", "TIME", "raise GFS_MIRROR_BEHIND if the mirror is behind for this long (15m)"}},
+    .arguments_min = 2,
+    .arguments_max = 2,
+    .run = start_mirror,
+    .takes = {Takes::new_path, Takes::text},
+};
+
+}  // namespace gfs::cli

@@ -1,0 +1,51 @@
+// Context: what the parts of a running mirror share. Owned by Run, which outlives them. One thread.
+#pragma once
+
+#include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/mirror/backlog.h"
+#include "client_cli/client/mirror/cluster_tree.h"
+#include "client_cli/client/mirror/marker.h"
+#include "client_cli/client/mirror/options.h"
+#include "client_cli/client/mirror/throttle.h"
+
+namespace gfs::mirror {
+
+struct Context {
+  // Reports the first failure of a name, and ends its work.
+  void finish(Work work, const Result<>& result) {
+    if (!result && work.failures == 0 && online && !client::is_temporary(result.error().code))
+      options.warn(fmt::format("cannot mirror {}: {}", source.path(work.name), result.error().message));
+    backlog.finish(std::move(work), result);
+  }
+  // Ends the work here, and queues it in another lane.
+  void pass_on(Lane lane, const Work& work) {
+    backlog.finish(work);
+    backlog.add(lane, work);
+  }
+  std::uint64_t chunk_size() const { return source.filesystem().chunk_size(); }
+  // Whether the mirror runs until it is stopped, and reads the source directory itself instead of a snapshot.
+  bool continuous() const { return !options.once && options.every == Duration::zero(); }
+
+  const Options& options;
+  Executor& executor;
+  ClusterTree source;  // the source directory, or its snapshot
+  Target& target;
+  MarkerFile& marker_file;
+  Totals& totals;
+  Backlog backlog{executor, options.backlog_bytes};
+  Throttle throttle{executor, options.rate};
+  bool online = true;  // no new work starts while the target does not respond
+};
+
+// Runs a task once a slot is free.
+template <class T>
+Task<T> with_slot(Semaphore& slots, Task<T> task) {
+  const Semaphore::Held slot = co_await slots.take(1);
+  if constexpr (std::is_void_v<T>) {
+    co_await std::move(task);
+  } else {
+    co_return co_await std::move(task);
+  }
+}
+
+}  // namespace gfs::mirror

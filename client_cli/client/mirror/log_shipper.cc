@@ -1,0 +1,181 @@
+#include "client_cli/client/mirror/log_shipper.h"
+
+#include <algorithm>
+
+#include "base/probe.h"
+#include "client_cli/client/log_copy.h"
+#include "client_cli/client/transfer/comparison.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+constexpr std::uint64_t kTail = 4096;
+constexpr std::uint64_t kBurst = 4 << 20;
+constexpr std::uint64_t kUnsyncedMax = 256 << 10;  // between bursts, so that many followed logs need little memory
+constexpr Duration kSettleEvery = 3s;
+
+// Returns the start of the last bytes before `end`, within their chunk.
+std::uint64_t tail_start(std::uint64_t end, std::uint64_t chunk_size) {
+  return end == 0 ? 0 : end - std::min(kTail, (end - 1) % chunk_size + 1);
+}
+
+}  // namespace
+
+Task<bool> is_start_of(Context& context, std::string name, ClusterFile& log, bool thorough) {
+  const std::unique_ptr<Content> copy = co_await context.target.open(std::move(name), false);
+  const std::uint64_t end = copy->size();
+  if (end > log.size()) co_return false;
+  if (thorough) co_return co_await same_bytes(log, *copy, end, context.chunk_size());
+  if (end <= std::max(log.begin(), copy->begin())) co_return true;  // nothing is left to compare
+  const std::uint64_t start = tail_start(end, context.chunk_size());
+  const Bytes copied = co_await copy->read(start, end - start);
+  co_return copied == co_await log.read(start, end - start);
+}
+
+Task<bool> LogShipper::copy(Doubt doubt) {
+  Target& target = context_.target;
+  const std::optional<Entry> there = co_await target.find(name_);
+  if (there && (there->type != FileType::file || !there->special.empty())) co_return false;
+  // A second mirror may extend the copy beyond the size at which the source was opened, so a mismatch is checked twice.
+  bool continues = false;
+  for (int attempt = 0; attempt < 2 && !continues; ++attempt) {
+    source_ = co_await context_.source.open(name_);
+    if (!source_ || !source_->info().appends) co_return false;
+    continues = !there || co_await is_start_of(context_, name_, *source_, doubt != Doubt::none);
+  }
+  if (!continues) {
+    PROBE("a mirror copied a log again from its start");
+    context_.options.warn(
+        fmt::format("{} was replaced or truncated; its old copy goes to the trash", source_->info().path));
+    co_await target.remove(name_);
+  }
+  sink_ = co_await target.open_log(name_);
+  if (const std::uint64_t end = sink_->end(); end > source_->begin()) {
+    const std::uint64_t start = tail_start(end, context_.chunk_size());
+    tail_ = (co_await source_->read(start, end - start)).str();
+    if (tail_.size() != end - start)
+      co_await fail(Code::unavailable, "another process is extending the copy of {}", name_);
+  }
+  last_active_ = source_->info().mtime_ms;
+  if (!co_await settle()) co_return false;
+  co_await set_attributes();
+  co_return true;
+}
+
+Task<> LogShipper::follow() {
+  Backlog& backlog = context_.backlog;
+  for (Instant settled = context_.executor.now(); !backlog.is_waiting(Lane::file, name_);) {
+    if (std::exchange(has_news_, false) && co_await ship()) has_news_ = true;
+    if (context_.executor.now() - settled >= kSettleEvery) {
+      const std::vector<Work> taken =
+          backlog.is_waiting(Lane::log, name_)
+              ? backlog.take(Lane::log, 1, [this](const Work& work) { return work.name == name_; })
+              : std::vector<Work>();
+      if (!taken.empty()) {
+        const Result<bool> done = taken[0].doubt == Doubt::none ? co_await settle().outcome() : false;
+        if (done != true) co_return context_.pass_on(Lane::log, taken[0]);
+        backlog.finish(taken[0]);
+      } else if (unsynced_ > 0) {
+        co_await sync();
+      } else if (time_outdated_) {
+        co_await set_attributes();
+      }
+      settled = context_.executor.now();
+    }
+    if (has_news_) continue;
+    if (polling_.empty()) polling_.spawn(poll(), [this](const Result<>&) { wake(); });
+    const auto wait = [](Future<void> woken) -> Task<> { co_await std::move(woken); };
+    (void)co_await with_deadline(context_.executor, settled + kSettleEvery, "", wait(woken_.wait())).outcome();
+  }
+}
+
+void LogShipper::wake() {
+  has_news_ = true;
+  woken_.tell();
+}
+
+// The pause is for a sealed or missing chunk, for which the wait ends immediately.
+Task<> LogShipper::poll() {
+  const std::uint64_t end = sink_->end();
+  const bool repeated = std::exchange(polled_at_, end) == end;
+  const Instant start = context_.executor.now();
+  (void)co_await source_->wait_for_more(end).outcome();
+  if (repeated) co_await context_.executor.sleep_until(start + 1s);
+}
+
+Task<bool> LogShipper::ship() {
+  const Semaphore::Held burst = co_await bursts_.take(1);
+  std::uint64_t shipped = 0;
+  while (shipped < kBurst) {
+    const client::Written piece = co_await client::read_log(source_->file(), sink_->end());
+    if (piece.bytes.empty()) break;
+    if (piece.missed == 0) co_await check_tail();
+    if (piece.missed > 0 && sink_->end() > 0) {
+      context_.totals.missed += piece.missed;
+      context_.options.warn(
+          fmt::format("up to {} bytes of {} expired before they were copied", piece.missed, source_->info().path));
+    }
+    co_await context_.throttle.pay(Throttle::Traffic::logs, piece.bytes.size());
+    if (piece.offset % context_.chunk_size() == 0) tail_.clear();
+    co_await unless_sealed(sink_->append(piece.offset, piece.bytes));
+    tail_ += piece.bytes.view().substr(piece.bytes.size() - std::min(piece.bytes.size(), kTail));
+    tail_.erase(0, tail_.size() - std::min(tail_.size(), kTail));
+    shipped += piece.bytes.size();
+    context_.totals.bytes += piece.bytes.size();
+  }
+  if (shipped == 0) co_return false;
+  last_active_ = context_.executor.wall_now();
+  unsynced_ += shipped;
+  if (unsynced_ > kUnsyncedMax) co_await sync();
+  co_return true;
+}
+
+// A truncation, or a power failure of the whole source, can give the same offsets to other records.
+Task<> LogShipper::check_tail() {
+  for (std::string_view rest = tail_; !rest.empty();) {
+    const std::uint64_t offset = sink_->end() - rest.size();
+    const client::Written found = co_await source_->file().read_written(offset);
+    if (found.missed > 0) co_return;
+    const std::string_view bytes = found.bytes.view().substr(0, rest.size());
+    if (found.offset != offset || bytes.empty() || !rest.starts_with(bytes))
+      co_await fail(Code::unavailable, "{} was rewritten while it was copied", source_->info().path);
+    rest.remove_prefix(bytes.size());
+  }
+}
+
+Task<> LogShipper::sync() {
+  co_await unless_sealed(sink_->sync());
+  unsynced_ = 0;
+  time_outdated_ = true;
+}
+
+// The copy has a gap where the source has bytes, so only a new copy can continue.
+Task<> LogShipper::unless_sealed(Task<> step) {
+  Result<> done = co_await std::move(step).outcome();
+  if (!done && done.error().code == Code::sealed) co_await context_.target.remove(name_);
+  co_await std::move(done);
+}
+
+Task<bool> LogShipper::settle() {
+  std::unique_ptr<ClusterFile> now = co_await context_.source.open(name_);
+  if (!now || now->info().inode != source_->info().inode || now->size() < sink_->end()) co_return false;
+  source_ = std::move(now);
+  for (bool more = true; more && sink_->end() < source_->size();) more = co_await ship();
+  co_await sync();
+  // The time changes with every record, so it is set only when the log pauses.
+  bus::Attributes wanted = context_.target.storable(entry_of(name_, source_->info()));
+  wanted.mtime_ms = bus::Attributes::kKeepTime;
+  if (attributes_ && !transfer::same_attributes(wanted, *attributes_)) co_await set_attributes();
+  co_return true;
+}
+
+Task<> LogShipper::set_attributes() {
+  Entry entry = entry_of(name_, source_->info());
+  entry.attributes = context_.target.storable(entry);
+  co_await context_.target.set_attributes(entry);
+  attributes_ = entry.attributes;
+  time_outdated_ = false;
+}
+
+}  // namespace gfs::mirror

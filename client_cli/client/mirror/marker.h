@@ -1,0 +1,54 @@
+// The two records that a mirror keeps, both as JSON: the marker in the target, and the report in the source's cursor.
+#pragma once
+
+#include "base/runtime/task_group.h"
+#include "client_cli/client/mirror/tree.h"
+
+namespace gfs::mirror {
+
+// The file kMarkerName. It ties the target to one source directory.
+struct Marker {
+  std::string id;  // random; identifies this target
+  std::string cluster;
+  std::uint64_t inode = 0;  // of the source directory
+  std::uint64_t source_epoch = 0, target_epoch = 0;
+  WallMs scanned_ms = 0;       // the end of the last comparison of the whole tree; 0: one is required
+  WallMs verified_ms = 0;      // the same, of one that also compared block hashes
+  bool held = false;           // removals wait for `mirror allow`
+  bus::EventPosition allowed;  // removals that were caused up to this position are confirmed
+};
+
+class MarkerFile {
+ public:
+  explicit MarkerFile(Target& target) : target_(target) {}
+
+  // Returns false if the target has no marker. refused: it cannot be parsed.
+  Task<bool> load();
+  Task<> save();
+  // Whether the file is still the one that was last loaded or saved.
+  Task<bool> unchanged();
+
+  Marker marker;
+
+ private:
+  Target& target_;
+  std::optional<Entry> seen_;
+  Semaphore turn_{1};
+};
+
+// The note of the cursor. `mirror ls` shows it.
+struct Report {
+  std::string id;  // of the target's marker; empty: the cursor's position belongs to no target
+  std::string source, target;
+  std::string state;  // ok, copying, failing, held, offline or refused
+  std::string why;
+  std::uint64_t waiting = 0, missed = 0;
+  std::int64_t allowed_ms = 0;  // the last `mirror allow` that the mirror has acted on
+
+  // Returns an empty report for a note that it does not understand.
+  static Report parse(const std::string& note);
+  // Shortens the texts until the note fits.
+  std::string note() const;
+};
+
+}  // namespace gfs::mirror

@@ -1,0 +1,74 @@
+#include "client_cli/client/mirror/mirror.h"
+
+#include "client_cli/client/mirror/run.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+constexpr Duration kRestartPause = 2s;
+constexpr int kRestartsOfOnce = 3;
+
+bool needs_new_run(Code code) { return code == Code::conflict || code == Code::events_lapsed; }
+
+// A full or failing disk may recover. Wrong arguments and keys do not.
+bool may_pass(Code code) {
+  return needs_new_run(code) || client::is_temporary(code) || code == Code::no_space || code == Code::io_error ||
+         code == Code::quota_exceeded;
+}
+
+}  // namespace
+
+Task<> Mirror::run() {
+  Executor& executor = source_.executor();
+  Code reported = Code::ok;
+  for (int restarts = 0;; ++restarts) {
+    const Instant started = executor.now();
+    Result<> ended = co_await attempt().outcome();
+    const Code code = ended ? Code::ok : ended.error().code;
+    if (options_.once ? !needs_new_run(code) || restarts == kRestartsOfOnce : !ended && !may_pass(code))
+      co_return co_await std::move(ended);
+    if (std::exchange(reported, code) != code && !ended) options_.warn(ended.error().message + "; starting again");
+    co_await executor.sleep_until(ended ? started + options_.every : executor.now() + kRestartPause);
+  }
+}
+
+Task<> Mirror::attempt() {
+  Pairing pairing(options_, source_, target_);
+  Result<bus::EventPosition> start = co_await pairing.establish(random_).outcome();
+  if (!start) {
+    if (start.error().code != Code::refused) (void)co_await pairing.report_failure(start.error().message).outcome();
+    co_await fail(std::move(start));
+  }
+  if (options_.once || options_.every > Duration::zero()) {
+    Result<> copied = co_await copy_once(pairing, *start).outcome();
+    if (options_.every > Duration::zero()) (void)co_await remove_snapshot().outcome();
+    co_return co_await std::move(copied);
+  }
+  (void)co_await remove_snapshot().outcome();
+  Run run(options_, pairing, target_, totals_, options_.source);
+  co_await run.follow(*start);
+}
+
+// The events between `limit` and the moment of the snapshot are handled again by the next pass.
+Task<> Mirror::copy_once(Pairing& pairing, bus::EventPosition start) {
+  const bus::EventPosition limit = co_await pairing.source().position();
+  std::string top = options_.source;
+  if (options_.every > Duration::zero()) {
+    co_await remove_snapshot();
+    top = (co_await source_.create_snapshot(options_.source, cursor_name(options_.name))).info.path;
+  }
+  Run run(options_, pairing, target_, totals_, std::move(top));
+  const Backlog::Summary left = co_await run.copy_once(start, limit);
+  totals_.failed = left.names - left.held;
+  if (left.failing > 0) options_.warn(fmt::format("{} paths could not be copied: {}", left.failing, left.problem));
+  if (left.held > 0 && options_.once) co_await fail(Code::refused, "{}", held_text(options_.name));
+  if (left.held > 0) options_.warn(held_text(options_.name));
+}
+
+Task<> Mirror::remove_snapshot() {
+  Result<bus::RemoveSnapshot::Reply> removed = co_await source_.remove_snapshot(cursor_name(options_.name)).outcome();
+  if (!removed && removed.error().code != Code::not_found) co_await fail(std::move(removed));
+}
+
+}  // namespace gfs::mirror

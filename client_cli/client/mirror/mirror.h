@@ -1,0 +1,44 @@
+// Mirror: keeps a directory of another cluster, or of a local disk, equal to a directory of the source cluster.
+//
+//   events --> EventReader --> Backlog --> Reconciler --> directories, links, renames, removals, small files
+//                                 |
+//                                 +------> Transfers ---> FileCopy (larger files), LogShipper (logs)
+//
+// Events say where to look, and the present state is what gets copied. Pairing checks that the two sides belong together,
+// and Run connects the parts. docs/operations/mirror.md describes the guarantees.
+//
+// Used on the thread of the source's Filesystem, which outlives the mirror, as does the target.
+#pragma once
+
+#include "base/random.h"
+#include "client_cli/client/mirror/options.h"
+#include "client_cli/client/mirror/tree.h"
+
+namespace gfs::mirror {
+
+class Pairing;
+
+class Mirror {
+ public:
+  Mirror(Filesystem& source, Target& target, Random& random, Options options)
+      : source_(source), target_(target), random_(random), options_(std::move(options)) {}
+
+  // Runs until it is cancelled or meets an error that a retry cannot fix. Code::refused needs an operator. With
+  // Options::once it ends when the target is equal, or when the remaining names keep failing (Totals::failed).
+  Task<> run();
+
+  const Totals& totals() const { return totals_; }
+
+ private:
+  Task<> attempt();
+  Task<> remove_snapshot();
+  Task<> copy_once(Pairing& pairing, bus::EventPosition start);
+
+  Filesystem& source_;
+  Target& target_;
+  Random& random_;
+  const Options options_;
+  Totals totals_;
+};
+
+}  // namespace gfs::mirror

@@ -1,0 +1,60 @@
+// Pairing: the checks and records that tie a cursor in the source to the marker in the target.
+//
+// The cursor's position is used only if it belongs to this marker, and the marker only if it names this source. Any other
+// combination is refused until `mirror allow`, because the mirror could otherwise overwrite the wrong directory, or fill
+// the empty mount point of a missing disk.
+#pragma once
+
+#include "base/random.h"
+#include "client_cli/client/mirror/cluster_tree.h"
+#include "client_cli/client/mirror/marker.h"
+#include "client_cli/client/mirror/options.h"
+
+namespace gfs::mirror {
+
+class Pairing {
+ public:
+  Pairing(const Options& options, Filesystem& source, Target& target)
+      : options_(options), source_(source, options.source), target_(target), marker_file_(target) {}
+
+  // Checks both sides, and returns the position after which events must be read. Marker::scanned_ms then says whether
+  // the whole tree must be compared.
+  Task<bus::EventPosition> establish(Random& random);
+  // Both fail with Code::conflict if that side is no longer the one that establish() found.
+  Task<> check_source();
+  Task<> check_target();
+
+  struct Status {
+    std::string state, why;
+    std::uint64_t waiting = 0, missed = 0;
+    std::optional<bus::EventPosition> done = {};  // the cursor stays if this is empty
+    bool caught_up = false;
+  };
+  // Updates the cursor. Returns true if an operator has confirmed the held removals.
+  Task<bool> report(Status status);
+  // Records in an existing cursor why establish() failed.
+  Task<> report_failure(std::string why);
+
+  MarkerFile& marker_file() { return marker_file_; }
+  ClusterTree& source() { return source_; }
+
+ private:
+  Task<> read_cursor();
+  Task<> check_sides();
+  // Returns the reason why the mirror needs `mirror allow` to use the target, or "".
+  Task<std::string> objection(bool has_marker);
+  Task<> refuse(std::string why);
+  Task<std::int64_t> write_cursor(Status status);
+
+  const Options& options_;
+  ClusterTree source_;
+  Target& target_;
+  MarkerFile marker_file_;
+  std::optional<bus::ListCursors::Cursor> cursor_;  // as establish() found it
+  Report report_;
+  bool cursor_written_ = false;
+  InodeId inode_;  // of the source directory
+  Target::Identity identity_;
+};
+
+}  // namespace gfs::mirror

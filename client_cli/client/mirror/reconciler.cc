@@ -1,0 +1,185 @@
+#include "client_cli/client/mirror/reconciler.h"
+
+#include <algorithm>
+
+#include "client_cli/client/transfer/comparison.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+using transfer::listed_before;
+
+constexpr std::size_t kNamesPerRound = 512;
+constexpr std::size_t kConcurrentLookups = 32;
+constexpr std::size_t kWalksPerRound = 4;
+constexpr std::size_t kOpenWalksMax = 64;
+constexpr Duration kWalkSlice = 2s;
+
+}  // namespace
+
+Task<> Reconciler::round() {
+  co_await renames_.apply();
+  co_await compare_names();
+  co_await walk_some();
+  // A name that looks removed may have been renamed.
+  co_await renames_.apply();
+  co_await removals_.flush();
+  const auto claim = [this](const std::string& name) { transfers_.recall(name); };
+  co_await files_.copy_small(claim);
+  if (context_.backlog.empty()) (void)co_await files_.clean_up().outcome();
+}
+
+Task<> Reconciler::compare_names() {
+  std::vector<Work> batch = context_.backlog.take(Lane::compare, kNamesPerRound);
+  std::ranges::sort(batch, listed_before, &Work::name);
+  Semaphore slots(kConcurrentLookups);
+  std::vector<Task<Pair>> lookups;
+  lookups.reserve(batch.size());
+  for (const Work& work : batch) lookups.push_back(with_slot(slots, look_up(work.name)));
+  std::vector<Result<Pair>> pairs = co_await all_of(std::move(lookups));
+  directories_.clear();
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    Result<> done = pairs[i] ? Result<>() : fail(pairs[i].error());
+    if (done && !context_.online) done = fail(Code::unavailable, "the target does not respond");
+    if (done) done = co_await reconcile(*std::move(pairs[i]), batch[i], false).outcome();
+    context_.finish(std::move(batch[i]), done);
+  }
+}
+
+Task<Reconciler::Pair> Reconciler::look_up(std::string name) {
+  Pair pair;
+  pair.there = co_await context_.target.find(name);
+  pair.source = co_await context_.source.find(std::move(name));
+  co_return pair;
+}
+
+Task<> Reconciler::walk_some() {
+  Backlog& backlog = context_.backlog;
+  const auto is_new = [&](const Work& work) { return !backlog.is_waiting(Lane::resume, work.name); };
+  for (std::size_t count = 0; count < kWalksPerRound && context_.online && !backlog.has_many_copies(); ++count) {
+    std::vector<Work> taken;
+    if (count + 1 < kWalksPerRound && backlog.waiting(Lane::resume) < kOpenWalksMax)
+      taken = backlog.take(Lane::walk, 1, is_new);
+    if (taken.empty()) taken = backlog.take(Lane::resume, 1);
+    if (taken.empty()) co_return;
+    Work& work = taken.front();
+    const Result<std::string> next = co_await walk(work).outcome();
+    const Code code = next ? Code::ok : next.error().code;
+    if (next && !next->empty()) {
+      work.after = *next;
+      work.problem.clear();
+      context_.pass_on(Lane::resume, work);
+      co_return;
+    }
+    if ((code == Code::not_found || code == Code::not_a_directory) && !work.name.empty()) {
+      work.deep = true;
+      work.after.clear();
+      context_.pass_on(Lane::compare, work);
+    } else {
+      context_.finish(std::move(work), next ? Result<>() : fail(next.error()));
+    }
+  }
+}
+
+Task<std::string> Reconciler::walk(Work work) {
+  Page theirs = co_await context_.target.list(work.name, work.after);
+  Page ours = co_await context_.source.list(work.name, work.after);
+  // Only the names that both pages cover can be compared.
+  const bool ours_ends_first = !ours.next.empty() && (theirs.next.empty() || listed_before(ours.next, theirs.next));
+  const std::string last = ours_ends_first ? ours.next : theirs.next;
+  directories_ = {{work.name, true}};
+  const Instant end = context_.executor.now() + kWalkSlice;
+  auto source = ours.entries.begin(), there = theirs.entries.begin();
+  while (source != ours.entries.end() || there != theirs.entries.end()) {
+    const bool source_first =
+        there == theirs.entries.end() || (source != ours.entries.end() && listed_before(source->name, there->name));
+    const std::string name = source_first ? source->name : there->name;
+    if (!last.empty() && listed_before(last, name)) break;
+    Pair pair;
+    if (source != ours.entries.end() && source->name == name) pair.source = std::move(*source++);
+    if (!source_first) pair.there = std::move(*there++);
+    if (is_reserved(name)) continue;
+    Work entry = work.derive(name);
+    const Result<> done = co_await reconcile(std::move(pair), entry, true).outcome();
+    entry.deep = true;
+    if (!done) context_.finish(std::move(entry), done);
+    if (context_.backlog.has_many_copies() || context_.executor.now() > end) co_return name;
+  }
+  co_return last;
+}
+
+Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
+  auto& [source, there] = pair;
+  const std::string parent = parent_name(work.name);
+  if (!source) {
+    transfers_.recall(work.name);
+    if (!there) co_return;
+    if (there->is_directory()) directories_[work.name] = false;
+    const auto known = directories_.find(parent);
+    if (context_.options.remove && (known == directories_.end() || known->second)) removals_.add(work);
+    co_return;
+  }
+  // Nothing may be created through a link. The work on the parent covers this name.
+  if (!there && !co_await is_shared_directory(parent)) {
+    Work above = work.derive(parent);
+    above.deep = true;
+    co_return context_.backlog.add(Lane::compare, std::move(above));
+  }
+  if (there && (there->type != source->type || !there->special.empty())) {
+    transfers_.recall(work.name);
+    directories_[work.name] = false;
+    if (!co_await removals_.make_way(*there, work)) co_return;
+    there.reset();
+  }
+  source->attributes = context_.target.storable(*source);
+  if (source->type == FileType::file)
+    co_return co_await reconcile_file(*std::move(source), std::move(there), std::move(work), listed);
+  if (source->type == FileType::link) {
+    if (there && transfer::same_content(*source, *there)) co_return co_await update_attributes(*source, there);
+    transfers_.recall(work.name);
+    co_await context_.target.make_link(*source);
+    ++context_.totals.files;
+    co_return;
+  }
+  if (!there) {
+    directories_[work.name] = false;
+    co_await context_.target.make_directory(work.name);
+  }
+  directories_[work.name] = true;
+  if (!listed && (work.deep || !there)) context_.backlog.add(Lane::walk, work.derive(work.name));
+  source->attributes.mtime_ms = bus::Attributes::kKeepTime;  // it changes with every entry
+  source->attributes.mtime_ns = 0;
+  co_await update_attributes(*std::move(source), std::move(there));
+}
+
+Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work work, bool listed) {
+  if (work.doubt == Doubt::unpacked && source.packed) work.doubt = Doubt::none;
+  // The master's size lacks the latest writes. A mirror that ends cannot wait for their event.
+  if (there && !source.packed && !context_.continuous()) {
+    const Result<bus::FileInfo> now =
+        co_await context_.source.filesystem().stat(context_.source.path(work.name)).outcome();
+    if (now) source.size = now->size;
+  }
+  const bool equal = there && transfer::same_content(source, *there) && work.doubt == Doubt::none;
+  if (equal && (listed || !source.log)) co_return co_await update_attributes(std::move(source), std::move(there));
+  work.size = source.size;
+  const bool to_verify = there && transfer::same_content(source, *there);
+  const bool small = source.size <= Filesystem::kSmallFile && !work.alone && !to_verify;
+  const Lane lane = source.log ? Lane::log : small ? Lane::small : Lane::file;
+  context_.backlog.add(lane, std::move(work));
+}
+
+Task<> Reconciler::update_attributes(Entry wanted, std::optional<Entry> there) {
+  if (transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes())) co_return;
+  co_await context_.target.set_attributes(std::move(wanted));
+}
+
+Task<bool> Reconciler::is_shared_directory(std::string name) {
+  if (name.empty()) co_return true;
+  if (const auto known = directories_.find(name); known != directories_.end()) co_return known->second;
+  const Pair pair = co_await look_up(name);
+  co_return directories_[name] = pair.source && pair.source->is_directory() && pair.there && pair.there->is_directory();
+}
+
+}  // namespace gfs::mirror

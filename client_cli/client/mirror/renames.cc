@@ -1,0 +1,105 @@
+#include "client_cli/client/mirror/renames.h"
+
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "client_cli/client/transfer/comparison.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+constexpr std::uint32_t kRenameAttempts = 3;
+
+}  // namespace
+
+void Renames::add(const Work& from, std::string to, const bus::Event& event) {
+  waiting_.push_back({context_.backlog.begin(from), std::move(to), event.inode, event.kind == "dir.renamed"});
+  context_.backlog.wake();
+}
+
+Task<> Renames::apply() {
+  Backlog& backlog = context_.backlog;
+  for (std::size_t left = waiting_.size(); left > 0 && context_.online; --left) {
+    const Rename rename = waiting_.front();
+    const Result<bool> renamed = co_await attempt(rename).outcome();
+    // Giving up would copy the data again, so an outage is waited for.
+    if (!renamed && client::is_temporary(renamed.error().code) &&
+        (!context_.online || ++waiting_.front().from.failures < kRenameAttempts))
+      co_return;
+    waiting_.pop_front();
+    backlog.finish(rename.from);
+    if (MUTANT("rename_unchecked")) continue;
+    Work from = rename.from, to = rename.from.derive(rename.to);
+    from.failures = to.failures = 0;
+    from.deep = to.deep = true;
+    from.doubt = Doubt::all;
+    to.doubt = renamed == true && rename.is_directory ? Doubt::none : Doubt::all;
+    backlog.add(Lane::compare, std::move(from));
+    backlog.add(Lane::compare, std::move(to));
+  }
+}
+
+Task<bool> Renames::attempt(Rename rename) {
+  transfers_.recall(rename.from.name);
+  transfers_.recall(rename.to);
+  std::optional<Entry> old = co_await context_.target.find(rename.from.name);
+  if (!old && files_.has_parts() && !rename.is_directory) co_await files_.reuse(rename.from.name, rename.to, false);
+  if (!old || old->is_directory() != rename.is_directory) co_return false;
+  std::optional<Entry> replaced = co_await context_.target.find(rename.to);
+  if (old->is_directory()) co_return co_await rename_directory(std::move(rename), std::move(replaced));
+  co_return co_await rename_file(std::move(rename), *std::move(old), std::move(replaced));
+}
+
+Task<bool> Renames::rename_directory(Rename rename, std::optional<Entry> replaced) {
+  if (replaced) co_return false;
+  const std::optional<Entry> moved = co_await context_.source.find(rename.to);
+  if ((!moved || moved->inode != rename.inode) && co_await context_.source.find(rename.from.name)) co_return false;
+  if (!co_await make_directories(parent_name(rename.to))) co_return false;
+  co_await context_.target.rename(rename.from.name, rename.to);
+  context_.backlog.carry_doubts(rename.from.name, rename.to);
+  PROBE("a mirror renamed a directory");
+  co_return true;
+}
+
+Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> replaced) {
+  if (replaced && replaced->is_directory()) co_return false;
+  bool matches = false;
+  if (old.type == FileType::link) {
+    const std::optional<Entry> moved = co_await context_.source.find(rename.to);
+    if (!moved || (replaced && transfer::same_content(*moved, *replaced))) co_return false;
+    matches = transfer::same_content(*moved, old);
+  } else {
+    const std::string path = co_await context_.source.path_of_file(rename.inode);
+    if (path.empty()) co_return false;
+    const std::unique_ptr<ClusterFile> file = co_await ClusterFile::open(context_.source.filesystem(), path);
+    if (!file || (replaced && replaced->size > 0 && co_await is_copy_of(*replaced, *file))) co_return false;
+    matches = co_await is_copy_of(old, *file);
+    if (!matches && !file->info().appends && file->size() > Filesystem::kSmallFile)
+      co_await files_.reuse(old.name, rename.to, !old.log);
+  }
+  if (!matches) {
+    // This is an early state of a file that was written under a temporary name. It must not appear under the new name.
+    if (!context_.options.remove && !co_await context_.source.find(old.name)) co_await context_.target.remove(old.name);
+    co_return false;
+  }
+  if (!co_await make_directories(parent_name(rename.to))) co_return false;
+  co_await context_.target.rename(old.name, rename.to);
+  PROBE("a mirror renamed a file");
+  co_return true;
+}
+
+Task<bool> Renames::is_copy_of(Entry there, ClusterFile& file) {
+  if (there.type != FileType::file || !there.special.empty()) co_return false;
+  if (file.info().appends) co_return co_await is_start_of(context_, there.name, file, false);
+  co_return transfer::same_content(entry_of("", file.info()), there);
+}
+
+Task<bool> Renames::make_directories(std::string name) {
+  if (name.empty()) co_return true;
+  if (const std::optional<Entry> there = co_await context_.target.find(name)) co_return there->is_directory();
+  if (!co_await make_directories(parent_name(name))) co_return false;
+  co_await context_.target.make_directory(std::move(name));
+  co_return true;
+}
+
+}  // namespace gfs::mirror

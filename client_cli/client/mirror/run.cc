@@ -1,0 +1,185 @@
+#include "client_cli/client/mirror/run.h"
+
+#include <algorithm>
+
+namespace gfs::mirror {
+
+namespace {
+
+constexpr Duration kBusyCheckpoint = 3s, kIdleCheckpoint = 30s;
+constexpr Duration kScanEvery = 24h, kVerifyEvery = 7 * 24h;
+
+bool is_older(WallMs time, Duration age, WallMs now) { return time < now - to_ms(age) || time > now + to_ms(age); }
+
+}  // namespace
+
+Run::Run(const Options& options, Pairing& pairing, Target& target, Totals& totals, std::string top)
+    : pairing_(pairing),
+      context_{options,
+               pairing.source().filesystem().executor(),
+               ClusterTree(pairing.source().filesystem(), std::move(top)),
+               target,
+               pairing.marker_file(),
+               totals} {}
+
+Task<> Run::follow(bus::EventPosition start) {
+  context_.backlog.advance(start);
+  goal_ = co_await pairing_.source().position();
+  if (context_.marker_file.marker.scanned_ms == 0) start_scan(start);
+  TaskGroup search;
+  search.spawn(events_.find_active_logs());
+  co_await work(Work::kRoutine);
+}
+
+Task<Backlog::Summary> Run::copy_once(bus::EventPosition start, bus::EventPosition limit) {
+  context_.backlog.advance(start);
+  goal_ = limit_ = limit;
+  start_scan(start);
+  co_await work(co_await pairing_.source().position());
+  co_return context_.backlog.summary();
+}
+
+Task<> Run::work(bus::EventPosition end) {
+  Promise<void> ended;
+  Future<void> result = ended.future();
+  const auto finish = [&ended](Result<> done) { ended.set(std::move(done)); };
+  TaskGroup tasks;
+  tasks.spawn(events_.run(end), [&](Result<> read) {
+    events_read_ = true;
+    if (!read) finish(std::move(read));
+  });
+  tasks.spawn(transfers_.run(), finish);
+  tasks.spawn(reconcile(), finish);
+  tasks.spawn(tick(), finish);
+  tasks.spawn(supervise(), finish);
+  co_await std::move(result);
+}
+
+Task<> Run::reconcile() {
+  Backlog& backlog = context_.backlog;
+  while (true) {
+    const std::uint64_t finished = backlog.finished();
+    if (context_.online && events_.is_current()) {
+      in_round_ = true;
+      // Names must not be taken from a directory that has replaced the source.
+      Result<> checked = !backlog.empty() ? co_await pairing_.check_source().outcome() : Result<>();
+      if (checked) co_await reconciler_.round();
+      in_round_ = false;
+      if (!checked && checked.error().code == Code::conflict) co_await std::move(checked);
+    }
+    if (backlog.finished() == finished) co_await backlog.changed();
+  }
+}
+
+// Retries become due without any other signal.
+Task<> Run::tick() {
+  while (true) {
+    co_await context_.executor.sleep(context_.continuous() ? 500ms : 50ms);
+    context_.backlog.wake();
+  }
+}
+
+Task<> Run::supervise() {
+  Backlog& backlog = context_.backlog;
+  const Duration due = context_.options.due;
+  const Duration idle = due > Duration::zero() ? std::min(kIdleCheckpoint, due / 4) : kIdleCheckpoint;
+  Instant last = context_.executor.now();
+  std::uint64_t finished = 0, failed = 0;
+  while (true) {
+    co_await backlog.changed();
+    const bool at_end = !context_.continuous() && is_finished();
+    const bool busy = backlog.finished() != finished || state_ != "ok" || !backlog.empty();
+    const Duration pause = backlog.failed() != failed ? 1s : busy ? std::min(kBusyCheckpoint, idle) : idle;
+    if (!at_end && context_.executor.now() - last < pause) continue;
+    finished = backlog.finished();
+    failed = backlog.failed();
+    if (at_end && backlog.empty()) co_await files_.clean_up();
+    Result<> done = co_await checkpoint().outcome();
+    last = context_.executor.now();
+    const bool survivable = !done && context_.continuous() && client::is_temporary(done.error().code);
+    if (!survivable) co_await std::move(done);
+    if (at_end) co_return;
+    const WallMs scanned = context_.marker_file.marker.scanned_ms;
+    const bool scan_due = scan_started_ ? last - *scan_started_ > kScanEvery
+                                        : is_older(scanned, kScanEvery, context_.executor.wall_now());
+    if (context_.continuous() && scan_due) start_scan(Work::kRoutine);
+  }
+}
+
+Task<> Run::checkpoint() {
+  co_await pairing_.check_source();
+  const Backlog::Summary summary = context_.backlog.summary();
+  Result<> synced = co_await sync_target(summary).outcome();
+  if (!synced && synced.error().code == Code::conflict) co_await std::move(synced);
+  if (synced && !context_.online) context_.backlog.hurry();
+  context_.online = synced.has_value();
+  outage_ = synced ? "" : synced.error().message;
+
+  Pairing::Status status = status_of(summary);
+  status.caught_up = synced && summary.done >= goal_ && summary.held + summary.failing == 0;
+  if (synced) status.done = std::min(summary.done, limit_);
+  const std::string before = std::exchange(state_, status.state);
+  if (context_.continuous() && state_ != before) {
+    if (before == "offline") context_.options.warn("the target responds again");
+    if (state_ == "offline" || state_ == "held") context_.options.warn(status.why);
+  }
+  const bool caught_up = status.caught_up;
+  if (co_await pairing_.report(std::move(status))) context_.backlog.release_held();
+  if (caught_up && context_.continuous()) goal_ = context_.backlog.position();
+  if (!context_.continuous()) co_await std::move(synced);
+}
+
+Task<> Run::sync_target(Backlog::Summary summary) {
+  co_await pairing_.check_target();
+  co_await context_.target.sync();
+  Marker& marker = context_.marker_file.marker;
+  const bool scanned = scan_started_ && !summary.scanning;
+  // The files have come back, or a restored source turned out to lack nothing.
+  const bool resolved = marker.held && summary.names == 0 && summary.done >= goal_ && context_.backlog.empty();
+  if (scanned) {
+    scan_started_.reset();
+    marker.scanned_ms = context_.executor.wall_now();
+    if (scan_verifies_) marker.verified_ms = marker.scanned_ms;
+  }
+  if (resolved) marker.held = false;
+  // A name that keeps failing holds the cursor back, and must not keep a confirmation valid for later removals.
+  const bool used_up = marker.allowed != bus::EventPosition() && summary.stuck && summary.read >= marker.allowed;
+  if (used_up) marker.allowed = {};
+  if (scanned || resolved || used_up) co_await context_.marker_file.save();
+}
+
+Pairing::Status Run::status_of(const Backlog::Summary& summary) const {
+  Pairing::Status status{
+      .state = summary.names == 0 ? "ok" : "copying", .waiting = summary.names, .missed = context_.totals.missed};
+  if (!context_.online) {
+    status.state = "offline";
+    status.why = "the target does not respond: " + outage_;
+  } else if (summary.held > 0) {
+    status.state = "held";
+    status.why = held_text(context_.options.name);
+  } else if (summary.failing > 0) {
+    status.state = "failing";
+    status.why = summary.problem;
+  } else if (summary.scanning) {
+    status.why = "comparing the whole tree";
+  }
+  return status;
+}
+
+void Run::start_scan(bus::EventPosition since) {
+  scan_started_ = context_.executor.now();
+  scan_verifies_ = is_older(context_.marker_file.marker.verified_ms, kVerifyEvery, context_.executor.wall_now());
+  context_.backlog.add(Lane::walk,
+                       {.since = since, .doubt = scan_verifies_ ? Doubt::unpacked : Doubt::none, .scan = true});
+}
+
+bool Run::is_finished() const { return events_read_ && !in_round_ && context_.backlog.summary().stuck; }
+
+std::string held_text(const std::string& mirror) {
+  return fmt::format(
+      "removals are held, because there are many or the source was restored; to confirm them, run `gfs-cli mirror "
+      "allow {}`",
+      mirror);
+}
+
+}  // namespace gfs::mirror

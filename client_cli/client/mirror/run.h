@@ -1,0 +1,57 @@
+// Run: the work of a mirror from one successful Pairing::establish() on.
+//
+// It keeps running through outages of either side. It ends with Code::conflict or Code::events_lapsed when its state is
+// no longer valid, and the next Run then starts from the cursor and the marker, as it would after a crash.
+#pragma once
+
+#include "client_cli/client/mirror/event_reader.h"
+#include "client_cli/client/mirror/pairing.h"
+#include "client_cli/client/mirror/reconciler.h"
+
+namespace gfs::mirror {
+
+// Explains why removals are held, and what to do.
+std::string held_text(const std::string& mirror);
+
+class Run {
+ public:
+  // `top` is the directory to read: the source, or a snapshot of it.
+  Run(const Options& options, Pairing& pairing, Target& target, Totals& totals, std::string top);
+
+  // Both handle the events after `start`. follow() ends only with an error.
+  Task<> follow(bus::EventPosition start);
+  // Compares the whole tree once, and leaves the cursor no later than `limit`. Returns the work that is left.
+  Task<Backlog::Summary> copy_once(bus::EventPosition start, bus::EventPosition limit);
+
+ private:
+  // Starts the tasks, and returns the result of the first one that ends.
+  Task<> work(bus::EventPosition end);
+  Task<> reconcile();
+  Task<> tick();
+  Task<> supervise();
+  // Syncs the target, moves the cursor, and reports the state.
+  Task<> checkpoint();
+  Task<> sync_target(Backlog::Summary summary);
+  Pairing::Status status_of(const Backlog::Summary& summary) const;
+  void start_scan(bus::EventPosition since);
+  bool is_finished() const;
+
+  Pairing& pairing_;
+  Context context_;
+  FileCopy files_{context_};
+  Transfers transfers_{context_, files_};
+  Renames renames_{context_, transfers_, files_};
+  Reconciler reconciler_{context_, transfers_, files_, renames_};
+  EventReader events_{context_, transfers_, renames_};
+
+  bus::EventPosition limit_ = Work::kRoutine;
+  bool events_read_ = false;
+  bool in_round_ = false;
+  std::optional<Instant> scan_started_;
+  bool scan_verifies_ = false;
+  bus::EventPosition goal_;  // the mirror has caught up when the work up to this position is done
+  std::string outage_;       // why the target is offline
+  std::string state_;        // as last reported
+};
+
+}  // namespace gfs::mirror
