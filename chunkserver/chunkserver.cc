@@ -310,6 +310,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   endpoint.serve<&Scrubber::control>(to.scrubber);
   endpoint.serve<&WriteService::write>(to.writes);
   endpoint.serve<&WriteService::sync>(to.writes);
+  endpoint.serve<&WriteService::add_to_pack>(to.writes);
   endpoint.serve<&WriteService::truncate>(to.writes);
   endpoint.serve<&WriteService::extend>(to.writes);
   endpoint.serve<&WriteService::release>(to.writes);

@@ -94,7 +94,9 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       scheduler_(state_, journal_, snapshots_, executor_),
       written_(state_, journal_, servers_, layout_.truncation),
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
-      compactor_(executor_, state_, journal_, servers_, layout_.copies),
+      open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
+                  {settings_.replicas, to_ms(settings_.trash)}),
+      compactor_(executor_, state_, journal_, servers_, layout_),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,
                  {settings_.heartbeat, settings_.lease * (MUTANT("lease_times_ten") ? 10 : 1)}),
       collector_(state_, journal_, servers_, endpoint_, settings_.collect_after),
@@ -230,6 +232,7 @@ void Leadership::serve() {
   scheduler_.serve(endpoint_);
   written_.serve(endpoint_);
   packs_.serve(endpoint_);
+  open_packs_.serve();
   registrar_.serve(endpoint_);
   admin_.serve(endpoint_);
   operations_.serve(endpoint_);

@@ -31,6 +31,7 @@
 #include "master/servers/server_service.h"
 #include "master/services/admin_service.h"
 #include "master/services/file_service.h"
+#include "master/services/open_packs.h"
 #include "master/services/operations_service.h"
 #include "master/services/pack_compactor.h"
 #include "master/services/pack_service.h"
@@ -110,6 +111,7 @@ class Leadership {
   SnapshotScheduler scheduler_;
   WrittenService written_;
   PackService packs_;
+  OpenPacks open_packs_;
   PackCompactor compactor_;
   ServerService registrar_;
   GarbageCollector collector_;

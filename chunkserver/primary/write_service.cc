@@ -140,6 +140,38 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
   co_return reply;
 }
 
+// This is not a record append, because a chunk with records can only be read while its committed length is known. A
+// pack is read only where a file has a part, and must stay readable from a single replica.
+Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::Caller caller) {
+  const std::uint64_t size = ask.payload.size();
+  if (size == 0 || size > kFragmentMax)
+    co_await fail(Code::invalid_argument, "chunk {}: {} bytes cannot be added to a pack", ask.handle, size);
+  co_await verify_wire(0, ask.payload, ask.crcs);
+  PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  co_await order_.readable_around(chunk, chunk->end, size);
+  co_await order_.check_current(chunk);
+  co_await order_.retry_refused(chunk);
+  // Nothing is awaited from here to order().
+  chunk = co_await order_.primary_of(ask.handle, ask.version);
+  if (chunk->sealed || chunk->sealing || chunk->closed > 0 || chunk->end + size > order_.settings().chunk_size)
+    co_await fail(Code::sealed, "chunk {}: {} more bytes do not fit after {}", ask.handle, size, chunk->end);
+  co_await order_.room(*chunk);
+  co_await disks_.store_of(ask.handle).room_for(size);
+  const bool overlaps = MUTANT("pack_ignores_pending") && !chunk->pending.empty();
+  const std::uint64_t offset = overlaps ? chunk->pending.begin()->second->before : chunk->end;
+  Mutation mutation;
+  mutation.offset = offset;
+  mutation.bytes = std::move(ask.payload);
+  std::vector<std::uint32_t> wire = wire_checksums(offset, mutation.bytes);
+  mutation.checksums = wire;
+  mutation.digest = digest_of(wire);
+  const std::shared_ptr<OrderedWrite> write = co_await order_.order(chunk, std::move(mutation), std::move(wire), true);
+  co_await order_.done(chunk, write);
+  const bus::SyncChunk all{ask.handle, chunk->version};
+  if (!MUTANT("pack_not_synced")) (void)co_await sync(all, std::move(caller));
+  co_return bus::AddToPack::Reply{offset};
+}
+
 Task<> WriteService::sync_there(bus::Member member, bus::SyncReplica ask, Instant deadline) {
   bus::CallOptions options;
   options.deadline = std::max<Duration>(deadline - endpoint_.executor().now(), 1ms) * 9 / 10;

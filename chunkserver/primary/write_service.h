@@ -5,13 +5,14 @@
 //   bytes staged?       waits for all of them before a serial is taken
 //   then                ordered (PrimaryOrder), and answered when all members have it
 //
-// Record appends: append_service.h.
+// Bytes for an open pack are an ordinary write at the end of the chunk, followed by a sync. Record appends: append_service.h.
 //
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
 
 #include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
+#include "bus/messages/client/open_pack.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/primary/primary_order.h"
 
@@ -24,6 +25,7 @@ class WriteService {
 
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
+  Task<bus::AddToPack::Reply> add_to_pack(bus::AddToPack ask, bus::Caller caller);
   Task<bus::Done> truncate(bus::TruncateChunk ask, bus::Caller caller);
   Task<bus::Done> extend(bus::ExtendChunk ask, bus::Caller caller);
   Task<bus::Done> release(bus::ReleaseChunk ask, bus::Caller caller);

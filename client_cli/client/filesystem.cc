@@ -95,6 +95,7 @@ Task<std::shared_ptr<File>> Filesystem::begin_file(bus::BeginFile ask) {
   const auto purpose = hidden ? OpenFile::For::writing_hidden : OpenFile::For::writing_unfinished;
   auto file = std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(*info), purpose);
   file->make_resumable(ask.keep_ms);
+  if (ask.replicas > 0 || ask.keep_ms > 0) file->hold_nothing();
   co_return parts_->handles.give(std::move(file));
 }
 
@@ -130,6 +131,13 @@ Task<FileInfo> Filesystem::finish_file(std::shared_ptr<File> file, std::string p
   if (open == nullptr || open->purpose() != OpenFile::For::writing_unfinished)
     co_await fail(Code::invalid_argument, "{}: begin_file() did not give this file", path);
   MasterClient& master = parts_->context.master;
+  Result<std::optional<FileInfo>> packed = co_await parts_->finish_in_pack(*open, path, how).outcome();
+  if (!packed || *packed) {
+    Result<FileInfo> stored = packed ? Result<FileInfo>(std::move(**packed)) : fail(std::move(packed).error());
+    stored = co_await or_done_before(*this, std::move(stored), open->info().inode, path).outcome();
+    if (stored) open->finished({});
+    co_return std::move(stored);
+  }
   const OpenFile::Forced forced = co_await open->force();
   bus::FinishFile ask{open->info().inode, path, std::max(forced.size, open->size()), how.replace, how.attributes};
   Result<FileInfo> finished =

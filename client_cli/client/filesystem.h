@@ -72,7 +72,9 @@ class Filesystem : public Admin {
 
   Task<FileInfo> create(std::string path, std::uint32_t replicas = 0);
   // A new file that appears when it is complete: begin_file(), append() or write() to it, then finish_file(). Until then
-  // nobody finds it, and an unfinished one goes by itself, an hour after its last new chunk or sync().
+  // nobody finds it, and an unfinished one goes by itself, an hour after its last new chunk or sync(). Up to
+  // kSmallFile bytes stay in memory until the file is synced or read. If it is finished before, it shares a chunk with
+  // other small files. A file for which `replicas` is given always gets a chunk of its own.
   Task<std::shared_ptr<File>> begin_file(std::string path, std::uint32_t replicas = 0);
   // The same for a long transfer that may be interrupted, and that uses only append(). The file's size() is the offset
   // at which append() continues. sync() records the progress, and may run while further appends are in flight.
@@ -90,7 +92,7 @@ class Filesystem : public Admin {
   Task<> drop_file(std::shared_ptr<File> file);
   // Stores many small files at once, each as by begin_file() and finish_file(), for a fraction of the time: their bytes
   // travel together and share a chunk. Gives a result for each. At most kStoredAtOnce files; larger ones than
-  // kSmallFile are stored one by one.
+  // kSmallFile are stored one by one. This is also the fastest way to store a single small file.
   struct SmallFile {
     std::string path;
     Bytes bytes;

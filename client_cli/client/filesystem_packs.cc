@@ -1,4 +1,5 @@
-// Filesystem: many small files at once, in a pack (bus/messages/client/pack.h).
+// Filesystem: small files. Several at once get a pack of their own (bus/messages/client/pack.h), and a single one goes to
+// an open pack (PackWriter).
 #include <algorithm>
 #include <utility>
 
@@ -15,30 +16,7 @@ constexpr std::uint64_t kPiece = 1 << 20;
 constexpr std::size_t kAtOnce = 16;  // files that are stored one by one
 
 using SmallFile = Filesystem::SmallFile;
-
-Task<> store_one(Filesystem& filesystem, SmallFile one, Result<>* done) {
-  auto work = [](Filesystem& fs, SmallFile file) -> Task<> {
-    std::shared_ptr<File> target = co_await fs.begin_file(file.path);
-    Result<> stored = co_await target->append(std::move(file.bytes)).outcome();
-    if (stored) {
-      Result<FileInfo> finished = co_await fs.finish_file(target, std::move(file.path), file.how).outcome();
-      if (!finished) stored = fail(std::move(finished).error());
-    }
-    if (!stored) (void)co_await fs.drop_file(std::move(target)).outcome();
-    co_await std::move(stored);
-  };
-  *done = co_await work(filesystem, std::move(one)).outcome();
-}
-
-Task<> store_each(Filesystem& filesystem, const std::vector<SmallFile>& files, const std::vector<std::size_t>& which,
-                  std::vector<Result<>>& results) {
-  for (std::size_t next = 0; next < which.size();) {
-    std::vector<Task<>> some;
-    for (; next < which.size() && some.size() < kAtOnce; ++next)
-      some.push_back(store_one(filesystem, files[which[next]], &results[which[next]]));
-    (void)co_await all_of(std::move(some));
-  }
-}
+static_assert(Filesystem::kSmallFile == PackWriter::kFileMax);
 
 // The bytes of all files, in pieces that are appended to the pack.
 std::vector<Bytes> pieces_of(const std::vector<SmallFile>& files, const std::vector<std::size_t>& which) {
@@ -63,6 +41,45 @@ std::string place_of_pack(const std::vector<Filesystem::SmallFile>& files, const
 }
 
 }  // namespace
+
+Task<std::optional<FileInfo>> Filesystem::Parts::finish_in_pack(OpenFile& file, std::string path,
+                                                                Filesystem::Finish how) {
+  if (!file.held().is_whole_file()) co_return std::nullopt;
+  const bool repeat = file.note_offered();
+  bus::StoreFile ask{path, how.replace, how.attributes, file.info().inode};
+  Bytes content = Bytes::of(file.held().content());
+  std::optional<FileInfo> stored = co_await packs.store(std::move(ask), file.info().replicas, std::move(content));
+  if (stored || !repeat) co_return stored;
+  // The earlier call may have stored the file, and then its bytes must not be written over later changes.
+  const FileInfo now = co_await file.stat();
+  if (now.packed || now.chunks > 0) co_await fail(Code::not_found, "{}: the upload is already complete", path);
+  co_return std::nullopt;
+}
+
+Task<> Filesystem::Parts::store_one(Filesystem& filesystem, SmallFile file) {
+  bus::StoreFile ask{file.path, file.how.replace, file.how.attributes};
+  if (co_await packs.store(std::move(ask), 0, file.bytes)) co_return;
+  std::shared_ptr<File> target = co_await filesystem.begin_file(file.path);
+  static_cast<OpenFile&>(*target).hold_nothing();
+  Result<> stored = co_await target->append(std::move(file.bytes)).outcome();
+  if (stored) {
+    Result<FileInfo> finished = co_await filesystem.finish_file(target, std::move(file.path), file.how).outcome();
+    if (!finished) stored = fail(std::move(finished).error());
+  }
+  if (!stored) (void)co_await filesystem.drop_file(std::move(target)).outcome();
+  co_await std::move(stored);
+}
+
+Task<> Filesystem::Parts::store_each(Filesystem& filesystem, const std::vector<SmallFile>& files,
+                                     const std::vector<std::size_t>& which, std::vector<Result<>>& results) {
+  for (std::size_t first = 0; first < which.size(); first += kAtOnce) {
+    std::vector<Task<>> some;
+    for (std::size_t i = first; i < std::min(first + kAtOnce, which.size()); ++i)
+      some.push_back(store_one(filesystem, files[which[i]]));
+    std::vector<Result<>> done = co_await all_of(std::move(some));
+    for (std::size_t i = 0; i < done.size(); ++i) results[which[first + i]] = std::move(done[i]);
+  }
+}
 
 // Names the files, and goes on after one that is refused. False: this cluster has no packs.
 Task<bool> Filesystem::Parts::name_packed(InodeId pack, const std::vector<SmallFile>& files,
@@ -128,7 +145,7 @@ Task<std::vector<Result<>>> Filesystem::store_small(std::vector<SmallFile> files
     if (named) std::erase_if(packed, is_final);
   }
   others.insert(others.end(), packed.begin(), packed.end());
-  co_await store_each(*this, files, others, results);
+  co_await parts_->store_each(*this, files, others, results);
   co_return results;
 }
 

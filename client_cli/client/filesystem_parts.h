@@ -2,7 +2,7 @@
 //
 //   filesystem.cc         files, names, trash, snapshots, events
 //   admin.cc              servers, repair, masters, keys
-//   filesystem_packs.cc   many small files at once
+//   filesystem_packs.cc   small files, in packs
 #pragma once
 
 #include <map>
@@ -17,8 +17,11 @@
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/io/chunk_writer.h"
 #include "client_cli/client/io/handles.h"
+#include "client_cli/client/io/pack_writer.h"
 
 namespace gfs::client {
+
+class OpenFile;
 
 struct Admin::Parts {
   Parts(Executor& executor, Random& random, bus::Bus& bus, Settings settings)
@@ -46,6 +49,11 @@ struct Admin::Parts {
   // The file that open() means: links are followed.
   Task<FileInfo> find_file(std::string path, Instant deadline, MasterClient::AnswerFrom from);
 
+  // Stores a begun file in an open pack if all of it is still in memory. nullopt: it needs a chunk of its own.
+  Task<std::optional<FileInfo>> finish_in_pack(OpenFile& file, std::string path, Filesystem::Finish how);
+  Task<> store_one(Filesystem& filesystem, Filesystem::SmallFile file);
+  Task<> store_each(Filesystem& filesystem, const std::vector<Filesystem::SmallFile>& files,
+                    const std::vector<std::size_t>& which, std::vector<Result<>>& results);
   Task<bool> name_packed(InodeId pack, const std::vector<Filesystem::SmallFile>& files,
                          const std::vector<std::size_t>& which, std::vector<Result<>>& results);
 
@@ -65,6 +73,7 @@ struct Admin::Parts {
   Context context;
   ChunkReader reader;
   ChunkWriter writer;
+  PackWriter packs{context};
   std::map<std::tuple<InodeId, std::uint64_t, std::size_t>, std::weak_ptr<FileAppender>> appenders;  // shared ones
   Handles handles;
 };

@@ -91,7 +91,9 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
   const auto check_inode = [&](InodeId inode) -> Result<> {
     const std::string path = names.last_path_of(inode);
     if (path.empty()) return fail(Code::not_found, "file {} no longer exists", inode);
-    return inside(path) ? Result<>() : outside(fmt::format("file {}", inode));
+    const bool open_pack =
+        path.ends_with(kOpenPackName) && (names.is_unfinished(inode) || names.packs().contains(inode));
+    return inside(path) && !open_pack ? Result<>() : outside(fmt::format("file {}", inode));
   };
   for (InodeId inode : places.inodes) {
     // Its parts may have gone elsewhere since.

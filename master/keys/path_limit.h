@@ -7,6 +7,10 @@
 
 namespace gfs::master {
 
+// The end of the path with which an open pack is begun. Such a pack holds files of other directories, too, so a key that
+// is limited to a directory cannot refer to it by its inode.
+inline constexpr std::string_view kOpenPackName = "/.gfs-open-pack";
+
 // invalid_argument, not_found, not_a_directory: it is no directory below the root.
 Result<> check_limit_path(const Namespace& names, std::string_view path);
 

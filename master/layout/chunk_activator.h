@@ -8,6 +8,7 @@
 // attempt runs for each chunk; other tasks that need the chunk join it.
 //
 // A chunk that several files share, or that a snapshot needs, is frozen: its version is active but takes no mutation.
+// The exception is an open pack, which grows behind the parts that its files have.
 //
 // Owned by Layout; lives on its loop.
 #pragma once
@@ -55,7 +56,11 @@ class ChunkActivator {
   // Active and open for writes; or active and frozen. Returns early when the other one is needed by now: the caller
   // looks again. not_found: the chunk was removed meanwhile.
   Task<> make_writable(ChunkHandle handle, Version failed = {});
-  Task<> make_frozen(ChunkHandle handle) { return make_ready(handle, {}, true); }
+  // This closes an open pack.
+  Task<> make_frozen(ChunkHandle handle) {
+    close_pack(handle);
+    return make_ready(handle, {}, true);
+  }
 
   // The chunk's version is active, as far as the master knows, and nothing asks for another one.
   bool is_active(ChunkHandle handle, const Chunk& chunk) const;
@@ -72,6 +77,14 @@ class ChunkActivator {
   bool is_in_closed_tree(InodeId inode) const;
   // `opened` is called with the file of a chunk whenever that chunk may begin to take mutations.
   void on_opened(std::function<void(InodeId file)> opened) { opened_ = std::move(opened); }
+
+  // Lets this version of a pack's chunk take writes although files share it. Later versions are frozen.
+  void open_pack(ChunkHandle handle, Version version) { open_packs_[handle] = version; }
+  void close_pack(ChunkHandle handle) { open_packs_.erase(handle); }
+  bool is_open_pack(ChunkHandle handle, const Chunk& chunk) const {
+    const auto found = open_packs_.find(handle);
+    return found != open_packs_.end() && found->second == chunk.configuration.version;
+  }
 
   std::size_t size() const { return inactive_.size() + failed_.size() + renewals_.size(); }
   // Drops the records of chunks that no longer exist.
@@ -123,6 +136,7 @@ class ChunkActivator {
   std::map<ChunkHandle, Failure> inactive_;  // could not be made active, since when
   std::map<ChunkHandle, Failure> failed_;    // clients could not use it, since when
   std::map<ChunkHandle, Renewal> renewals_;  // since it was active last
+  std::map<ChunkHandle, Version> open_packs_;  // OpenPacks closes each one
   SingleFlight<ChunkHandle> attempts_;
 };
 

@@ -50,6 +50,10 @@ std::size_t ChunkPlacer::minimum(InodeId file, std::uint32_t goal) const {
   const Inode* inode = state_.names().inode(file);
   const bus::Policy rules =
       inode == nullptr ? bus::Policy() : effective_policy(state_.names(), state_.names().directory_of(file));
+  return minimum(rules, goal);
+}
+
+std::size_t ChunkPlacer::minimum(const bus::Policy& rules, std::uint32_t goal) const {
   if (rules.minimum_for_writing > 0) return std::min<std::size_t>(rules.minimum_for_writing, goal);
   return goal >= 3 && state_.servers().size() >= 3 ? settings_.minimum_for_writing : 1;
 }

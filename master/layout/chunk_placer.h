@@ -43,6 +43,7 @@ class ChunkPlacer {
 
   // The number of members that a chunk of this file needs to be written to.
   std::size_t minimum(InodeId file, std::uint32_t goal) const;
+  std::size_t minimum(const bus::Policy& rules, std::uint32_t goal) const;
   // Servers that could join, best first, as many as the chunk needs to be written to. Members that are damaged or empty
   // come first: they have most of the bytes, or at least the space.
   std::vector<ServerId> learners(const Situation& situation);

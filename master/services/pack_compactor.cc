@@ -1,6 +1,7 @@
 #include "master/services/pack_compactor.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 
@@ -45,6 +46,7 @@ Task<> PackCompactor::run() {
 void PackCompactor::note_replicas(InodeId file) {
   if (!state_.chunks().part(file)) return;
   const ChunkHandle handle = state_.chunks().at(file, 0);
+  layout_.activator.close_pack(handle);
   settled_.erase(handle);
   changing_.insert(handle);
 }
@@ -60,7 +62,7 @@ PackCompactor::Batch PackCompactor::changed_packs() {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     const auto known = settled_.find(handle);
     const bool changed = chunk && chunk->shared() && (known == settled_.end() || known->second != chunk->references);
-    if (changed && !changing_.contains(handle)) {
+    if (changed && !changing_.contains(handle) && !layout_.activator.is_open_pack(handle, *chunk)) {
       batch[handle] = {pack.inode, chunk->references, {}};
       files += chunk->references;
     }
@@ -73,27 +75,33 @@ PackCompactor::Batch PackCompactor::changed_packs() {
 }
 
 Task<PackCompactor::Batch> PackCompactor::find_files(Batch batch) {
-  InodeId from{UINT64_MAX};  // the files of a pack were created after it
+  InodeId oldest{UINT64_MAX};
   std::uint64_t missing = 0;
   for (const auto& [handle, found] : batch) {
-    from = std::min(from, found.pack);
+    oldest = std::min(oldest, found.pack);
     missing += found.references - 1;
   }
-  for (bool more = missing > 0; more;) {
-    std::size_t visited = 0;
-    more = false;
-    state_.chunks().walk_borrowed(from, [&](InodeId file, std::uint32_t, ChunkHandle handle) {
-      const auto found = batch.find(handle);
-      const std::optional<ChunkPart> part = found != batch.end() ? state_.chunks().part(file) : std::nullopt;
-      if (part) {
-        found->second.files.push_back({file, *part, state_.names().inode(file)->replicas});
-        --missing;
-      }
-      from = file.next();
-      more = missing > 0 && ++visited == kSlice;
-      return missing > 0 && !more;
-    });
-    if (more) co_await executor_.sleep(kPause);
+  // Most files are created after their pack. A stream that ended in an open pack may be older.
+  const std::array<std::pair<InodeId, InodeId>, 2> ranges{{{oldest, InodeId{UINT64_MAX}}, {InodeId{}, oldest}}};
+  for (const auto& range : ranges) {
+    InodeId from = range.first;
+    for (bool more = missing > 0; more;) {
+      std::size_t visited = 0;
+      more = false;
+      state_.chunks().walk_borrowed(from, [&](InodeId file, std::uint32_t, ChunkHandle handle) {
+        if (file >= range.second) return false;
+        const auto found = batch.find(handle);
+        const std::optional<ChunkPart> part = found != batch.end() ? state_.chunks().part(file) : std::nullopt;
+        if (part) {
+          found->second.files.push_back({file, *part, state_.names().inode(file)->replicas});
+          --missing;
+        }
+        from = file.next();
+        more = missing > 0 && ++visited == kSlice;
+        return missing > 0 && !more;
+      });
+      if (more) co_await executor_.sleep(kPause);
+    }
   }
   co_return batch;
 }
@@ -130,7 +138,7 @@ Task<> PackCompactor::move_out(std::vector<InodeId> files) {
   for (std::size_t first = 0; first < all.size(); first += together) {
     const std::span<const InodeId> some = all.subspan(first, std::min(together, all.size() - first));
     std::vector<InodeId> group(some.begin(), some.end());
-    co_await copies_.move_out(std::move(group));
+    co_await layout_.copies.move_out(std::move(group));
   }
 }
 

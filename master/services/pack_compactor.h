@@ -1,7 +1,8 @@
 // PackCompactor: keeps each pack in line with the files that it still has, as pack_plan.h decides.
 //
 // A pack does not list its files. Finding them takes a scan of the chunk table's borrowed places, so a pack is examined
-// only after its number of files or a file's replica count has changed, and many packs share one scan.
+// only after its number of files or a file's replica count has changed, and many packs share one scan. An open
+// pack is left alone until it is closed.
 //
 // Owned by Master; lives on its loop. Its records are soft state: a new leader examines every pack once.
 #pragma once
@@ -18,8 +19,8 @@ namespace gfs::master {
 class PackCompactor {
  public:
   PackCompactor(Executor& executor, const MasterState& state, Journal& journal, const ServerTable& servers,
-                CopyOnWrite& copies)
-      : executor_(executor), state_(state), journal_(journal), servers_(servers), copies_(copies) {}
+                Layout& layout)
+      : executor_(executor), state_(state), journal_(journal), servers_(servers), layout_(layout) {}
 
   // Runs until it is cancelled.
   Task<> run();
@@ -45,7 +46,7 @@ class PackCompactor {
   const MasterState& state_;
   Journal& journal_;
   const ServerTable& servers_;
-  CopyOnWrite& copies_;
+  Layout& layout_;
   Pack cursor_;                                   // changed_packs() continues after this pack
   std::map<ChunkHandle, std::uint64_t> settled_;  // packs that need no work, and their references at that time
   std::set<ChunkHandle> changing_;                // packs in which a replica count changed during this tick

@@ -1,4 +1,5 @@
-// PackService: names the files of packs. PackCompactor maintains the packs afterwards.
+// PackService: names the files of packs that a client has written at once. Files that arrive alone go to OpenPacks.
+// PackCompactor maintains both kinds afterwards.
 //
 // A pack's chunk is frozen before the first of its files has a name: from then on the log says that it is shared, and
 // no version of it takes a write.
@@ -42,5 +43,8 @@ class PackService {
   const Defaults defaults_;
   bus::Endpoint* endpoint_ = nullptr;
 };
+
+// unavailable: a server is too old to copy a file out of a pack.
+Result<> check_servers_copy_parts(const ServerTable& servers);
 
 }  // namespace gfs::master

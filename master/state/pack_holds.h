@@ -29,6 +29,8 @@ class PackHolds {
   // Ends the holds of packs whose last move was before that time, and returns these packs.
   std::vector<InodeId> release(WallMs moved_before);
 
+  // Whether a backup has begun or ended since that time.
+  bool backed_up_since(WallMs time) const { return last_backup_ >= time; }
   bool holds(InodeId pack) const { return moved_.contains(pack); }
   // Whether a pack has been held for longer than kHoldMax.
   bool expired(WallMs now) const;

@@ -12,6 +12,7 @@
 #include "bus/messages/client/log.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/masters.h"
+#include "bus/messages/client/open_pack.h"
 #include "bus/messages/client/pack.h"
 #include "bus/messages/client/policy.h"
 #include "bus/messages/client/repair.h"
@@ -616,6 +617,12 @@ void each_example_message(Visit&& visit) {
   visit("master.list_snapshot_schedules", ListSnapshotSchedules{});
   visit("master.list_snapshot_schedules.reply",
         ListSnapshotSchedules::Reply{{{"/a", 3600000, 24, 2, "a-1h-20260101T000000Z", 5000, "/a does not exist"}}});
+
+  visit("master.open_pack", OpenPack{"/a/b", 3, request.client, InodeId{7}, server});
+  visit("master.open_pack.reply", OpenPack::Reply{InodeId{7}, layout});
+  visit("chunk.add_to_pack", AddToPack{handle, version, {0x1234}, Bytes::of("bytes")});
+  visit("chunk.add_to_pack.reply", AddToPack::Reply{4096});
+  visit("master.store_file", StoreFile{"/a/b", true, attributes, inode, InodeId{7}, 4096, 100});
 }
 
 }  // namespace gfs::bus

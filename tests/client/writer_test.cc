@@ -36,6 +36,7 @@ TEST_F(Writing, AWholeFileIsReadBackAfterItsChunkChangedVersion) {
   for (const bool lost : {false, true}) {
     std::shared_ptr<File> file = *run(fs().begin_file("/f"));
     ASSERT_TRUE(run(file->write(0, Bytes::of("before"))));
+    ASSERT_TRUE(run(file->read(0, 1))) << "this sends the bytes, which a small file holds until then";
     // All members lose power and return, perhaps without the write. The next write leaves a hole in its place.
     ++master.version.value;
     if (lost) {

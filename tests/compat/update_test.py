@@ -143,10 +143,27 @@ class Update(unittest.TestCase):
                 writer.check(path, TODAY)
         self.finish()
 
+    def store_small_files(self, directory: str) -> int:
+        """Stores three files with one command each, and returns the number of their chunks."""
+        self.nodes.cli("mkdir", directory)
+        paths = [f"{directory}/{name}" for name in "abc"]
+        for path in paths:
+            self.nodes.cli("put", "-", path, stdin=path.encode())
+        return len({json.loads(self.nodes.cli("--json", "chunk", "ls", path).stdout)["handle"] for path in paths})
+
+    def check_open_packs(self) -> None:
+        self.assertEqual(self.store_small_files("/packed"), 1)
+        for path in ("/packed/b", "/packed/a"):
+            self.assertEqual(self.nodes.cli("cat", path, programs=RELEASED).stdout, path.encode())
+        self.nodes.cli("append", "/packed/c", programs=RELEASED, stdin=b" and more")
+        self.assertEqual(self.nodes.cli("cat", "/packed/c").stdout, b"/packed/c and more")
+
     def finish(self) -> None:
+        self.assertEqual(self.store_small_files("/unpacked"), 3)
         self.nodes.cli("upgrade", "finalize")
         self.assertNotIn("may_go_back", self.nodes.status())
         self.nodes.cli("ln", "-s", "/today", "/link")
+        self.check_open_packs()
         assert self.nodes.running.pop("master").kill(signal.SIGTERM) == 0
         old = subprocess.run([RELEASED / "gfs-master", "--data", f"{self.nodes.root}/master", "--listen",
                               self.nodes.master], capture_output=True, timeout=60)

@@ -243,6 +243,28 @@ class Limited(unittest.TestCase):
                 with self.assertRaises(GfsError) as refused:
                     client.call(other["members"][0]["control"], "chunk.read", ask, ticket=ticket)
                 self.assertEqual(refused.exception.code, "not_allowed")
+            self.check_open_packs(cluster, yard, client, admin)
+
+    def check_open_packs(self, cluster, key, client, admin):
+        """The key adds to a pack of its own, and can use neither that pack nor the shared one for anything else."""
+        cluster.cli("put", "-", "/cameras/yard/note", key=key, stdin=b"a note")
+        own, shared = (one.ask("master.open_pack", {"path": "/cameras/yard/new"}) for one in (client, admin))
+        self.assertNotEqual(own["pack"], shared["pack"])
+        self.assertEqual(cluster.cli("cat", "/cameras/yard/note", key=key).stdout, b"a note")
+        for pack in (own, shared):
+            layout = pack["layout"]
+            ask = {"handle": layout["handle"], "version": layout["version"], "offset": 0, "size": 5}
+            for kind in ("chunk.read", "chunk.write"):
+                with self.assertRaises(GfsError) as refused:
+                    client.call(layout["members"][0]["control"], kind, ask, ticket=own["layout"]["ticket"])
+                self.assertEqual(refused.exception.code, "not_allowed")
+        part = {"path": "/cameras/yard/new", "offset": 0, "size": 5}
+        for kind, ask, code in (("master.store_file", {"pack": shared["pack"], **part}, "sealed"),
+                                ("master.finish_pack", {"inode": own["pack"], "files": [part]}, "not_allowed"),
+                                ("master.locate_for_write", {"inode": own["pack"]}, "not_allowed")):
+            with self.assertRaises(GfsError) as refused:
+                client.ask(kind, ask)
+            self.assertEqual(refused.exception.code, code, kind)
 
 
 class Writer:

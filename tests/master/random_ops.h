@@ -257,8 +257,7 @@ class RandomOps {
       case 40:
         return MakeLinkOp{path(), std::string(random_.between(1, 600), 'l'), random_.chance(0.5), 0, attributes()};
       case 42:
-      case 43:
-      case 44: {
+      case 43: {
         FinishPackOp op{unfinished(state), {}, {}, {}, static_cast<WallMs>(random_.below(2000)), 3};
         if (const std::optional<Pack> pack = state.names().packs().first(); pack && random_.chance(0.3))
           op.inode = pack->inode;
@@ -268,6 +267,21 @@ class RandomOps {
         for (std::uint64_t i = random_.between(1, 5); i > 0; --i)
           op.files.push_back(
               {path(), random_.below(1 << 20), random_.below(1 << 10), random_.chance(0.8), attributes()});
+        return op;
+      }
+      case 44: {
+        StoreFileOp op{path(),
+                       random_.chance(0.8),
+                       attributes(),
+                       {},
+                       unfinished(state),
+                       random_.below(1 << 20),
+                       random_.below(1 << 10),
+                       static_cast<WallMs>(random_.below(2000)),
+                       3};
+        if (const std::optional<Pack> pack = state.names().packs().first(); pack && random_.chance(0.7))
+          op.pack = pack->inode;
+        if (random_.chance(0.3)) op.inode = unfinished(state);
         return op;
       }
       case 41:

@@ -20,6 +20,13 @@ void hard(Plan& plan) {
   plan.names = plan.truncates = plan.snapshots = 1;
 }
 
+// Many small files, from all clients at once.
+void packing(Plan& plan) {
+  hard(plan);
+  plan.packs = 80;
+  plan.think = 50ms;
+}
+
 // Many renames.
 void naming(Plan& plan) {
   plan.names = 100;
@@ -257,6 +264,17 @@ const std::vector<Mutant>& mutants() {
        watched},
       {"ignore_suspect", kServer, "no replica is in doubt after a power cut", "I05", kPower, restless},
       {"lease_never_checked", kServer, "reads and mutations are served without a session", "I32", kCutOff, apart},
+      {"pack_ignores_pending", kServer, "bytes for an open pack overwrite those in flight", "-", kRepeats, packing},
+      {"pack_not_synced",
+       kServer,
+       "bytes for an open pack are acknowledged before they are synced",
+       "I05",
+       {"power"},
+       packing},
+      {"file_moves_to_next_pack", kMaster, "a file gets its part of a pack that its bytes are not in", "-",
+       kMasterCrash, packing},
+      {"batch_shares_offset", kClient, "files that share a write to a pack get the same offset", "-", kRepeats,
+       packing},
       {"floor_ignored", kServer, "a write that its client gave up is executed", "I13", kLate, given_up},
       {"shrink_before_reports",
        kMaster,

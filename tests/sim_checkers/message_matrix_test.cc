@@ -19,6 +19,7 @@ namespace {
 
 // All kinds of messages of this test by name, so that it notices new and unused ones.
 const std::set<std::string> kKinds = {
+    "chunk.add_to_pack",
     "chunk.append",
     "chunk.inspect",
     "chunk.length",
@@ -39,10 +40,12 @@ const std::set<std::string> kKinds = {
     "master.locate_for_append",
     "master.locate_for_read",
     "master.locate_for_write",
+    "master.open_pack",
     "master.remove",
     "master.set_size",
     "master.stat",
     "master.stat_inode",
+    "master.store_file",
     "master.truncate",
     "master.truncate_inode",
     "replica.adopt",
@@ -64,7 +67,8 @@ const std::set<std::string> kKinds = {
     "server.report_written",
     "server.truncate_chunk",
 };
-const std::set<std::string> kOnlyAfterFailures = {"master.find_chunk", "server.accuse", "server.copy_chunk",
+const std::set<std::string> kOnlyAfterFailures = {"master.begin_file", "master.drop_file", "master.finish_file",
+                                                  "master.find_chunk", "server.accuse",    "server.copy_chunk",
                                                   "server.log_seen"};
 
 struct MessageMatrix : testing::Test {
@@ -111,6 +115,11 @@ struct MessageMatrix : testing::Test {
     (void)co_await open.stat().outcome();
     co_await file->close();
   }
+  Task<> put_small(std::string path) {
+    std::vector<client::Filesystem::SmallFile> one{{path, Bytes::of(path), {}}};
+    std::vector<Result<>> stored = co_await filesystem->store_small(std::move(one));
+    co_await std::move(stored.front());
+  }
   Task<std::string> get(std::string path) {
     std::shared_ptr<client::File> file = co_await filesystem->open(path, client::Filesystem::Open::read);
     Bytes bytes = co_await file->next();
@@ -129,6 +138,7 @@ struct MessageMatrix : testing::Test {
       const std::string path = fmt::format("/f{}", number);
       const Result<> written = co_await put(path).outcome();
       if (written) acknowledged.push_back(path);
+      if (number % 4 == 0 && co_await put_small(path + "s").outcome()) acknowledged.push_back(path + "s");
       (void)co_await append().outcome();
       (void)co_await filesystem->truncate("/records", 3).outcome();
       (void)co_await filesystem->create_snapshot("/records", fmt::format("/s{}", number)).outcome();

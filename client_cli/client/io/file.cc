@@ -5,6 +5,7 @@
 #include "base/encoding/crc32c.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/io/pack_writer.h"
 
 namespace gfs::client {
 
@@ -50,6 +51,7 @@ OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, F
       purpose_(purpose),
       size_(info_.size),
       append_at_(info_.size),
+      held_(purpose == For::writing_unfinished ? PackWriter::kFileMax : 0),
       reading_(kReadsMax * kFragmentMax, context.spare_window),
       writing_(context.settings.window, context.spare_window),
       window_(context.settings.window),
@@ -141,6 +143,7 @@ Task<Written> OpenFile::read_written(std::uint64_t offset) {
 
 Task<Written> OpenFile::read_kept(std::uint64_t offset) {
   co_await check_open();
+  if (!held_.content().empty()) co_await write_held();
   Instant deadline = context_.deadline();
   const std::uint64_t chunk_size = context_.master.chunk_size();
   co_await check_range(offset, 1, chunk_size);
@@ -165,6 +168,7 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
 }
 
 Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps gaps, Instant deadline) {
+  if (!held_.content().empty()) co_await write_held();
   std::string what = "waiting for earlier reads of " + info_.path;
   // Where the window has grown, each piece takes as much less of it.
   const std::uint64_t share = kReadsMax * kFragmentMax / std::max(kReadsMax, reading_.window() / kFragmentMax);
@@ -182,6 +186,30 @@ Task<> OpenFile::write(std::uint64_t offset, Bytes bytes) {
   co_await check_writable(offset, bytes.size());
   if (bytes.empty()) co_return;
   written_from_ = std::min(written_from_, offset);
+  if (!co_await hold(offset, bytes)) co_await write_to_chunks(offset, std::move(bytes));
+}
+
+Task<bool> OpenFile::hold(std::uint64_t offset, Bytes bytes) {
+  if (!held_.write(offset, bytes)) {
+    co_await write_held();
+    co_return false;
+  }
+  size_ = held_.content().size();
+  co_return true;
+}
+
+// After a failure the bytes are still held, and the next operation writes them again.
+Task<> OpenFile::write_held() {
+  held_.stop();
+  if (held_.content().empty()) co_return;
+  const Semaphore::Held turn = co_await held_turn_.take(1);
+  if (held_.content().empty()) co_return;
+  Bytes content = Bytes::of(held_.content());
+  co_await write_to_chunks(0, std::move(content));
+  held_.clear();
+}
+
+Task<> OpenFile::write_to_chunks(std::uint64_t offset, Bytes bytes) {
   Instant deadline = context_.deadline();
   std::vector<Task<>> writes;
   for (const Fragment& fragment : cut(offset, bytes.size(), context_.master.chunk_size(), context_.settings.fragment)) {
@@ -204,6 +232,10 @@ Task<> OpenFile::append(Bytes bytes) {
   Semaphore::Held turn = co_await append_turn_.take(1);
   std::uint64_t start = std::max(append_at_, size_);
   co_await check_writable(start, bytes.size());
+  if (append_error_) co_await fail(Error(*append_error_));
+  const Result<bool> held = co_await hold(start, bytes).outcome();
+  if (held && *held) co_return;
+  if (!held) append_error_ = held.error();
   for (const Fragment& fragment : cut(start, bytes.size(), context_.master.chunk_size(), context_.settings.fragment)) {
     if (append_error_) co_await fail(Error(*append_error_));
     Result<Semaphore::Held> room = co_await take_window(fragment.size, context_.deadline()).outcome();
@@ -317,6 +349,7 @@ Task<> OpenFile::truncate(std::uint64_t size) {
 }
 
 Task<OpenFile::Forced> OpenFile::force() {
+  if (!append_error_) co_await write_held();
   Forced forced{.deadline = context_.deadline()};
   const std::uint64_t last = in_flight_.last();
   for (bool waiting = true; waiting;) {

@@ -8,7 +8,8 @@
 //   close(): the file has a gap there, so nothing after it may count as safe. The outcome is that of these bytes.
 // * A write() of several fragments that fails in one of them may have been applied in part; its error then says that it
 //   may have happened.
-// * A file that has no name yet has no other writer. Its sync fails if the chunkservers lost unsynced bytes.
+// * A file that has no name yet has no other writer. Its sync fails if the chunkservers lost unsynced bytes. While
+//   it is small, its bytes stay in memory (HeldBytes).
 //
 // Destroyed before the Filesystem it came from. One thread.
 #pragma once
@@ -23,6 +24,7 @@
 #include "client_cli/client/file.h"
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/io/chunk_writer.h"
+#include "client_cli/client/io/held_bytes.h"
 #include "client_cli/client/io/in_flight.h"
 #include "client_cli/client/io/pace.h"
 #include "client_cli/client/io/read_ahead.h"
@@ -74,6 +76,12 @@ class OpenFile final : public File {
     closed_ = true;
   }
 
+  // For storing an unfinished file in an open pack.
+  const HeldBytes& held() const { return held_; }
+  void hold_nothing() { held_.stop(); }
+  // Returns whether the held bytes were offered to a pack before.
+  bool note_offered() { return std::exchange(offered_, true); }
+
   // For Follower.
   Context& context() const { return context_; }
   ChunkReader& reader() const { return reader_; }
@@ -90,6 +98,10 @@ class OpenFile final : public File {
   Task<bool> reads_back(std::uint32_t index, std::uint64_t offset, WrittenRanges::Range range);
   // Tells the master from time to time that an unfinished file is still being written, however slow its source is.
   Task<> keep();
+  // Returns true if the bytes stay in memory. Otherwise the bytes that were held are in the file's chunk afterwards.
+  Task<bool> hold(std::uint64_t offset, Bytes bytes);
+  Task<> write_held();
+  Task<> write_to_chunks(std::uint64_t offset, Bytes bytes);
   Result<> check_open() const;
   Result<> check_writable(std::uint64_t offset, std::uint64_t size) const;
 
@@ -130,6 +142,9 @@ class OpenFile final : public File {
   std::map<std::uint32_t, Unsynced> unsynced_;           // by chunk: the writes since its last sync
   std::map<std::uint32_t, WrittenRanges> written_;       // their checksums, if the file has no other writer
   std::optional<Error> append_error_;
+  HeldBytes held_;
+  bool offered_ = false;
+  Semaphore held_turn_{1};
   Pace reading_;
   Pace writing_;
   Semaphore window_;

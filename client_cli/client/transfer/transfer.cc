@@ -1,6 +1,7 @@
 #include "client_cli/client/transfer/transfer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
@@ -9,10 +10,20 @@ namespace gfs::transfer {
 
 namespace {
 
-Task<Moved> send(LocalSource& source, ProgressSink& progress, RemoteTarget& target) {
+constexpr std::string_view kChanged =
+    "changed while it was read: what is stored may be neither the old nor the new one";
+
+// A local file whose first bytes have been read.
+struct StartedSource {
+  LocalSource file;
+  std::string start;
+};
+
+Task<Moved> send(StartedSource& source, ProgressSink& progress, RemoteTarget& target) {
   Moved moved;
   while (true) {
-    std::string piece = co_await source.read();
+    std::string piece = std::exchange(source.start, {});
+    if (piece.empty()) piece = co_await source.file.read();
     const std::uint64_t size = piece.size();
     if (size == 0) break;
     Bytes bytes = Bytes::of(std::move(piece));
@@ -20,8 +31,7 @@ Task<Moved> send(LocalSource& source, ProgressSink& progress, RemoteTarget& targ
     moved.bytes += size;
     progress.add(size);
   }
-  if (source.changed())
-    moved.doubt = "changed while it was read: what is stored may be neither the old nor the new one";
+  if (source.file.changed()) moved.doubt = kChanged;
   co_await target.finish();
   co_return moved;
 }
@@ -66,9 +76,22 @@ Task<> RemoteTarget::drop() { return filesystem_.drop_file(file_); }
 
 Task<Moved> upload(Filesystem& filesystem, ProgressSink& progress, std::string local, bool follow_links,
                    RemoteTarget::Settings settings) {
-  LocalSource source = co_await LocalSource::open(local, follow_links);
-  settings.attributes = source.attributes();
-  co_return co_await send_all(filesystem, source, progress, std::move(settings));
+  StartedSource source{co_await LocalSource::open(local, follow_links), {}};
+  settings.attributes = source.file.attributes();
+  bool whole = false;
+  while (!whole && source.start.size() <= Filesystem::kSmallFile) {
+    const std::string piece = co_await source.file.read();
+    whole = piece.empty();
+    source.start += piece;
+  }
+  if (!whole || settings.replicas > 0) co_return co_await send_all(filesystem, source, progress, std::move(settings));
+  Moved moved{source.start.size(), std::string(source.file.changed() ? kChanged : "")};
+  std::vector<Filesystem::SmallFile> one;
+  one.push_back({settings.path, Bytes::of(std::move(source.start)), {settings.replace, settings.attributes}});
+  std::vector<Result<>> stored = co_await filesystem.store_small(std::move(one));
+  co_await std::move(stored.front());
+  progress.add(moved.bytes);
+  co_return moved;
 }
 
 Task<Moved> download(Filesystem& filesystem, ProgressSink& progress, std::string remote, std::string local,

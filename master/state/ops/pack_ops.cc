@@ -13,28 +13,49 @@ namespace gfs::master {
 
 namespace {
 
+bool fits_in_pack(const MasterState& state, std::uint64_t offset, std::uint64_t size) {
+  return size <= std::min(bus::FinishPack::kFileMax, state.chunk_size()) && offset <= state.chunk_size() - size;
+}
+
+void give_part(StateUpdate& update, InodeId file, ChunkHandle pack, ChunkPart part) {
+  Inode* inode = update.names.change(file);
+  inode->chunks = 1;
+  update.chunks.share(pack, file, part);
+  if (update.chunks.find(pack)->goal < inode->replicas) update.chunks.set_goal(pack, inode->replicas);
+}
+
 Result<> name_packed(StateUpdate& update, const FinishPackOp& op, const bus::FinishPack::File& file) {
   Result<> sense = check_attributes(file.attributes);
   if (!sense) return sense;
-  const bool inside = file.size <= bus::FinishPack::kFileMax && file.offset <= update.state.chunk_size() - file.size &&
-                      (file.size == 0 || op.handle.value != 0);
+  const bool inside = fits_in_pack(update.state, file.offset, file.size) && (file.size == 0 || op.handle.value != 0);
   if (!inside) return fail(Code::invalid_argument, "{}: {} bytes at {} of a pack", file.path, file.size, file.offset);
   // An earlier file of this op may have replaced the last one of the pack.
   if (update.names.inode(op.inode) == nullptr) return fail(Code::not_found, "pack {} is gone", op.inode);
   Inode inode = update.new_file(file.path, op.replicas, true);
   inode.size = file.size;
-  inode.chunks = file.size > 0 ? 1 : 0;
   const Replacement replace{file.replace, update.trash_period(file.path, op.keep)};
   Result<NamedInode> made = add_packed(update.names, file.path, inode, replace, update.shown);
   if (!made) return fail(std::move(made));
   set_attributes(update.names, made->inode, file.attributes);
-  if (file.size > 0) {
-    update.chunks.share(op.handle, made->inode, ChunkPart{file.offset, file.size});
-    if (update.chunks.find(op.handle)->goal < inode.replicas) update.chunks.set_goal(op.handle, inode.replicas);
-  }
+  if (file.size > 0) give_part(update, made->inode, op.handle, {file.offset, file.size});
   // Not before: what is replaced may have been the last file of this pack.
   for (InodeId gone : made->dropped) (void)update.drop_chunks(gone, 0);
   return {};
+}
+
+Result<NamedInode> name_stored(StateUpdate& update, const StoreFileOp& op) {
+  const Replacement replace{op.replace, update.trash_period(op.path, op.keep)};
+  if (op.inode.value == 0) {
+    Inode inode = update.new_file(op.path, op.replicas, true);
+    inode.size = op.size;
+    return add_packed(update.names, op.path, inode, replace, update.shown);
+  }
+  const Inode* begun = update.names.is_unfinished(op.inode) ? update.names.inode(op.inode) : nullptr;
+  if (begun != nullptr && (begun->chunks > 0 || begun->size > 0))
+    return fail(Code::invalid_argument, "{}: the file already has data, so it cannot be stored in a pack", op.path);
+  Result<NamedInode> finished = finish_file(update.names, op.inode, op.path, op.size, replace, update.shown);
+  if (finished) update.names.change(op.inode)->touch(update.shown);
+  return finished;
 }
 
 }  // namespace
@@ -77,6 +98,27 @@ void report(EventBuilder& events, const FinishPackOp& op, const Decision& decisi
     events.report_whole(op.files[i].path);
   }
 }
+
+Decision apply_op(StateUpdate& update, const StoreFileOp& op) {
+  if (Result<> sense = check_attributes(op.attributes); !sense) return refusal(std::move(sense).error());
+  if (op.size == 0 || !fits_in_pack(update.state, op.offset, op.size))
+    return refusal(Code::invalid_argument, fmt::format("{}: {} bytes at {} of a pack", op.path, op.size, op.offset));
+  const ChunkHandle handle = update.chunks.at(op.pack, 0);
+  const bool is_pack = update.names.packs().contains(op.pack) || update.names.is_unfinished(op.pack);
+  if (handle.value == 0 || !is_pack || update.names.inode(op.pack)->chunks != 1)
+    return refusal(Code::sealed, fmt::format("{}: its pack no longer accepts it", op.path));
+  Result<NamedInode> named = name_stored(update, op);
+  if (named) {
+    // The file that it replaces may be the last one in this pack, so that file is dropped afterwards.
+    give_part(update, named->inode, handle, {op.offset, op.size});
+    note_packed(update.names, op.pack, 1);
+  }
+  return update.finish_naming(std::move(named), op.attributes);
+}
+
+void remember(EventBuilder& events, const StoreFileOp& op) { events.remember_replaced(op.path); }
+
+void report(EventBuilder& events, const StoreFileOp& op, const Decision&) { events.report_whole(op.path); }
 
 Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
   const std::optional<ChunkPart> part = update.chunks.part(op.first.inode);

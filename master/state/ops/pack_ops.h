@@ -23,6 +23,24 @@ Decision apply_op(StateUpdate& update, const FinishPackOp& op);
 void remember(EventBuilder& events, const FinishPackOp& op);
 void report(EventBuilder& events, const FinishPackOp& op, const Decision& decision);
 
+// Creates a file from a part of an open pack (bus::StoreFile). sealed if the pack does not exist; the leader passes no
+// pack if the file may not use it. `keep` and `replicas`: as in FinishPackOp.
+struct StoreFileOp {
+  static constexpr OpTraits traits{"store_file", 6};
+  std::string path;
+  bool replace = false;
+  bus::Attributes attributes;
+  InodeId inode;  // an unfinished file without chunks; 0: a new file
+  InodeId pack;
+  std::uint64_t offset = 0, size = 0;
+  WallMs keep = 0;
+  std::uint32_t replicas = 0;
+  GFS_FIELDS(path, replace, attributes, inode, pack, offset, size, keep, replicas);
+};
+Decision apply_op(StateUpdate& update, const StoreFileOp& op);
+void remember(EventBuilder& events, const StoreFileOp& op);
+void report(EventBuilder& events, const StoreFileOp& op, const Decision& decision);
+
 // Moves a file out of its pack, as ReplaceChunkOp does, together with its copies in snapshots. They share the new chunk,
 // so they still compare as equal. A sharer that no longer has the same part of the pack is ignored.
 struct MovePackedOp {

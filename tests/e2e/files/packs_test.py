@@ -39,10 +39,19 @@ class Packs(ClusterTest):
                          for i in range(FILES)}
         for name, content in self.contents.items():
             (tree / name).write_bytes(content)
-        self.cluster.cli("put", "-r", str(tree), "/packed")
+        self.store_packed(tree)
         self.cluster.cli("put", "-r", "--rep", "3", str(tree), "/single")  # --rep stores the files one by one
-        self.assertEqual(len(self.handles("packed", self.contents)), 1)
+        self.assertEqual(len(self.handles("packed", self.contents)), 2)
         self.assertEqual(len(self.handles("single", self.contents)), FILES)
+
+    def store_packed(self, tree):
+        """Half of the files get a pack of their own, and the others arrive one by one."""
+        names = sorted(self.contents)
+        together = [str(tree / name) for name in names[:FILES // 2]]
+        self.cluster.cli("mkdir", "/packed")
+        self.cluster.cli("put", *together, "/packed")
+        for name in names[FILES // 2:]:
+            self.cluster.cli("put", str(tree / name), "/packed")
 
     def handles(self, side, names):
         return {self.cluster.json("chunk", "ls", f"/{side}/{name}")[0]["handle"] for name in names}

@@ -113,6 +113,11 @@ Task<> Client::prepare() {
 Task<> Client::one() {
   const Plan& plan = shared_.plan;
   const std::uint32_t on_data_files = plan.writes + plan.appends + plan.reads + plan.kept;
+  if (choices_.below(100) < plan.packs) {
+    doing_ = "small files";
+    co_await pack_work_.lasting_files(limited_ ? "/data/small" : "/packs/small");
+    co_return;
+  }
   std::uint64_t at = limited_ ? plan.names + choices_.below(on_data_files)
                               : choices_.below(plan.names + on_data_files + plan.records + plan.scans + plan.truncates +
                                                plan.snapshots + plan.packs);

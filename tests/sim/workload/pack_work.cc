@@ -46,6 +46,51 @@ Task<> PackWork::one_tree() {
   }
 }
 
+Task<> PackWork::lasting_files(std::string directory) {
+  constexpr std::size_t kRemembered = 12;
+  if (lasting_.empty()) co_await filesystem_.make_directory(directory, true);
+  std::vector<client::Filesystem::SmallFile> files;
+  for (std::uint64_t left = choices_.between(1, 4); left > 0; --left) {
+    files.push_back({fmt::format("{}/f{:08}", directory, ++shared_.last_tree),
+                     Bytes::of(any_bytes(choices_.chance(0.3) ? 100'000 : 3000) + "x"),
+                     {}});
+  }
+  std::vector<Result<>> results = co_await store_separately(files);
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (results[i]) lasting_.emplace(files[i].path, files[i].bytes.view());
+    if (!results[i] && results[i].error().code == Code::already_exists)
+      shared_.history.found("names", files[i].path + " was stored twice");
+  }
+  for (Result<>& result : results) co_await std::move(result);
+  while (lasting_.size() > kRemembered) {
+    const auto oldest = lasting_.extract(lasting_.begin());
+    co_await look(oldest.key(), oldest.mapped(), true);
+    (void)co_await filesystem_.remove_now(oldest.key());
+  }
+  const auto one = std::next(lasting_.begin(), static_cast<std::ptrdiff_t>(choices_.below(lasting_.size())));
+  co_await look(one->first, one->second, true);
+}
+
+Task<> PackWork::store_alone(client::Filesystem::SmallFile file, bool streamed) {
+  if (streamed) {
+    std::shared_ptr<client::File> stream = co_await filesystem_.begin_file(file.path);
+    co_await stream->append(file.bytes.slice(0, file.bytes.size() / 2));
+    co_await stream->append(file.bytes.slice(file.bytes.size() / 2, file.bytes.size()));
+    (void)co_await filesystem_.finish_file(stream, file.path, file.how);
+    co_return;
+  }
+  std::vector<client::Filesystem::SmallFile> one{std::move(file)};
+  std::vector<Result<>> stored = co_await filesystem_.store_small(std::move(one));
+  co_await std::move(stored.front());
+}
+
+Task<std::vector<Result<>>> PackWork::store_separately(std::vector<client::Filesystem::SmallFile> files) {
+  std::vector<Task<>> stores;
+  stores.reserve(files.size());
+  for (auto& file : files) stores.push_back(store_alone(std::move(file), choices_.chance(0.3)));
+  co_return co_await all_of(std::move(stores));
+}
+
 Task<> PackWork::store(std::string folder, Files* files) {
   std::vector<client::Filesystem::SmallFile> all;
   Files stored;
@@ -58,7 +103,9 @@ Task<> PackWork::store(std::string folder, Files* files) {
   }
   for (const auto& [path, content] : stored) files->erase(path);  // until the outcome is known
   const std::vector<client::Filesystem::SmallFile> asked = all;
-  const std::vector<Result<>> results = co_await filesystem_.store_small(std::move(all));
+  Task<std::vector<Result<>>> storing =
+      choices_.chance(0.5) ? store_separately(std::move(all)) : filesystem_.store_small(std::move(all));
+  const std::vector<Result<>> results = co_await std::move(storing);
   for (std::size_t i = 0; i < results.size(); ++i) {
     if (results[i]) (*files)[asked[i].path] = stored[asked[i].path];
     // It may still happen: the tree is given up.
@@ -70,6 +117,13 @@ Task<> PackWork::store(std::string folder, Files* files) {
 Task<> PackWork::change(std::string path, std::string* content) {
   const std::uint64_t offset = choices_.below(content->size() + 10);
   const std::string bytes = any_bytes(100) + "x";
+  if (choices_.chance(0.3)) {
+    std::shared_ptr<client::Appender> appender = co_await filesystem_.open_appender(path);
+    (void)co_await appender->append(Bytes::of(bytes));
+    co_await appender->close();
+    *content += bytes;
+    co_return;
+  }
   std::shared_ptr<client::File> file = co_await filesystem_.open(path, client::Filesystem::Open::write);
   co_await file->write(offset, Bytes::of(bytes));
   co_await file->close();
@@ -77,11 +131,15 @@ Task<> PackWork::change(std::string path, std::string* content) {
   content->replace(offset, bytes.size(), bytes);
 }
 
-Task<> PackWork::look(std::string path, std::string wanted) {
+Task<> PackWork::look(std::string path, std::string wanted, bool lasting) {
   const Instant began = world_.now();
-  std::shared_ptr<client::File> file = co_await filesystem_.open(path, client::Filesystem::Open::read);
+  Result<std::shared_ptr<client::File>> opened =
+      co_await filesystem_.open(path, client::Filesystem::Open::read).outcome();
+  if (lasting && !opened && opened.error().code == Code::not_found)
+    shared_.history.found("durability", path + " was stored, and does not exist");
+  const std::shared_ptr<client::File> file = co_await std::move(opened);
   const Bytes got = co_await file->read(0, wanted.size() + 100);
-  if (shared_.history.last_loss >= began || got.view() == wanted) co_return;
+  if ((!lasting && shared_.history.last_loss >= began) || got.view() == wanted) co_return;
   const auto differs = std::mismatch(wanted.begin(), wanted.end(), got.view().begin(), got.view().end());
   shared_.history.found("durability", fmt::format("{} of {} bytes{}: {} were read, not {}, and differ from byte {} on",
                                                   path, file->size(), file->info().packed ? " in a pack" : "",

@@ -1,11 +1,13 @@
-// PackWork: a client stores small files of its own, several at once, and knows every byte of them. It reads them, writes
-// to some, which then leave their pack, takes snapshots, and removes them in any order.
+// PackWork: a client stores small files of its own and knows every byte of them. It stores them together, in a pack of
+// their own, or separately, in open packs that it shares with the other clients. It reads them, writes or appends to
+// some, which then leave their pack, takes snapshots, and removes them in any order.
 //
 // A file whose outcome is unknown is not looked at. Owned by a Client. One thread.
 #pragma once
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/random.h"
 #include "client_cli/client/filesystem.h"
@@ -19,19 +21,24 @@ class PackWork {
       : world_(world), shared_(shared), choices_(choices), filesystem_(filesystem) {}
 
   Task<> one_tree();
+  // Stores files in `directory` that are never changed, and reads earlier ones. These must survive any power failure.
+  Task<> lasting_files(std::string directory);
 
  private:
   using Files = std::map<std::string, std::string>;  // path -> content
 
   Task<> store(std::string folder, Files* files);
+  Task<> store_alone(client::Filesystem::SmallFile file, bool streamed);
+  Task<std::vector<Result<>>> store_separately(std::vector<client::Filesystem::SmallFile> files);
   Task<> change(std::string path, std::string* content);
-  Task<> look(std::string path, std::string wanted);
+  Task<> look(std::string path, std::string wanted, bool lasting = false);
   std::string any_bytes(std::uint64_t most);
 
   SimExecutor& world_;
   Shared& shared_;
   Random& choices_;
   client::Filesystem& filesystem_;
+  Files lasting_;
 };
 
 }  // namespace gfs::sim

@@ -30,7 +30,19 @@ struct Bench {
 
 using Step = Task<> (*)(Bench&, Filesystem&, std::size_t);
 
+// Stores the file in one call, as `put` and the libraries do with a small file.
+Task<> write_small_file(Bench& bench, Filesystem& filesystem, std::size_t i) {
+  std::vector<Filesystem::SmallFile> one{{bench.path(i), bench.piece, {}}};
+  std::vector<Result<>> stored = co_await filesystem.store_small(std::move(one));
+  co_await std::move(stored.front());
+  if (bench.progress != nullptr) bench.progress->add(bench.size);
+}
+
 Task<> write_file(Bench& bench, Filesystem& filesystem, std::size_t i) {
+  if (bench.size > 0 && bench.size <= Filesystem::kSmallFile) {
+    co_await write_small_file(bench, filesystem, i);
+    co_return;
+  }
   Filesystem::Open how = Filesystem::Open::create_new;
   std::shared_ptr<client::File> file = co_await filesystem.open(bench.path(i), how);
   for (std::uint64_t at = 0; at < bench.size; at += bench.piece.size()) {

@@ -121,7 +121,11 @@ class LongPut {
                              addresses_of(op.site.members(bus::kMaster)), put_bound(op.site.plan()))) {}
 
   Task<> begin() { file_ = co_await client_->run(client_->filesystem.begin_file(path_)); }
-  Task<> write() { co_await client_->run(file_->write(0, file_content(number_))); }
+  // The read makes the client send the bytes that it would otherwise hold for an open pack.
+  Task<> write() {
+    co_await client_->run(file_->write(0, file_content(number_)));
+    (void)co_await client_->run(file_->read(0, 1));
+  }
   // It may fail, but if it succeeds the file must be intact.
   Task<> finish() {
     const auto finished = co_await client_->run(client_->filesystem.finish_file(file_, path_, {})).outcome();

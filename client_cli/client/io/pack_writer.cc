@@ -1,0 +1,156 @@
+#include "client_cli/client/io/pack_writer.h"
+
+#include <algorithm>
+#include <deque>
+#include <vector>
+
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/cluster/links.h"
+#include "client_cli/client/io/chunk_writer.h"
+
+namespace gfs::client {
+
+namespace {
+
+constexpr int kAttemptsMax = 3;
+constexpr std::uint64_t kBatchMax = 256 << 10;  // bytes in one write
+constexpr std::size_t kBatchesMax = 4;          // in flight to one pack; more than one only if they are full
+constexpr std::size_t kDirectoriesMax = 1024;
+constexpr Duration kPackAge = 30s;  // less than a ticket lasts
+constexpr Duration kUnsupportedTime = 1min;
+
+}  // namespace
+
+struct PackWriter::Pack {
+  struct Waiting {
+    Bytes bytes;
+    Promise<std::uint64_t> offset;
+  };
+
+  bus::OpenPack::Reply open;
+  Instant asked{};
+  bool failed = false;
+  ServerId unreachable;
+  std::deque<Waiting> waiting;
+  std::uint64_t waiting_bytes = 0;
+  std::size_t senders = 0;
+};
+
+Task<std::optional<bus::FileInfo>> PackWriter::store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes) {
+  const std::string what = "create " + ask.path;
+  const Instant deadline = context_.deadline();
+  const Instant last_attempt = context_.executor.now() + context_.settings.deadline / 4;
+  co_await context_.master.connect(what, deadline);
+  if (bytes.empty() || bytes.size() > std::min(kFileMax, context_.master.chunk_size() / 2)) co_return std::nullopt;
+  const Directory directory{ask.path.substr(0, ask.path.rfind('/')), replicas};
+  for (int attempt = 0; attempt < kAttemptsMax && context_.executor.now() <= last_attempt; ++attempt) {
+    const std::shared_ptr<Pack> pack = co_await find(directory, ask.path, deadline);
+    if (!pack) break;
+    const Result<std::uint64_t> offset = co_await add(pack, bytes).outcome();
+    if (!offset) {
+      context_.meter.note_retry(Meter::Op::write, offset.error().code);
+      continue;
+    }
+    ask.pack = pack->open.pack;
+    ask.offset = *offset;
+    ask.size = bytes.size();
+    Result<bus::FileInfo> stored =
+        co_await change_path(context_.master, ask, what, context_.after_progress(deadline)).outcome();
+    if (stored) co_return std::move(*stored);
+    if (stored.error().code != Code::sealed) co_await fail(std::move(stored));
+    if (const auto found = known_.find(directory); found != known_.end() && found->second == pack) known_.erase(found);
+  }
+  PROBE("no open pack took a small file");
+  co_return std::nullopt;
+}
+
+Task<std::shared_ptr<PackWriter::Pack>> PackWriter::find(Directory directory, std::string path, Instant deadline) {
+  while (context_.executor.now() >= unsupported_until_) {
+    const auto found = known_.find(directory);
+    if (found != known_.end() && !found->second->failed && context_.executor.now() - found->second->asked < kPackAge)
+      co_return found->second;
+    auto flight = asking_.join(directory, ask_master(directory, path, deadline));
+    Result<std::shared_ptr<Pack>> pack = co_await std::move(flight.landing).outcome();
+    // Writing the file without a pack explains any other error better, but would wait for the masters once more.
+    if (!pack && !master_may_recover(pack.error().code)) break;
+    if (pack || !context_.may_fly_again(flight.own, pack.error().code, deadline)) co_return std::move(pack);
+  }
+  co_return std::shared_ptr<Pack>();
+}
+
+Task<std::shared_ptr<PackWriter::Pack>> PackWriter::ask_master(Directory directory, std::string path,
+                                                               Instant deadline) {
+  bus::OpenPack ask{path, directory.second, context_.master.client(), {}, {}};
+  if (const auto before = known_.find(directory); before != known_.end() && before->second->failed) {
+    ask.failed = before->second->open.pack;
+    ask.unreachable = before->second->unreachable;
+  }
+  const Instant asked = context_.executor.now();
+  Result<bus::OpenPack::Reply> reply = co_await ask_about_path(context_.master, std::move(ask), "create " + path,
+                                                               deadline, MasterClient::AnswerFrom::master)
+                                           .outcome();
+  if (!reply && reply.error().code == Code::unknown_kind) unsupported_until_ = asked + kUnsupportedTime;
+  bus::OpenPack::Reply open = co_await std::move(reply);
+  if (!latest_ || latest_->failed || latest_->open.pack != open.pack) latest_ = std::make_shared<Pack>();
+  latest_->open = std::move(open);
+  latest_->asked = asked;
+  if (known_.size() >= kDirectoriesMax) known_.clear();
+  known_[std::move(directory)] = latest_;
+  co_return latest_;
+}
+
+Task<std::uint64_t> PackWriter::add(std::shared_ptr<Pack> pack, Bytes bytes) {
+  pack->waiting_bytes += bytes.size();
+  pack->waiting.push_back({std::move(bytes), {}});
+  Future<std::uint64_t> offset = pack->waiting.back().offset.future();
+  if (pack->senders == 0 || (pack->senders < kBatchesMax && pack->waiting_bytes >= kBatchMax)) {
+    ++pack->senders;
+    group_.spawn(send_waiting(pack));
+  }
+  co_return co_await std::move(offset);
+}
+
+Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
+  while (!pack->waiting.empty()) {
+    std::vector<Pack::Waiting> batch;
+    std::string bytes;
+    while (!pack->waiting.empty() &&
+           (batch.empty() || bytes.size() + pack->waiting.front().bytes.size() <= kBatchMax)) {
+      batch.push_back(std::move(pack->waiting.front()));
+      pack->waiting.pop_front();
+      bytes += batch.back().bytes.view();
+    }
+    pack->waiting_bytes -= bytes.size();
+    if (batch.size() > 1) PROBE("several small files share a write to their pack");
+    Task<std::uint64_t> sending = context_.meter.measure(Meter::Op::write, send(pack, Bytes::of(std::move(bytes))));
+    Result<std::uint64_t> offset = co_await std::move(sending).outcome();
+    if (!offset) pack->failed = true;
+    for (Pack::Waiting& file : batch) {
+      file.offset.set(offset);
+      if (offset && !MUTANT("batch_shares_offset")) *offset += file.bytes.size();
+    }
+  }
+  --pack->senders;
+}
+
+Task<std::uint64_t> PackWriter::send(std::shared_ptr<Pack> pack, Bytes bytes) {
+  if (pack->failed) co_await fail(Code::sealed, "an earlier write to pack {} has failed", pack->open.pack);
+  const bus::ChunkLayout layout = pack->open.layout;
+  const bus::Member primary = co_await primary_of(layout);
+  bus::AddToPack ask{layout.handle, layout.version, piece_checksums(0, bytes), bytes};
+  bus::CallOptions options = context_.data_try(context_.deadline());
+  options.ticket = layout.ticket;
+  options.receiver = primary.server;
+  bus::Peer to = bus::Peer::at(primary.control);
+  Result<bus::AddToPack::Reply> added =
+      co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
+  if (added) co_return added->offset;
+  if (added.error().code == Code::unreachable) pack->unreachable = primary.server;
+  if (added.error().code == Code::unknown_kind) unsupported_until_ = context_.executor.now() + kUnsupportedTime;
+  co_await fail(std::move(added));
+  co_return 0;
+}
+
+}  // namespace gfs::client

@@ -1,0 +1,53 @@
+// PackWriter: stores small files in open packs (bus/messages/client/open_pack.h).
+//
+// It remembers the pack of each directory. Files that wait for the same pack at the same time share one write and one
+// sync; a file that arrives alone is sent immediately. It gives up after a few attempts, because the caller can always
+// store the file in a chunk of its own, with the full retry rules of ChunkWriter.
+//
+// Owned by Filesystem; one thread; its tasks must not outlive it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/runtime/single_flight.h"
+#include "bus/messages/client/open_pack.h"
+#include "client_cli/client/cluster/context.h"
+
+namespace gfs::client {
+
+class PackWriter {
+ public:
+  static constexpr std::uint64_t kFileMax = 256 << 10;
+
+  explicit PackWriter(Context& context) : context_(context) {}
+
+  // Stores the file durably and gives it its name; this fills in the request's pack, offset and size. Returns nullopt if
+  // no pack takes the file, and then nothing has happened. `replicas`: 0 for those of the directory.
+  Task<std::optional<bus::FileInfo>> store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes);
+
+ private:
+  struct Pack;
+  using Directory = std::pair<std::string, std::uint32_t>;  // path and replicas
+
+  // Returns null if there is no pack for the file.
+  Task<std::shared_ptr<Pack>> find(Directory directory, std::string path, Instant deadline);
+  Task<std::shared_ptr<Pack>> ask_master(Directory directory, std::string path, Instant deadline);
+  // Returns the offset of the bytes, once they are on the disks of all members.
+  Task<std::uint64_t> add(std::shared_ptr<Pack> pack, Bytes bytes);
+  Task<> send_waiting(std::shared_ptr<Pack> pack);
+  Task<std::uint64_t> send(std::shared_ptr<Pack> pack, Bytes bytes);
+
+  Context& context_;
+  std::map<Directory, std::shared_ptr<Pack>> known_;
+  std::shared_ptr<Pack> latest_;  // directories with the same pack share its queue
+  Instant unsupported_until_{};   // the cluster is too old for open packs; it is asked again then
+  SingleFlight<Directory, std::shared_ptr<Pack>> asking_;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::client

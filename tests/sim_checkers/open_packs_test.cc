@@ -1,0 +1,200 @@
+// Small files that arrive alone go into open packs. Real nodes in virtual time.
+#include <map>
+#include <vector>
+
+#include "bus/messages/client/open_pack.h"
+#include "tests/sim_checkers/cluster_fixture.h"
+
+namespace gfs::sim {
+namespace {
+
+using client::Filesystem;
+
+struct OpenPacksTest : ClusterTest {
+  static Task<> store_in(Filesystem& to, std::string path, std::string text) {
+    std::vector<Filesystem::SmallFile> one{{std::move(path), Bytes::of(std::move(text)), {.replace = true}}};
+    std::vector<Result<>> stored = co_await to.store_small(std::move(one));
+    co_await std::move(stored.front());
+  }
+  template <class T>
+  Result<T> run(Task<T> task) {
+    return world.run(std::move(task), 120s);
+  }
+  // The file's content is its path.
+  Result<> store(const std::string& path) { return run(store_in(*filesystem, path, path)); }
+  bus::ListChunks::Chunk chunk_of(const std::string& path) { return run(filesystem->chunks(path)).value().at(0); }
+  ChunkHandle handle_of(const std::string& path) { return chunk_of(path).handle; }
+  bool packed(const std::string& path) { return run(filesystem->stat(path)).value().packed; }
+  void expect_intact(const std::vector<std::string>& paths) {
+    for (const std::string& path : paths) {
+      const Result<std::string> text = get(path);
+      EXPECT_EQ(text ? *text : text.error().text(), path);
+    }
+  }
+  // Counts the client's requests by kind, and loses those of kind `lost`.
+  void watch_requests() {
+    network.set_message_faults([this](const std::string& from, const std::string&, const bus::Frames& frames) {
+      const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
+      const bool request = envelope && from.contains("client0") && envelope->type != bus::MessageType::reply;
+      if (request) ++requests[envelope->kind];
+      return bus::SimNetwork::Odds{.loss = request && envelope->kind == lost ? 1.0 : 0.0};
+    });
+  }
+
+  using Requests = std::map<std::string, int>;
+  Requests requests;
+  std::string lost;
+};
+
+TEST_F(OpenPacksTest, AFileCostsTwoRequestsAndOneLogEntry) {
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  const std::uint64_t index = filesystem->last_index();
+  watch_requests();
+  ASSERT_TRUE(store("/b"));
+  EXPECT_EQ(requests, (Requests{{"chunk.add_to_pack", 1}, {"master.store_file", 1}}));
+  EXPECT_EQ(filesystem->last_index(), index + 1);
+  expect_intact({"/a", "/b"});
+}
+
+TEST_F(OpenPacksTest, ConcurrentFilesShareAWrite) {
+  start(3);
+  ASSERT_TRUE(store("/first"));
+  watch_requests();
+  std::vector<std::string> paths;
+  std::vector<Task<>> stores;
+  for (int i = 0; i < 16; ++i) {
+    paths.push_back(fmt::format("/f{}", i));
+    stores.push_back(store_in(*filesystem, paths.back(), paths.back()));
+  }
+  ASSERT_TRUE(run(all_of(std::move(stores))));
+  EXPECT_LE(requests["chunk.add_to_pack"], 2);
+  expect_intact(paths);
+}
+
+TEST_F(OpenPacksTest, ClientsShareAPackUnlessPoliciesDiffer) {
+  start(3);
+  ASSERT_TRUE(run(filesystem->make_directory("/d")));
+  ASSERT_TRUE(store("/a"));
+  filesystem.emplace(node, random, bus, client_settings(plan));
+  ASSERT_TRUE(store("/d/b"));
+  EXPECT_EQ(handle_of("/d/b"), handle_of("/a"));
+  ASSERT_TRUE(run(filesystem->set_directory_policy("/d", {.replicas = 2, .quota_bytes = 10})));
+  ASSERT_TRUE(store("/d/c")) << "the client still remembers the other pack";
+  EXPECT_TRUE(packed("/d/c"));
+  EXPECT_EQ(chunk_of("/d/c").members.size(), 2U);
+  EXPECT_EQ(store("/d/e").error().code, Code::quota_exceeded);
+  EXPECT_EQ(store("/none/f").error().code, Code::not_found);
+  expect_intact({"/a", "/d/b", "/d/c"});
+}
+
+TEST_F(OpenPacksTest, AStreamIsPackedUnlessItIsLargeOrSynced) {
+  start(3);
+  const auto stream = [](Filesystem& fs, std::string path, std::size_t tail, bool sync) -> Task<> {
+    std::shared_ptr<client::File> file = co_await fs.begin_file(path);
+    co_await file->append(Bytes::of(std::string("hello")));
+    co_await file->write(0, Bytes::of(std::string("J")));
+    if (sync) co_await file->sync();
+    co_await file->append(Bytes::of(std::string(tail, 'x')));
+    const client::FileInfo info = co_await fs.finish_file(file, path, {});
+    EXPECT_EQ(info.inode, file->info().inode);
+  };
+  for (const auto& [path, tail, sync] : {std::tuple<std::string, std::size_t, bool>{"/small", 10, false},
+                                         {"/large", Filesystem::kSmallFile, false},
+                                         {"/synced", 10, true}}) {
+    ASSERT_TRUE(run(stream(*filesystem, path, tail, sync)));
+    EXPECT_EQ(packed(path), path == "/small");
+    EXPECT_EQ(get(path).value(), "Jello" + std::string(tail, 'x'));
+  }
+}
+
+TEST_F(OpenPacksTest, AWriteLeavesSnapshotsAndOtherFilesAlone) {
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  ASSERT_TRUE(run(filesystem->create_snapshot("/a", "/copy")));
+  ASSERT_TRUE(store("/b"));
+  EXPECT_EQ(handle_of("/b"), handle_of("/a")) << "a snapshot does not close the pack";
+  ASSERT_TRUE(put("/a", "changed"));
+  ASSERT_TRUE(store("/c"));
+  EXPECT_TRUE(packed("/c"));
+  EXPECT_EQ(get("/a").value(), "changed");
+  EXPECT_EQ(get("/copy").value(), "/a");
+  expect_intact({"/b", "/c"});
+}
+
+TEST_F(OpenPacksTest, FilesAreStoredWhileAnyOneServerIsOff) {
+  start(3);
+  std::vector<std::string> paths;
+  for (int server = 0; server < 3; ++server) {
+    ASSERT_TRUE(store(paths.emplace_back(fmt::format("/before{}", server))));
+    EXPECT_EQ(chunk_of(paths.back()).members.size(), 3U);
+    cluster->kill_chunkserver(server);
+    ASSERT_TRUE(store(paths.emplace_back(fmt::format("/during{}", server))));
+    EXPECT_TRUE(packed(paths.back()));
+    expect_intact(paths);
+    cluster->start_chunkserver(server);
+    world.run_for(2min);
+  }
+  for (const std::string& path : paths) EXPECT_EQ(chunk_of(path).members.size(), 3U) << path;
+}
+
+TEST_F(OpenPacksTest, APackIsReadableFromItsLastReplica) {
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  for (int alive = 0; alive < 3; ++alive) {
+    for (int server = 0; server < 3; ++server) {
+      if (cluster->chunkserver_up(server)) cluster->kill_chunkserver(server);
+    }
+    cluster->start_chunkserver(alive);
+    world.run_for(5s);
+    expect_intact({"/a"});
+  }
+}
+
+TEST_F(OpenPacksTest, AnAcknowledgedFileSurvivesAPowerFailure) {
+  start(3);
+  const std::string large(200'000, 'l');
+  ASSERT_TRUE(store("/a"));
+  ASSERT_TRUE(run(store_in(*filesystem, "/large", large)));
+  cluster->power_cut_master();
+  for (int server = 0; server < 3; ++server) cluster->power_cut_chunkserver(server);
+  cluster->start_master();
+  for (int server = 0; server < 3; ++server) cluster->start_chunkserver(server);
+  ASSERT_TRUE(world.run_until([this] { return cluster->whole(); }, 60s));
+  ASSERT_TRUE(store("/b"));
+  expect_intact({"/a", "/b"});
+  EXPECT_EQ(get("/large").value(), large);
+  EXPECT_NE(handle_of("/b"), handle_of("/a")) << "a new leader opens new packs";
+}
+
+TEST_F(OpenPacksTest, AClosedPackIsCompacted) {
+  start(3);
+  // This file is older than its pack.
+  const std::shared_ptr<client::File> stream = run(filesystem->begin_file("/kept")).value();
+  ASSERT_TRUE(run(stream->append(Bytes::of(std::string("/kept")))));
+  ASSERT_TRUE(run(filesystem->finish_file(stream, "/kept", {})));
+  ASSERT_TRUE(run(store_in(*filesystem, "/large", std::string(5000, 'l'))));
+  ASSERT_TRUE(run(filesystem->remove_now("/large")));
+  world.run_for(1min);
+  EXPECT_TRUE(packed("/kept")) << "the pack is still open";
+  cluster->kill_master();
+  cluster->start_master();
+  world.run_for(1min);
+  EXPECT_FALSE(packed("/kept"));
+  expect_intact({"/kept"});
+}
+
+TEST_F(OpenPacksTest, WithoutAPackTheFileGetsAChunkAndEmptyPacksAreDropped) {
+  start(3);
+  lost = "chunk.add_to_pack";
+  watch_requests();
+  ASSERT_TRUE(store("/a"));
+  EXPECT_FALSE(packed("/a"));
+  expect_intact({"/a"});
+  EXPECT_GE(requests[lost], 2);
+  world.run_for(30s);
+  EXPECT_EQ(run(filesystem->status()).value().chunks_total, 2U) << "the file's chunk, and the pack that is still open";
+}
+
+}  // namespace
+}  // namespace gfs::sim
