@@ -8,6 +8,17 @@ Task<> File::write_durably(std::uint64_t offset, Bytes bytes) {
   if (!synced) co_await fail(Code::io_error, "{}", synced.error().text());
 }
 
+Future<void> File::write_direct(std::uint64_t offset, std::vector<Bytes> parts) {
+  return write(offset, concatenate(parts));
+}
+
+Bytes File::concatenate(const std::vector<Bytes>& parts) {
+  if (parts.size() == 1) return parts.front();
+  std::string whole;
+  for (const Bytes& part : parts) whole.append(part.view());
+  return Bytes::of(std::move(whole));
+}
+
 Task<> remove_if_there(Disk& disk, std::string path) {
   Result<> removed = co_await disk.remove(std::move(path)).outcome();
   if (!removed && removed.error().code != Code::not_found) co_await std::move(removed);

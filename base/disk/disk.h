@@ -12,6 +12,8 @@
 // * After a failed sync the bytes written since the last good one are in doubt. Never retry the sync, and stop trusting
 //   the file: a later sync may succeed without these bytes. That holds for the next process, too: it still reads them,
 //   and only what it writes again becomes durable.
+// * Direct and buffered operations on one file may be mixed, and all these promises hold for both. In particular, a
+//   direct write needs a sync: the device may cache its bytes, and the file's new length is in memory.
 // * An unsynced write may be torn, lost or reordered by a power cut, in sectors of 512 bytes.
 //
 // Errors: no_space, read_only, not_found, already_exists, io_error, in_use (lock). Messages name the path.
@@ -29,6 +31,9 @@
 
 namespace gfs {
 
+// The alignment that direct I/O needs, of offsets, sizes and memory.
+inline constexpr std::size_t kDirectUnit = 4096;
+
 class File {
  public:
   virtual ~File() = default;
@@ -38,8 +43,14 @@ class File {
   // As read(), but past the machine's memory (the page cache), which may have better bytes than the disk. Slow: for
   // checks of what is stored.
   virtual Future<Bytes> read_stored(std::uint64_t offset, std::size_t size) = 0;
+  // As read(), but bytes that are not in the page cache are not added to it. For large ranges that are read once.
+  virtual Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) { return read(offset, size); }
   // Extends the file as needed (the gap reads as zeros).
   virtual Future<void> write(std::uint64_t offset, Bytes bytes) = 0;
+  // As write() of the concatenated parts, but it bypasses the page cache and waits for the device. The bytes go through
+  // the page cache anyway if the file system refuses direct I/O, or unless the offset and the sizes of all parts are
+  // multiples of kDirectUnit.
+  virtual Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts);
   // fdatasync.
   virtual Future<void> sync() = 0;
   // write(), then sync(): one step for a disk that can. An error of the sync is io_error, whatever its reason, as the
@@ -51,6 +62,9 @@ class File {
   virtual Future<std::uint64_t> size() = 0;
   // Starts writing to the disk, so that the next sync has less to do. Promises nothing.
   virtual Future<void> write_back() = 0;
+
+ protected:
+  static Bytes concatenate(const std::vector<Bytes>& parts);
 };
 
 // Released by its destructor, and when the process ends.

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include <cerrno>
 #include <cstring>
 #include <limits>
+#include <mutex>
 #include <vector>
 
 namespace gfs {
@@ -22,8 +24,6 @@ constexpr std::uint64_t kOffsetMax = static_cast<std::uint64_t>(std::numeric_lim
 constexpr std::size_t kPlainRead = std::size_t{1} << 20;
 constexpr std::size_t kReadMax = std::size_t{1} << 30;
 constexpr std::size_t kCopyAtOnce = std::size_t{16} << 20;
-// Offset, size and memory of a read past the page cache are multiples of this, whatever the device.
-constexpr std::size_t kDirectUnit = 4096;
 
 Code code_of(int number) {
   switch (number) {
@@ -79,11 +79,31 @@ ssize_t read_fully(int number, std::uint8_t* to, std::size_t size, std::uint64_t
   return static_cast<ssize_t>(done);
 }
 
+// Opens the same file again, for direct I/O; the descriptor's number is negative if that is refused. Opening takes a few
+// microseconds, whereas keeping it open would double the descriptors of a store.
+Descriptor reopen_direct(const Descriptor& file, int access) {
+  const std::string path = fmt::format("/proc/self/fd/{}", file.number());
+  return {::open(path.c_str(), access | O_CLOEXEC | O_DIRECT), path};
+}
+
+// Whether the page cache lacks a part of the range; false if that is unknown. A read with RWF_NOWAIT would also find
+// out, but it would start to read ahead into the cache.
+bool lacks_pages(const Descriptor& file, std::uint64_t offset, std::size_t size) {
+  static const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  const std::size_t length = offset % page + size;
+  std::vector<unsigned char> cached((length + page - 1) / page);
+  void* mapped =
+      ::mmap(nullptr, length, PROT_NONE, MAP_SHARED, file.number(), static_cast<off_t>(offset / page * page));
+  if (mapped == MAP_FAILED) return false;
+  const bool known = ::mincore(mapped, length, cached.data()) == 0;
+  ::munmap(mapped, length);
+  return known && std::ranges::any_of(cached, [](unsigned char state) { return (state & 1) == 0; });
+}
+
 // Reads what the device has. Some file systems (tmpfs) cannot do that, others (of a network) do not promise it: then
 // the pages that were written back are dropped, and read again.
 ssize_t read_past_cache(const Descriptor& file, std::uint8_t* to, std::size_t size, std::uint64_t offset) {
-  const std::string path = fmt::format("/proc/self/fd/{}", file.number());
-  const Descriptor direct(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_DIRECT), path);
+  const Descriptor direct = reopen_direct(file, O_RDONLY);
   if (direct.number() >= 0) {
     const ssize_t got = read_fully(direct.number(), to, size, offset, kDirectUnit);
     if (got != -EINVAL) return got;
@@ -96,6 +116,7 @@ Result<> write_fully(const Descriptor& file, bool writable, std::uint64_t offset
   if (!writable) return fail(Code::read_only, "{} was opened for reading", file.path());
   if (offset > kOffsetMax || bytes.size() > kOffsetMax - offset)
     return fail(Code::too_large, "cannot write {} bytes at {} of {}", bytes.size(), offset, file.path());
+  const std::shared_lock buffered(file.writing());
   std::size_t done = 0;
   while (done < bytes.size()) {
     const ssize_t put =
@@ -106,6 +127,31 @@ Result<> write_fully(const Descriptor& file, bool writable, std::uint64_t offset
     done += static_cast<std::size_t>(put);
   }
   return {};
+}
+
+// Returns how many bytes were written directly. The caller writes the rest through the page cache: everything if direct
+// I/O is not possible, and the remainder after a short write.
+Result<std::size_t> write_past_cache(const Descriptor& file, BufferPool& buffers, std::uint64_t offset,
+                                     const std::vector<Bytes>& parts) {
+  const auto unaligned = [](const Bytes& part) { return part.size() % kDirectUnit != 0; };
+  if (offset > kOffsetMax || offset % kDirectUnit != 0 || std::ranges::any_of(parts, unaligned)) return 0;
+  const Descriptor direct = reopen_direct(file, O_WRONLY);
+  if (direct.number() < 0) return 0;
+  // Received frames are not aligned in memory.
+  std::vector<std::shared_ptr<std::uint8_t>> copies;
+  std::vector<iovec> pieces;
+  for (const Bytes& part : parts) {
+    if (part.empty()) continue;
+    copies.push_back(buffers.take(part.size()));
+    std::memcpy(copies.back().get(), part.data(), part.size());
+    pieces.push_back({copies.back().get(), part.size()});
+  }
+  const std::unique_lock alone(file.writing());
+  const ssize_t put =
+      ::pwritev(direct.number(), pieces.data(), static_cast<int>(pieces.size()), static_cast<off_t>(offset));
+  if (put >= 0) return static_cast<std::size_t>(put);
+  if (errno == EINVAL || errno == EOPNOTSUPP || errno == EINTR) return 0;
+  return errno_failure(errno, "write", file.path());
 }
 
 // No retry after EINTR: an interrupted sync may have dropped what it failed to write.
@@ -122,7 +168,9 @@ std::unexpected<Error> errno_failure(int number, std::string_view verb, std::str
   return fail(code_of(number), "cannot {} {}: {}", verb, path, why);
 }
 
-Descriptor::~Descriptor() { ::close(number_); }
+Descriptor::~Descriptor() {
+  if (number_ >= 0) ::close(number_);
+}
 
 // Shares blocks if the file system can. Otherwise the kernel copies, or else this function does. Each way continues
 // where the one before stopped.
@@ -216,10 +264,32 @@ Future<Bytes> PosixFile::read_stored(std::uint64_t offset, std::size_t size) {
   });
 }
 
+Future<Bytes> PosixFile::read_direct(std::uint64_t offset, std::size_t size) {
+  const bool uncached = offset <= kOffsetMax && size <= kReadMax && lacks_pages(*descriptor_, offset, size);
+  return uncached ? read_stored(offset, size) : read(offset, size);
+}
+
 Future<void> PosixFile::write(std::uint64_t offset, Bytes bytes) {
   return workers_->run<void>([file = descriptor_, writable = writable_, offset, bytes = std::move(bytes)] {
     return write_fully(*file, writable, offset, bytes);
   });
+}
+
+Future<void> PosixFile::write_direct(std::uint64_t offset, std::vector<Bytes> parts) {
+  auto work = [file = descriptor_, buffers = buffers_, writable = writable_, offset,
+               parts = std::move(parts)]() -> Result<> {
+    const Result<std::size_t> direct = writable ? write_past_cache(*file, *buffers, offset, parts) : 0;
+    if (!direct) return fail(direct.error());
+    std::size_t begin = 0;
+    for (const Bytes& part : parts) {
+      const std::size_t written = std::clamp(*direct, begin, begin + part.size()) - begin;
+      Result<> rest = write_fully(*file, writable, offset + begin + written, part.slice(written));
+      if (!rest) return rest;
+      begin += part.size();
+    }
+    return {};
+  };
+  return workers_->run<void>(std::move(work));
 }
 
 Future<void> PosixFile::sync() {

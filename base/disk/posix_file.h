@@ -4,8 +4,10 @@
 
 #include <memory>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/disk/buffer_pool.h"
 #include "base/disk/disk.h"
@@ -22,8 +24,12 @@ class Descriptor {
 
   int number() const { return number_; }
   const std::string& path() const { return path_; }
+  // A direct write holds this exclusively, a buffered write shared. The kernel drops the cached pages around a direct
+  // write, and not every file system keeps a buffered write from dirtying one of them meanwhile.
+  std::shared_mutex& writing() const { return writing_; }
 
  private:
+  mutable std::shared_mutex writing_;
   const int number_;
   const std::string path_;
 };
@@ -45,7 +51,9 @@ class PosixFile final : public File {
 
   Future<Bytes> read(std::uint64_t offset, std::size_t size) override;
   Future<Bytes> read_stored(std::uint64_t offset, std::size_t size) override;
+  Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) override;
   Future<void> write(std::uint64_t offset, Bytes bytes) override;
+  Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts) override;
   Future<void> sync() override;
   Task<> write_durably(std::uint64_t offset, Bytes bytes) override;
   Task<> allocate(std::uint64_t size) override;

@@ -32,7 +32,8 @@ class SimDisk {
   struct Faults {
     Duration latency_min = 50us;
     Duration latency_max = 500us;
-    Duration sync_max = {};  // a sync takes between half of this and all of it longer than other operations
+    Duration sync_max = {};        // a sync takes between half of this and all of it longer than other operations
+    Duration direct_per_mib = {};  // a direct write waits for the device: this much longer for each MiB
     double read_error = 0;
     double write_error = 0;  // the bytes may be written all the same
     double sync_error = 0;   // later syncs then skip some of the unwritten bytes, as with real kernels
@@ -60,7 +61,7 @@ class SimDisk {
   // Flips one bit, as a decaying disk does. False if there is no such byte.
   bool flip_bit(const std::string& path, std::uint64_t byte_offset, unsigned bit);
   // The same on the platter alone: processes read the old byte from memory until a power cut, unless they ask for what
-  // is stored.
+  // is stored. After a direct write, memory has no copy of the byte until a buffered read loads it.
   bool rot_bit(const std::string& path, std::uint64_t byte_offset, unsigned bit);
 
   // Copies all files as processes see them now, and puts such a copy back: the disk goes back in time. Nothing may be

@@ -66,6 +66,7 @@ std::string SimFileData::read_stored(std::uint64_t offset, std::uint64_t size) c
 // The page is about to change, so all of it will be written.
 void SimFileData::save(std::uint64_t number) {
   rotten_.erase(rotten_.lower_bound(number * kPage), rotten_.lower_bound((number + 1) * kPage));
+  uncached_.erase(number);
   if (saved_.contains(number)) return;
   auto given_up = abandoned_.find(number);
   if (given_up != abandoned_.end()) {
@@ -89,6 +90,16 @@ void SimFileData::write(std::uint64_t offset, std::string_view bytes) {
     bytes.remove_prefix(piece);
     size_ = std::max(size_, offset);
   }
+}
+
+void SimFileData::set_cached(std::uint64_t offset, std::uint64_t size, bool cached) {
+  if (offset >= size_ || size == 0) return;
+  const std::uint64_t end = offset + std::min(size, size_ - offset);
+  if (cached) {
+    uncached_.erase(uncached_.lower_bound(offset / kPage), uncached_.upper_bound((end - 1) / kPage));
+    return;
+  }
+  for (std::uint64_t number = (offset + kPage - 1) / kPage; number < end / kPage; ++number) uncached_.insert(number);
 }
 
 void SimFileData::share(const SimFileData& source, std::uint64_t size) {
@@ -132,7 +143,8 @@ void SimFileData::sync() {
 void SimFileData::sync_failed(Random& random) {
   Pages still_saved;
   for (auto& [number, old] : saved_) {
-    (random.chance(0.5) ? still_saved : abandoned_).emplace(number, std::move(old));
+    // Only a cached page can be marked as clean. The device already has the others.
+    (random.chance(0.5) || uncached_.contains(number) ? still_saved : abandoned_).emplace(number, std::move(old));
   }
   saved_ = std::move(still_saved);
 }
@@ -190,6 +202,7 @@ void SimFileData::power_cut(Random& random) {
   for (const auto& [number, old] : abandoned_) restore(number, old, Fate::all_lost);
   saved_.clear();
   abandoned_.clear();
+  uncached_.clear();
   cut_pages(size);
   size_ = size;
   saved_size_ = size;
@@ -200,6 +213,7 @@ void SimFileData::power_cut(Random& random) {
 }
 
 bool SimFileData::rot_bit(std::uint64_t offset, unsigned bit) {
+  if (uncached_.contains(offset / kPage)) return flip_bit(offset, bit);
   auto found = pages_.find(offset / kPage);
   if (found == pages_.end() || offset % kPage >= found->second.size()) return false;
   rotten_[offset] |= static_cast<std::uint8_t>(1u << (bit % 8));

@@ -22,7 +22,7 @@ class SimDiskLock final : public DiskLock {
   const std::uint64_t number_;
 };
 
-void SimMount::start(std::unique_ptr<Operation> operation) {
+void SimMount::start(std::unique_ptr<Operation> operation, std::uint64_t direct) {
   const SimDisk::Faults& faults = disk_.faults_;
   Duration latency = faults.latency_min;
   if (faults.latency_max > faults.latency_min) {
@@ -30,6 +30,7 @@ void SimMount::start(std::unique_ptr<Operation> operation) {
     latency += Duration(static_cast<Duration::rep>(random().below(span + 1)));
   }
   if (operation->kind == Kind::sync && faults.sync_max > Duration::zero()) latency += random().jitter(faults.sync_max);
+  latency += faults.direct_per_mib * static_cast<Duration::rep>(direct) / (1 << 20);
   std::uint64_t number = ++last_number_;
   in_flight_.emplace(number, std::move(operation));
   node_.after(latency, [mount = weak_from_this(), number] {
@@ -124,6 +125,14 @@ class SimFile final : public File {
 
   Future<Bytes> read(std::uint64_t offset, std::size_t size) override {
     SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
+      node->data.set_cached(offset, size, true);
+      return Bytes::of(node->data.read(offset, size));
+    };
+    return mount_->begin<Bytes>(Kind::read, path_, std::move(work));
+  }
+
+  Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) override {
+    SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
       return Bytes::of(node->data.read(offset, size));
     };
     return mount_->begin<Bytes>(Kind::read, path_, std::move(work));
@@ -136,21 +145,11 @@ class SimFile final : public File {
     return mount_->begin<Bytes>(Kind::read, path_, std::move(work));
   }
 
-  Future<void> write(std::uint64_t offset, Bytes bytes) override {
-    SimMount* mount = mount_.get();
-    auto work = [mount, node = node_, path = path_, writable = writable_, offset,
-                 bytes = std::move(bytes)](bool part) -> Result<> {
-      if (!writable) return fail(Code::read_only, "{} was opened for reading", path);
-      if (offset > kSizeMax || bytes.size() > kSizeMax - offset) {
-        return fail(Code::too_large, "cannot write {} bytes at {} of {}", bytes.size(), offset, path);
-      }
-      std::string_view all = bytes.view();
-      if (part) all = all.substr(0, mount->random().below(all.size() + 1) / 4096 * 4096);
-      Result<> written = mount->platter().write(*node, offset, all, mount->random());
-      if (!written) return fail(written.error().code, "{}: {}", path, written.error().message);
-      return {};
-    };
-    return mount_->begin<void>(Kind::write, path_, std::move(work));
+  Future<void> write(std::uint64_t offset, Bytes bytes) override { return put(offset, std::move(bytes), false); }
+
+  // Without a rule of alignment, so that small workloads can take this path, too.
+  Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts) override {
+    return put(offset, concatenate(parts), true);
   }
 
   Future<void> sync() override { return mount_->sync_file(path_, node_); }
@@ -178,6 +177,25 @@ class SimFile final : public File {
 
  private:
   static constexpr std::uint64_t kSizeMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
+
+  Future<void> put(std::uint64_t offset, Bytes bytes, bool direct) {
+    SimMount* mount = mount_.get();
+    const std::uint64_t to_device = direct ? bytes.size() : 0;
+    auto work = [mount, node = node_, path = path_, writable = writable_, offset, bytes = std::move(bytes),
+                 direct](bool part) -> Result<> {
+      if (!writable) return fail(Code::read_only, "{} was opened for reading", path);
+      if (offset > kSizeMax || bytes.size() > kSizeMax - offset) {
+        return fail(Code::too_large, "cannot write {} bytes at {} of {}", bytes.size(), offset, path);
+      }
+      std::string_view all = bytes.view();
+      if (part) all = all.substr(0, mount->random().below(all.size() + 1) / 4096 * 4096);
+      Result<> written = mount->platter().write(*node, offset, all, mount->random());
+      if (!written) return fail(written.error().code, "{}: {}", path, written.error().message);
+      if (direct) node->data.set_cached(offset, all.size(), false);
+      return {};
+    };
+    return mount_->begin<void>(Kind::write, path_, std::move(work), to_device);
+  }
 
   const std::shared_ptr<SimMount> mount_;
   const SimPlatter::NodePointer node_;

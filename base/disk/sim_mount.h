@@ -29,8 +29,9 @@ class SimMount : public std::enable_shared_from_this<SimMount> {
   SimMount(const SimMount&) = delete;
   SimMount& operator=(const SimMount&) = delete;
 
+  // `direct`: the bytes that the operation writes to the device, which takes time.
   template <class T>
-  Future<T> begin(Kind kind, std::string path, Work<T> work);
+  Future<T> begin(Kind kind, std::string path, Work<T> work, std::uint64_t direct = 0);
   Future<void> sync_file(std::string path, SimPlatter::NodePointer node);
   Result<> sync_directory(const std::string& path);
   // The process or its machine dies.
@@ -70,7 +71,7 @@ class SimMount : public std::enable_shared_from_this<SimMount> {
     Promise<T> promise;
   };
 
-  void start(std::unique_ptr<Operation> operation);
+  void start(std::unique_ptr<Operation> operation, std::uint64_t direct);
   void finish(std::uint64_t number);
   // The injected error for this operation, if any.
   Result<> fault(Operation& operation);
@@ -83,14 +84,14 @@ class SimMount : public std::enable_shared_from_this<SimMount> {
 };
 
 template <class T>
-Future<T> SimMount::begin(Kind kind, std::string path, Work<T> work) {
+Future<T> SimMount::begin(Kind kind, std::string path, Work<T> work, std::uint64_t direct) {
   auto operation = std::make_unique<OperationOf<T>>();
   operation->kind = kind;
   operation->path = std::move(path);
   operation->work = std::move(work);
   Future<T> future = operation->promise.future();
   if (alive_) {
-    start(std::move(operation));
+    start(std::move(operation), direct);
   } else {
     operation->promise.set(fail(Code::shutting_down, "the simulated process that used {} is dead", operation->path));
   }

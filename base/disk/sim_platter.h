@@ -10,6 +10,7 @@
 #pragma once
 
 #include <boost/container/flat_map.hpp>
+#include <boost/container/flat_set.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -40,6 +41,8 @@ class SimFileData {
   // What the platter has, after the pages that a sync would write have been written.
   std::string read_stored(std::uint64_t offset, std::uint64_t size) const;
   void write(std::uint64_t offset, std::string_view bytes);
+  // Records that a direct write has removed these bytes from the page cache, or that a buffered read has loaded them.
+  void set_cached(std::uint64_t offset, std::uint64_t size, bool cached);
   // As write(0, source.read(0, size)) into an empty file, without a copy of the bytes.
   void share(const SimFileData& source, std::uint64_t size);
   void truncate(std::uint64_t size);
@@ -49,7 +52,7 @@ class SimFileData {
   void power_cut(Random& random);
   // False where nothing is stored.
   bool flip_bit(std::uint64_t offset, unsigned bit);
-  // The same on the platter alone: read() gives the old byte until a power cut.
+  // The same on the platter alone: if the page is cached, read() gives the old byte until a power cut.
   bool rot_bit(std::uint64_t offset, unsigned bit);
 
  private:
@@ -65,7 +68,8 @@ class SimFileData {
   Pages saved_;      // the old content of pages that changed since the last good sync
   Pages abandoned_;  // the same for pages that a failed sync marked as clean
   std::uint64_t saved_size_ = 0;
-  std::map<std::uint64_t, std::uint8_t> rotten_;  // by offset: bits that differ between platter and memory
+  boost::container::flat_set<std::uint64_t> uncached_;  // pages that were written directly, and not loaded since
+  std::map<std::uint64_t, std::uint8_t> rotten_;        // by offset: bits that differ between platter and memory
 };
 
 class SimPlatter {

@@ -19,6 +19,12 @@ class WatchedFile final : public File {
   Future<void> write(std::uint64_t offset, Bytes bytes) override {
     return disk_.watch(Action::write, file_->write(offset, std::move(bytes)));
   }
+  Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) override {
+    return disk_.watch(Action::read, file_->read_direct(offset, size));
+  }
+  Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts) override {
+    return disk_.watch(Action::write, file_->write_direct(offset, std::move(parts)));
+  }
   Future<void> sync() override { return disk_.watch(Action::sync, file_->sync()); }
   Future<void> truncate(std::uint64_t size) override { return disk_.watch(Action::write, file_->truncate(size)); }
   Future<std::uint64_t> size() override { return disk_.watch(Action::look, file_->size()); }

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "base/disk/posix_disk.h"
+#include "base/random.h"
 #include "base/runtime/event_loop.h"
 #include "base/runtime/task_group.h"
 #include "tests/base/disk_fixture.h"
@@ -78,6 +79,57 @@ Task<> read_past_memory(Disk& disk) {
   EXPECT_TRUE((co_await file->read_stored(7, 0)).empty());
 }
 TEST_P(DiskContract, StoredBytesAreThoseThatWereWritten) { run(read_past_memory(disk())); }
+
+// Direct and buffered writes alternate on the same pages, aligned or not. Each kind of read sees all of them.
+Task<> mixed_access(Disk& disk) {
+  std::shared_ptr<File> file = co_await disk.open("mixed", Disk::Mode::create_new);
+  EXPECT_TRUE((co_await file->read_direct(0, kDirectUnit)).empty());
+  Random random(1);
+  std::string model;
+  for (int round = 0; round < 60; ++round) {
+    const std::size_t unit = random.chance(0.7) ? kDirectUnit : 1001;
+    const std::size_t offset = unit * random.below(40);
+    const std::string text(unit * random.between(2, 20), static_cast<char>('A' + round));
+    const Bytes bytes = Bytes::of("-" + text).slice(1);  // never aligned in memory
+    std::vector<Bytes> parts{bytes.slice(0, unit), Bytes(), bytes.slice(unit)};
+    Future<void> writing = random.chance(0.6) ? file->write_direct(offset, parts) : file->write(offset, bytes);
+    co_await std::move(writing);
+    model.resize(std::max(model.size(), offset + text.size()));
+    model.replace(offset, text.size(), text);
+    if (random.chance(0.1)) {
+      model.resize(random.between(1, model.size()));
+      co_await file->truncate(model.size());
+    }
+    const std::size_t from = random.below(model.size());
+    EXPECT_TRUE((co_await file->read_direct(from, 1 << 20)).view() == model.substr(from)) << round;
+    EXPECT_TRUE((co_await file->read(0, 1 << 20)).view() == model) << round;
+    EXPECT_TRUE((co_await file->read_direct(0, model.size())).view() == model) << round;
+  }
+  std::vector<Bytes> page{Bytes::of(std::string(kDirectUnit, 'x'))};
+  EXPECT_EQ((co_await file->write_direct(UINT64_MAX - 4095, page).outcome()).error().code, Code::too_large);
+  std::shared_ptr<File> reader = co_await disk.open("mixed", Disk::Mode::read);
+  EXPECT_EQ((co_await reader->write_direct(0, page).outcome()).error().code, Code::read_only);
+}
+TEST_P(DiskContract, DirectAndBufferedAccessAreCoherent) { run(mixed_access(disk())); }
+
+Task<> mixed_side_by_side(Disk& disk) {
+  std::shared_ptr<File> file = co_await disk.open("mixed", Disk::Mode::create_new);
+  std::string model;
+  std::vector<Future<void>> writes;
+  std::vector<Future<Bytes>> reads;
+  for (int i = 0; i < 64; ++i) {
+    const Bytes bytes = Bytes::of(std::string(3 * kDirectUnit, static_cast<char>('0' + i)));
+    writes.push_back(i % 2 == 0 ? file->write_direct(model.size(), {bytes}) : file->write(model.size(), bytes));
+    reads.push_back(file->read(0, 1 << 20));  // may cache pages that are about to change
+    model += bytes.view();
+  }
+  for (Future<void>& write : writes) co_await std::move(write);
+  for (Future<Bytes>& read : reads) (void)co_await std::move(read);
+  EXPECT_TRUE((co_await file->read(0, 1 << 20)).view() == model);
+  co_await file->sync();
+  EXPECT_TRUE((co_await file->read_stored(0, 1 << 20)).view() == model);
+}
+TEST_P(DiskContract, DirectAndBufferedWritesMayRunSideBySide) { run(mixed_side_by_side(disk())); }
 
 Task<> durable_writes(Disk& disk) {
   std::shared_ptr<File> file = co_await disk.open("durable", Disk::Mode::create_new);

@@ -325,6 +325,29 @@ Task<> rot(SimDisk& platter, Disk& disk) {
   EXPECT_TRUE(platter.rot_bit("f", 2, 1));
 }
 
+Task<> write_directly(Disk& disk, std::string text) {
+  std::shared_ptr<File> file = co_await disk.open("f", Disk::Mode::create_new);
+  co_await disk.sync_directory("");
+  std::vector<Bytes> parts{Bytes::of(std::move(text))};
+  co_await file->write_direct(0, std::move(parts));
+}
+
+TEST(SimDisk, DirectWritesAreNeitherCachedNorDurable) {
+  const std::string text(64 << 10, 'b');
+  int lost = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    Machine machine(seed);
+    std::unique_ptr<Disk> disk = machine.platter.mount(machine.world);
+    machine.run(write_directly(*disk, text));
+    EXPECT_TRUE(machine.platter.rot_bit("f", 1, 0));
+    EXPECT_EQ(machine.platter.read_now("f")->substr(0, 3), "bcb");
+    disk.reset();
+    machine.platter.power_cut();
+    lost += machine.platter.read_now("f")->size() < text.size() ? 1 : 0;
+  }
+  EXPECT_GT(lost, 0);
+}
+
 TEST(SimDisk, MemoryHidesRotUntilAPowerCut) {
   Machine machine(1);
   std::unique_ptr<Disk> disk = machine.platter.mount(machine.world);
