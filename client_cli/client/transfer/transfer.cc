@@ -100,6 +100,7 @@ Task<Moved> download(Filesystem& filesystem, ProgressSink& progress, std::string
   std::shared_ptr<client::File> file = co_await filesystem.open(std::move(remote), how);
   const bus::Attributes attributes = attributes_here(attributes_of(file->info()), file->info().type);
   LocalTarget target = co_await LocalTarget::begin(std::move(local), onto, attributes);
+  target.expect(file->size() - std::min(file->size(), file->info().begin));
   file->seek(file->info().begin);
   std::uint64_t moved = 0;
   while (true) {

@@ -22,6 +22,8 @@ namespace {
 
 // So many are forced to the disk one by one; more of them by what their file system has to write anyway.
 constexpr std::size_t kOneByOne = 8;
+// Smaller downloads stay in the page cache, because the next command often reads them.
+constexpr std::uint64_t kDirectFrom = std::uint64_t{64} << 20;
 
 std::unexpected<Error> failed(const std::string& path, int number) { return fail(local_error(path, number)); }
 
@@ -106,20 +108,27 @@ LocalTarget::LocalTarget(LocalTarget&& other) noexcept
       temporary_(std::exchange(other.temporary_, {})),
       replace_(other.replace_),
       descriptor_(std::exchange(other.descriptor_, -1)),
-      attributes_(other.attributes_) {}
+      attributes_(other.attributes_),
+      direct_(std::move(other.direct_)) {}
 
 LocalTarget::~LocalTarget() {
   if (descriptor_ >= 0) ::close(descriptor_);
   if (!temporary_.empty()) ::unlink(temporary_.c_str());
 }
 
+void LocalTarget::expect(std::uint64_t size) {
+  if (size >= kDirectFrom) direct_ = DirectWriter::open(descriptor_);
+}
+
 Result<> LocalTarget::write(std::string_view bytes) {
-  int number = write_fully(descriptor_, bytes);
+  int number = direct_ ? direct_->write(bytes) : write_fully(descriptor_, bytes);
   if (number != 0) return failed(path_, number);
   return {};
 }
 
 Result<> LocalTarget::end() {
+  if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
+  direct_.reset();
   if (int number = set_attributes(descriptor_, attributes_); number != 0) return failed(path_, number);
   return {};
 }
@@ -235,7 +244,8 @@ bool LocalSource::changed() const {
 }
 
 Result<std::string> LocalSource::read(std::size_t size, bool all) {
-  std::string piece(size, '\0');
+  std::string piece;
+  piece.resize_and_overwrite(size, [size](char*, std::size_t) { return size; });  // not cleared: it is cut below
   std::size_t have = 0;
   while (have < size) {
     ssize_t got = ::read(descriptor_, piece.data() + have, size - have);

@@ -4,6 +4,7 @@
 
 #include <sys/stat.h>
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,7 @@
 
 #include "base/result.h"
 #include "bus/messages/types.h"
+#include "client_cli/client/transfer/local/direct_writer.h"
 #include "client_cli/client/transfer/local/local_tree.h"
 
 namespace gfs::transfer {
@@ -65,8 +67,10 @@ class LocalTarget {
   LocalTarget& operator=(LocalTarget&&) = delete;
   ~LocalTarget();
 
+  // Optional, before the first write. A large file then bypasses the page cache.
+  void expect(std::uint64_t size);
   Result<> write(std::string_view bytes);
-  // After its last byte: it gets its attributes.
+  // After its last byte: it gets the bytes that were held back, and its attributes.
   Result<> end();
 
   const std::string& path() const { return path_; }
@@ -83,6 +87,7 @@ class LocalTarget {
   bool replace_;
   int descriptor_;
   bus::Attributes attributes_;
+  std::unique_ptr<DirectWriter> direct_;
 };
 
 // Complete files that have not appeared. They do together when all are on the disk: one wait for the disk after the
