@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -84,6 +85,8 @@ struct PrimaryChunk {
   std::map<RequestId, WriteRecord> done;
   std::deque<RequestId> done_order;
   std::map<ClientId, std::uint64_t> floors;
+  std::multiset<std::pair<ClientId, std::uint64_t>> unordered;  // client and offset of writes that have no serial yet
+  WaitList<> unordered_left;
 
   // Appends.
   struct Appending {

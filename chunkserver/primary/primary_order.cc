@@ -171,12 +171,12 @@ void PrimaryOrder::drive(Chunk chunk, std::shared_ptr<OrderedWrite> write) {
 Task<> PrimaryOrder::apply_here(Chunk chunk, std::shared_ptr<OrderedWrite> write) {
   const std::size_t member = chunk->others.size();
   const Instant until = endpoint_.executor().now() + settings_.try_time * settings_.tries;
-  const Instant ordered = endpoint_.executor().now();
+  const ApplyTimer timer(loads_, self_, write->mutation.bytes.size(), endpoint_.executor().now());
   Mutation mutation = write->mutation;
   Result<std::uint64_t> length =
       co_await replica_.apply(std::move(mutation), until, Replica::StagedFor::primary).outcome();
   if (length) {
-    note_latency(self_, ordered);
+    note_latency(timer);
     write->length = *length;
     confirmed(chunk, write, member);
   } else {
@@ -214,10 +214,11 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
   for (int attempt = 0; attempt < settings_.tries; ++attempt) {
     bus::ApplyWrite ask = order_for(*chunk, *write, with_bytes);
     const Instant ordered = endpoint_.executor().now();
+    const ApplyTimer timer(loads_, other.server, ask.size, ordered);
     Result<bus::ApplyWrite::Reply> reply =
         co_await batcher_.apply({other.control, other.server}, std::move(ask)).outcome();
     counted.hops.add(endpoint_.executor().now() - ordered);
-    if (reply || reply.error().code == Code::deadline) note_latency(other.server, ordered);
+    if (reply || reply.error().code == Code::deadline) note_latency(timer);
     if (reply) {
       confirmed(chunk, write, member);
       co_return;

@@ -33,6 +33,7 @@
 #include "chunkserver/heartbeat/master_link.h"
 #include "chunkserver/heartbeat/session.h"
 #include "chunkserver/primary/apply_batcher.h"
+#include "chunkserver/primary/apply_timer.h"
 #include "chunkserver/primary/primary_chunk.h"
 #include "chunkserver/replica/replica.h"
 #include "chunkserver/replica/staging.h"
@@ -133,8 +134,8 @@ class PrimaryOrder {
   std::string name_of(const PrimaryChunk& chunk, std::size_t member) const;
 
  private:
-  void note_latency(ServerId member, Instant ordered) {
-    master_.note_latency(member, endpoint_.executor().now() - ordered);
+  void note_latency(const ApplyTimer& timer) {
+    master_.note_latency(timer.member(), timer.share(endpoint_.executor().now()));
   }
   void drive(Chunk chunk, std::shared_ptr<OrderedWrite> write);
   Task<> apply_here(Chunk chunk, std::shared_ptr<OrderedWrite> write);
@@ -179,6 +180,7 @@ class PrimaryOrder {
   Instant turn_{};     // when the loop was last seen running
   Instant stalled_{};  // when the last pause was detected
   TimerId watch_ = 0;
+  const std::shared_ptr<ApplyTimer::Loads> loads_ = std::make_shared<ApplyTimer::Loads>();
   ApplyBatcher batcher_;
   SingleFlight<std::pair<ChunkHandle, Version>, Version> handovers_;
   TaskGroup tasks_;

@@ -32,6 +32,35 @@ Result<std::optional<bus::WriteChunk::Reply>> recorded(const PrimaryChunk& chunk
   return record.reply;
 }
 
+// A write from its arrival until it gets its serial or fails.
+class Unordered {
+ public:
+  Unordered(Executor& executor, PrimaryOrder::Chunk chunk, ClientId client, std::uint64_t offset)
+      : executor_(executor), chunk_(std::move(chunk)), place_(chunk_->unordered.emplace(client, offset)) {}
+  Unordered(const Unordered&) = delete;
+  Unordered& operator=(const Unordered&) = delete;
+  ~Unordered() {
+    chunk_->unordered.erase(place_);
+    if (chunk_->unordered_left.empty()) return;
+    // Not from here, because this destructor also runs while the server is being destroyed.
+    executor_.post([weak = std::weak_ptr(chunk_)] {
+      if (const PrimaryOrder::Chunk chunk = weak.lock()) chunk->unordered_left.tell();
+    });
+  }
+
+  // Whether this write would leave a gap that another write of its client is about to fill. That write would then be an
+  // overwrite, which runs alone, needs syncs, and reaches the disk twice because the journal carries its bytes.
+  bool overtakes() const {
+    const auto& [client, offset] = *place_;
+    return offset > chunk_->end && chunk_->unordered.lower_bound({client, chunk_->end})->second < offset;
+  }
+
+ private:
+  Executor& executor_;
+  const PrimaryOrder::Chunk chunk_;
+  const decltype(PrimaryChunk::unordered)::iterator place_;
+};
+
 }  // namespace
 
 void WriteService::raise_floor(PrimaryChunk& chunk, ClientId client, std::uint64_t floor) const {
@@ -74,10 +103,15 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
     co_await may_begin(ask, *chunk, id);
     Executor& executor = endpoint_.executor();
     const Instant until = std::min(executor.now() + order_.settings().data_wait, caller.deadline);
+    const Unordered unordered(executor, chunk, id.client, ask.offset);
     StagedBytes staged = co_await staged_bytes(staging_, id, ask.handle, ask.offset, ask.size, until);
     if (digest_of(staged.checksums) != ask.digest) {
       co_await fail(Code::invalid_argument, "chunk {}: the bytes pushed under request {} are not those of the write",
                     ask.handle, id);
+    }
+    while (unordered.overtakes() && executor.now() < until) {
+      PROBE("a write waited for an earlier part");
+      co_await chunk->unordered_left.wait();
     }
     co_await order_.readable_around(chunk, ask.offset, ask.size);
     co_await order_.check_current(chunk);

@@ -3,6 +3,7 @@
 //   request id known?   a repeat joins the running write, or gets the recorded answer
 //   given up?           a write below the client's floor is never begun (expired)
 //   bytes staged?       waits for all of them before a serial is taken
+//   leaves a gap?       waits for the same client's writes at lower offsets whose bytes are still arriving
 //   then                ordered (PrimaryOrder), and answered when all members have it
 //
 // Bytes for an open pack are an ordinary write at the end of the chunk, followed by a sync. Record appends: append_service.h.

@@ -62,6 +62,36 @@ TEST_F(ServerTest, WriteIsOnEveryMemberAndReadableEverywhere) {
   EXPECT_EQ(synced->length, 5u);
 }
 
+// Otherwise the earlier part would overwrite a gap, and the journal would carry its bytes.
+TEST_F(ServerTest, PartsThatArriveOutOfOrderReachTheDiskOnce) {
+  start(2);
+  ASSERT_TRUE(configure(1, {0, 1}, true));
+  const std::string part(256 << 10, 'p');
+  std::vector<RequestId> ids;
+  std::vector<std::uint64_t> serials(3);
+  TaskGroup writes;
+  for (std::size_t i = 0; i < serials.size(); ++i) {
+    ids.push_back(next_request());
+    writes.spawn(order(ids[i], 0, 1, i * part.size(), part), [&serials, i](Result<bus::WriteChunk::Reply> written) {
+      serials[i] = written ? written->serial.value : 0;
+    });
+  }
+  for (std::size_t i = ids.size(); i-- > 0;) {
+    push(ids[i], i * part.size(), part, {0, 1});
+    world.run_for(100ms);
+  }
+  ASSERT_TRUE(until([&] { return writes.empty(); }));
+  EXPECT_EQ(serials, (std::vector<std::uint64_t>{1, 2, 3}));
+  for (const auto& node : nodes) EXPECT_LT(node->platter.used(), 4 * part.size());
+
+  // A part whose bytes never come delays the next one only until it fails.
+  writes.spawn(order(next_request(), 0, 1, 3 * part.size(), part),
+               [](Result<bus::WriteChunk::Reply> written) { EXPECT_EQ(written.error().code, Code::missing_data); });
+  world.run_for(100ms);
+  EXPECT_TRUE(write({0, 1}, 1, 4 * part.size(), part));
+  EXPECT_TRUE(until([&] { return writes.empty(); }));
+}
+
 // Synced bytes survive a power cut on all servers. Nobody can read them before the replicas are resynced.
 TEST_F(ServerTest, I24_MasterAllowsBaseInDoubtAfterPowerCutOfAll) {
   start(3);
