@@ -94,6 +94,7 @@ struct ChunkServer::Parts {
   DiskSet::Settings disk_settings() const {
     DiskSet::Settings out;
     out.store.journal_segment = settings.journal_segment;
+    out.store.direct_io_min = settings.direct_io_min;
     out.store.space_reserve = settings.space_reserve;
     out.health.errors_max = settings.disk_errors_max;
     out.probe_every = settings.disk_probe;

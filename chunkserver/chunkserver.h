@@ -33,6 +33,7 @@ struct Settings {
   Duration staging_age = 60s;                // pushed bytes that no order has named are dropped after this
   Duration data_wait = 1s;                   // how long an order waits for its bytes before it fails with missing_data
   std::uint64_t journal_segment = 64ull << 20;
+  std::uint64_t direct_io_min = 256u << 10;    // reads and writes from this size on bypass the page cache; 0: none do
   std::uint64_t space_reserve = 256ull << 20;  // below this (at most 1 % of the disk) writes get no_space
   // Replicas that no file needs stay in quarantine this long before they are unlinked.
   Duration quarantine_time = 72h;

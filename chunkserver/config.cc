@@ -55,6 +55,7 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get_duration("staging_age", settings.staging_age);
   config->get_duration("data_wait", settings.data_wait);
   config->get_size("journal_segment", settings.journal_segment);
+  config->get_size("direct_io_min", settings.direct_io_min);
   config->get_size("space_reserve", settings.space_reserve);
   config->get_duration("quarantine_time", settings.quarantine_time);
   config->get("purge_when_full", settings.purge_when_full);

@@ -8,6 +8,15 @@
 
 namespace gfs::chunkserver {
 
+namespace {
+
+Future<Bytes> read_from(ReadFrom source, File& file, std::uint64_t offset, std::uint64_t size) {
+  if (source == ReadFrom::disk) return file.read_stored(offset, size);
+  return source == ReadFrom::direct ? file.read_direct(offset, size) : file.read(offset, size);
+}
+
+}  // namespace
+
 Task<ReadBytes> ChunkReads::read(ChunkHandle handle, std::uint64_t offset, std::uint64_t size) {
   Chunk* chunk = co_await chunks_.held(handle);
   ChunkUse use(chunk);
@@ -21,7 +30,8 @@ Task<ReadBytes> ChunkReads::read(ChunkHandle handle, std::uint64_t offset, std::
     const auto first = static_cast<std::uint32_t>(offset / kBlockSize);
     const auto last = static_cast<std::uint32_t>((offset + wanted - 1) / kBlockSize);
     const std::uint64_t begin = std::uint64_t{first} * kBlockSize;
-    Verified blocks = co_await verified_blocks(chunk, first, last, out.length);
+    const ReadFrom source = core_.direct.note_read(handle, offset, wanted) ? ReadFrom::direct : ReadFrom::memory;
+    Verified blocks = co_await verified_blocks(chunk, first, last, out.length, source);
     if (blocks.length < out.length) continue;  // truncated meanwhile
     out.version = chunk->version;              // never older than the bytes
     out.bytes = blocks.bytes.slice(offset - begin, wanted);
@@ -123,9 +133,7 @@ Task<ChunkReads::Seen> ChunkReads::look_at(Chunk* chunk, std::uint32_t first, st
     Result<std::shared_ptr<File>> file = co_await core_.files.open(chunk->handle, false).outcome();
     if (file) {
       const std::uint64_t wanted = std::min<std::uint64_t>(seen.length, std::uint64_t{end} * kBlockSize) - begin;
-      const std::shared_ptr<File>& data = *file;
-      Future<Bytes> reading = source == ReadFrom::disk ? data->read_stored(begin, wanted) : data->read(begin, wanted);
-      Result<Bytes> got = co_await std::move(reading).outcome();
+      Result<Bytes> got = co_await read_from(source, **file, begin, wanted).outcome();
       if (!got && got.error().code == Code::overloaded)
         co_await fail(std::move(got).error());  // says nothing about the bytes
       if (got) seen.bytes = std::move(*got);
@@ -152,8 +160,8 @@ std::uint64_t ChunkReads::hash_of(const Seen& seen, std::uint32_t first, std::ui
 }
 
 Task<ChunkReads::Verified> ChunkReads::verified_blocks(Chunk* chunk, std::uint32_t first, std::uint32_t last,
-                                                       std::uint64_t length) {
-  Seen seen = co_await look_at(chunk, first, last);
+                                                       std::uint64_t length, ReadFrom source) {
+  Seen seen = co_await look_at(chunk, first, last, source);
   if (!seen.bad.empty()) {
     chunks_.damage(chunk, seen.bad.front(), seen.reason);
     co_await fail(Code::corrupt, "chunk {} block {}: {}", chunk->handle, seen.bad.front(), seen.reason);

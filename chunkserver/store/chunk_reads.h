@@ -20,8 +20,9 @@ struct ReadBytes {
   Version version;
 };
 
-// Where a check takes the bytes from: `memory` means wherever the machine has them, `disk` what is stored.
-enum class ReadFrom : std::uint8_t { memory, disk };
+// Where a read takes the bytes from: `memory` means wherever the machine has them, `disk` what is stored. `direct` is
+// like `memory`, but does not fill the page cache.
+enum class ReadFrom : std::uint8_t { memory, disk, direct };
 
 // The result of reading all blocks of a chunk.
 struct BlocksSeen {
@@ -72,7 +73,8 @@ class ChunkReads {
   Task<Seen> look_at(Chunk* chunk, std::uint32_t first, std::uint32_t last, ReadFrom source = ReadFrom::memory);
   // The hash of block `first + number`.
   static std::uint64_t hash_of(const Seen& seen, std::uint32_t first, std::uint32_t number);
-  Task<Verified> verified_blocks(Chunk* chunk, std::uint32_t first, std::uint32_t last, std::uint64_t length);
+  Task<Verified> verified_blocks(Chunk* chunk, std::uint32_t first, std::uint32_t last, std::uint64_t length,
+                                 ReadFrom source = ReadFrom::memory);
 
  private:
   StoreCore& core_;

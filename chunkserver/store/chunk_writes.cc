@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
@@ -186,7 +187,11 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
     touched = true;
     const bool small = mutation.what == MutationKind::append && size <= kCarriedMax;
     if (puts && small) done = co_await put_appended(chunk, mutation.offset, mutation.bytes).outcome();
-    if (puts && !small) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
+    if (overwrites) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
+    if (puts && !small && !overwrites) {
+      done = co_await core_.put_new_bytes(chunk, mutation.offset, mutation.bytes).outcome();
+      if (MUTANT("direct_counts_as_synced")) entry->bulk = false;
+    }
     if (cuts) done = co_await cut_file(chunk, entry->change.length, appended.lsn).outcome();
   }
   if (!done) entry->failed = done.error();

@@ -39,4 +39,9 @@ Task<> StoreCore::put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
   co_await file->write(offset, std::move(bytes));
 }
 
+Task<> StoreCore::put_new_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
+  std::shared_ptr<File> file = co_await files.open(chunk->handle, true);
+  co_await direct.write(chunk->handle, file, offset, std::move(bytes));
+}
+
 }  // namespace gfs::chunkserver

@@ -13,6 +13,7 @@
 #include "chunkserver/journal/chunk_index.h"
 #include "chunkserver/journal/mutation_journal.h"
 #include "chunkserver/store/chunk.h"
+#include "chunkserver/store/direct_io.h"
 #include "chunkserver/store/open_files.h"
 #include "chunkserver/store/quarantine.h"
 
@@ -25,7 +26,8 @@ struct StoreSettings {
   // A start without an index that finds this many chunks writes an index at once, not only when the journal is trimmed.
   std::size_t index_at_once = 10'000;
   std::size_t open_files = 512;
-  std::size_t loaded_chunks = 2048;  // chunks with their checksums in memory
+  std::size_t loaded_chunks = 2048;          // chunks with their checksums in memory
+  std::uint64_t direct_io_min = 256u << 10;  // smaller reads and writes use the page cache; 0: all do
 };
 
 class StoreCore {
@@ -39,6 +41,7 @@ class StoreCore {
         journal(loop, on, given.journal_segment),
         index(on),
         files(on, std::max<std::size_t>(given.open_files, 2)),
+        direct(loop, operations, given.direct_io_min),
         on_broken_(std::move(on_broken)) {}
 
   // read_only after a failed sync.
@@ -54,6 +57,8 @@ class StoreCore {
 
   // Writes to the chunk's data file.
   Task<> put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
+  // The same for bytes beyond the chunk's end, which may bypass the page cache.
+  Task<> put_new_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
 
   Executor& executor;
   Disk& disk;
@@ -66,6 +71,7 @@ class StoreCore {
   MutationJournal journal;
   ChunkIndex index;
   OpenFiles files;
+  DirectIo direct;
 
  private:
   std::uint64_t reserve() const { return std::min(settings.space_reserve, space.capacity / 100); }

@@ -38,7 +38,7 @@ endforeach()
 
 # Each run has a deliberate bug, and a checker must report it. The first seed that finds it changes with the code, so
 # the search goes on until one does. scripts/mutants runs the other mutants (gfs-sim --list-mutants).
-foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secondaries)
+foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secondaries direct_counts_as_synced)
   add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 200 --minutes 1 --mutant ${mutant})
   set_tests_properties(sim_mutant_${mutant} PROPERTIES TIMEOUT 600
     PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries): ")

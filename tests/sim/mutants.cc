@@ -126,6 +126,13 @@ void restless(Plan& plan) {
   plan.deadline = 1s;
 }
 
+// Writes that are too large for the journal to carry their bytes.
+void bulky(Plan& plan) {
+  hard(plan);
+  plan.bytes_max = 192 << 10;
+  plan.fragment = plan.window = 1 << 20;
+}
+
 // Members leave and return all the time, garbage is collected as soon as it is found, and orders arrive late.
 void swept(Plan& plan) {
   restless(plan);
@@ -262,6 +269,13 @@ const std::vector<Mutant>& mutants() {
       {"read_uncommitted", kServer, "appended bytes are readable before they are committed", "I19", kHalves, watched},
       {"forgotten_marks_guessed", kServer, "what is not known to be committed counts as committed", "I19", kHalves,
        watched},
+      {"direct_counts_as_synced", kServer, "a direct write is taken as durable without a sync", "-", kPower, bulky},
+      {"direct_merges_over_gap",
+       kServer,
+       "direct writes are merged although they are not adjacent",
+       "-",
+       {"delay"},
+       bulky},
       {"ignore_suspect", kServer, "no replica is in doubt after a power cut", "I05", kPower, restless},
       {"lease_never_checked", kServer, "reads and mutations are served without a session", "I32", kCutOff, apart},
       {"pack_ignores_pending", kServer, "bytes for an open pack overwrite those in flight", "-", kRepeats, packing},

@@ -96,6 +96,7 @@ TEST_F(ScrubTest, RotUnderGoodMemoryIsFoundAndRepaired) {
   start(1, settings);
   make({0}, 1);
   ASSERT_TRUE(until([&] { return pass_ended(0); }, 2h));
+  EXPECT_EQ(*read(0, 1, 70000, 1), "a");  // loads the block: it was written directly
   ASSERT_TRUE(nodes[0]->platter.rot_bit(data_path(chunk), 70000, 3));
   EXPECT_EQ(*read(0, 1, 70000, 1), "a");
   order(0, bus::ScrubOrder::start);

@@ -251,8 +251,9 @@ void Cluster::run_chunkserver(int number) {
   settings.quarantine_time = plan_.quarantine_time;
   settings.collect_limit = plan_.collect_limit;
   settings.scrub_pass = plan_.has("disk") ? 30s : 0s;
-  settings.disk_errors_max = 0;                        // injected read errors must not retire the disk
-  if (plan_.seed % 2 == 0) settings.commit_marks = 2;  // then they are forgotten all the time
+  settings.disk_errors_max = 0;                         // injected read errors must not retire the disk
+  if (plan_.seed % 4 != 0) settings.direct_io_min = 1;  // the workloads have few large aligned writes
+  if (plan_.seed % 2 == 0) settings.commit_marks = 2;   // then they are forgotten all the time
   settings.on_collected = [this](ServerId server, ChunkHandle handle, Version version, bool orphan,
                                  std::uint64_t index) {
     if (on_collected) on_collected(server, handle, version, orphan, index);

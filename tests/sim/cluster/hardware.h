@@ -9,7 +9,9 @@
 namespace gfs::sim {
 
 // The behaviour of a disk without faults.
-inline SimDisk::Faults healthy_disk(const Plan& plan) { return {.sync_max = plan.sync}; }
+inline SimDisk::Faults healthy_disk(const Plan& plan) {
+  return {.sync_max = plan.sync, .direct_per_mib = 5ms + plan.sync / 2};
+}
 
 // The behaviour of the network without faults.
 inline bus::SimNetwork::Faults healthy_network(const Plan& plan) {
