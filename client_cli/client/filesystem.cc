@@ -72,21 +72,14 @@ Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::ui
 }
 
 Task<std::shared_ptr<File>> Filesystem::begin_file(std::string path, std::uint32_t replicas) {
-  return begin_file(bus::BeginFile{std::move(path), replicas});
-}
-
-Task<std::shared_ptr<File>> Filesystem::begin_file(std::string path, Resumable how) {
-  return begin_file(bus::BeginFile{std::move(path), 0, std::max<std::int64_t>(to_ms(how.keep), 1), how.inode});
-}
-
-Task<std::shared_ptr<File>> Filesystem::begin_file(bus::BeginFile ask) {
-  std::string path = ask.path;
+  bus::BeginFile ask{path, replicas};
   Result<FileInfo> info =
-      co_await change_path(parts_->context.master, ask, "create " + path, parts_->context.deadline()).outcome();
+      co_await change_path(parts_->context.master, std::move(ask), "create " + path, parts_->context.deadline())
+          .outcome();
   const bool hidden = !info && info.error().code == Code::unknown_kind;
   if (hidden) {
     path = hidden_beside(path, parts_->context.endpoint.random());
-    bus::CreateFile create{path, ask.replicas};
+    bus::CreateFile create{path, replicas};
     info = co_await change_path(parts_->context.master, std::move(create), "create " + path, parts_->context.deadline())
                .outcome();
   }
@@ -94,8 +87,7 @@ Task<std::shared_ptr<File>> Filesystem::begin_file(bus::BeginFile ask) {
   info->path = std::move(path);
   const auto purpose = hidden ? OpenFile::For::writing_hidden : OpenFile::For::writing_unfinished;
   auto file = std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(*info), purpose);
-  file->make_resumable(ask.keep_ms);
-  if (ask.replicas > 0 || ask.keep_ms > 0) file->hold_nothing();
+  if (replicas > 0) file->hold_nothing();
   co_return parts_->handles.give(std::move(file));
 }
 

@@ -76,13 +76,6 @@ class Filesystem : public Admin {
   // kSmallFile bytes stay in memory until the file is synced or read. If it is finished before, it shares a chunk with
   // other small files. A file for which `replicas` is given always gets a chunk of its own.
   Task<std::shared_ptr<File>> begin_file(std::string path, std::uint32_t replicas = 0);
-  // The same for a long transfer that may be interrupted, and that uses only append(). The file's size() is the offset
-  // at which append() continues. sync() records the progress, and may run while further appends are in flight.
-  struct Resumable {
-    Duration keep = 48h;  // how long the master keeps the file after its writer is gone; at most 7 days
-    InodeId inode = {};   // of the earlier attempt, which is continued if it still exists
-  };
-  Task<std::shared_ptr<File>> begin_file(std::string path, Resumable how);
   struct Finish {
     bool replace = false;        // a file or link that is there goes to the trash; else already_exists
     bus::Attributes attributes;  // the time is that of the call, unless it is given
@@ -192,7 +185,6 @@ class Filesystem : public Admin {
   RequestId last_request() const;
 
  private:
-  Task<std::shared_ptr<File>> begin_file(bus::BeginFile ask);
   // finish_file() with a master that knows no files without a name.
   Task<FileInfo> show_file(std::shared_ptr<File> file, std::string path, Finish how);
 };

@@ -1,5 +1,7 @@
 #include "client_cli/client/log_copy.h"
 
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "base/probe.h"
@@ -50,8 +52,18 @@ Task<Written> read_log(File& log, std::uint64_t offset) {
 struct LogWriter::Writing {
   explicit Writing(Context& context) : chunks(context) {}
 
+  bool has_room(std::uint64_t size, std::uint64_t window) const {
+    std::uint64_t bytes = size;
+    for (const auto& [offset, length] : in_flight) bytes += length;
+    return in_flight.empty() || (in_flight.size() < kLogAppendsInFlight && bytes <= window);
+  }
+
   ChunkWriter chunks;
-  std::shared_ptr<FileAppender> appender;  // for the chunk in which the file ends
+  std::shared_ptr<FileAppender> appender;            // for the chunk in which the file ends
+  std::map<std::uint64_t, std::uint64_t> in_flight;  // the sizes of the appends, by offset
+  std::optional<Error> failed;                       // of the first append that failed
+  WaitList<> settled;
+  TaskGroup tasks;
 };
 
 Task<std::unique_ptr<LogWriter>> LogWriter::open(Filesystem& filesystem, std::string path) {
@@ -60,28 +72,13 @@ Task<std::unique_ptr<LogWriter>> LogWriter::open(Filesystem& filesystem, std::st
 }
 
 LogWriter::LogWriter(std::shared_ptr<OpenFile> file)
-    : file_(std::move(file)),
-      writing_(std::make_unique<Writing>(file_->context())),
-      end_(file_->size()),
-      appends_(file_->info().appends) {}
+    : file_(std::move(file)), end_(file_->size()), writing_(std::make_unique<Writing>(file_->context())) {}
 
 LogWriter::~LogWriter() = default;
 
 const FileInfo& LogWriter::info() const { return file_->info(); }
 
-Task<> LogWriter::append(std::uint64_t offset, Bytes bytes) { return guarded(send(offset, std::move(bytes))); }
-
-Task<> LogWriter::sync() { return guarded(sync_end()); }
-
-Task<> LogWriter::guarded(Task<> step) {
-  if (failed_) co_await fail(Error(*failed_));
-  failed_ = Error{Code::cancelled, fmt::format("{}: an earlier call on this log has not completed", info().path), {}};
-  Result<> done = co_await std::move(step).outcome();
-  failed_ = done ? std::nullopt : std::optional(done.error());
-  co_await std::move(done);
-}
-
-Task<> LogWriter::send(std::uint64_t offset, Bytes bytes) {
+Task<> LogWriter::append(std::uint64_t offset, Bytes bytes) {
   Context& context = file_->context();
   const std::uint64_t chunk_size = context.master.chunk_size();
   const std::uint64_t size = bytes.size();
@@ -92,29 +89,28 @@ Task<> LogWriter::send(std::uint64_t offset, Bytes bytes) {
                   info().path, end_, chunk_size, size, offset);
   }
   if (offset > 0 && offset % chunk_size == 0) co_await skip_to(static_cast<std::uint32_t>(offset / chunk_size));
-  while (!sent_.empty() && (sent_.size() >= kLogAppendsInFlight || bytes_in_flight_ + size > context.settings.window))
-    co_await settle_oldest();
+  while (!writing_->failed && !writing_->has_room(size, context.settings.window)) co_await writing_->settled.wait();
+  if (writing_->failed) co_await fail(Error(*writing_->failed));
   if (!writing_->appender) {
     const AppendOptions options{.in_flight = kLogAppendsInFlight};
     writing_->appender = std::make_shared<FileAppender>(context, writing_->chunks, info(), options);
   }
   Result<Future<Appended>> queued = writing_->appender->append_at(offset, std::move(bytes));
   if (!queued) co_await fail(std::move(queued));
-  sent_.push_back({offset, size, *std::move(queued)});
-  bytes_in_flight_ += size;
   end_ = offset + size;
-  appends_ = true;
+  writing_->in_flight.emplace(offset, size);
+  writing_->tasks.spawn(settle(offset, *std::move(queued)));
 }
 
-Task<> LogWriter::settle_oldest() {
-  Sent oldest = std::move(sent_.front());
-  sent_.pop_front();
-  bytes_in_flight_ -= oldest.size;
-  const auto wait_for = [](Future<Appended> done) -> Task<Appended> { co_return co_await std::move(done); };
-  Result<Appended> appended = co_await wait_for(std::move(oldest.done)).outcome();
-  if (appended) co_return;
-  Error error = co_await explain(std::move(appended).error(), oldest.offset);
-  co_await fail(std::move(error));
+Task<> LogWriter::settle(std::uint64_t offset, Future<Appended> appended) {
+  const auto wait_for = [](Future<Appended> future) -> Task<Appended> { co_return co_await std::move(future); };
+  const Result<Appended> done = co_await wait_for(std::move(appended)).outcome();
+  // Later appends fail only because this one did, so its error must be recorded first.
+  while (!done && writing_->in_flight.begin()->first < offset) co_await writing_->settled.wait();
+  if (!done && !writing_->failed)
+    writing_->failed = (co_await explain(done.error(), offset).outcome()).value_or(done.error());
+  writing_->in_flight.erase(offset);
+  writing_->settled.tell();
 }
 
 Task<Error> LogWriter::explain(Error error, std::uint64_t offset) {
@@ -126,32 +122,39 @@ Task<Error> LogWriter::explain(Error error, std::uint64_t offset) {
   co_return Error{Code::sealed, fmt::format("{} is sealed before byte {} of the file", at.text(), offset), {}};
 }
 
-// Earlier chunks were synced when they were sealed. The last one may also hold unsynced bytes of an earlier writer.
-Task<> LogWriter::sync_end() {
-  while (!sent_.empty()) co_await settle_oldest();
+Task<> LogWriter::sync() {
   Context& context = file_->context();
+  const std::uint64_t end = end_;
   const std::string what = "sync of " + info().path;
-  if (!appends_) {
-    bus::LocateForAppend mark{info().inode};
+  if (!info().appends && end == info().size) {
+    bus::LocateForAppend mark{info().inode};  // makes the file a log, as the first append would
     (void)co_await context.master.change_aside(std::move(mark), what, context.deadline());
-    appends_ = true;
   }
-  if (end_ <= info().begin) co_return;
+  if (end <= info().begin) co_return;
+  const std::uint64_t stored = co_await sync_through(end);
+  if (stored < end) co_await fail(Code::conflict, "{}: the file ends at byte {}, not at {}", what, stored, end);
+  bus::SetSize size{info().inode, end, true, bus::SetSize::kNowhere};
+  (void)co_await context.master.change_aside(std::move(size), what, context.deadline());
+}
+
+// Earlier chunks were synced when they were sealed. The last one may also hold unsynced bytes of an earlier writer.
+Task<std::uint64_t> LogWriter::sync_through(std::uint64_t end) {
+  while (!writing_->in_flight.empty() && writing_->in_flight.begin()->first < end) co_await writing_->settled.wait();
+  if (writing_->failed) co_await fail(Error(*writing_->failed));
+  Context& context = file_->context();
   const std::uint64_t chunk_size = context.master.chunk_size();
-  const ChunkAt last{info().inode, static_cast<std::uint32_t>((end_ - 1) / chunk_size), info().path};
+  const ChunkAt last{info().inode, static_cast<std::uint32_t>((end - 1) / chunk_size), info().path};
   const std::optional<bus::ChunkLayout> chunk = co_await writing_->chunks.look(last, context.deadline());
   std::optional<std::uint64_t> length;
   if (chunk)
     length = chunk->sealed ? chunk->length : co_await writing_->chunks.sync(last, chunk->handle, context.deadline());
-  const std::uint64_t stored = last.index * chunk_size + length.value_or(0);
-  if (stored != end_) co_await fail(Code::conflict, "{}: the file ends at byte {}, not at {}", what, stored, end_);
-  bus::SetSize size{info().inode, end_, true, bus::SetSize::kNowhere};
-  (void)co_await context.master.change_aside(std::move(size), what, context.deadline());
+  co_return last.index* chunk_size + length.value_or(0);
 }
 
 Task<> LogWriter::skip_to(std::uint32_t index) {
   // A seal is permanent, so first make sure that a power failure cannot shorten the chunk any more.
-  if (end_ > info().begin) co_await sync_end();
+  const std::uint64_t stored = end_ > info().begin ? co_await sync_through(end_) : end_;
+  if (stored != end_) co_await fail(Code::conflict, "{} ends at byte {}, not at {}", info().path, stored, end_);
   writing_->appender.reset();
   Context& context = file_->context();
   const std::string what = fmt::format("continuing {} in chunk {}", info().path, index);

@@ -14,23 +14,20 @@
 // Used on the thread of the Filesystem, which outlives the writer.
 #pragma once
 
-#include <deque>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "client_cli/client/filesystem.h"
 
 namespace gfs::client {
 
-class FileAppender;
 class OpenFile;
 
 // Like File::read_written(), but the bytes do not end in the middle of a record (record_format.h). They exceed 1 MiB
 // only if they are a single record.
 Task<Written> read_log(File& log, std::uint64_t offset);
 
-// One call at a time. After an error every call fails, and the caller opens the file again.
+// One append() runs at a time, but sync() may run concurrently with it. After an error, open the file again.
 //   conflict: another writer has moved the end of the file. Nothing was written in the wrong place.
 //   sealed: the file has a gap where the bytes belong, so this copy cannot be continued.
 //   wrong_version, unknown_kind: the cluster has not been upgraded yet.
@@ -48,33 +45,24 @@ class LogWriter {
   // Appends at most 16 MiB atomically. `offset` is end() or the start of a later chunk. Returns as soon as the bytes
   // fit into the window, so an error may be reported by a later call.
   Task<> append(std::uint64_t offset, Bytes bytes);
-  // Returns when the whole file is on the disks of its servers and the master knows its size.
+  // Returns when the file up to the present end() is on the disks of its servers, and the master knows that size.
   Task<> sync();
 
  private:
   struct Writing;
-  struct Sent {
-    std::uint64_t offset = 0, size = 0;
-    Future<Appended> done;
-  };
 
-  // Runs a step unless an earlier one has failed or was cancelled.
-  Task<> guarded(Task<> step);
-  Task<> send(std::uint64_t offset, Bytes bytes);
-  Task<> settle_oldest();
-  Task<> sync_end();
-  // Seals the last chunk at end(), and continues in the chunk with this index.
-  Task<> skip_to(std::uint32_t index);
+  // Waits for the outcome of an append, and records it.
+  Task<> settle(std::uint64_t offset, Future<Appended> appended);
   // Turns a conflict into `sealed` if no append can ever get this offset.
   Task<Error> explain(Error error, std::uint64_t offset);
+  // Syncs the file up to `end`, and returns the offset at which the chunk with that end really ends.
+  Task<std::uint64_t> sync_through(std::uint64_t end);
+  // Seals the last chunk at end(), and continues in the chunk with this index.
+  Task<> skip_to(std::uint32_t index);
 
   const std::shared_ptr<OpenFile> file_;
-  const std::unique_ptr<Writing> writing_;
   std::uint64_t end_;
-  bool appends_;  // the master knows that the file is a log
-  std::deque<Sent> sent_;
-  std::uint64_t bytes_in_flight_ = 0;
-  std::optional<Error> failed_;
+  const std::unique_ptr<Writing> writing_;
 };
 
 }  // namespace gfs::client

@@ -159,6 +159,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Very many servers were lost together, so copies wait 5 minutes, except of chunks that are down to one replica"}
+      - alert: GfsMirrorBehind
+        expr: max by (code) (gfs_health_check{code="GFS_MIRROR_BEHIND"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A mirror has not caught up within its due time"}
       - alert: GfsTrashFull
         expr: max by (code) (gfs_health_check{code="GFS_TRASH_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1h

@@ -1,7 +1,5 @@
 #include "master/services/file_service.h"
 
-#include <algorithm>
-
 #include "base/mutant.h"
 #include "master/namespace/tree_walk.h"
 #include "master/services/answers/name_answers.h"
@@ -16,17 +14,6 @@ constexpr std::uint32_t kReplicasMax = 8;
 Result<> check_replicas(std::uint32_t replicas) {
   if (replicas <= kReplicasMax) return {};
   return fail(Code::invalid_argument, "{} replicas: at most {} are possible", replicas, kReplicasMax);
-}
-
-// A file from before a restore cannot be finished any more (see finish_file()).
-bool can_resume(const MasterState& state, const bus::BeginFile& ask) {
-  if (ask.resume.value == 0 || ask.resume < inodes_of(state.epoch())) return false;
-  const std::optional<UnfinishedFile> begun = state.names().unfinished().find(ask.resume);
-  return begun && begun->path == ask.path;
-}
-
-WallMs keep_time(const MasterState& state, std::int64_t asked_ms) {
-  return state.has_level(6) ? std::max<WallMs>(asked_ms, 0) : 0;
 }
 
 }  // namespace
@@ -79,19 +66,9 @@ Task<bus::FileInfo> FileService::create(bus::CreateFile ask, bus::Caller caller)
 
 Task<bus::FileInfo> FileService::begin_file(bus::BeginFile ask, bus::Caller caller) {
   co_await check_replicas(ask.replicas);
-  bus::FileInfo info;
-  if (can_resume(state_, ask)) {
-    info = state_.info(ask.resume, std::move(ask.path));
-  } else {
-    BeginFileOp op{ask.path, ask.replicas};
-    auto fill_in = [this](BeginFileOp& one) { fill_in_replicas(one); };
-    info = co_await change(std::move(op), fill_in, std::move(ask.path), caller);
-  }
-  const WallMs keep = keep_time(state_, ask.keep_ms);
-  if (keep == 0 && info.inode != ask.resume) co_return info;
-  SetSizeOp kept{.inode = info.inode, .keep = keep};
-  (void)co_await journal_.commit(std::move(kept), {}, 0, caller.index);
-  co_return info;
+  BeginFileOp op{ask.path, ask.replicas};
+  auto fill_in = [this](BeginFileOp& one) { fill_in_replicas(one); };
+  co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);
 }
 
 Task<bus::FileInfo> FileService::finish_file(bus::FinishFile ask, bus::Caller caller) {
@@ -165,7 +142,6 @@ Task<bus::Done> FileService::set_size(bus::SetSize ask, bus::Caller caller) {
     co_await fail(Code::too_large, "{} bytes: a file has at most {}", ask.size, state_.size_max());
   SetSizeOp op{ask.inode, ask.size, false, ask.complete};
   const std::uint32_t digest = digest_of(op);  // of what the client asked: `changed` depends on the moment
-  op.keep = keep_time(state_, ask.keep_ms);
   const Inode* file = state_.names().inode(ask.inode);
   const std::uint64_t known = file == nullptr ? 0 : file->size;
   // An older client does not say where it wrote. If the file is not longer, something in it may have changed.

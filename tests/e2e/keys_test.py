@@ -243,6 +243,14 @@ class Limited(unittest.TestCase):
                 with self.assertRaises(GfsError) as refused:
                     client.call(other["members"][0]["control"], "chunk.read", ask, ticket=ticket)
                 self.assertEqual(refused.exception.code, "not_allowed")
+            server = own["members"][0]["control"]
+            sums = client.call(server, "chunk.inspect", {"handle": own["handle"]}, ticket=own["ticket"])
+            self.assertEqual(len(sums["checksums"]), 48)
+            inode = client.stat("/cameras/yard/small/7")["inode"]
+            pack = client.ask("master.locate_for_read", {"inode": inode, **where})["layout"][0]
+            with self.assertRaises(GfsError) as refused:  # the checksums of a pack cover other files, too
+                client.call(server, "chunk.inspect", {"handle": pack["handle"]}, ticket=pack["ticket"])
+            self.assertEqual(refused.exception.code, "not_allowed")
             self.check_open_packs(cluster, yard, client, admin)
 
     def check_open_packs(self, cluster, key, client, admin):

@@ -213,8 +213,11 @@ class RandomOps {
         return ForgetServerOp{server()};
       case 28:
         return SetRepairOp{static_cast<std::int64_t>(random_.below(5)) - 2, rule(5000), rule(5000), rule(2)};
-      case 29:
-        return SetCursorOp{snapshot(), {1, random_.below(1000), 0}, random_.chance(0.5)};
+      case 29: {
+        SetCursorOp op{snapshot(), {1, random_.below(1000), 0}, random_.chance(0.5)};
+        if (op.at.index % 4 == 0) op.report = {"/a", 1000, op.advance, !op.advance, true, "note"};
+        return op;
+      }
       case 30:
         return RemoveCursorOp{snapshot()};
       case 31:
@@ -313,7 +316,7 @@ class RandomOps {
         return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                           static_cast<std::uint32_t>(random_.below(4))};
       case 47:
-        return MarkAppendOp{file(state)};
+        return MarkAppendOp{file(state), static_cast<std::uint32_t>(state.index() % 3)};
       default:
         return SetPolicyOp{path(), random_.chance(0.5) ? bus::AckMode::primary : bus::AckMode::all};
     }

@@ -56,9 +56,6 @@ struct MakeDirectory {
 
 // Begins a file that has no name yet: nobody finds it before FinishFile. The errors are those of CreateFile, except
 // already_exists. Without FinishFile it goes by itself, an hour after its last new chunk or SetSize.
-//
-// With `resume` the reply is that unfinished file, if it still exists and was begun for the same path. Its size is the
-// last one that SetSize reported. Otherwise the master begins a new file.
 struct BeginFile {
   static constexpr std::string_view kind = "master.begin_file";
   static constexpr Roles senders = kWriters;
@@ -66,9 +63,7 @@ struct BeginFile {
   using Reply = FileInfo;
   std::string path;            // where it will be: the rules of that directory apply
   std::uint32_t replicas = 0;  // as in CreateFile
-  std::int64_t keep_ms = 0;    // as in SetSize
-  InodeId resume = {};
-  GFS_FIELDS(path, replicas, keep_ms, resume);
+  GFS_FIELDS(path, replicas);
 };
 
 // Gives a begun file its name, size and attributes in one step. With `replace` it takes the place of a file or link,
@@ -323,9 +318,7 @@ struct SetSize {
   bool has_from = false;   // `from` is given: older clients leave it out
   std::uint64_t from = 0;  // the first byte written at a position since the last report; kNowhere: only appends
   bool complete = false;   // the writer has closed the file
-  // Keeps an unfinished file this long from now on, at most 7 days. Ignored below log level 6.
-  std::int64_t keep_ms = 0;
-  GFS_FIELDS(inode, size, has_from, from, complete, keep_ms);
+  GFS_FIELDS(inode, size, has_from, from, complete);
 };
 
 // Writes a checkpoint of the master's state now, so that a restart needs no older log.

@@ -421,13 +421,10 @@ Task<> OpenFile::save(std::uint64_t from, bool closing) {
     ~Unless() { written_from = std::min(written_from, from); }
   };
   Unless unreported{written_from_, from};
-  const std::uint64_t appended = append_at_;
-  Forced forced = co_await force();
-  // Later appends may have been applied out of order, and a transfer must not be resumed after a hole.
-  if (keep_ms_ > 0) forced.size = appended;
+  const Forced forced = co_await force();
   const bool complete = closing && (purpose_ == For::writing_new || writes_ > 0);
   if (forced.size > 0 || complete) {
-    bus::SetSize ask{info_.inode, forced.size, true, from, complete, keep_ms_};
+    bus::SetSize ask{info_.inode, forced.size, true, from, complete};
     std::string what = "saving the size of " + info_.path;
     Result<bus::Done> saved =
         co_await context_.master.change_aside(std::move(ask), std::move(what), forced.deadline).outcome();
@@ -444,7 +441,7 @@ Task<> OpenFile::keep() {
   while (!closed_) {
     co_await context_.executor.sleep(kKeepEvery);
     if (closed_) co_return;
-    bus::SetSize ask{info_.inode, 0, true, bus::SetSize::kNowhere, false, keep_ms_};
+    bus::SetSize ask{info_.inode, 0, true, bus::SetSize::kNowhere, false};
     (void)co_await context_.master.change_aside(std::move(ask), "keep " + info_.path, context_.deadline()).outcome();
   }
 }

@@ -59,8 +59,6 @@ class OpenFile final : public File {
   Task<> truncate(std::uint64_t size);
 
   For purpose() const { return purpose_; }
-  // See Filesystem::Resumable. 0: the file is not resumable.
-  void make_resumable(std::int64_t keep_ms) { keep_ms_ = keep_ms; }
   // Waits for all writes so far and forces them to the disks of the chunks' members. Then the caller tells the master,
   // and says so by reported().
   struct Forced {
@@ -133,7 +131,6 @@ class OpenFile final : public File {
 
   // State.
   bool closed_ = false;
-  std::int64_t keep_ms_ = 0;
   std::uint64_t size_;  // as far as known
   std::uint64_t append_at_;
   std::uint64_t writes_ = 0;                             // acknowledged

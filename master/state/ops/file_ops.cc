@@ -10,19 +10,12 @@
 
 namespace gfs::master {
 
-namespace {
-
-constexpr WallMs kUnfinishedKeptMax = 7ll * 24 * 3600 * 1000;
-
-}  // namespace
-
 Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
 
 Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
-  update.names.unfinished().extend(op.inode,
-                                   update.now + std::clamp(op.keep, MasterState::kUnfinishedKept, kUnfinishedKeptMax));
+  update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
   Inode* inode = update.names.change(op.inode);
   inode->touch(update.shown);
   update.names.resize(op.inode, std::max(inode->size, std::min(op.size, update.state.size_max())));

@@ -11,27 +11,19 @@ struct SetSizeOp {
   std::uint64_t size = 0;
   bool changed = false;   // bytes that the file had before have changed
   bool complete = false;  // its writer has closed it
-  WallMs keep = 0;        // for how long the file is kept if it is unfinished; 0: the usual time
 
-  // Without the fields that came later if they are not set: a request that an older master has logged keeps its digest.
+  // Without the two fields that came later if they are false: a request that an older master has logged keeps its
+  // digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
-    if (keep > 0) {
-      return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete, "keep",
-                                       keep)
-          .pack(packer);
-    }
     if (!changed && !complete) return bus::named_fields<Packer>("inode", inode, "size", size).pack(packer);
     bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete).pack(packer);
   }
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete, "keep",
-                                    keep)
-        .unpack(in);
+    return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete).unpack(in);
   }
 };
-inline std::uint32_t needed_level(const SetSizeOp& op) { return op.keep > 0 ? 6 : SetSizeOp::traits.level; }
 Result<> precheck(const MasterState& state, const SetSizeOp& op);
 Decision apply_op(StateUpdate& update, const SetSizeOp& op);
 void remember(EventBuilder& events, const SetSizeOp& op);

@@ -51,6 +51,26 @@ TEST_F(AlertsTest, ACodeIsToldOnceRepeatedAndEnded) {
   EXPECT_EQ(told_within(40s), "-GFS_SERVERS_LOST");
 }
 
+TEST_F(AlertsTest, ACursorThatIsOverdueRaisesAnAlert) {
+  const bus::SetCursor start{.name = "mirror:yard", .from = bus::ReadFrom::now, .due_ms = 60'000};
+  bus::SetCursor report{.name = start.name, .from = bus::ReadFrom::cursor, .has_note = true, .note = "no link"};
+  const bus::EventPosition at = call(start).value().at;
+  EXPECT_EQ(told_within(50s), "");
+  ASSERT_TRUE(call(bus::MakeDirectory{"/later"}));
+  EXPECT_EQ(call(report).value().at, at) << "a report does not move the cursor";
+  ASSERT_TRUE(call(bus::Checkpoint{}));
+  restart();
+  ASSERT_TRUE(call_until_ok(start)) << "a restart of the consumer does not reset the time";
+  EXPECT_EQ(told_within(55s), "+GFS_MIRROR_BEHIND");
+  EXPECT_TRUE(call(bus::Diagnose{}).value().summary.starts_with("the cursor mirror:yard has not caught up for 1"));
+  EXPECT_EQ(call(bus::ListCursors{}).value().cursors.at(0).note, "no link");
+  report.caught_up = true;
+  ASSERT_TRUE(call(report));
+  EXPECT_EQ(told_within(50s), "-GFS_MIRROR_BEHIND");
+  report.note.resize(Cursors::kNoteMax + 1);
+  EXPECT_EQ(call(report).error().code, Code::too_large);
+}
+
 TEST_F(AlertsTest, AShortLossCallsNobody) {
   servers[0]->die();
   ASSERT_TRUE(wait([this] { return world.clock.now().time_since_epoch() > 15s; }));

@@ -35,6 +35,10 @@ class KeysTest : public MasterTest {
   void use(bus::Role role) {
     client_bus->use_key(std::make_shared<const bus::Identity>(bus::Identity{pair(99).key, "one", role, {}}));
   }
+  void use_limited(const std::string& directory) {
+    client_bus->use_key(
+        std::make_shared<const bus::Identity>(bus::Identity{pair(99).key, "one", bus::kClient, {}, directory}));
+  }
   Result<bus::InviteKey::Reply> invite(std::uint8_t number, bus::Role role, const std::string& name,
                                        std::uint64_t for_ms = 60'000) {
     use(2);
@@ -85,8 +89,10 @@ TEST_F(KeysTest, EachRoleMaySendWhatIsDeclared) {
 // Whatever there is, now or later: it is kept from a key that is limited to another directory.
 TEST_F(KeysTest, AKeyWithAPathReachesNothingElse) {
   begin();
-  const std::set<std::string_view> harmless{"hello",     "master.status",     "master.close_client", "key.renew",
-                                            "key.watch", "master.list_mutes", "node.spans",          "master.diagnose"};
+  const std::set<std::string_view> harmless{
+      "hello",      "master.status",     "master.close_client",  "key.renew",
+      "key.watch",  "master.list_mutes", "node.spans",           "master.diagnose",
+      "cursor.set", "cursor.list",       "master.list_snapshots"};
   ASSERT_TRUE(call(bus::MakeDirectory{"/elsewhere"}, request(1)));
   int kept_out = 0;
   for (bus::Role role : {bus::kClient, bus::kReader}) {
@@ -133,6 +139,57 @@ TEST_F(KeysTest, AKeyWithAPathMayDoAllOfItsRoleThere) {
   EXPECT_EQ(call(bus::Stat{"/ab"}).error().code, Code::not_allowed) << "its name only begins the same";
   EXPECT_EQ(call(bus::List{"/"}).error().code, Code::not_allowed);
   EXPECT_TRUE(call(bus::Stat{"/"})) << "on the way";
+}
+
+TEST_F(KeysTest, AKeyWithAPathHasItsOwnCursors) {
+  begin();
+  ASSERT_TRUE(call(bus::SetCursor{"admin", bus::ReadFrom::now}));
+  use_limited("/a/b");
+  ASSERT_TRUE(call(bus::SetCursor{"own", bus::ReadFrom::now}));
+  EXPECT_EQ(call(bus::SetCursor{"admin", bus::ReadFrom::now}).error().code, Code::already_exists);
+  EXPECT_EQ(call(bus::RemoveCursor{"admin"}).error().code, Code::not_allowed);
+  use(2);
+  ASSERT_TRUE(call(bus::SetCursor{.name = "own", .from = bus::ReadFrom::cursor, .allow = true}));
+  ASSERT_TRUE(call(bus::Checkpoint{}));
+  begin();
+  for (const auto& [directory, visible] : {std::pair{"/a/b", 1u}, {"/a", 1u}, {"/a/b/c", 0u}, {"/a/bc", 0u}}) {
+    use_limited(directory);
+    EXPECT_EQ(call_until_ok(bus::ListCursors{}).value().cursors.size(), visible) << directory;
+  }
+  use_limited("/a/b");
+  EXPECT_GT(call(bus::SetCursor{"own", bus::ReadFrom::now}).value().allowed_ms, 0);
+  for (std::size_t i = 1; i < Cursors::kMostInScope; ++i)
+    ASSERT_TRUE(call(bus::SetCursor{std::to_string(i), bus::ReadFrom::now}));
+  EXPECT_EQ(call(bus::SetCursor{"one more", bus::ReadFrom::now}).error().code, Code::too_large);
+  EXPECT_TRUE(call(bus::RemoveCursor{"own"}));
+}
+
+TEST_F(KeysTest, AKeyWithAPathReachesOnlyItsOwnSnapshots) {
+  begin();
+  for (const char* path : {"/a/d", "/other"}) ASSERT_TRUE(call(bus::MakeDirectory{path, true}));
+  ASSERT_TRUE(call(bus::CreateFile{"/a/d/f"}));
+  ASSERT_TRUE(call(bus::CreateSnapshot{"/a", "daily"}));
+  ASSERT_TRUE(call(bus::CreateSnapshot{"/other", "mirror:other"}));
+  use_limited("/a");
+  EXPECT_TRUE(call(bus::CreateSnapshot{"/a/d", "/a/copy"}));
+  ASSERT_TRUE(call(bus::CreateSnapshot{"/a", "mirror:own"}));
+  EXPECT_TRUE(call(bus::LocateForRead{call(bus::Stat{"/.snapshots/mirror:own/d/f"}).value().inode}));
+  EXPECT_EQ(call(bus::ListSnapshots{}).value().snapshots.size(), 1u);
+  for (const bus::CreateSnapshot& ask : std::vector<bus::CreateSnapshot>{{"/other", "/a/stolen"},
+                                                                         {"/a/d", "/other/d"},
+                                                                         {"/other", "mirror:stolen"},
+                                                                         {"/a", "weekly"},
+                                                                         {"/.snapshots/daily", "/a/old"},
+                                                                         {"/.snapshots/mirror:own", "mirror:twice"}})
+    EXPECT_EQ(call(ask).error().code, Code::not_allowed) << ask.source << " " << ask.target;
+  for (const std::string name : {"daily", "mirror:other"}) {
+    EXPECT_EQ(call(bus::List{"/.snapshots/" + name}).error().code, Code::not_allowed);
+    EXPECT_EQ(call(bus::RemoveSnapshot{name}).error().code, Code::not_allowed);
+  }
+  for (int i = 1; i < 16; ++i) ASSERT_TRUE(call(bus::CreateSnapshot{"/a/d", fmt::format("mirror:{}", i)}));
+  EXPECT_EQ(call(bus::CreateSnapshot{"/a", "mirror:one more"}).error().code, Code::too_large);
+  EXPECT_TRUE(call(bus::RemoveSnapshot{"mirror:own"}));
+  EXPECT_EQ(call(bus::RemoveSnapshot{"mirror:own"}).error().code, Code::not_found);
 }
 
 TEST_F(KeysTest, AnInvitationIsGoodForOneKey) {
