@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/encoding/hash64.h"
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
 #include "base/probe.h"
@@ -218,14 +217,7 @@ Task<> GroupConsumer::acknowledge() {
 ClientId GroupConsumer::job_id(std::uint64_t offset) const {
   std::string text = settings_.group;
   for (const std::uint64_t number : {reader_->inode().value, generation_, offset}) put(text, number);
-  std::string id;
-  for (int half = 0; half < 2; ++half) {
-    text += 'j';
-    put(id, hash64(text.data(), text.size()));
-  }
-  ClientId job;
-  std::ranges::copy(id, job.bytes.begin());
-  return job;
+  return job_id_of(std::move(text));
 }
 
 void GroupConsumer::settle(std::uint64_t job, bus::SettledRecords settled) {

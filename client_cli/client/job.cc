@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/encoding/hash64.h"
+#include "base/encoding/little_endian.h"
 #include "client_cli/client/group_consumer.h"
 
 namespace gfs::client {
@@ -18,6 +20,17 @@ bool same_fate(const SettledRecords& left, const SettledRecords& right) {
 }
 
 }  // namespace
+
+ClientId job_id_of(std::string text) {
+  std::string id;
+  for (int half = 0; half < 2; ++half) {
+    text += 'j';
+    put(id, hash64(text.data(), text.size()));
+  }
+  ClientId job;
+  std::ranges::copy(id, job.bytes.begin());
+  return job;
+}
 
 ClientId Job::id() const { return consumer_->job_id(offset); }
 void Job::done() { consumer_->settle(number_, {range_, Fate::done}); }

@@ -24,6 +24,9 @@ namespace gfs::client {
 
 class GroupConsumer;
 
+// Derives a stable id from a text that identifies a piece of work.
+ClientId job_id_of(std::string text);
+
 class Job : public Record {
  public:
   Job(Record record, bus::RecordRange range, std::uint32_t tries, std::uint64_t number, GroupConsumer& consumer)

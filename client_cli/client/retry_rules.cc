@@ -13,10 +13,14 @@ Duration RetryRules::delay_after(std::uint32_t tries) const {
 }
 
 Task<> append_dead_letter(Filesystem& filesystem, std::string path, Job job) {
+  return append_dead_letter(filesystem, std::move(path), job.id(), std::move(job.bytes));
+}
+
+Task<> append_dead_letter(Filesystem& filesystem, std::string path, ClientId id, Bytes record) {
   AppendOptions options;
-  options.client = job.id();
+  options.client = id;
   RecordWriter writer(co_await filesystem.open_appender(std::move(path), options));
-  (void)co_await writer.append(job.bytes.view());
+  (void)co_await writer.append(record.view());
   co_await writer.appender().close();
 }
 

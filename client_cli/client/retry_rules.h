@@ -20,7 +20,8 @@ struct RetryRules {
   Duration max_delay = 5min;
 
   Duration delay_after(std::uint32_t tries) const;
-  bool is_last(const Job& job) const { return job.tries() >= max_tries; }
+  bool is_last(std::uint32_t tries) const { return tries >= max_tries; }
+  bool is_last(const Job& job) const { return is_last(job.tries()); }
   // Whether the last attempt ended with the death of its consumer. The record must not be processed again.
   bool is_exhausted(const Job& job) const { return job.tries() > max_tries; }
 };
@@ -28,5 +29,7 @@ struct RetryRules {
 // Appends the record of a job to a dead-letter file, and syncs it. The record is there once, even if another consumer
 // has come this far with it and died.
 Task<> append_dead_letter(Filesystem& filesystem, std::string path, Job job);
+// The same for work that is not a Job. `id` must be the same in every attempt at that work.
+Task<> append_dead_letter(Filesystem& filesystem, std::string path, ClientId id, Bytes record);
 
 }  // namespace gfs::client

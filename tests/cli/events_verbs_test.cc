@@ -45,6 +45,27 @@ TEST_F(CliEvents, WatchPrintsEventsInOrder) {
   EXPECT_THAT(ok({"events", "tail", "-n", "500"}), HasSubstr("\tfile.created\t" + remote("a/f") + "\t"));
 }
 
+TEST_F(CliEvents, AFailedCommandHoldsBackLaterEvents) {
+  ok({"cursor", "set", "exec", "now"});
+  for (std::string name : {"flaky", "bad", "good", "next"}) ok({"mkdir", remote(name)});
+  const std::string command = "cat >> " + local("events") + "; name=${GFS_EVENT_PATH##*/}; echo $name $GFS_TRIES; " +
+                              "[ $GFS_EVENT_KIND = dir.created -a $name != bad -a $name$GFS_TRIES != flaky1 ]";
+  const auto watch = [&](std::vector<std::string> more) {
+    more.insert(more.begin(), {"watch", remote(""), "--name", "exec", "--exec", command});
+    return ok(more);
+  };
+  EXPECT_EQ(watch({"-n", "1"}), "flaky 1\nflaky 2\n");
+  EXPECT_EQ(watch({"-n", "2", "--tries", "1", "--dead", remote("dead")}), "bad 1\ngood 1\n");
+  const std::vector<ordered_json> given = rows(read_file(local("events")));
+  EXPECT_EQ(given.at(0), rows(ok({"--json", "watch", remote("flaky"), "--from", "beginning", "-n", "1"})).at(0));
+  EXPECT_EQ(rows(ok({"records", remote("dead")})), std::vector{given.at(2)});
+  ok({"mkdir", remote("last")});
+  EXPECT_EQ(watch({"-n", "2", "--dead", remote("dead")}), "next 1\nlast 1\n") << "no events of the dead-letter file";
+  ok({"cursor", "rm", "exec"});
+  EXPECT_EQ(gfs({"watch", "--dead", remote("dead")}).code, 2);
+  EXPECT_EQ(gfs({"watch", "--exec", "true", "--tries", "2"}).code, 2);
+}
+
 TEST_F(CliEvents, ACursorContinuesWhereItWas) {
   ok({"cursor", "set", "reader", "now"});
   for (std::string name : {"1", "2", "3"}) ok({"mkdir", remote(name)});

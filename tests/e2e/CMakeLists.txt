@@ -62,6 +62,8 @@ gfs_e2e(group_machines group/readiness Machines)
 gfs_e2e(group_lifecycle group/machines)
 set_tests_properties(e2e_group_machines e2e_group_lifecycle PROPERTIES SKIP_RETURN_CODE 77)
 
+gfs_e2e(webhook event_commands Webhook)  # scripts/campaign runs the class Mqtt
+
 gfs_e2e(files_commands files/commands)
 gfs_e2e(files_copies files/copies)
 gfs_e2e(files_packs files/packs)

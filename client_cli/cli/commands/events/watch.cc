@@ -1,4 +1,5 @@
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/events/event_command.h"
 #include "client_cli/cli/commands/events/event_text.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/cluster/retry_policy.h"
@@ -20,9 +21,10 @@ struct Watching {
   Session& session;
   Subscription subscription;
   std::shared_ptr<Subscriber> subscriber;
-  bus::EventPosition printed;  // and flushed
+  std::optional<EventCommand> command;  // without it, events are printed
+  bus::EventPosition done;  // the events up to here are printed and flushed, or their commands have succeeded
   Instant acknowledged{};
-  bool behind = false;  // the cursor has not followed the latest printed events yet
+  bool behind = false;  // the cursor has not followed the latest events yet
 };
 
 Task<Events> next(Watching& watching, Filesystem& filesystem) {
@@ -33,7 +35,7 @@ Task<Events> next(Watching& watching, Filesystem& filesystem) {
 }
 
 Task<> acknowledge(Watching& watching) {
-  if (watching.subscriber) co_await watching.subscriber->acknowledge(watching.printed);
+  if (watching.subscriber) co_await watching.subscriber->acknowledge(watching.done);
 }
 
 Task<> drop(Watching& watching) {
@@ -41,9 +43,47 @@ Task<> drop(Watching& watching) {
   co_return;
 }
 
-// Events are done when they are printed and flushed. The cursor follows a moment later, which costs the master little.
+// Moves the cursor if it has not been moved for `interval`. A master that is down delays this, but is not an error.
+Result<> move_cursor(Watching& watching, Duration interval) {
+  const Instant now = watching.session.executor().now();
+  if (now - watching.acknowledged < (watching.behind ? interval : kAcknowledgeSilence)) return {};
+  Result<> moved = watching.session.run<void>([&watching](Filesystem&) { return acknowledge(watching); });
+  watching.acknowledged = watching.session.executor().now();
+  if (moved) watching.behind = false;
+  if (moved || moved.error().code == Code::cancelled || client::master_may_recover(moved.error().code)) return {};
+  return moved;
+}
+
+void mark_done(Watching& watching, const bus::Event& event) {
+  watching.done = event.position();
+  watching.behind = !watching.subscription.cursor.empty();
+}
+
+Result<> print(Watching& watching, const Events& events, std::uint64_t& count) {
+  if (events.empty()) return {};
+  const ServerNames names = names_for(watching.session, events);
+  const std::size_t printed = std::min<std::uint64_t>(events.size(), count);
+  for (std::size_t i = 0; i < printed; ++i) print_event(watching.session.out(), names, events[i]);
+  count -= printed;
+  Result<> written = watching.session.out().flush();
+  if (written) mark_done(watching, events[printed - 1]);
+  return written;
+}
+
+Result<> execute(Watching& watching, const Events& events, std::uint64_t& count) {
+  const auto before_pause = [&watching] { (void)move_cursor(watching, 0s); };
+  for (auto event = events.begin(); event != events.end() && count > 0; ++event) {
+    if (watching.command->skips(*event)) continue;
+    if (Result<> ran = watching.command->run(*event, before_pause); !ran) return ran;
+    --count;
+    mark_done(watching, *event);
+    if (Result<> moved = move_cursor(watching, kAcknowledgeEvery); !moved) return moved;
+  }
+  return {};
+}
+
+// The cursor follows the events that are done a moment later, which costs the master little.
 Result<> watch(Watching& watching, std::uint64_t count) {
-  Output& out = watching.session.out();
   bool away = false;
   while (count > 0) {
     auto ask = [&watching](Filesystem& filesystem) { return next(watching, filesystem); };
@@ -56,25 +96,10 @@ Result<> watch(Watching& watching, std::uint64_t count) {
       continue;
     }
     if (std::exchange(away, false)) watching.session.warn("the master answers again");
-    bus::EventPosition printed = watching.subscriber->at();
-    const ServerNames names = names_for(watching.session, *events);
-    for (const bus::Event& event : *events) {
-      print_event(out, names, event);
-      if (--count > 0) continue;
-      printed = event.position();
-      break;
-    }
-    Result<> written = out.flush();
-    if (!written) return written;
-    watching.printed = printed;
-    if (!events->empty()) watching.behind = !watching.subscription.cursor.empty();
-    const Instant now = watching.session.executor().now();
-    if (now - watching.acknowledged < (watching.behind ? kAcknowledgeEvery : kAcknowledgeSilence)) continue;
-    watching.acknowledged = now;
-    Result<> moved = watching.session.run<void>([&watching](Filesystem&) { return acknowledge(watching); });
-    if (!moved && moved.error().code != Code::cancelled && !client::master_may_recover(moved.error().code))
-      return moved;
-    if (moved) watching.behind = false;
+    Result<> handled = watching.command ? execute(watching, *events, count) : print(watching, *events, count);
+    if (!handled) return handled;
+    if (count > 0) watching.done = watching.subscriber->at();
+    if (Result<> moved = move_cursor(watching, kAcknowledgeEvery); !moved) return moved;
   }
   return {};
 }
@@ -97,8 +122,11 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!count) return fail(std::move(count));
   Result<> from = parse_from(session, arguments.value("from", "now"), wanted.from, wanted.after);
   if (!from) return fail(std::move(from));
+  Result<ExecOptions> exec = exec_options(session, arguments);
+  if (!exec) return fail(std::move(exec));
+  if (arguments.has("exec")) watching.command.emplace(session, *std::move(exec), wanted.cursor);
   const TerminationCaught caught;
-  session.end_when_unread();
+  if (!watching.command) session.end_when_unread();
   Result<> watched = watch(watching, *count);
   if (watching.subscriber) {
     (void)session.run_to_end<void>([&watching](Filesystem&) { return acknowledge(watching); });
@@ -122,12 +150,20 @@ const Command kWatch{
         "the master stores the position, and the next watch with that name resumes there.\n"
         "Piped output is tab-separated: position, time in milliseconds, kind, path and\n"
         "details. docs/guide/events.md lists the kinds of events.\n"
+        "With --exec, the command runs once for each event, in order, and reads the event\n"
+        "as JSON from standard input. The cursor advances only after exit status 0. A\n"
+        "failed command is retried after one second, and then after longer delays of up\n"
+        "to five minutes, while later events wait. GFS_EVENT_KIND and GFS_EVENT_PATH\n"
+        "describe the event. GFS_TRIES and GFS_JOB are set as for `consume`.\n"
         "Example: watch /logs --kind chunk.sealed --json",
     .options = {{0, "from", "now|beginning|POSITION",
                  "start now (the default), at the beginning, or after a position that watch printed"},
                 {0, "name", "CURSOR", "store the position on the master under this name"},
                 {0, "kind", "KIND", "show only one kind (chunk.sealed) or one family of kinds (chunk.)"},
-                {'n', "count", "N", "exit after N events"}},
+                {'n', "count", "N", "exit after N events"},
+                {0, "exec", "CMD", "pass each event to this command, run with sh -c"},
+                {0, "dead", "PATH", "with --exec: dead-letter file for events that fail too often"},
+                {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"}},
     .arguments_min = 0,
     .arguments_max = 1,
     .run = run,

@@ -1,5 +1,6 @@
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/records/exec_options.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "client_cli/cli/commands/records/record_output.h"
@@ -59,23 +60,10 @@ Result<> consume(Consuming& consuming, std::uint64_t count, bool length_prefixed
 
 // Options for --exec, which alone makes sense of them.
 Result<JobOptions> job_options(const Session& session, const Arguments& arguments) {
-  JobOptions options;
-  options.command = arguments.value("exec");
-  for (const std::string_view one : {"tries", "dead", "jobs"}) {
-    if (arguments.has(one) && !arguments.has("exec"))
-      return fail(Code::invalid_argument, "--{}: only with --exec", one);
-  }
-  if (arguments.has("exec") && options.command.empty()) return fail(Code::invalid_argument, "--exec: no command");
-  if (arguments.has("tries") && !arguments.has("dead"))
-    return fail(Code::invalid_argument, "--tries: --dead must say where records go that failed too often");
-  if (arguments.has("dead")) {
-    Result<std::string> dead = session.path(arguments.value("dead"));
-    if (!dead) return fail(std::move(dead));
-    options.retries.dead_letter = *dead;
-    Result<std::uint64_t> tries = arguments.number("tries", client::RetryRules::kDefaultTries, 1, 1'000'000);
-    if (!tries) return fail(std::move(tries));
-    options.retries.max_tries = static_cast<std::uint32_t>(*tries);
-  }
+  Result<ExecOptions> exec = exec_options(session, arguments);
+  if (!exec) return fail(std::move(exec));
+  if (arguments.has("jobs") && !arguments.has("exec")) return fail(Code::invalid_argument, "--jobs: only with --exec");
+  JobOptions options{.command = std::move(exec->command), .retries = std::move(exec->retries)};
   Result<std::uint64_t> workers = arguments.number("jobs", 1, 1, 256);
   if (!workers) return fail(std::move(workers));
   options.workers = *workers;
