@@ -15,6 +15,7 @@ import unittest
 from machine import ROOT, Machine, Switch
 
 UNITS = ("gfs-master.service", "gfs-chunkserver.service")
+MIRROR = "gfs-mirror@disk.service"
 EXPOSURE_MAX = 2.0  # of 10, as systemd-analyze counts
 SIZE_MAX = 6 << 20
 IDLE_KIB_MAX = 12 << 10
@@ -49,6 +50,7 @@ class Package(unittest.TestCase):
             self.the_library_has_what_it_needs(machine)
             self.units_are_confined(machine)
             self.a_file_goes_in_and_out(machine)
+            self.a_mirror_copies_to_a_disk(machine)
             self.idle_daemons_are_small(machine)
             self.a_hung_daemon_is_restarted(machine)
             self.a_masters_own_token_sets_up_a_master(machine, switch)
@@ -77,7 +79,7 @@ class Package(unittest.TestCase):
         self.assertNotIn("not found", needs)
 
     def units_are_confined(self, machine: Machine) -> None:
-        for unit in UNITS:
+        for unit in (*UNITS, MIRROR):
             said = machine.run("systemd-analyze", "security", "--no-pager", unit)
             exposure = re.search(r"Overall exposure level for \S+: ([\d.]+)", said)
             assert exposure is not None, said
@@ -101,6 +103,21 @@ class Package(unittest.TestCase):
         self.assertIn("bookworm", machine.run("gfs-cli", "cat", "/first"))
         machine.run("systemctl", "kill", "--signal=KILL", "gfs-master")
         machine.run("gfs-cli", "put", "/etc/os-release", "/second")  # systemd has started it again
+
+    def a_mirror_copies_to_a_disk(self, machine: Machine) -> None:
+        machine.run("gfs-cli", "mkdir", "/cameras")
+        token = machine.run("gfs-cli", "key", "invite", "--name", "mirror", "--path", "/cameras").strip()
+        machine.run("gfs-cli", "--key", "/etc/gfs/mirror/source.key", "join", token)
+        machine.run("mkdir", "/srv/copy")
+        machine.run("chown", "gfs", "/etc/gfs/mirror/source.key", "/srv/copy")
+        change = "s|^TARGET=.*|TARGET=/srv/copy|; s|^TO=.*|TO=local|; s|^#OPTIONS|OPTIONS|"
+        machine.run("sh", "-c", f"sed '{change}' /usr/share/gfs/mirror.conf >/etc/gfs/mirror/disk.conf")
+        machine.run("systemctl", "enable", "--now", MIRROR)
+        machine.run("gfs-cli", "put", "/etc/os-release", "/cameras/first")
+        machine.wait_for("the copy", lambda: "bookworm" in machine.run("cat", "/srv/copy/first", check=False))
+        self.assertIn("disk", machine.run("gfs-cli", "mirror", "ls"))
+        machine.run("systemctl", "restart", MIRROR)
+        self.assertEqual(machine.warnings(MIRROR), "")
 
     def idle_daemons_are_small(self, machine: Machine) -> None:
         """If they are not: docs/design/decisions/020-small-when-idle.md."""
@@ -153,6 +170,7 @@ class Package(unittest.TestCase):
     def data_outlives_the_package(self, machine: Machine) -> None:
         said = machine.run("apt-get", "purge", "--yes", "gfs")
         self.assertIn("/var/lib/gfs is kept", said)
+        self.assertNotEqual(machine.unit_property(MIRROR, "ActiveState"), "active")
         self.assertIn("identity", machine.run("ls", "/var/lib/gfs/master"))
         self.assertEqual(machine.run("find", "/etc/gfs", "-name", "master.toml", check=False), "")
 
