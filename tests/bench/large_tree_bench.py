@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Measures the peak memory and the time of `put -r` and `get -r --update` for large trees of tiny files.
+"""Measures the peak memory and the time of `put -r`, `get -r --update` and `mirror` for large trees of tiny files.
 
 Usage: large_tree_bench.py [THOUSANDS_OF_FILES...]    The default is 100 and 1000, which needs about 5 GB in $TMPDIR.
 """
 
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -32,18 +33,30 @@ def measure(command: list[str]) -> str:
 
 
 def main() -> None:
-    cluster = Cluster(masters=3, keys=True)
+    cluster, centre = Cluster(masters=3, keys=True), Cluster(chunkservers=1, keys=True)
+
+    def report(step: str, *arguments: str) -> None:
+        print(f"{thousands},000 files\t{step}\t{measure(cluster.command('--quiet', *arguments))}", flush=True)
+
     try:
         cluster.format_and_start()
+        centre.format_and_start()
         for thousands in sys.argv[1:] or ["100", "1000"]:
-            source, copy = f"{cluster.root}/source-{thousands}", f"{cluster.root}/copy-{thousands}"
+            tree, source, copy = f"/{thousands}", f"{cluster.root}/source-{thousands}", f"{cluster.root}/copy"
             make_tree(Path(source), int(thousands))
-            get = ["get", "-r", "--update", f"/{thousands}", copy]
-            for step, arguments in (("put -r", ["put", "-r", source, f"/{thousands}"]), ("get -r --update", get),
-                                    ("again, no changes", get)):
-                print(f"{thousands},000 files\t{step}\t{measure(cluster.command('--quiet', *arguments))}", flush=True)
+            report("put -r", "put", "-r", source, tree)
+            for step in ("get -r --update", "again, no changes"):
+                report(step, "get", "-r", "--update", tree, copy)
+            shutil.rmtree(copy)
+            for kind, target, to in (("cluster", tree, centre.key), ("disk", copy, "local")):
+                mirror = ["mirror", tree, target, "--to", to, "--name", f"{kind}-{thousands}", "--once"]
+                report(f"mirror to a {kind}", *mirror)
+                cluster.cli("cursor", "rm", f"mirror:{kind}-{thousands}")  # makes the next run compare both trees
+                report("again, no changes", *mirror)
+            shutil.rmtree(copy)
     finally:
         cluster.close()
+        centre.close()
 
 
 if __name__ == "__main__":
