@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/runtime/executor.h"
@@ -23,8 +24,11 @@ class LentBytes : public std::enable_shared_from_this<LentBytes> {
   // The owner ends: `room` is not called any more.
   void release();
 
-  // Frames below this are copied by ZmqSocket, and do not count.
-  static constexpr std::size_t kLeast = 8192;
+  // Whether a frame on a connection of this address must be lent. ZmqSocket copies small frames. Over inproc the receiver
+  // gets the sender's memory and keeps it for as long as it likes, so a frame that is still held has arrived long ago.
+  static bool counts(std::string_view address, const Bytes& frame) {
+    return frame.size() >= kLeast && !address.starts_with("inproc://");
+  }
   // The same bytes, counted until ZeroMQ lets go of them.
   Bytes lend(const Bytes& bytes);
   std::size_t held() const;
@@ -33,6 +37,8 @@ class LentBytes : public std::enable_shared_from_this<LentBytes> {
   bool idle() const;
 
  private:
+  static constexpr std::size_t kLeast = 8192;
+
   struct Loan;
   void returned(std::size_t size, Duration took);
   bool full() const;

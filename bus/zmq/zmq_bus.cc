@@ -163,7 +163,7 @@ Result<> ZmqBus::send(const Peer& to, Frames frames) {
   std::size_t size = frames.size();
   if (to.dialled()) return count_sent(send_on_link(ZmqLink::Kind::control, to.address, std::move(frames)), size);
   if (to.route.empty()) return fail(Code::invalid_argument, "the peer has neither address nor route");
-  if (frames.payload.size() >= LentBytes::kLeast) {
+  if (LentBytes::counts(listening_.control, frames.payload)) {
     std::shared_ptr<LentBytes>& lent = lent_[to.route];
     if (!lent) {
       lent = std::make_shared<LentBytes>(loop_, [this, to] {

@@ -201,7 +201,7 @@ Result<> ZmqLink::send(Frames frames) {
 
 Sent ZmqLink::pass_on(const Frames& frames) {
   const Form form = peer_.nil() || kind_ == Kind::data ? Form::apart : joins_ ? Form::joined : Form::offers;
-  if (frames.payload.size() < LentBytes::kLeast) return send_frames(socket_, frames, nullptr, form);
+  if (!LentBytes::counts(address_, frames.payload)) return send_frames(socket_, frames, nullptr, form);
   return send_frames(socket_, {frames.envelope, frames.body, lent_->lend(frames.payload)});
 }
 

@@ -450,6 +450,24 @@ TEST_F(ZmqBusTest, APeerThatDoesNotTakeLargeMessagesIsCrowdedUntilItDoes) {
   EXPECT_FALSE(server.bus.crowded(back));
 }
 
+// The receiver shares the sender's memory. While it kept the bytes, senders waited for them to leave.
+TEST_F(ZmqBusTest, BytesThatAnInprocPeerKeepsHaveLeft) {
+  Node server(loop_), client(loop_);
+  const ListenAt at{"inproc://kept-control", "inproc://kept-data", {}};
+  ASSERT_TRUE(server.bus.listen(at).has_value());
+  const Frames large = frames_of("e", "b", std::string(1 << 20, 'p'));
+  ASSERT_TRUE(client.bus.push(at.data, large).has_value());
+  ASSERT_TRUE(client.bus.send(Peer::at(at.control), large).has_value());
+  ASSERT_TRUE(until([&] { return server.data.size() == 1 && server.messages.size() == 1; }));
+  EXPECT_EQ(client.bus.traffic(at.data).waiting, 0u);
+  EXPECT_EQ(client.bus.traffic(at.control).waiting, 0u);
+
+  const Peer back = server.messages[0].first;
+  for (int i = 0; i < 32; ++i) ASSERT_TRUE(server.bus.send(back, large).has_value());
+  ASSERT_TRUE(until([&] { return client.messages.size() == 32; }));
+  EXPECT_FALSE(server.bus.crowded(back));
+}
+
 // A monitor that was closed before its socket once stopped ZeroMQ's I/O thread, and with it every connection of the
 // process.
 TEST_F(ZmqBusTest, LinksClosedWhileTheirPeersStopDoNotBlockOthers) {
