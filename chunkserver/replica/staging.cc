@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/encoding/crc32c.h"
 #include "chunkserver/format/chunk_format.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -14,6 +15,10 @@ constexpr std::size_t kReleasedMax = 4096;
 constexpr Duration kNeedless = 3s;  // an order names its bytes sooner, unless its client has gone to another chunk
 
 }  // namespace
+
+std::size_t Staging::HashOfId::operator()(const RequestId& id) const noexcept {
+  return crc32c(id.client.bytes.data(), id.client.bytes.size()) + id.sequence;
+}
 
 Staging::~Staging() {
   if (sweep_timer_) executor_.cancel(*sweep_timer_);
@@ -85,11 +90,11 @@ const StagedFragment* Staging::find(RequestId id, std::uint32_t part) const {
   return found == entries_.end() ? nullptr : &found->second.fragment;
 }
 
-Task<StagedFragment> Staging::wait(RequestId id, std::uint32_t part, Instant until) {
+Task<StagedFragment> Staging::wait(RequestId id, std::uint32_t part, ChunkHandle handle, Instant until) {
   const Key key{id, part};
   while (true) {
     const StagedFragment* fragment = find(id, part);
-    if (fragment != nullptr) co_return *fragment;
+    if (fragment != nullptr && fragment->handle == handle) co_return *fragment;
     released_.erase(id);  // the same request in a new version needs its bytes again
     if (executor_.now() >= until) co_await fail(Code::missing_data, "request {}: its bytes have not arrived", id);
     Promise<void> promise;
@@ -180,8 +185,8 @@ Task<StagedBytes> staged_bytes(Staging& staging, RequestId id, ChunkHandle handl
   std::uint32_t part = 0;
   for (std::uint64_t at = 0; at < size; ++part) {
     const std::uint64_t expected = std::min<std::uint64_t>(size - at, kFragmentMax);
-    StagedFragment fragment = co_await staging.wait(id, part, until);
-    if (fragment.handle != handle || fragment.offset != offset + at || fragment.bytes.size() != expected) {
+    StagedFragment fragment = co_await staging.wait(id, part, handle, until);
+    if (fragment.offset != offset + at || fragment.bytes.size() != expected) {
       co_await fail(Code::missing_data, "request {}: the bytes that arrived are for another place", id);
     }
     if (expected == size) {

@@ -16,7 +16,7 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -46,8 +46,9 @@ class Staging {
   // overloaded. conflict: other bytes are pinned under this id. A repeat with the same bytes succeeds.
   Result<> put(RequestId id, std::uint32_t part, StagedFragment fragment);
   const StagedFragment* find(RequestId id, std::uint32_t part = 0) const;
-  // missing_data: the bytes have not arrived in time.
-  Task<StagedFragment> wait(RequestId id, std::uint32_t part, Instant until);
+  // Waits for the bytes that were pushed for this chunk. An append that met a full chunk has left bytes for that chunk
+  // under the same id, and its next push may arrive after its request. missing_data: they have not arrived in time.
+  Task<StagedFragment> wait(RequestId id, std::uint32_t part, ChunkHandle handle, Instant until);
   // All parts of the request.
   void pin(RequestId id);
   void unpin(RequestId id);
@@ -65,6 +66,10 @@ class Staging {
   };
   using Key = std::pair<RequestId, std::uint32_t>;  // request and part
 
+  struct HashOfId {
+    std::size_t operator()(const RequestId& id) const noexcept;
+  };
+
   bool make_room(const Key& key, std::uint64_t size);
   void wake(Key key);
   void sweep();
@@ -79,7 +84,7 @@ class Staging {
   std::multimap<Instant, Key> by_age_;
   std::map<std::pair<Key, std::uint64_t>, Promise<void>> waiting_;  // by key and number of the waiter
   std::uint64_t last_waiter_ = 0;
-  std::set<RequestId> released_;
+  std::unordered_set<RequestId, HashOfId> released_;
   std::deque<RequestId> released_order_;
   std::optional<TimerId> sweep_timer_;
 };

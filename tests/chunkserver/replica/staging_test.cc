@@ -95,7 +95,7 @@ TEST(Staging, LatePushIsDroppedUnlessAnOrderAsksForIt) {
   staging.release(request(1));
   ASSERT_TRUE(staging.put(request(1), 0, fragment_of(100)));
   EXPECT_EQ(staging.bytes(), 0u);
-  EXPECT_EQ(world.run(staging.wait(request(1), 0, world.now() + 1s)).error().code, Code::missing_data);
+  EXPECT_EQ(world.run(staging.wait(request(1), 0, ChunkHandle{1}, world.now() + 1s)).error().code, Code::missing_data);
   ASSERT_TRUE(staging.put(request(1), 0, fragment_of(100)));
   EXPECT_EQ(staging.bytes(), 100u);
 }
@@ -104,12 +104,27 @@ TEST(Staging, WaitersGetTheBytesOrAnErrorInTime) {
   SimExecutor world;
   Staging staging(world, 1000, 60s);
   world.after(200ms, [&staging] { ASSERT_TRUE(staging.put(request(1), 0, fragment_of(10))); });
-  Result<StagedFragment> come = world.run(staging.wait(request(1), 0, world.now() + 1s));
+  Result<StagedFragment> come = world.run(staging.wait(request(1), 0, ChunkHandle{1}, world.now() + 1s));
   ASSERT_TRUE(come);
   EXPECT_EQ(come->bytes.size(), 10u);
-  Result<StagedFragment> missing = world.run(staging.wait(request(2), 0, world.now() + 1s));
+  Result<StagedFragment> missing = world.run(staging.wait(request(2), 0, ChunkHandle{1}, world.now() + 1s));
   ASSERT_FALSE(missing);
   EXPECT_EQ(missing.error().code, Code::missing_data);
+}
+
+// The append met a full chunk, and its request for the next chunk has overtaken its second push.
+TEST(Staging, BytesForThePreviousChunkDoNotEndTheWait) {
+  SimExecutor world;
+  Staging staging(world, 1000, 60s);
+  ASSERT_TRUE(staging.put(request(1), 0, fragment_of(10)));
+  StagedFragment again = fragment_of(10);
+  again.handle = ChunkHandle{2};
+  world.after(1ms, [&] { ASSERT_TRUE(staging.put(request(1), 0, again)); });
+  EXPECT_TRUE(world.run(staged_bytes(staging, request(1), ChunkHandle{2}, 0, 10, world.now() + 1s)));
+  const Result<StagedBytes> other =
+      world.run(staged_bytes(staging, request(1), ChunkHandle{3}, 0, 10, world.now() + 1s));
+  ASSERT_FALSE(other);
+  EXPECT_EQ(other.error().code, Code::missing_data);
 }
 
 TEST(Staging, RepeatedPushSucceedsAndPinnedBytesStay) {
