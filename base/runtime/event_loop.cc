@@ -166,13 +166,13 @@ struct EventLoop::Parts {
 
   Parts() : epoll(epoll_create1(EPOLL_CLOEXEC)), wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
     epoll_event event{};
-    event.events = EPOLLIN;
+    event.events = EPOLLIN | EPOLLET;  // every write is an edge, so the 64-bit counter never needs to be read
     event.data.u64 = 0;
     CHECK(epoll_ctl(epoll.number(), EPOLL_CTL_ADD, wake.number(), &event) == 0, "the loop watches its own eventfd");
   }
 
   bool stopping() const { return stop.load(std::memory_order_acquire); }
-  // Async-signal-safe. A full eventfd counter wakes the loop too, so the result does not matter.
+  // Async-signal-safe. The write cannot fail: the counter would take centuries to fill.
   void wake_up() const {
     std::uint64_t one = 1;
     [[maybe_unused]] ssize_t written = write(wake.number(), &one, sizeof one);
@@ -204,8 +204,6 @@ struct EventLoop::Parts {
     return busy;
   }
   void collect_foreign() {
-    std::uint64_t count = 0;
-    [[maybe_unused]] ssize_t got = read(wake.number(), &count, sizeof count);
     std::vector<Callback> arrived;
     {
       std::lock_guard lock(foreign_mutex);

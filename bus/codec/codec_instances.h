@@ -29,9 +29,10 @@ constexpr std::string_view message_name() {
 // call for each piece, and the smallest message has some thirty pieces.
 class PackBuffer {
  public:
-  void write(const char* data, std::size_t size) {
+  // Inlined, a piece of a size that the compiler knows is a few moves.
+  [[gnu::always_inline]] void write(const char* data, std::size_t size) {
     if (size > memory_.size() - size_) [[unlikely]]
-      memory_.resize(std::max(size_ + size, memory_.size() * 2 + 1024));
+      grow(size);
     std::memcpy(memory_.data() + size_, data, size);
     size_ += size;
   }
@@ -39,6 +40,8 @@ class PackBuffer {
   std::string_view view() const { return {memory_.data(), size_}; }
 
  private:
+  [[gnu::noinline]] void grow(std::size_t more) { memory_.resize(std::max(size_ + more, memory_.size() * 2 + 1024)); }
+
   std::vector<char> memory_;
   std::size_t size_ = 0;
 };

@@ -26,6 +26,8 @@ constexpr Duration kRouteKept = 1h;
 // block in memory.
 constexpr std::size_t kCopyPayloadBelow = 8192;
 
+bool is_inproc(const Address& address) { return address.starts_with("inproc://"); }
+
 }  // namespace
 
 ZmqBus::ZmqBus(EventLoop& loop, Random& random, BusLimits limits, NameService& names)
@@ -191,7 +193,7 @@ Bus::Traffic ZmqBus::traffic(const Address& to) const {
 Result<> ZmqBus::send_back(const std::string& route, const Frames& frames) {
   if (!router_) return fail(Code::unreachable, "{}: this node does not listen", Peer::on(route).text());
   router_->touched();
-  Form form = Form::apart;
+  Form form = is_inproc(listening_.control) && listening_too_.control.empty() ? Form::joined : Form::apart;
   if (guards(listening_.control)) {
     const auto whose = routes_.find(route);
     if (whose == routes_.end() || !sender_on(whose->second))
@@ -286,7 +288,7 @@ void ZmqBus::on_link_up(ZmqLink& link) {
 void ZmqBus::on_link_message(ZmqLink& link, const Parts& parts) {
   Peer peer = Peer::at(link.address());
   Frames frames;
-  if (!take_frames(parts, 0, peer, frames, !link.peer().nil())) return;
+  if (!take_frames(parts, 0, peer, frames, !link.peer().nil() || is_inproc(link.address()))) return;
   if (!link.peer().nil()) {
     if (parts.count() == 1) link.note_joined();
     frames.sender = keys_->find(link.peer());
@@ -330,8 +332,8 @@ void ZmqBus::sweep() {
 
 // ---- receiving
 
-bool ZmqBus::take_frames(const Parts& parts, std::size_t first, const Peer& peer, Frames& frames, bool keyed) {
-  const bool joined = keyed && parts.count() == first + 1 && split_frame(parts[first], frames);
+bool ZmqBus::take_frames(const Parts& parts, std::size_t first, const Peer& peer, Frames& frames, bool may_join) {
+  const bool joined = may_join && parts.count() == first + 1 && split_frame(parts[first], frames);
   if (!joined && parts.count() != first + 2 && parts.count() != first + 3) {
     refuse(parts, peer, "not two or three frames");
     return false;
@@ -370,7 +372,8 @@ void ZmqBus::on_routed(const Parts& parts) {
   }
   Frames frames;
   const bool keyed = guards(listening_.control);
-  if (!take_frames(parts, 1, peer, frames, keyed)) return;
+  if (!take_frames(parts, 1, peer, frames, keyed || is_inproc(listening_.control) || is_inproc(listening_too_.control)))
+    return;
   if (keyed) {
     // A connection has the same key to its end.
     auto [at, fresh] = routes_.try_emplace(peer.route);

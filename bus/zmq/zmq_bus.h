@@ -4,8 +4,9 @@
 //   data      one PULL, always drained; one PUSH for each downstream (a PUSH with two peers would alternate)
 //   events    one XPUB; one SUB for each publisher
 //
-// On the wire: [envelope][body] or [envelope][body][payload]; with keys also both in one (Form). A ROUTER puts the route before them, an event begins with
-// its topic. A message with another number of frames or over a limit is dropped, counted and logged with its peer.
+// On the wire: [envelope][body] or [envelope][body][payload]; with keys and over inproc also both in one (Form). A
+// ROUTER puts the route before them, an event begins with its topic. A message with another number of frames or over a
+// limit is dropped, counted and logged with its peer.
 //
 // The first message to an address dials it (ZmqLink). A connection that was not used for ten minutes is closed. A route
 // is the id that our ROUTER gave to a connection; messages of peers that choose their own id are refused.
@@ -131,7 +132,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Result<> count_sent(Result<> sent, std::size_t size);
 
   // The frames from `first` on. False: they are no valid message; it is counted and logged.
-  bool take_frames(const Parts& parts, std::size_t first, const Peer& peer, Frames& frames, bool keyed = false);
+  bool take_frames(const Parts& parts, std::size_t first, const Peer& peer, Frames& frames, bool may_join = false);
   void refuse(const Parts& parts, const Peer& peer, std::string_view why);
   Result<> connect_subscription(const Address& publisher, Subscription& subscription);
   Address number_of(const Address& publisher);

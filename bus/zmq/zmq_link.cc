@@ -40,10 +40,10 @@ Sent send_frames(ZmqSocket& socket, const Frames& frames, const Bytes* before, F
   std::size_t count = 0;
   if (before != nullptr) parts[count++] = before;
   const std::size_t size = frames.envelope.size();
-  std::string text;
   Bytes joined;
   if (form == Form::joined && frames.payload.empty() && size + frames.body.size() <= kJoinedMax) {
-    text.reserve(kSizeOfSize + size + frames.body.size());
+    thread_local std::string text;  // keeps its memory for the next message
+    text.clear();
     text += static_cast<char>(size & 255);
     text += static_cast<char>(size >> 8);
     text += frames.envelope.view();
@@ -200,7 +200,9 @@ Result<> ZmqLink::send(Frames frames) {
 }
 
 Sent ZmqLink::pass_on(const Frames& frames) {
-  const Form form = peer_.nil() || kind_ == Kind::data ? Form::apart : joins_ ? Form::joined : Form::offers;
+  Form form = Form::apart;
+  if (kind_ == Kind::control && !peer_.nil()) form = joins_ ? Form::joined : Form::offers;
+  if (kind_ == Kind::control && address_.starts_with("inproc://")) form = Form::joined;
   if (!LentBytes::counts(address_, frames.payload)) return send_frames(socket_, frames, nullptr, form);
   return send_frames(socket_, {frames.envelope, frames.body, lent_->lend(frames.payload)});
 }
