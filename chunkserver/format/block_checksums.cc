@@ -32,6 +32,13 @@ std::vector<std::uint32_t> wire_checksums(std::uint64_t offset, const Bytes& byt
   return checksums;
 }
 
+std::vector<std::uint32_t> placed_checksums(std::uint64_t offset, const Bytes& bytes,
+                                            const std::vector<std::uint32_t>& sent) {
+  const std::uint64_t begin = offset % kBlockSize;
+  const bool same_pieces = begin == 0 || begin + bytes.size() <= kBlockSize;
+  return same_pieces ? sent : wire_checksums(offset, bytes);
+}
+
 Result<> verify_wire(std::uint64_t offset, const Bytes& bytes, const std::vector<std::uint32_t>& checksums) {
   std::vector<Piece> pieces = pieces_of(offset, bytes.size());
   if (pieces.size() != checksums.size()) {

@@ -30,6 +30,9 @@ std::vector<Piece> pieces_of(std::uint64_t offset, std::uint64_t size);
 
 // One checksum for each piece, as sent on the wire.
 std::vector<std::uint32_t> wire_checksums(std::uint64_t offset, const Bytes& bytes);
+// The same for an append that has got its offset. `sent`: its verified checksums for offset 0, which often fit.
+std::vector<std::uint32_t> placed_checksums(std::uint64_t offset, const Bytes& bytes,
+                                            const std::vector<std::uint32_t>& sent);
 // corrupt: names the block that does not match. invalid_argument: wrong number of checksums.
 Result<> verify_wire(std::uint64_t offset, const Bytes& bytes, const std::vector<std::uint32_t>& checksums);
 // CRC32C over the checksums, written as little-endian words.

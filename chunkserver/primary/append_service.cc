@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/scoped_timer.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -144,7 +145,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     }
     if (!batch) {
       batch = co_await gather(ask, id, question.size, until);
-      continue;
+      if (ask.payload.empty()) continue;  // it may have waited for the push
     }
     Result<> clear = co_await order_.retry_refused(chunk).outcome();
     if (!clear) co_await fail(std::move(clear));
@@ -163,7 +164,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     mutation.index = chunk->configuration.index;
     // Not before `asked_ms`: otherwise the record could expire while a repeat of the request is still allowed.
     mutation.time_ms = std::max(master_.master_now(), ask.asked_ms);
-    mutation.checksums = wire_checksums(chunk->end, batch->bytes);
+    mutation.checksums = placed_checksums(chunk->end, batch->bytes, batch->wire);
     const bool with_bytes = !ask.payload.empty();
     mutation.bytes = std::move(batch->bytes);
     Result<std::shared_ptr<OrderedWrite>> ordered =
@@ -183,14 +184,9 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
 
 Task<> AppendService::arrival(PrimaryOrder::Chunk chunk, Instant until) {
   Future<void> come = chunk->arrivals.wait();
-  struct Timer {
-    Executor& executor;
-    TimerId id;
-    ~Timer() { executor.cancel(id); }
-  };
-  Timer timer{endpoint_.executor(), endpoint_.executor().at(until, [weak = std::weak_ptr<PrimaryChunk>(chunk)] {
-                if (auto late = weak.lock()) late->arrivals.tell();
-              })};
+  const ScopedTimer timer(endpoint_.executor(), until, [weak = std::weak_ptr<PrimaryChunk>(chunk)] {
+    if (auto late = weak.lock()) late->arrivals.tell();
+  });
   co_await std::move(come);
 }
 

@@ -419,7 +419,10 @@ void PrimaryOrder::announce(Chunk chunk) {
 }
 
 Task<> PrimaryOrder::announce_soon(Chunk chunk) {
-  co_await endpoint_.executor().sleep(settings_.announce_after);
+  // A writer that waits for each reply leaves short gaps. Its next order carries the news, so only a real pause counts.
+  do {
+    co_await endpoint_.executor().sleep_until(chunk->used + settings_.announce_after);
+  } while (chunk->pending.empty() && endpoint_.executor().now() < chunk->used + settings_.announce_after);
   chunk->announcing = false;
   if (!chunk->pending.empty()) co_return;  // the next order carries it
   for (const bus::Member& other : chunk->others) {

@@ -4,6 +4,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/mutant.h"
+#include "base/runtime/scoped_timer.h"
 #include "base/runtime/task_group.h"
 #include "chunkserver/monitoring/counters.h"
 #include "chunkserver/replica/reconcile.h"
@@ -205,7 +206,7 @@ Task<> Replica::gather(Mutation* mutation, const bus::ApplyWrite* ask, Instant u
   if (mutation->bytes.size() != ask->size || digest_of(crcs) != ask->digest) {
     co_await fail(Code::missing_data, "request {}: the bytes do not match the order", ask->id);
   }
-  mutation->checksums = append ? wire_checksums(ask->offset, mutation->bytes) : std::move(crcs);
+  mutation->checksums = append ? placed_checksums(ask->offset, mutation->bytes, crcs) : std::move(crcs);
 }
 
 Task<bus::SyncReplica::Reply> Replica::sync_replica(bus::SyncReplica ask, bus::Caller) {
@@ -291,14 +292,9 @@ Task<> Replica::wait_for_turn(ChunkHandle handle, Version version, Serial serial
     waiter->serial = serial;
     Future<void> woken = waiter->woken.future();
     orders.waiting.push_back(waiter);
-    struct Timer {
-      Executor& executor;
-      TimerId id;
-      ~Timer() { executor.cancel(id); }
-    };
-    Timer timer{executor_, executor_.at(until, [waiter_of = std::weak_ptr<Waiter>(waiter)] {
-                  if (auto late = waiter_of.lock()) late->woken.set({});
-                })};
+    const ScopedTimer timer(executor_, until, [waiter_of = std::weak_ptr<Waiter>(waiter)] {
+      if (auto late = waiter_of.lock()) late->woken.set({});
+    });
     co_await std::move(woken);
   }
 }

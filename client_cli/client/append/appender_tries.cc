@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "base/runtime/scoped_timer.h"
 #include "client_cli/client/append/append_flight.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/io/push.h"
@@ -84,8 +85,12 @@ Task<bus::AppendChunk::Reply> FileAppender::ask(std::shared_ptr<Flight> flight, 
   TaskGroup group;  // cancels the slower of the two
   bus::Peer to = bus::Peer::at(primary.control);
   group.spawn(context_.endpoint.call(std::move(to), std::move(question), std::move(options)), end);
-  group.spawn(replaced(flight, primary.server), [&end, &primary](Result<>) {
-    end(fail(Code::lost_link, "{} did not answer, and the chunk has a newer version", server_text(primary)));
+  // A timer that can be cancelled: that of sleep() would wake the loop once for every append.
+  const ScopedTimer overdue(context_.executor, context_.executor.now() + kLookAfter, [&, span = trace::current] {
+    const trace::Scope scope(span);
+    group.spawn(replaced(flight, primary.server), [&end, &primary](Result<>) {
+      end(fail(Code::lost_link, "{} did not answer, and the chunk has a newer version", server_text(primary)));
+    });
   });
   co_return co_await std::move(reply);
 }
@@ -95,13 +100,13 @@ Task<bus::AppendChunk::Reply> FileAppender::ask(std::shared_ptr<Flight> flight, 
 Task<> FileAppender::replaced(std::shared_ptr<Flight> flight, ServerId primary) {
   const bus::ChunkLayout layout = flight->at->layout;
   while (true) {
-    co_await context_.executor.sleep(kLookAfter);
     bus::LocateForAppend question{info_.inode, Version{}, primary};
     std::string what = "checking the primary of " + info_.path;
     Result<bus::LocateForAppend::Reply> there =
         co_await context_.master.change_aside(std::move(question), std::move(what), flight->batch.deadline).outcome();
     const bool same_place = there && there->layout.index == layout.index;
     if (same_place && version_of(there->layout) > version_of(layout)) co_return;
+    co_await context_.executor.sleep(kLookAfter);
   }
 }
 
@@ -170,10 +175,10 @@ Task<> FileAppender::locate_next(std::shared_ptr<Flight> flight) {
 
 Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(ChunkVersion failed, ServerId unreachable,
                                                                             Instant deadline) {
-  const std::string what = "locating the end of " + info_.path + " for appending";
   while (true) {
     bool fresh = target_ && context_.executor.now() - target_->since < context_.layouts.age_of(target_->layout);
     if (fresh && version_of(target_->layout) > failed) co_return target_;
+    const std::string what = "locating the end of " + info_.path + " for appending";
     bus::LocateForAppend ask{info_.inode, failed.version, unreachable};
     Task<bus::LocateForAppend::Reply> asking = context_.master.change_aside(std::move(ask), what, deadline);
     auto flight = context_.locating_to_append.join({info_.inode, failed}, std::move(asking));

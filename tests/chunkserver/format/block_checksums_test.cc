@@ -73,6 +73,16 @@ TEST(BlockChecksums, WireChecksumsFindFlippedBits) {
   EXPECT_EQ(verify_wire(1000, Bytes::of(text), checksums).error().code, Code::invalid_argument);
 }
 
+TEST(BlockChecksums, PlacedChecksumsAreThoseOfTheOffset) {
+  for (const std::uint64_t size : {1, 4096, 65536, 65537, 200000}) {
+    const Bytes bytes = Bytes::of(std::string(size, 'x'));
+    for (const std::uint64_t offset : {0, 1, 61440, 61441, 65535, 65536}) {
+      EXPECT_EQ(placed_checksums(offset, bytes, wire_checksums(0, bytes)), wire_checksums(offset, bytes))
+          << size << " bytes at " << offset;
+    }
+  }
+}
+
 TEST(BlockChecksums, TruncationKeepsTheChecksumOfTheRest) {
   const std::string text(kBlockSize, 'x');
   const BlockChange whole = cut_of(2 * kBlockSize, {});
