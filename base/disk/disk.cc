@@ -19,6 +19,12 @@ Bytes File::concatenate(const std::vector<Bytes>& parts) {
   return Bytes::of(std::move(whole));
 }
 
+Task<std::optional<Error>> File::write_then(std::uint64_t offset, Bytes bytes, Write next) {
+  co_await write(offset, std::move(bytes));
+  Result<> second = co_await next.file->write(next.offset, std::move(next.bytes)).outcome();
+  co_return second ? std::nullopt : std::optional(std::move(second).error());
+}
+
 Task<> remove_if_there(Disk& disk, std::string path) {
   Result<> removed = co_await disk.remove(std::move(path)).outcome();
   if (!removed && removed.error().code != Code::not_found) co_await std::move(removed);

@@ -23,6 +23,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,14 @@ class File {
   // write(), then sync(): one step for a disk that can. An error of the sync is io_error, whatever its reason, as the
   // bytes may be durable. The file must live until it ends.
   virtual Task<> write_durably(std::uint64_t offset, Bytes bytes);
+  struct Write {
+    std::shared_ptr<File> file;
+    std::uint64_t offset = 0;
+    Bytes bytes;
+  };
+  // write(), and only if that succeeds the write `next`: one step for a disk that can. The task's error is that of the
+  // first write, and its value is the error of the second, if any. This file must live until it ends.
+  virtual Task<std::optional<Error>> write_then(std::uint64_t offset, Bytes bytes, Write next);
   // Gives an empty file this many zeros, without holes: they take their space on the disk.
   virtual Task<> allocate(std::uint64_t size);
   virtual Future<void> truncate(std::uint64_t size) = 0;

@@ -306,6 +306,24 @@ Task<> PosixFile::write_durably(std::uint64_t offset, Bytes bytes) {
   });
 }
 
+// For small writes, the way to a worker and back costs more than the writes.
+Task<std::optional<Error>> PosixFile::write_then(std::uint64_t offset, Bytes bytes, Write next) {
+  const auto* other = dynamic_cast<const PosixFile*>(next.file.get());
+  if (other == nullptr) co_return co_await File::write_then(offset, std::move(bytes), std::move(next));
+  const auto work_of = [](const PosixFile& file, std::uint64_t at, Bytes written) {
+    return [to = file.descriptor_, writable = file.writable_, at, written = std::move(written)] {
+      return write_fully(*to, writable, at, written);
+    };
+  };
+  auto both = [first = work_of(*this, offset, std::move(bytes)),
+               second = work_of(*other, next.offset, std::move(next.bytes))]() -> Result<std::optional<Error>> {
+    if (Result<> done = first(); !done) return fail(std::move(done));
+    Result<> done = second();
+    return done ? std::nullopt : std::optional(std::move(done).error());
+  };
+  co_return co_await workers_->run<std::optional<Error>>(std::move(both));
+}
+
 // If the file system cannot, for whatever reason, writing does it or gives the error.
 Task<> PosixFile::allocate(std::uint64_t size) {
   auto work = [file = descriptor_, size] { return ::fallocate(file->number(), 0, 0, static_cast<off_t>(size)) == 0; };

@@ -25,6 +25,12 @@ class WatchedFile final : public File {
   Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts) override {
     return disk_.watch(Action::write, file_->write_direct(offset, std::move(parts)));
   }
+  Task<std::optional<Error>> write_then(std::uint64_t offset, Bytes bytes, Write next) override {
+    const auto* other = dynamic_cast<const WatchedFile*>(next.file.get());
+    if (other == nullptr || &other->disk_ != &disk_) return File::write_then(offset, std::move(bytes), std::move(next));
+    next.file = other->file_;
+    return disk_.watch_writes(file_->write_then(offset, std::move(bytes), std::move(next)));
+  }
   Future<void> sync() override { return disk_.watch(Action::sync, file_->sync()); }
   Future<void> truncate(std::uint64_t size) override { return disk_.watch(Action::write, file_->truncate(size)); }
   Future<std::uint64_t> size() override { return disk_.watch(Action::look, file_->size()); }
@@ -40,6 +46,15 @@ class WatchedFile final : public File {
 trace::Span WatchedDisk::span_of(Action action) {
   static constexpr std::array kNames{"disk.other", "disk.read", "disk.write", "disk.sync"};
   return trace::Span::child(kNames.at(std::to_underlying(action)));
+}
+
+Task<std::optional<Error>> WatchedDisk::watch_writes(Task<std::optional<Error>> writes) {
+  const Instant since = executor_.now();
+  Result<std::optional<Error>> done = co_await trace::within(span_of(Action::write), std::move(writes)).outcome();
+  const Instant now = executor_.now();
+  const Error* error = !done ? &done.error() : *done ? &**done : nullptr;
+  health_.note(Action::write, error, now - since, now);
+  co_return std::move(done);
 }
 
 Future<std::shared_ptr<File>> WatchedDisk::open(std::string path, Mode mode) {

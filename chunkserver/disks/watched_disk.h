@@ -37,6 +37,8 @@ class WatchedDisk final : public Disk {
   // Passes on the result of an operation that has just begun, and reports it.
   template <class T>
   Future<T> watch(Action action, Future<T> begun);
+  // Runs a File::write_then(), and reports it as one write.
+  Task<std::optional<Error>> watch_writes(Task<std::optional<Error>> writes);
 
  private:
   static trace::Span span_of(Action action);

@@ -20,11 +20,13 @@ Task<> MutationJournal::open(Lsn next, std::vector<Lsn> old) {
   co_await begin_segment(next_);
 }
 
-MutationJournal::Appended MutationJournal::append(const JournalRecord& record, Bytes bytes) {
+MutationJournal::Appended MutationJournal::append(const JournalRecord& record, Bytes bytes,
+                                                  std::shared_ptr<Sequel> sequel) {
   Waiting waiting;
   waiting.lsn = next_++;
   waiting.body = encode_record(record);
   waiting.bytes = std::move(bytes);
+  waiting.sequel = std::move(sequel);
   Appended appended{waiting.lsn, waiting.written.future()};
   if (broken_) {
     waiting.written.set(fail(*broken_));
@@ -149,7 +151,12 @@ Task<> MutationJournal::write_batch() {
     waiting_.pop_front();
   }
   const std::size_t size = bytes.size();
-  Result<void> written = co_await file_->write(position_, Bytes::of(std::move(bytes))).outcome();
+  Result<void> written;
+  if (batch.size() == 1 && batch.front().sequel) {
+    written = co_await write_with(Bytes::of(std::move(bytes)), batch.front().sequel).outcome();
+  } else {
+    written = co_await file_->write(position_, Bytes::of(std::move(bytes))).outcome();
+  }
   if (written) {
     position_ += size;
     kept_ = batch.back().lsn;
@@ -166,6 +173,11 @@ Task<> MutationJournal::write_batch() {
     }
   }
   if (tail_dirty_) co_await cut_tail();
+}
+
+Task<> MutationJournal::write_with(Bytes records, std::shared_ptr<Sequel> sequel) {
+  std::optional<Error> failed = co_await file_->write_then(position_, std::move(records), std::move(sequel->write));
+  sequel->result = failed ? Result<>(fail(std::move(*failed))) : Result<>();
 }
 
 // Syncs the old segment first: only the last segment may have a torn end.

@@ -38,8 +38,14 @@ class MutationJournal {
     Lsn lsn = 0;
     Future<void> written;
   };
+  // The write to a data file that an intent announces. If the record is written alone, the journal has the disk do this
+  // write right after it, in the same step. It then sets `result` before the record's future completes.
+  struct Sequel {
+    File::Write write;
+    std::optional<Result<>> result;
+  };
   // `bytes`: for an intent that carries its bytes.
-  Appended append(const JournalRecord& record, Bytes bytes = {});
+  Appended append(const JournalRecord& record, Bytes bytes = {}, std::shared_ptr<Sequel> sequel = {});
 
   // Returns when everything appended before the call is on the disk.
   Task<> sync();
@@ -66,6 +72,7 @@ class MutationJournal {
     Lsn lsn = 0;
     std::string body;
     Bytes bytes;
+    std::shared_ptr<Sequel> sequel;
     Promise<void> written;
   };
   struct SyncWaiter {
@@ -76,6 +83,7 @@ class MutationJournal {
   void wake();
   Task<> work();
   Task<> write_batch();
+  Task<> write_with(Bytes records, std::shared_ptr<Sequel> sequel);
   Task<> switch_segment();
   Task<> begin_segment(Lsn first);
   Task<> abandon_segment(std::string path);

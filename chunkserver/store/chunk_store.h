@@ -5,8 +5,9 @@
 // Rules
 // * The journal has a mutation's intent before the data file changes. The mutation is answered when its bytes are in
 //   the file. So after a crash of the process at any point, comparing checksums settles what happened (recovery.h).
-// * The journal carries the bytes of mutations up to 64 KiB and of all overwrites. An overwrite of bytes that are
-//   already on the disk waits until its record is on the disk, too. So a power cut never leaves synced bytes torn.
+// * The journal carries the bytes of mutations up to 64 KiB (in a stream of appends without syncs: up to 16 KiB) and of
+//   all overwrites. An overwrite of bytes that are already on the disk waits until its record is on the disk, too. So a
+//   power cut never leaves synced bytes torn.
 // * Mutations of one chunk complete in the order in which they came. Appends overlap each other; an overwrite runs
 //   alone.
 // * If a mutation fails, those after it fail, too, and the chunk is as it was before them.

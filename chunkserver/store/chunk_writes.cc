@@ -15,6 +15,15 @@ namespace {
 // The journal carries the bytes of mutations up to this size, so that many small files share one fdatasync.
 constexpr std::uint64_t kCarriedMax = 64u << 10;
 constexpr std::uint64_t kPutTogetherMax = 256u << 10;  // small appends written to the data file at once
+constexpr std::uint64_t kAlwaysCarriedMax = 16u << 10;
+constexpr std::uint64_t kStreamAfter = 256u << 10;  // bytes of a chunk since its last sync
+
+// Carried bytes are written twice to save the next sync one fdatasync. That does not pay for a writer that appends much
+// between two syncs. Tiny appends are carried anyway, because recovery would read a whole block to check each of them.
+bool worth_carrying(const Chunk& chunk, const Mutation& mutation) {
+  const bool streams = mutation.what == MutationKind::append && mutation.offset > chunk.durable_length + kStreamAfter;
+  return mutation.bytes.size() <= (streams ? kAlwaysCarriedMax : kCarriedMax);
+}
 
 // Checks that do not depend on the chunk's state.
 Result<> check_form(const Mutation& mutation) {
@@ -152,8 +161,10 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   intent.length = change.length;
   intent.first_block = change.first;
   intent.checksums = change.checksums;
-  intent.carries_bytes = size > 0 && (alone || size <= kCarriedMax);
-  MutationJournal::Appended appended = core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{});
+  intent.carries_bytes = size > 0 && (alone || worth_carrying(*chunk, mutation));
+  const std::shared_ptr<MutationJournal::Sequel> sequel = sequel_for(*chunk, mutation);
+  MutationJournal::Appended appended =
+      core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{}, sequel);
 
   auto entry = std::make_shared<InFlight>();
   fill(*entry, intent, appended.lsn);
@@ -183,7 +194,9 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   const bool destroys = cuts || (overwrites && mutation.offset < std::max(chunk->durable_length, chunk->hole_end));
   if (done && (destroys || !chunk->marked())) done = co_await syncs_.sync_journal(chunk, appended.lsn).outcome();
   bool touched = false;
-  if (done && !activity.failing) {
+  if (done && sequel && sequel->result) {
+    done = std::move(*sequel->result);
+  } else if (done && !activity.failing) {
     touched = true;
     const bool small = mutation.what == MutationKind::append && size <= kCarriedMax;
     if (puts && small) done = co_await put_appended(chunk, mutation.offset, mutation.bytes).outcome();
@@ -208,6 +221,16 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   checkpoints_.note_written(size);
   checkpoints_.checkpoint_if_due();
   co_return co_await std::move(length);
+}
+
+// Only where nothing must be decided between the record and the bytes: no earlier mutation can still fail, and the
+// record need not be synced first.
+std::shared_ptr<MutationJournal::Sequel> ChunkWrites::sequel_for(const Chunk& chunk, const Mutation& mutation) {
+  if (mutation.what != MutationKind::append || mutation.bytes.size() > kCarriedMax) return nullptr;
+  if (!chunk.activity->in_flight.empty() || !chunk.marked()) return nullptr;
+  std::shared_ptr<File> file = core_.files.find(chunk.handle);
+  if (!file) return nullptr;
+  return std::make_shared<MutationJournal::Sequel>(File::Write{std::move(file), mutation.offset, mutation.bytes});
 }
 
 Result<> ChunkWrites::check_order(const Chunk& chunk, const Mutation& mutation) const {

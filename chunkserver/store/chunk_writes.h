@@ -49,6 +49,8 @@ class ChunkWrites {
 
  private:
   Task<std::uint64_t> write_now(Mutation mutation);
+  // For a small append: its bytes, to be written in one step with its record. Null: they cannot.
+  std::shared_ptr<MutationJournal::Sequel> sequel_for(const Chunk& chunk, const Mutation& mutation);
   Result<> check_order(const Chunk& chunk, const Mutation& mutation) const;
   Result<> check_place(const Chunk& chunk, const Mutation& mutation) const;
   Task<BlockChange> plan(Chunk* chunk, std::uint64_t offset, Bytes bytes, std::vector<std::uint32_t> checksums);

@@ -5,11 +5,7 @@
 namespace gfs::chunkserver {
 
 Task<std::shared_ptr<File>> OpenFiles::open(ChunkHandle handle, bool create) {
-  auto found = files_.find(handle);
-  if (found != files_.end()) {
-    by_use_.splice(by_use_.end(), by_use_, found->second.place);
-    co_return found->second.file;
-  }
+  if (std::shared_ptr<File> file = find(handle)) co_return file;
   const std::uint64_t replacements = replacements_;
   std::string path = data_path(handle);
   if (!create && !co_await disk_.exists(path)) co_await fail(Code::not_found, "{}: no such file", path);
@@ -30,12 +26,18 @@ Task<std::shared_ptr<File>> OpenFiles::open(ChunkHandle handle, bool create) {
   if (replacements != replacements_) co_return co_await open(handle, create);  // may be the old file
   // Another coroutine may have opened it meanwhile. There must be one File per chunk, so that a sync covers every
   // write.
-  found = files_.find(handle);
-  if (found != files_.end()) co_return found->second.file;
+  if (std::shared_ptr<File> file = find(handle)) co_return file;
   shrink_to(max_ - 1);
   by_use_.push_back(handle);
   files_[handle] = Slot{*opened, std::prev(by_use_.end())};
   co_return std::move(*opened);
+}
+
+std::shared_ptr<File> OpenFiles::find(ChunkHandle handle) {
+  auto found = files_.find(handle);
+  if (found == files_.end()) return nullptr;
+  by_use_.splice(by_use_.end(), by_use_, found->second.place);
+  return found->second.file;
 }
 
 void OpenFiles::close(ChunkHandle handle) {

@@ -21,6 +21,8 @@ class OpenFiles {
 
   // not_found: it does not exist and `create` is not set.
   Task<std::shared_ptr<File>> open(ChunkHandle handle, bool create);
+  // Null: it is not open now.
+  std::shared_ptr<File> find(ChunkHandle handle);
   void close(ChunkHandle handle);
   // Another file has this name now: an open that is running returns that one.
   void replaced(ChunkHandle handle);

@@ -141,6 +141,24 @@ Task<> durable_writes(Disk& disk) {
 }
 TEST_P(DiskContract, AWriteCanBeDurableAtOnce) { run(durable_writes(disk())); }
 
+Task<> two_writes(Disk& disk) {
+  std::shared_ptr<File> first = co_await disk.open("first", Disk::Mode::create_new);
+  std::shared_ptr<File> second = co_await disk.open("second", Disk::Mode::create_new);
+  std::shared_ptr<File> reader = co_await disk.open("first", Disk::Mode::read);
+  const File::Write next{second, 1, Bytes::of("b")};
+  const Result<std::optional<Error>> neither = co_await reader->write_then(0, Bytes::of("a"), next).outcome();
+  EXPECT_EQ(neither.error().code, Code::read_only);
+  EXPECT_EQ(co_await second->size(), 0u);
+
+  const File::Write refused{reader, 0, Bytes::of("no")};
+  const std::optional<Error> only_first = co_await first->write_then(0, Bytes::of("a"), refused);
+  EXPECT_EQ(only_first.value_or(Error{}).code, Code::read_only);
+  EXPECT_FALSE(co_await first->write_then(1, Bytes::of("A"), next));
+  EXPECT_EQ((co_await first->read(0, 10)).str(), "aA");
+  EXPECT_EQ((co_await second->read(1, 10)).str(), "b");
+}
+TEST_P(DiskContract, AWriteCanFollowAnotherOneThatSucceeds) { run(two_writes(disk())); }
+
 Task<> modes(Disk& disk) {
   Result<std::shared_ptr<File>> missing = co_await disk.open("x", Disk::Mode::read).outcome();
   EXPECT_EQ(missing.error().code, Code::not_found);

@@ -98,6 +98,31 @@ TEST_F(StoreTest, NewerOfTwoPromisesWins) {
   EXPECT_EQ(promise(3, kOne).error().code, Code::stale_version);
 }
 
+TEST_F(StoreTest, AStreamOfAppendsIsWrittenOnlyOnce) {
+  constexpr std::uint64_t kSize = 60000, kCount = 40;
+  open();
+  ASSERT_TRUE(adopt(kChunk, 1));
+  Random random(1);
+  std::string model;
+  for (std::uint64_t serial = 1; serial <= kCount; ++serial) {
+    const std::string text = text_of(random, kSize);
+    ASSERT_TRUE(put(append_of(1, serial, model.size(), text, serial)));
+    model += text;
+  }
+  const auto list = [](Disk& disk) -> Task<std::vector<Disk::Entry>> { co_return co_await disk.list("journal"); };
+  const std::vector<Disk::Entry> segments = world.run(list(*life->disk)).value();
+  ASSERT_EQ(segments.size(), 1u);
+  EXPECT_LT(segments.front().size, model.size() / 4);
+
+  open();  // the process has crashed
+  EXPECT_EQ(*read_all(), model);
+  ASSERT_TRUE(put(append_of(1, kCount + 1, model.size(), std::string(kSize, 'e'), kCount + 1)));
+  ASSERT_TRUE(sync());
+  platter->power_cut();
+  open();
+  EXPECT_EQ(*read_all(), model + std::string(kSize, 'e'));
+}
+
 TEST_F(StoreTest, AppendRecordsSurviveRestarts) {
   open();
   ASSERT_TRUE(adopt(kChunk, 1));
