@@ -369,6 +369,21 @@ TEST_F(ZmqBusTest, AnAddressIsFreeRightAfterItsNodeStopped) {
   EXPECT_EQ(client.bus.counters().connections, 3u);
 }
 
+TEST_F(ZmqBusTest, AConnectionThatIsMadeAheadIsUsedAndItsFailureIsNotReported) {
+  Node server(loop_), client(loop_);
+  RawTcp closed;
+  const Address address = listen(server);
+  EXPECT_EQ(client.bus.round_trip(), Duration::zero());
+  client.bus.connect_ahead(closed.take_port(false), Bus::Port::data);
+  client.bus.connect_ahead(address, Bus::Port::control);
+  ASSERT_TRUE(until([&] { return client.bus.counters().connections == 1 && client.bus.pool().data.open == 0; }));
+  EXPECT_GT(client.bus.round_trip(), Duration::zero());
+  ASSERT_TRUE(client.bus.send(Peer::at(address), frames_of("e", "b")).has_value());
+  ASSERT_TRUE(until([&] { return server.messages.size() == 1; }));
+  EXPECT_EQ(client.bus.counters().connections, 1U);
+  EXPECT_TRUE(client.losses.empty());
+}
+
 TEST_F(ZmqBusTest, APeerThatAcceptsAndStaysSilentIsGivenUp) {
   RawTcp silent;
   Address address = silent.take_port(true);
