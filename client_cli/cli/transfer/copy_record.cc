@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::size_t kRecordsMax = 1000;
-constexpr std::string_view kMirror = "mirror\n", kShared = "shared\n";
+constexpr std::string_view kMirrorClaim = "mirror\n", kShared = "shared\n";
 
 std::string read_record(const fs::path& path) {
   std::string text(16 << 10, '\0');  // more than two paths
@@ -64,7 +64,7 @@ CopyRecord::Claim CopyRecord::claim(const std::string& identity) const {
   std::error_code ignored;
   fs::last_write_time(file_, fs::file_time_type::clock::now(), ignored);
   if (text.ends_with(kShared)) return Claim::shared;
-  return text.ends_with(kMirror) ? Claim::mirror : Claim::copy;
+  return text.ends_with(kMirrorClaim) ? Claim::mirror : Claim::copy;
 }
 
 void CopyRecord::mark_shared() const {
@@ -77,7 +77,7 @@ void CopyRecord::save(const std::string& identity, bool deletes) const {
   std::error_code ignored;
   fs::create_directories(file_.parent_path(), ignored);
   fs::permissions(file_.parent_path(), fs::perms::owner_all, ignored);
-  std::ofstream(file_) << command_ << identity << "\n" << (deletes ? kMirror : "");
+  std::ofstream(file_) << command_ << identity << "\n" << (deletes ? kMirrorClaim : "");
   remove_oldest(file_.parent_path());
 }
 
