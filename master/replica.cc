@@ -39,8 +39,13 @@ Replica::Replica(Environment given, const Settings& given_settings, RaftDriver::
       state(settings.chunk_size),
       log(environment.disk, environment.random, {.segment_max = settings.log_segment}),
       checkpoints(environment.executor, environment.disk, environment.random),
-      events(environment.executor, environment.disk,
-             {.kept = settings.events_kept, .kept_for_cursors = settings.events_kept_for_cursors}),
+      events(
+          environment.executor, environment.disk,
+          {.kept = settings.events_kept,
+           .kept_for_cursors = settings.events_kept_for_cursors,
+           // Events expire in whole files, so a very small limit needs small files.
+           .block = std::clamp<std::size_t>(settings.events_kept_for_cursors / 4, 1024, EventLog::Settings().block),
+           .file = std::clamp<std::uint64_t>(settings.events_kept_for_cursors / 4, 1024, EventLog::Settings().file)}),
       checkpointer(environment.executor, checkpoints, log, state, {.after_bytes = settings.checkpoint_after}),
       reserve(environment.disk, settings.log_reserve),
       // What the log grows by until old segments go.

@@ -3,6 +3,7 @@
 //   gfs-sim --seed N --minutes M [--seeds K] [--jobs J] [--faults all|none|LIST] [--masters N]
 //           [--keys on|off] [--hardware fast|slow] [--mutant NAME [--control]] [--probes] [--verbose]
 //   gfs-sim --site [--procedures LIST] --seed N --minutes M [the same options, except --faults and --masters]
+//   gfs-sim --mirror --seed N --minutes M [--seeds K] [--jobs J] [--keys on|off] [--probes] [--verbose]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
 //   gfs-sim --scenario rack|newcomer|drain|gray --seed N [--seeds K]        (--story is the same)
 //   gfs-sim --list-mutants
@@ -21,6 +22,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "tests/sim/mirror/mirror_run.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/run.h"
 #include "tests/sim/scenarios/liveness.h"
@@ -42,6 +44,7 @@ struct Options {
   bool list_mutants = false;
   bool liveness = false;
   bool site = false;
+  bool mirror = false;
   std::vector<std::string> procedures;
   std::string keys, hardware;  // empty: the seed chooses
   std::string scenario;
@@ -63,7 +66,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
     return fmt::format("replay: gfs-sim --liveness --servers {} --seed {} --minutes {}{}\n", options.servers, seed,
                        options.minutes, options.faults.empty() ? "" : " --faults " + options.faults);
   }
-  std::string deployment = options.site ? " --site" : "";
+  std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : "";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
   if (!options.keys.empty()) deployment += " --keys " + options.keys;
   if (!options.hardware.empty()) deployment += " --hardware " + options.hardware;
@@ -105,12 +108,15 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   if (options.liveness) return gfs::sim::run_liveness({options.servers, options.minutes, faults}, seed);
   gfs::sim::Plan plan = gfs::sim::make_plan(seed, options.minutes, faults, exactly, options.mutant, options.masters);
   gfs::sim::choose_deployment(plan, deployment_of(options));
+  plan.mirror = options.mirror;
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
   if (options.control) plan.mutant.clear();
-  if (options.verbose) fmt::print(stderr, "{}\n", plan.text());
-  gfs::sim::RunResult run = plan.site ? gfs::sim::run_site(plan) : gfs::sim::run(plan);
+  if (options.verbose && !plan.mirror) fmt::print(stderr, "{}\n", plan.text());
+  gfs::sim::RunResult run = plan.mirror ? gfs::sim::run_mirror(plan)
+                            : plan.site ? gfs::sim::run_site(plan)
+                                        : gfs::sim::run(plan);
   gfs::sim::SeedResult result;
   result.seed = seed;
   result.violations = std::move(run.violations);
@@ -190,6 +196,8 @@ int main(int argc, char** argv) {
   CLI::Option* site = app.add_flag("--site", options.site,
                                    "Run only the site simulation: three machines, an operator and short-lived clients")
                           ->excludes("--faults", "--masters");
+  app.add_flag("--mirror", options.mirror, "Run only the mirror simulation: two clusters and a mirror between them")
+      ->excludes("--site", "--faults", "--masters");
   app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::procedure_names()))

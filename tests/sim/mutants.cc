@@ -27,6 +27,8 @@ void packing(Plan& plan) {
   plan.think = 50ms;
 }
 
+void with_mirror(Plan& plan) { plan.mirror = true; }
+
 // Many renames.
 void naming(Plan& plan) {
   plan.names = 100;
@@ -488,6 +490,11 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        [](Plan& plan) { on_site(plan, "burst"); }},
+      {"cursor_before_sync", kClient, "a mirror moves its cursor before the target has the data", "-", {}, with_mirror},
+      {"append_without_offset", kServer, "an append ignores the offset that a mirror expects", "-", {}, with_mirror},
+      {"rename_unchecked", kClient, "a mirror trusts a rename without comparing the names", "-", {}, with_mirror},
+      {"lapse_ignored", kClient, "a mirror does not scan after its events have lapsed", "-", {}, with_mirror},
+      {"failed_path_blocks", kClient, "a path that fails holds up all other paths of a mirror", "-", {}, with_mirror},
   };
   return kMutants;
 }

@@ -43,6 +43,7 @@ inline constexpr int kMastersMax = 3;
 struct Plan {
   std::uint64_t seed = 0;
   bool site = false;                 // the site simulation runs (site/site_run.h), and ignores faults and workload
+  bool mirror = false;               // the mirror simulation runs (mirror/mirror_run.h)
   std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
   bool keys = false;
   bool limited_client = false;  // the key of the last client is restricted to the directory of the data files
@@ -93,7 +94,8 @@ struct Plan {
   std::uint64_t log_segment = 64 << 20;
   std::uint64_t checkpoint_after = 256 << 20;
   std::uint64_t log_reserve = 0;
-  Duration trash{};  // how long removed files are kept
+  std::uint64_t events_kept = 0;  // also for cursors; 0: the defaults
+  Duration trash{};               // how long removed files are kept
   std::uint64_t journal_segment = 64 << 20;
   std::uint64_t window = 8 << 20;
   std::uint64_t fragment = 1 << 20;

@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kBatchFiles = 256;
 constexpr std::uint64_t kBatchSize = 2 << 20;
 constexpr std::size_t kConcurrentReads = 16;
+constexpr std::uint32_t kFromScratchAfter = 8;
 
 }  // namespace
 
@@ -90,12 +91,15 @@ Task<bool> FileCopy::copy(Work work) {
   if (!source || source->info().appends) co_return false;
   const std::optional<Entry> there = co_await target.find(work.name);
   if (there && (there->type != FileType::file || !there->special.empty())) co_return false;
-  if (there && co_await has_copy(*source, *there, work)) co_return true;
+  // After many failures while the target was online, the cause may be an unreadable chunk of the old data.
+  const bool from_scratch = work.failures == kFromScratchAfter;
+  if (there && !from_scratch && co_await has_copy(*source, *there, work)) co_return true;
 
   co_await prepare_parts();
   const std::string part = part_name(work.name);
+  if (from_scratch) co_await target.discard(part);
   // The clone only saves traffic. A log is of no use, because its gaps cannot be written to.
-  if (there && !there->log && there->size > Filesystem::kSmallFile && !co_await target.find(part))
+  if (there && !from_scratch && !there->log && there->size > Filesystem::kSmallFile && !co_await target.find(part))
     (void)co_await target.clone(work.name, part).outcome();
   std::optional<Entry> built = co_await build(source->info().path, work.name);
   if (!built && !co_await context_.source.open(work.name)) co_return false;

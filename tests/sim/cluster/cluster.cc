@@ -179,6 +179,7 @@ void Cluster::run_master(int number) {
   settings.log_segment = plan_.log_segment;
   settings.checkpoint_after = plan_.checkpoint_after;
   settings.trash = plan_.trash;
+  if (plan_.events_kept > 0) settings.events_kept = settings.events_kept_for_cursors = plan_.events_kept;
   settings.log_reserve = plan_.log_reserve;
   settings.chunk_size = plan_.chunk_size;
   settings.cut_max = plan_.cut_max;
@@ -407,20 +408,20 @@ std::map<std::string, std::string> Cluster::copy_master() const {
 }
 
 void Cluster::restore_master(const std::map<std::string, std::string>& copy) {
-  auto write = [](Disk& to, std::vector<std::string> gone, std::map<std::string, std::string> files) -> Task<> {
-    for (const std::string& path : gone) co_await to.remove(path);
-    for (const auto& [path, text] : files) {
-      std::shared_ptr<File> file = co_await to.open(path, Disk::Mode::write);
-      Bytes all = Bytes::of(text);
-      co_await file->write(0, std::move(all));
-      co_await file->sync();
-    }
-    for (const char* folder : {"", "log"}) co_await to.sync_directory(folder);
-  };
-  Machine& master = masters_[0];
-  std::unique_ptr<Disk> disk = master.disk->mount(world_);
-  const Result<> written = world_.run(write(*disk, master.disk->files(), copy));
-  master_started(name_of_life(master), written);
+  master_started(name_of_life(masters_[0]), world_.run(put_back_master(copy)));
+}
+
+Task<> Cluster::put_back_master(std::map<std::string, std::string> copy) {
+  const std::unique_ptr<Disk> disk = masters_[0].disk->mount(world_);
+  for (const std::string& path : masters_[0].disk->files()) co_await disk->remove(path);
+  for (const auto& [path, text] : copy) {
+    std::shared_ptr<File> file = co_await disk->open(path, Disk::Mode::write);
+    Bytes all = Bytes::of(text);
+    co_await file->write(0, std::move(all));
+    co_await file->sync();
+  }
+  for (const char* folder : {"", "log"}) co_await disk->sync_directory(folder);
+  co_await world_.sleep(Duration::zero());  // the mount must not be destroyed while it delivers a result
 }
 
 }  // namespace gfs::sim

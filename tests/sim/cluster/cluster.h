@@ -77,6 +77,8 @@ class Cluster {
   // Copies the first master's directory, and, while the master is dead, restores such a copy.
   std::map<std::string, std::string> copy_master() const;
   void restore_master(const std::map<std::string, std::string>& copy);
+  // The same from within a task.
+  Task<> put_back_master(std::map<std::string, std::string> copy);
   // master::Settings::adopt_epoch for the next start of the master.
   std::optional<std::uint64_t> adopt_epoch;
 
