@@ -30,6 +30,7 @@ trash ls | trash restore /made/moved | trash purge --all
 snapshot create /made one | snapshot ls | snapshot diff monday /tree | snapshot restore one /again | snapshot rm one
 snapshot schedule /made --every 1d --keep 1 | snapshot schedule | snapshot schedule /made --off
 cursor set me beginning | cursor ls | cursor rm me | events tail -n 100000 | watch / --from beginning -n 50
+mirror /made COPY --to local --name usb --once --due 1h | mirror ls | mirror allow usb
 repair status | repair ls | repair resume | repair limit --server 32MiB
 rebalance status | rebalance stop | rebalance start
 scrub status | scrub start | scrub pause | scrub resume
@@ -80,7 +81,7 @@ def fields(cluster):
     with open(file, "wb") as out:
         out.write(INPUT)
     servers = [one["server"] for one in cluster.json("server", "ls")]
-    names = {"SERVER": servers[0], "OTHER": servers[1], "FILE": file,
+    names = {"SERVER": servers[0], "OTHER": servers[1], "FILE": file, "COPY": f"{cluster.root}/copy",
              "HANDLE": cluster.json("chunk", "ls", "/big")[0]["handle"]}
     lines = set()
     for verb, words in commands():

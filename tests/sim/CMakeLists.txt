@@ -31,6 +31,9 @@ add_test(NAME sim_same_seed_same_hash COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_h
 add_test(NAME sim_P07_no_live_server_is_lost COMMAND gfs-sim --liveness --servers 20 --minutes 1 --seed 1 --seeds 5)
 set_tests_properties(sim_P07_no_live_server_is_lost PROPERTIES TIMEOUT 600)
 
+add_test(NAME sim_mirror COMMAND gfs-sim --mirror --seed 1 --seeds 8 --minutes 1)
+set_tests_properties(sim_mirror PROPERTIES TIMEOUT 600)
+
 foreach(scenario rack newcomer drain gray)
   add_test(NAME sim_scenario_${scenario} COMMAND gfs-sim --scenario ${scenario} --seed 1)
   set_tests_properties(sim_scenario_${scenario} PROPERTIES TIMEOUT 900)

@@ -94,8 +94,7 @@ struct Plan {
   std::uint64_t log_segment = 64 << 20;
   std::uint64_t checkpoint_after = 256 << 20;
   std::uint64_t log_reserve = 0;
-  std::uint64_t events_kept = 0;  // also for cursors; 0: the defaults
-  Duration trash{};               // how long removed files are kept
+  Duration trash{};  // how long removed files are kept
   std::uint64_t journal_segment = 64 << 20;
   std::uint64_t window = 8 << 20;
   std::uint64_t fragment = 1 << 20;
@@ -106,6 +105,7 @@ struct Plan {
   Duration layout_age = 30s;
   std::uint32_t cut_max = 4096;        // chunks that one step of a truncation removes
   std::uint32_t snapshot_step = 2000;  // names and chunks that one step of a snapshot copies
+  std::uint32_t events_kept = 0;       // bytes, also for cursors; 0: the defaults
   Duration collect_after = 20s;        // age at which garbage is collected
   Duration quarantine_time = 72h;
   std::uint64_t collect_limit = 1'000'000;  // no operator is there to allow more

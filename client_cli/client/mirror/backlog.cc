@@ -74,7 +74,8 @@ Work Backlog::extract(Lane lane, Queue::iterator at) {
 }
 
 std::uint64_t Backlog::collapsible_bytes() const {
-  return std::accumulate(bytes_.begin(), bytes_.end(), std::uint64_t{0}) - bytes_[static_cast<std::size_t>(Lane::resume)];
+  return std::accumulate(bytes_.begin(), bytes_.end(), std::uint64_t{0}) -
+         bytes_[static_cast<std::size_t>(Lane::resume)];
 }
 
 // The deepest names go first. Their doubts are dropped, because they would apply to every file in the directory.
@@ -188,7 +189,8 @@ std::vector<std::string> Backlog::names_at_or_below(Lane lane, const std::string
 void Backlog::recall(const std::string& name) {
   std::vector<Work> recalled;
   for (const Lane lane : kCopyLanes) {
-    for (const std::string& one : names_at_or_below(lane, name)) recalled.push_back(extract(lane, queue(lane).find(one)));
+    for (const std::string& one : names_at_or_below(lane, name))
+      recalled.push_back(extract(lane, queue(lane).find(one)));
   }
   std::erase_if(running_, [&](const auto& one) {
     const Work& work = one.second;
@@ -237,10 +239,10 @@ bool Backlog::is_waiting(Lane lane, const std::string& name) const {
   return lanes_[static_cast<std::size_t>(lane)].contains(name);
 }
 
-bool Backlog::has_many_copies() const {
+std::uint64_t Backlog::copy_bytes() const {
   std::uint64_t bytes = 0;
   for (const Lane lane : kCopyLanes) bytes += bytes_[static_cast<std::size_t>(lane)];
-  return bytes > memory_ / 4;
+  return bytes;
 }
 
 }  // namespace gfs::mirror

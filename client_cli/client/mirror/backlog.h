@@ -94,8 +94,9 @@ class Backlog {
   bool empty() const;
   std::size_t waiting(Lane lane) const { return lanes_[static_cast<std::size_t>(lane)].size(); }
   bool is_waiting(Lane lane, const std::string& name) const;
-  // Whether so many copies wait that walks should pause.
-  bool has_many_copies() const;
+  // A walk starts while few copies wait, and pauses when many do. The margin saves listing a page again for a few names.
+  bool has_few_copies() const { return copy_bytes() <= memory_ / 8; }
+  bool has_many_copies() const { return copy_bytes() > memory_ / 4; }
   std::uint64_t finished() const { return finished_; }
   std::uint64_t failed() const { return failed_; }
 
@@ -111,6 +112,7 @@ class Backlog {
   void defer(Work work, Duration delay);
   void collapse();
   std::uint64_t collapsible_bytes() const;
+  std::uint64_t copy_bytes() const;
   Queue& queue(Lane lane) { return lanes_[static_cast<std::size_t>(lane)]; }
   std::vector<std::string> names_at_or_below(Lane lane, const std::string& top);
 

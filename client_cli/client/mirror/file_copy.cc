@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kBatchFiles = 256;
 constexpr std::uint64_t kBatchSize = 2 << 20;
 constexpr std::size_t kConcurrentReads = 16;
-constexpr std::uint32_t kFromScratchAfter = 8;
+constexpr std::uint32_t kFailuresBeforeCheck = 2;
 
 }  // namespace
 
@@ -91,13 +91,13 @@ Task<bool> FileCopy::copy(Work work) {
   if (!source || source->info().appends) co_return false;
   const std::optional<Entry> there = co_await target.find(work.name);
   if (there && (there->type != FileType::file || !there->special.empty())) co_return false;
-  // After many failures while the target was online, the cause may be an unreadable chunk of the old data.
-  const bool from_scratch = work.failures == kFromScratchAfter;
+  const std::string part = part_name(work.name);
+  const bool suspicious = work.failures >= kFailuresBeforeCheck;
+  if (suspicious && co_await is_damaged(part)) co_await target.discard(part);
+  const bool from_scratch = suspicious && co_await is_damaged(work.name);
   if (there && !from_scratch && co_await has_copy(*source, *there, work)) co_return true;
 
   co_await prepare_parts();
-  const std::string part = part_name(work.name);
-  if (from_scratch) co_await target.discard(part);
   // The clone only saves traffic. A log is of no use, because its gaps cannot be written to.
   if (there && !from_scratch && !there->log && there->size > Filesystem::kSmallFile && !co_await target.find(part))
     (void)co_await target.clone(work.name, part).outcome();
@@ -111,6 +111,23 @@ Task<bool> FileCopy::copy(Work work) {
   co_await target.rename(part, work.name);
   ++context_.totals.files;
   co_return true;
+}
+
+// An outage must not cost the data, so a file counts as damaged only if the target can store another file.
+Task<bool> FileCopy::is_damaged(std::string name) {
+  if (!co_await context_.target.find(name)) co_return false;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    if (co_await hash_all(name).outcome()) co_return false;
+    if (attempt == 0) co_await context_.marker_file.save();
+  }
+  PROBE("a mirror found a damaged file in its target");
+  co_return true;
+}
+
+Task<> FileCopy::hash_all(std::string name) {
+  const std::unique_ptr<Content> file = co_await context_.target.open(std::move(name), false);
+  for (std::uint64_t at = file->begin(); at < file->size(); at += context_.chunk_size())
+    (void)co_await file->hashes(at, std::min(context_.chunk_size(), file->size() - at));
 }
 
 // Updates the attributes if only they differ.

@@ -35,6 +35,8 @@ class FileCopy {
  private:
   Task<> store_batch(std::vector<Work> batch);
   Task<std::optional<Filesystem::SmallFile>> read_small(Work work);
+  Task<bool> is_damaged(std::string name);
+  Task<> hash_all(std::string name);
   Task<bool> has_copy(ClusterFile& source, const Entry& there, const Work& work);
   // Updates the incomplete copy from the file at `path`. Returns the file's entry if the copy is now equal to it.
   Task<std::optional<Entry>> build(std::string path, std::string name);

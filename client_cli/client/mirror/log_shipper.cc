@@ -50,7 +50,12 @@ Task<bool> LogShipper::copy(Doubt doubt) {
         fmt::format("{} was replaced or truncated; its old copy goes to the trash", source_->info().path));
     co_await target.remove(name_);
   }
+  // The mode comes before the data: it may hide the records from other users, or make an old copy writable.
+  const bool exists = there && continues;
+  if (exists && target.storable(entry_of(name_, source_->info())).mode != there->attributes.mode)
+    co_await set_attributes();
   sink_ = co_await target.open_log(name_);
+  if (!exists && source_->info().mode != bus::Attributes::kKeep) co_await set_attributes();
   if (const std::uint64_t end = sink_->end(); end > source_->begin()) {
     const std::uint64_t start = tail_start(end, context_.chunk_size());
     tail_ = (co_await source_->read(start, end - start)).str();

@@ -93,6 +93,7 @@ Report Report::parse(const std::string& note) {
   read_field(json, "why", report.why);
   read_field(json, "waiting", report.waiting);
   read_field(json, "missed", report.missed);
+  read_field(json, "reported_ms", report.reported_ms);
   read_field(json, "allowed_ms", report.allowed_ms);
   return report;
 }
@@ -106,6 +107,7 @@ std::string Report::note() const {
                                   {"why", why.substr(0, most)},
                                   {"waiting", waiting},
                                   {"missed", missed},
+                                  {"reported_ms", reported_ms},
                                   {"allowed_ms", allowed_ms}});
     if (text.size() <= kNoteSizeMax || most == 0) return text;
   }

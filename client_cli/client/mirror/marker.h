@@ -43,6 +43,7 @@ struct Report {
   std::string state;  // ok, copying, failing, held, offline or refused
   std::string why;
   std::uint64_t waiting = 0, missed = 0;
+  WallMs reported_ms = 0;       // by the mirror's clock
   std::int64_t allowed_ms = 0;  // the last `mirror allow` that the mirror has acted on
 
   // Returns an empty report for a note that it does not understand.

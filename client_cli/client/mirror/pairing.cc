@@ -98,8 +98,7 @@ Task<std::string> Pairing::objection(bool has_marker) {
   if (!top) co_return std::string();
   if (!top->is_directory()) co_await fail(Code::not_a_directory, "{} is not a directory", options_.target);
   const Page page = co_await target_.list("", "");
-  // The top of a new file system has lost+found.
-  const auto is_data = [](const Entry& entry) { return !is_reserved(entry.name) && entry.name != "lost+found"; };
+  const auto is_data = [](const Entry& entry) { return !is_reserved(entry.name) && entry.name != kLostAndFound; };
   co_return std::ranges::any_of(page.entries, is_data) ? options_.target + " is not empty" : "";
 }
 
@@ -152,6 +151,7 @@ Task<std::int64_t> Pairing::write_cursor(Status status) {
   report_.why = std::move(status.why);
   report_.waiting = status.waiting;
   report_.missed = status.missed;
+  report_.reported_ms = source_.filesystem().executor().wall_now();
   bus::SetCursor ask{.name = cursor_name(options_.name),
                      .from = status.done ? bus::ReadFrom::position : bus::ReadFrom::cursor,
                      .at = status.done.value_or(bus::EventPosition()),

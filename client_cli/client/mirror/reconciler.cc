@@ -57,7 +57,7 @@ Task<Reconciler::Pair> Reconciler::look_up(std::string name) {
 Task<> Reconciler::walk_some() {
   Backlog& backlog = context_.backlog;
   const auto is_new = [&](const Work& work) { return !backlog.is_waiting(Lane::resume, work.name); };
-  for (std::size_t count = 0; count < kWalksPerRound && context_.online && !backlog.has_many_copies(); ++count) {
+  for (std::size_t count = 0; count < kWalksPerRound && context_.online && backlog.has_few_copies(); ++count) {
     std::vector<Work> taken;
     if (count + 1 < kWalksPerRound && backlog.waiting(Lane::resume) < kOpenWalksMax)
       taken = backlog.take(Lane::walk, 1, is_new);
@@ -114,7 +114,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   const std::string parent = parent_name(work.name);
   if (!source) {
     transfers_.recall(work.name);
-    if (!there) co_return;
+    if (!there || work.name == kLostAndFound) co_return;
     if (there->is_directory()) directories_[work.name] = false;
     const auto known = directories_.find(parent);
     if (context_.options.remove && (known == directories_.end() || known->second)) removals_.add(work);

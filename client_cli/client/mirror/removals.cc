@@ -71,6 +71,11 @@ Task<std::uint64_t> Removals::files_in(Entry there) {
 Task<bool> Removals::admit(std::uint64_t files) {
   Marker& marker = context_.marker_file.marker;
   if (marker.held) co_return false;
+  // The names may seem to be missing because the source was restored or replaced during this round.
+  ClusterTree source(context_.source.filesystem(), context_.options.source);
+  const std::optional<Entry> top = co_await source.find("");
+  if (!top || top->inode.value != marker.inode || (co_await source.position()).epoch != marker.source_epoch)
+    co_await fail(Code::unavailable, "the source was restored or replaced");
   const Instant now = context_.executor.now();
   while (!recent_.empty() && now - recent_.front().first > 1h) recent_.pop_front();
   std::uint64_t total = files;

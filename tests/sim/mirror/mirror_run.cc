@@ -27,7 +27,7 @@ Plan plan_of_side(const Plan& given, Random& random, bool lapses) {
   plan.deadline = random.chance(0.5) ? 30s : 6s;
   plan.trash = 72h;
   plan.collect_after = 1h;
-  if (lapses) plan.events_kept = plan.checkpoint_after = 4 << 10;
+  if (lapses) plan.checkpoint_after = plan.events_kept = 4 << 10;
   return plan;
 }
 

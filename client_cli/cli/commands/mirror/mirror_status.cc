@@ -23,7 +23,8 @@ Result<int> list_mirrors(Session& session, const Arguments&) {
     mirror::Report report = mirror::Report::parse(cursor.note);
     const bool watched = cursor.due_ms > 0;
     // A mirror that was stopped leaves its last report behind.
-    if (watched && cursor.behind_ms > cursor.due_ms && report.state == "ok") {
+    const bool outdated = report.state == "ok" || session.executor().wall_now() - report.reported_ms > cursor.due_ms;
+    if (watched && cursor.behind_ms > cursor.due_ms && outdated && report.state != "refused") {
       report.state = "silent";
       report.why = "the mirror does not report; check that it is running";
     }
@@ -36,7 +37,7 @@ Result<int> list_mirrors(Session& session, const Arguments&) {
                   {"state", report.state},
                   {"behind_ms", watched ? Json(cursor.behind_ms) : Json(nullptr)},
                   {"due_ms", cursor.due_ms},
-                  {"reported_ms", cursor.moved_ms},
+                  {"reported_ms", report.reported_ms},
                   {"waiting", report.waiting},
                   {"missed", report.missed},
                   {"why", report.why}});

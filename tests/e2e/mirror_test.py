@@ -1,0 +1,131 @@
+"""gfs-cli mirror to a local disk: what arrives, and what the safety checks refuse.
+
+The simulator (gfs-sim --mirror) and distant_mirror_test.py cover a cluster as the target, and failures."""
+
+import json
+import os
+import random
+import shutil
+import signal
+import stat
+from pathlib import Path
+
+from harness import ClusterTest, main, wait_for
+
+REFUSED = 9
+
+
+def contents(top):
+    """Maps each name below a directory to its bytes, the target of its link, or None for a directory."""
+    found = {}
+    for path in Path(top).rglob("*"):
+        name = str(path.relative_to(top))
+        if not name.startswith(".gfs-mirror"):
+            found[name] = os.readlink(path) if path.is_symlink() else None if path.is_dir() else path.read_bytes()
+    return found
+
+
+class MirrorToDisk(ClusterTest):
+    masters = 1
+    chunkservers = 1
+
+    def setUp(self):
+        super().setUp()
+        self.copy = Path(self.work, "copy")
+        self.tree = Path(self.work, "tree")
+        (self.tree / "many").mkdir(parents=True)
+        for number in range(1100):  # more than one page of a listing
+            (self.tree / "many" / str(number)).write_text(f"file {number}")
+        self.large = random.Random(1).randbytes(3 << 20)
+        (self.tree / "large").write_bytes(self.large)
+        (self.tree / "large").chmod(0o640)
+        (self.tree / "link").symlink_to(self.work)
+        self.cluster.cli("put", "-r", str(self.tree), "/data")
+        self.key = self.cluster.new_key("client", "mirror", "--path", "/data")
+        self.mirror = ["mirror", "/data", str(self.copy), "--to", "local", "--name", "usb", "--delete"]
+
+    def once(self, *options, status=0):
+        done = self.cluster.cli("--json", *self.mirror, "--once", *options, key=self.key, check=False)
+        self.assertEqual(done.returncode, status, done.stderr.decode())
+        return json.loads(done.stdout) if status == 0 else done.stderr.decode()
+
+    def state(self):
+        return self.cluster.json("mirror", "ls")[0]["state"]
+
+    def test_a_running_mirror_follows_changes_and_holds_a_mass_deletion(self):
+        process = self.cluster.cli_start(*self.mirror, key=self.key)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        wait_for("the first copy", lambda: (self.copy / "many/999").exists() and (self.copy / "large").exists())
+        for line in (b"one\n", b"two\n"):
+            self.cluster.cli("append", "/data/log", stdin=line)
+        self.cluster.cli("rappend", "/data/records", stdin=b"a record\n")
+        records = self.cluster.cli("cat", "/data/records").stdout
+        wait_for("the record", lambda: (self.copy / "records").exists() and (self.copy / "records").read_bytes() == records)
+
+        # The link becomes a directory. Its file must not be written to where the link pointed.
+        self.cluster.cli("rm", "/data/link")
+        self.cluster.cli("mkdir", "/data/link")
+        self.cluster.cli("put", "-", "/data/link/inside", stdin=b"inside")
+        wait_for("the directory", lambda: (self.copy / "link/inside").exists())
+        self.assertFalse(Path(self.work, "inside").exists())
+
+        self.cluster.cli("rm", "-r", "/data/many")
+        self.cluster.cli("put", "-", "/data/later", stdin=b"later")
+        wait_for("the hold", lambda: self.state() == "held" and (self.copy / "later").exists())
+        self.assertEqual(len(os.listdir(self.copy / "many")), 1100)
+        self.cluster.cli("mirror", "allow", "usb")
+        wait_for("the removal", lambda: not (self.copy / "many").exists())
+        self.assertEqual(len(list(self.copy.glob(".gfs-mirror.trash/*/many/*"))), 1100)
+        process.send_signal(signal.SIGTERM)
+        self.assertEqual(process.wait(timeout=30), 130)
+        self.assertEqual(contents(self.copy), {"large": self.large, "log": b"one\ntwo\n", "records": records, "link": None,
+                                               "link/inside": b"inside", "later": b"later"})
+
+    def test_only_differences_are_sent_and_only_to_the_right_target(self):
+        self.once()
+        self.assertEqual(contents(self.copy), contents(self.tree))
+        copied, original = (self.copy / "large").stat(), (self.tree / "large").stat()
+        self.assertEqual((stat.S_IMODE(copied.st_mode), copied.st_mtime_ns), (0o640, original.st_mtime_ns))
+
+        self.cluster.cli("mv", "/data/many", "/data/moved")
+        self.cluster.cli("mv", "/data/large", "/data/moved/large")
+        self.assertEqual(self.once()["bytes"], 0)
+        changed = self.large[:1 << 20] + b"changed" + self.large[(1 << 20) + 7:]
+        self.cluster.cli("put", "-f", "-", "/data/moved/large", stdin=changed)
+        self.assertEqual(self.once("--every", "1h")["bytes"], 64 << 10)
+        self.assertEqual((self.copy / "moved/large").read_bytes(), changed)
+        self.assertEqual(self.cluster.json("snapshot", "ls"), [])
+
+        # The disk is not mounted.
+        self.copy.rename(f"{self.work}/unmounted")
+        self.assertIn("may not be mounted", self.once(status=REFUSED))
+        self.assertFalse(self.copy.exists())
+        shutil.move(f"{self.work}/unmounted", self.copy)
+
+        # Another directory with the same files has taken the source's place.
+        self.cluster.cli("mv", "/data", "/old")
+        self.assertIn("is gone", self.once(status=REFUSED))
+        self.cluster.cli("snapshot", "create", "/old", "/data")
+        self.assertIn("another source", self.once(status=REFUSED))
+        self.assertEqual(self.state(), "refused")
+        self.cluster.cli("mirror", "allow", "usb")
+        self.assertEqual(self.once()["bytes"], 0)
+
+        # That confirmation does not cover a later mass deletion.
+        self.cluster.cli("rm", "-r", "/data/moved")
+        self.assertIn("mirror allow usb", self.once(status=REFUSED))
+        self.assertTrue((self.copy / "moved/0").exists())
+        self.cluster.cli("mirror", "allow", "usb")
+        self.assertEqual(self.once()["removed"], 1101)
+
+        for arguments, status in ((["/data", str(self.tree), "--to", "local"], REFUSED),  # not empty
+                                  (["/data", "/data/inside", "--to", self.cluster.key], 2),
+                                  (["/missing", f"{self.work}/other", "--to", "local"], 3),
+                                  (["/data", f"{self.work}/other"], 2),
+                                  (["allow", "unknown"], 3)):
+            self.assertEqual(self.cluster.cli("mirror", *arguments, check=False).returncode, status, arguments)
+
+
+if __name__ == "__main__":
+    main()
