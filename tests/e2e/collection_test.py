@@ -70,7 +70,7 @@ class Limit(CollectionCase):
         self.cluster.cli("put", "-", "/0", stdin=b"bytes")
         self.cluster.cli("mkdir", "/d")
         for i in range(20):
-            self.cluster.cli("put", "-", f"/d/{i}", stdin=b"bytes")
+            self.cluster.cli("put", "--rep", "3", "-", f"/d/{i}", stdin=b"bytes")  # a chunk each
         self.cluster.cli("rm", "-r", "--now", "/d")
         wait_for("a refusal", lambda: "GFS_COLLECTION_REFUSED" in self.cluster.status()["codes"], 60)
         # Five within the limit, and five for new chunks: a quarter of what a server held.

@@ -25,7 +25,7 @@ class OldDirectory(ClusterTest):
         local = os.path.join(self.work, "local")
         with open(local, "wb") as file:
             file.write(content)
-        self.cluster.cli("put", *options, local, name)
+        self.cluster.cli("put", "--rep", "3", *options, local, name)  # in a chunk of its own
 
     def read(self, name):
         done = self.cluster.cli("cat", name, check=False)

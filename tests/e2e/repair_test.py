@@ -29,7 +29,7 @@ class Operators(ClusterTest):
         self.contents = {}
         for number in range(files):
             data = random.Random(number).randbytes(size)
-            self.cluster.cli("put", "-", f"/f{number}", stdin=data)
+            self.cluster.cli("put", "--rep", "3", "-", f"/f{number}", stdin=data)  # a chunk each
             self.contents[f"/f{number}"] = data
 
     def read_all(self):
@@ -210,7 +210,7 @@ class ThreeServers(Operators):
         data = bytearray(self.contents["/f0"])
         data[70000:70010] = b"0123456789"
         self.contents["/f0"] = bytes(data)
-        self.cluster.cli("put", "-f", "-", "/f0", stdin=self.contents["/f0"])
+        self.cluster.cli("put", "-f", "--rep", "3", "-", "/f0", stdin=self.contents["/f0"])
         self.cluster.cli("append", "/f1", "-", stdin=b"more")
         self.contents["/f1"] += b"more"
         victim.start().wait_ready()

@@ -131,7 +131,7 @@ class Backup(LostMaster):
                 found.add(bytes_of.read())
         nameless = [path for path in later if path not in names]
         self.assertTrue(nameless)
-        self.assertEqual([path for path in nameless if later[path] not in found], [])
+        self.assertEqual([path for path in nameless if not any(later[path] in one for one in found)], [])
         self.expect({path: content for path, content in later.items() if path in names})
 
         # Writes go on, also into an old file, and orphans go on order only.
