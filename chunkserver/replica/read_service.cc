@@ -23,7 +23,7 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   if (ask.offset > kChunkSize)
     co_await fail(Code::invalid_argument, "a read at {}, past the end of any chunk", ask.offset);
   pace_.note_client(endpoint_.executor().now());
-  ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok);
+  ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, ask.packed ? ask.offset + ask.size : 0);
   const std::uint64_t length = co_await committed_length(held);
   const std::uint64_t size = ask.offset >= length ? 0 : std::min(ask.size, length - ask.offset);
   Result<ReadBytes> got = co_await disks_.store_of(ask.handle).reads().read(ask.handle, ask.offset, size).outcome();
@@ -71,7 +71,8 @@ Task<bus::ChunkLength::Reply> ReadService::length_now(bus::ChunkLength ask) {
   co_return reply;
 }
 
-Result<ChunkInfo> ReadService::readable(ChunkHandle handle, Version version, bool stale_ok) const {
+Result<ChunkInfo> ReadService::readable(ChunkHandle handle, Version version, bool stale_ok,
+                                        std::uint64_t packed_end) const {
   Result<> session = session_.check(endpoint_.executor().now());
   if (!session && !stale_ok) return fail(std::move(session));
   std::optional<ChunkInfo> held = disks_.find(handle);
@@ -87,7 +88,10 @@ Result<ChunkInfo> ReadService::readable(ChunkHandle handle, Version version, boo
     return fail(Code::stale_version, "server {}: chunk {} version {}: version {} is held here", self_, handle, version,
                 held->version);
   }
-  if (held->suspect) {
+  // A power cut can only have taken the end of a pack, and recovery has verified what is left.
+  const bool has_part = packed_end > 0 && packed_end <= held->length;
+  if (held->suspect && has_part) PROBE("a replica in doubt serves a packed file");
+  if (held->suspect && !has_part) {
     return fail(Code::suspect, "server {}: chunk {} may have lost bytes in a power cut", self_, handle);
   }
   if (held->distrusted) {

@@ -45,7 +45,8 @@ class ReadService {
 
  private:
   Task<bus::ChunkLength::Reply> length_now(bus::ChunkLength ask);
-  Result<ChunkInfo> readable(ChunkHandle handle, Version version, bool stale_ok) const;
+  // `packed_end`: the end of the range if it is in a part of a pack, else 0.
+  Result<ChunkInfo> readable(ChunkHandle handle, Version version, bool stale_ok, std::uint64_t packed_end = 0) const;
   // How much of the chunk may be read.
   Task<std::uint64_t> committed_length(ChunkInfo held);
   Task<bus::AskCommitted::Reply> ask_primary(ChunkInfo held);

@@ -1,4 +1,5 @@
 // Small files that arrive alone go into open packs. Real nodes in virtual time.
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -165,6 +166,22 @@ TEST_F(OpenPacksTest, AnAcknowledgedFileSurvivesAPowerFailure) {
   expect_intact({"/a", "/b"});
   EXPECT_EQ(get("/large").value(), large);
   EXPECT_NE(handle_of("/b"), handle_of("/a")) << "a new leader opens new packs";
+}
+
+TEST_F(OpenPacksTest, FilesAreReadableWhileTheirPackIsInDoubt) {
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  ASSERT_TRUE(store("/b"));
+  cluster->power_cut_master();
+  for (int server = 0; server < 3; ++server) cluster->power_cut_chunkserver(server);
+  cluster->start_master();
+  for (int server = 0; server < 2; ++server) cluster->start_chunkserver(server);
+  world.run_for(15s);
+  const auto in_doubt = [](const bus::ListChunks::Holder& member) { return member.state == "suspect"; };
+  ASSERT_EQ(std::ranges::count_if(chunk_of("/a").members, in_doubt), 2);
+  expect_intact({"/a", "/b"});
+  ASSERT_TRUE(store("/c"));
+  expect_intact({"/c"});
 }
 
 TEST_F(OpenPacksTest, AClosedPackIsCompacted) {

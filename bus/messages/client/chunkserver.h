@@ -140,7 +140,9 @@ struct ReadChunk {
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
   bool stale_ok = false;  // also from a replica that had no contact with its master for longer than the lease
-  GFS_FIELDS(handle, version, offset, size, stale_ok);
+  // The range is in a file's part of a pack. Such bytes never change, so a replica in doubt serves them if it has them.
+  bool packed = false;
+  GFS_FIELDS(handle, version, offset, size, stale_ok, packed);
 };
 
 // To the primary: write everything that was acknowledged so far to the disks of every member (fsync).

@@ -221,7 +221,7 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
     size = std::min(size, layout.length - std::min(layout.length, offset));
     offset += layout.offset;
   }
-  bus::ReadChunk ask{layout.handle, layout.readable(), offset, size, context_.master.on_shadow()};
+  bus::ReadChunk ask{layout.handle, layout.readable(), offset, size, context_.master.on_shadow(), layout.packed};
   bus::Peer to = bus::Peer::at(member.control);
   struct Cancelled {
     bus::Endpoint& endpoint;
@@ -246,6 +246,10 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
   if (reply->payload.size() > size) {
     co_await fail(Code::malformed, "got {} bytes where {} were asked for", reply->payload.size(), size);
   }
+  // A packed file has no holes, so missing bytes must not read as zeros.
+  if (layout.packed && reply->payload.size() < size)
+    co_await fail(Code::corrupt, "chunk {}: the pack ends at byte {}, before the end of the file", layout.handle,
+                  reply->length);
   Result<> intact = verify_pieces(offset, reply->payload, reply->crcs);
   if (!intact) co_await fail(Code::corrupt, "chunk {}: {}", layout.handle, intact.error().message);
   if (reply->sealed && !layout.sealed) {
