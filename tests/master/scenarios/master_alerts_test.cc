@@ -1,6 +1,7 @@
 // A master tells each change of a health code once: also across its restarts, a receiver that is away, and mutes.
 #include "bus/messages/monitoring.h"
 #include "master/alerts/alert_queue.h"
+#include "master/state/cursors.h"
 #include "tests/master/master_fixture.h"
 
 namespace gfs::master {

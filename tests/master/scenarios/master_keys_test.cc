@@ -6,6 +6,7 @@
 #include "bus/messages/backup.h"
 #include "bus/messages/keys.h"
 #include "bus/security/roles.h"
+#include "master/state/cursors.h"
 #include "tests/bus/example_messages.h"
 #include "tests/master/master_fixture.h"
 
