@@ -31,7 +31,7 @@ class GfsCluster:
         for i, address in enumerate(masters[1:], 1):
             self.start("gfs-master", i, servers[i], address, "--join", self.invite("master", f"m{i}"))
         for i, machine in enumerate(servers):
-            join = ["--join", self.invite("chunkserver", f"c{i}")] if keys else ["--master", masters[0]]
+            join = ["--join", self.invite("chunkserver", f"c{i}")] if keys else ["--master", masters[0], *insecure]
             address = f"tcp://{machine.address}:{7600 + 10 * i}"
             self.start("gfs-chunkserver", i, machine, address, "--rack", f"r{i}", *join)
         wait_for("three chunkservers", lambda: self.json("status")[0]["servers"]["up"] == 3)

@@ -89,10 +89,10 @@ class Daemons:
         with log.open("wb") as file:
             self.processes.append(subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, stdout=file,
                                                    stderr=file, cwd=self.directory))
-        try:
-            wait_for(f"{name} to start", lambda: ready in log.read_text(errors="replace"))
-        except Failed as error:
-            raise Failed(f"{error}:\n{log.read_text(errors='replace')[-2000:]}") from None
+        process = self.processes[-1]
+        wait_for(f"{name} to start", lambda: ready in log.read_text(errors="replace") or process.poll() is not None)
+        if process.poll():
+            raise Failed(f"{name} exited with status {process.returncode}:\n{log.read_text(errors='replace')[-2000:]}")
 
 
 def machine_cpu_seconds() -> float:
