@@ -295,10 +295,11 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
   InFlight::Ticket running = std::move(ticket);
   std::uint64_t end = offset + fragment.from + bytes.size();
   Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
+  const bool only_writer = purpose_ == For::writing_unfinished || purpose_ == For::writing_hidden;
+  const std::uint32_t crc = only_writer ? crc32c(bytes.span()) : 0;  // now, while the bytes are in the CPU's cache
   ChunkVersion version;
   ChunkHandle handle = co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &version);
-  if (purpose_ == For::writing_unfinished || purpose_ == For::writing_hidden)
-    written_[fragment.chunk].note(version, fragment.offset, {bytes.size(), crc32c(bytes.data(), bytes.size())});
+  if (only_writer) written_[fragment.chunk].note(version, fragment.offset, {bytes.size(), crc});
   wrote_ = context_.executor.now();
   leg.arrived(wrote_, kWriteRoundTrips * context_.endpoint.bus().round_trip());
   unsynced_[fragment.chunk].note(++writes_, handle);
