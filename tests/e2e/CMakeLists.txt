@@ -63,6 +63,7 @@ gfs_e2e(group_lifecycle group/machines)
 set_tests_properties(e2e_group_machines e2e_group_lifecycle PROPERTIES SKIP_RETURN_CODE 77)
 
 gfs_e2e(webhook event_commands Webhook)  # scripts/campaign runs the class Mqtt
+gfs_e2e(protecting_data protecting_data)
 
 gfs_e2e(files_commands files/commands)
 gfs_e2e(files_copies files/copies)
