@@ -73,7 +73,7 @@ class LeaderRequests {
 
   bool leads_ = false;
   std::optional<Instant> confirmed_;
-  std::map<std::string, Handler, std::less<>> handlers_;
+  std::unordered_map<std::string, Handler> handlers_;
   std::map<std::uint64_t, Running> running_;  // by task
   std::deque<Reply> delayed_;
 };
