@@ -32,12 +32,12 @@ struct OpenPacksTest : ClusterTest {
       EXPECT_EQ(text ? *text : text.error().text(), path);
     }
   }
-  // Counts the client's requests by kind, and loses those of kind `lost`.
+  // Counts the client's requests by kind, and loses all requests of kind `lost`.
   void watch_requests() {
     network.set_message_faults([this](const std::string& from, const std::string&, const bus::Frames& frames) {
       const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
-      const bool request = envelope && from.contains("client0") && envelope->type != bus::MessageType::reply;
-      if (request) ++requests[envelope->kind];
+      const bool request = envelope && envelope->type != bus::MessageType::reply;
+      if (request && from.contains("client0")) ++requests[envelope->kind];
       return bus::SimNetwork::Odds{.loss = request && envelope->kind == lost ? 1.0 : 0.0};
     });
   }
@@ -172,13 +172,25 @@ TEST_F(OpenPacksTest, FilesAreReadableWhileTheirPackIsInDoubt) {
   start(3);
   ASSERT_TRUE(store("/a"));
   ASSERT_TRUE(store("/b"));
+  const bus::ListChunks::Chunk pack = chunk_of("/a");
+  const std::string primary = std::ranges::find(pack.members, pack.primary, &bus::ListChunks::Holder::server)->address;
+  lost = "replica.sync";
+  watch_requests();
+  TaskGroup writer;
+  writer.spawn(store_in(*filesystem, "/interrupted", "never synced"));
+  world.run_for(200ms);
+  writer.cancel();
+  lost.clear();
   cluster->power_cut_master();
   for (int server = 0; server < 3; ++server) cluster->power_cut_chunkserver(server);
   cluster->start_master();
-  for (int server = 0; server < 2; ++server) cluster->start_chunkserver(server);
+  // The primary has synced, so only its replica may be free of doubt. It stays off.
+  for (int server = 0; server < 3; ++server) {
+    if (!primary.contains(host(server))) cluster->start_chunkserver(server);
+  }
   world.run_for(15s);
   const auto in_doubt = [](const bus::ListChunks::Holder& member) { return member.state == "suspect"; };
-  ASSERT_EQ(std::ranges::count_if(chunk_of("/a").members, in_doubt), 2);
+  ASSERT_TRUE(std::ranges::any_of(chunk_of("/a").members, in_doubt));
   expect_intact({"/a", "/b"});
   ASSERT_TRUE(store("/c"));
   expect_intact({"/c"});
@@ -206,11 +218,12 @@ TEST_F(OpenPacksTest, WithoutAPackTheFileGetsAChunkAndEmptyPacksAreDropped) {
   lost = "chunk.add_to_pack";
   watch_requests();
   ASSERT_TRUE(store("/a"));
+  ASSERT_TRUE(store("/b"));
   EXPECT_FALSE(packed("/a"));
-  expect_intact({"/a"});
-  EXPECT_GE(requests[lost], 2);
+  expect_intact({"/a", "/b"});
+  EXPECT_GE(requests["master.open_pack"], 2);
   world.run_for(30s);
-  EXPECT_EQ(run(filesystem->status()).value().chunks_total, 2U) << "the file's chunk, and the pack that is still open";
+  EXPECT_EQ(run(filesystem->status()).value().chunks_total, 3U) << "two files, and the pack that is still open";
 }
 
 }  // namespace
