@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <unordered_map>
 
 #include "bus/deadlines.h"
 #include "bus/handler.h"
