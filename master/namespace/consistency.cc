@@ -33,7 +33,8 @@ Result<> check_entries(Namespace& names) {
     }
     ++count;
     Inode* child = names.change(id);
-    if (child == nullptr || id == Namespace::kRoot || child->parent.value != 0 || names.trash().find(id)) {
+    const bool is_head = id == Namespace::kRoot || (names.pending_copy() && id == names.pending_copy()->head);
+    if (child == nullptr || is_head || child->parent.value != 0 || names.trash().find(id)) {
       found = fail(Code::malformed, "the entry {}/{} names inode {}, which does not exist or has another name", parent,
                    name, id);
       return false;

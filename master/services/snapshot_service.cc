@@ -88,7 +88,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
     Task<Decision> copied = copy(request);
     made = co_await with_deadline(executor_, until, "snapshot", std::move(copied)).outcome();
     late = !made && made.error().code == Code::deadline && executor_.now() >= until;
-    reply.pending = late && ask.wait_ms != 0 && progress_ != before;
+    reply.pending = late && ask.wait_ms != 0 && progress_ != before && needs_steps(request);
   }
   if (reply.pending) co_return reply;
   const std::optional<Decision> recorded = state_.repeated({request.id, request.digest, 0});
