@@ -139,7 +139,7 @@ Task<> Client::one() {
   if (is(plan.scans, "scans")) co_await append_work_.look();
   if (is(plan.truncates, "truncates")) co_await truncate_work_.one_file();
   if (is(plan.snapshots, "snapshots")) {
-    const bool tree = choices_.chance(0.25);
+    const bool tree = choices_.chance(plan.snapshot_step == 1 ? 0.6 : 0.2);
     co_await (tree ? tree_work_.one_tree() : snapshot_work_.make_or_look());
   }
   if (is(plan.packs, "packs")) co_await pack_work_.one_tree();

@@ -11,6 +11,7 @@ namespace {
 
 const std::string kChecker = "snapshot", kSource = "/in", kOutside = "/out";
 constexpr std::uint32_t kKeep = 1;
+constexpr std::size_t kNamesMax = 16;
 
 bool is_at_or_below(const std::string& path, const std::string& top) {
   return path == top || path.starts_with(top + "/");
@@ -39,7 +40,7 @@ Task<> TreeWork::build() {
     co_await filesystem_.make_directory(root_ + path, true);
     nodes_[path] = {};
   }
-  for (std::uint64_t left = choices_.between(2, 5); left > 0; --left) co_await add_file(new_path());
+  for (std::uint64_t left = choices_.between(3, 6); left > 0; --left) co_await add_file(new_path());
   states_.clear();
   note_state();
 }
@@ -50,7 +51,7 @@ Task<> TreeWork::with_request() {
   TaskGroup group;
   group.spawn(filesystem_.create_snapshot(root_ + kSource, name),
               [&made](Result<bus::CreateSnapshot::Reply> result) { made = std::move(result); });
-  for (int left = 40; left > 0 && !made && !shared_.stopping; --left) co_await change();
+  for (int left = 150; left > 0 && !made && !shared_.stopping; --left) co_await change();
   co_await group.idle();
   if (!made || !*made) co_return;
   const std::size_t states = states_.size();
@@ -85,7 +86,8 @@ Task<> TreeWork::with_schedule() {
 }
 
 Task<> TreeWork::change() {
-  const std::uint64_t kind = choices_.below(10);
+  const std::uint64_t kind = choices_.below(nodes_.size() < kNamesMax ? 10 : 9);
+  const bool plenty = std::ranges::count_if(nodes_, [](const auto& one) { return one.second.file != nullptr; }) > 3;
   const std::string file = any_path(false), directory = any_path(true), fresh = new_path();
   const bool movable = directory != kSource && directory != kOutside;
   if (kind < 4 && !file.empty()) {
@@ -94,11 +96,11 @@ Task<> TreeWork::change() {
     co_await move(file, fresh);
   } else if (kind < 8 && movable && !is_at_or_below(fresh, directory)) {
     co_await move(directory, fresh);
-  } else if (kind == 8 && choices_.chance(0.5) && movable) {
+  } else if (kind == 8 && plenty && choices_.chance(0.3) && movable) {
     co_await remove(directory);
-  } else if (kind == 8 && !file.empty()) {
+  } else if (kind == 8 && plenty) {
     co_await remove(file);
-  } else {
+  } else if (kind == 9 || file.empty()) {
     co_await filesystem_.make_directory(root_ + fresh);
     nodes_[fresh] = {};
     note_state();
