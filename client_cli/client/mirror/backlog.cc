@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kLongestRetry = 5min;
 constexpr Duration kHeldRecheck = 10min;  // the files may have come back without an event for this name
 constexpr std::uint32_t kStuckAfter = 3;
+constexpr std::size_t kDoubtsRemembered = 128;
 constexpr std::size_t kProblemMax = 400;
 constexpr std::array kCopyLanes{Lane::small, Lane::file, Lane::log};
 constexpr std::array kCollapsibleLanes{Lane::compare, Lane::walk, Lane::small, Lane::file, Lane::log};
@@ -137,6 +138,8 @@ Work Backlog::begin(Work work) {
 void Backlog::finish(Work work, const Result<>& result) {
   running_.erase(work.id);
   ++finished_;
+  if (work.doubt == Doubt::all && (doubted_.empty() || doubted_.back() != work.name)) doubted_.push_back(work.name);
+  if (doubted_.size() > kDoubtsRemembered) doubted_.pop_front();
   if (result) return wake();
   ++failed_;
   work.problem = result.error().message.substr(0, kProblemMax);
@@ -201,15 +204,21 @@ void Backlog::recall(const std::string& name) {
   for (Work& work : recalled) add(Lane::compare, std::move(work));
 }
 
-void Backlog::carry_doubts(const std::string& from, const std::string& to) {
+void Backlog::carry_doubts(const Work& from, const std::string& to) {
   std::vector<Work> moved;
+  const auto carry = [&](const std::string& name, bus::EventPosition since) {
+    moved.push_back({.name = to + name.substr(from.name.size()),
+                     .since = std::min(since, from.since),
+                     .doubt = Doubt::all,
+                     .deep = true});
+  };
   for (const Lane lane : {Lane::compare, Lane::walk, Lane::resume}) {
-    for (const std::string& name : names_at_or_below(lane, from)) {
-      const Work& work = queue(lane).at(name);
-      if (work.doubt == Doubt::none) continue;
-      moved.push_back(work.derive(to + name.substr(from.size())));
-      moved.back().deep = true;
+    for (const std::string& name : names_at_or_below(lane, from.name)) {
+      if (const Work& work = queue(lane).at(name); work.doubt == Doubt::all) carry(name, work.since);
     }
+  }
+  for (const std::string& name : doubted_) {
+    if (transfer::is_below(name, from.name)) carry(name, from.since);
   }
   for (Work& work : moved) add(Lane::compare, std::move(work));
 }

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <array>
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -76,7 +77,7 @@ class Backlog {
   // Lane::log. The caller cancels these.
   void recall(const std::string& name);
   // A directory was renamed at the target. The doubts about its entries follow it.
-  void carry_doubts(const std::string& from, const std::string& to);
+  void carry_doubts(const Work& from, const std::string& to);
 
   // All events up to this position have been turned into work.
   void advance(bus::EventPosition position) { position_ = position; }
@@ -123,6 +124,8 @@ class Backlog {
   std::array<Queue, kLanes> lanes_;
   std::array<std::uint64_t, kLanes> bytes_{};
   std::map<std::uint64_t, Work> running_;
+  // The names of recently finished work with doubts. It may have met a rename whose event had not been read yet.
+  std::deque<std::string> doubted_;
   bus::EventPosition position_;
   std::uint64_t last_id_ = 0, finished_ = 0, failed_ = 0;
   WaitList<> changed_;

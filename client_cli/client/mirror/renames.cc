@@ -56,7 +56,7 @@ Task<bool> Renames::rename_directory(Rename rename, std::optional<Entry> replace
   if ((!moved || moved->inode != rename.inode) && co_await context_.source.find(rename.from.name)) co_return false;
   if (!co_await make_directories(parent_name(rename.to))) co_return false;
   co_await context_.target.rename(rename.from.name, rename.to);
-  context_.backlog.carry_doubts(rename.from.name, rename.to);
+  context_.backlog.carry_doubts(rename.from, rename.to);
   PROBE("a mirror renamed a directory");
   co_return true;
 }
