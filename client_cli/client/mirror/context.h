@@ -7,6 +7,7 @@
 #include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/mirror/options.h"
 #include "client_cli/client/mirror/throttle.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::mirror {
 
@@ -14,7 +15,7 @@ struct Context {
   // Reports the first failure of a name, and ends its work.
   void finish(Work work, const Result<>& result) {
     if (!result && work.failures == 0 && online && !client::is_temporary(result.error().code))
-      options.warn(fmt::format("cannot mirror {}: {}", source.path(work.name), result.error().message));
+      options.warn(fmt::format("cannot mirror {}: {}", shown(work.name), result.error().message));
     backlog.finish(std::move(work), result);
   }
   // Ends the work here, and queues it in another lane.
@@ -22,6 +23,8 @@ struct Context {
     backlog.finish(work);
     backlog.add(lane, work);
   }
+  // The path for messages, which is never that of a snapshot.
+  std::string shown(std::string_view name) const { return transfer::join(options.source, name); }
   std::uint64_t chunk_size() const { return source.filesystem().chunk_size(); }
   // Whether the mirror runs until it is stopped, and reads the source directory itself instead of a snapshot.
   bool continuous() const { return !options.once && options.every == Duration::zero(); }

@@ -11,6 +11,7 @@ namespace gfs::mirror {
 namespace {
 
 constexpr std::uint64_t kTail = 4096;
+constexpr std::size_t kBorder = 64;
 constexpr std::uint64_t kBurst = 4 << 20;
 constexpr std::uint64_t kUnsyncedMax = 256 << 10;  // between bursts, so that many followed logs need little memory
 constexpr Duration kSettleEvery = 3s;
@@ -28,9 +29,13 @@ Task<bool> is_start_of(Context& context, std::string name, ClusterFile& log, boo
   if (end > log.size()) co_return false;
   if (thorough) co_return co_await same_bytes(log, *copy, end, context.chunk_size());
   if (end <= std::max(log.begin(), copy->begin())) co_return true;  // nothing is left to compare
-  const std::uint64_t start = tail_start(end, context.chunk_size());
-  const Bytes copied = co_await copy->read(start, end - start);
-  co_return copied == co_await log.read(start, end - start);
+  // The tail alone may be nothing but padding. The first record's header has a checksum.
+  for (const std::uint64_t start : {tail_start(end, context.chunk_size()), std::max(log.begin(), copy->begin())}) {
+    const std::uint64_t size = std::min(kTail, end - start);
+    const Bytes copied = co_await copy->read(start, size);
+    if (copied != co_await log.read(start, size)) co_return false;
+  }
+  co_return true;
 }
 
 Task<bool> LogShipper::copy(Doubt doubt) {
@@ -47,7 +52,7 @@ Task<bool> LogShipper::copy(Doubt doubt) {
   if (!continues) {
     PROBE("a mirror copied a log again from its start");
     context_.options.warn(
-        fmt::format("{} was replaced or truncated; its old copy goes to the trash", source_->info().path));
+        fmt::format("{} was replaced or truncated; its old copy goes to the trash", context_.shown(name_)));
     co_await target.remove(name_);
   }
   // The mode comes before the data: it may hide the records from other users, or make an old copy writable.
@@ -59,6 +64,9 @@ Task<bool> LogShipper::copy(Doubt doubt) {
   if (const std::uint64_t end = sink_->end(); end > source_->begin()) {
     const std::uint64_t start = tail_start(end, context_.chunk_size());
     tail_ = (co_await source_->read(start, end - start)).str();
+    const client::Written first = co_await source_->file().read_written(source_->begin());
+    border_offset_ = first.offset;
+    border_ = first.bytes.view().substr(0, kBorder);
     if (tail_.size() != end - start)
       co_await fail(Code::unavailable, "another process is extending the copy of {}", name_);
   }
@@ -115,17 +123,20 @@ Task<bool> LogShipper::ship() {
   while (shipped < kBurst) {
     const client::Written piece = co_await client::read_log(source_->file(), sink_->end());
     if (piece.bytes.empty()) break;
-    if (piece.missed == 0) co_await check_tail();
+    co_await check_source_has(sink_->end() - tail_.size(), tail_);
+    co_await check_source_has(border_offset_, border_);
     if (piece.missed > 0 && sink_->end() > 0) {
       context_.totals.missed += piece.missed;
       context_.options.warn(
-          fmt::format("up to {} bytes of {} expired before they were copied", piece.missed, source_->info().path));
+          fmt::format("up to {} bytes of {} expired before they were copied", piece.missed, context_.shown(name_)));
     }
     co_await context_.throttle.pay(Throttle::Traffic::logs, piece.bytes.size());
     if (piece.offset % context_.chunk_size() == 0) tail_.clear();
     co_await unless_sealed(sink_->append(piece.offset, piece.bytes));
     tail_ += piece.bytes.view().substr(piece.bytes.size() - std::min(piece.bytes.size(), kTail));
     tail_.erase(0, tail_.size() - std::min(tail_.size(), kTail));
+    border_offset_ = piece.offset;
+    border_ = piece.bytes.view().substr(0, kBorder);
     shipped += piece.bytes.size();
     context_.totals.bytes += piece.bytes.size();
   }
@@ -137,14 +148,14 @@ Task<bool> LogShipper::ship() {
 }
 
 // A truncation, or a power failure of the whole source, can give the same offsets to other records.
-Task<> LogShipper::check_tail() {
-  for (std::string_view rest = tail_; !rest.empty();) {
-    const std::uint64_t offset = sink_->end() - rest.size();
+Task<> LogShipper::check_source_has(std::uint64_t start, std::string expected) {
+  for (std::string_view rest = expected; !rest.empty();) {
+    const std::uint64_t offset = start + expected.size() - rest.size();
     const client::Written found = co_await source_->file().read_written(offset);
     if (found.missed > 0) co_return;
     const std::string_view bytes = found.bytes.view().substr(0, rest.size());
     if (found.offset != offset || bytes.empty() || !rest.starts_with(bytes))
-      co_await fail(Code::unavailable, "{} was rewritten while it was copied", source_->info().path);
+      co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
     rest.remove_prefix(bytes.size());
   }
 }

@@ -1,6 +1,6 @@
 // LogShipper: keeps the copy of one log up to date, with every byte at the same offset.
 //
-// The end of the copy is the only position. The copy is continued only while its last bytes are also in the source.
+// The end of the copy is the only position. The copy is continued only while its first and last bytes are also in the source.
 // Otherwise the log was replaced or truncated: the old copy goes to the trash, and the log is copied from its start.
 // Appends produce no events, so an active log is followed at its chunkserver. A shipper is not used after an error.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace gfs::mirror {
 
-// Whether the target's file `name` is a beginning of the log. Only its last bytes are compared, unless `thorough`.
+// Whether the target's file `name` is a beginning of the log. Only both ends are compared, unless `thorough`.
 Task<bool> is_start_of(Context& context, std::string name, ClusterFile& log, bool thorough);
 
 class LogShipper {
@@ -29,7 +29,7 @@ class LogShipper {
  private:
   // Returns whether there was anything to ship.
   Task<bool> ship();
-  Task<> check_tail();
+  Task<> check_source_has(std::uint64_t start, std::string expected);
   Task<> sync();
   Task<> unless_sealed(Task<> step);
   // Makes everything durable that the source has now. Returns false if the name belongs to another file.
@@ -42,7 +42,9 @@ class LogShipper {
   const std::string name_;
   std::unique_ptr<ClusterFile> source_;
   std::unique_ptr<LogSink> sink_;
-  std::string tail_;  // the last bytes of the copy
+  std::string tail_;    // the last bytes of the copy
+  std::string border_;  // a few bytes from the start of a record, which identify it even if the tail is only padding
+  std::uint64_t border_offset_ = 0;
   std::uint64_t unsynced_ = 0;
   std::optional<bus::Attributes> attributes_;  // as last set
   bool time_outdated_ = false;

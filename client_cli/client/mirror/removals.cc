@@ -1,5 +1,8 @@
 #include "client_cli/client/mirror/removals.h"
 
+#include <algorithm>
+#include <tuple>
+
 #include "base/probe.h"
 
 namespace gfs::mirror {
@@ -12,7 +15,17 @@ constexpr std::size_t kConcurrentRemovals = 32;
 }  // namespace
 
 Task<> Removals::flush() {
-  const std::vector<Work> all = std::exchange(noted_, {});
+  // An event and a walk may both have noted a name, which must count once. The older cause stays.
+  std::ranges::sort(noted_, {}, [](const Work& work) { return std::tie(work.name, work.since, work.id); });
+  std::vector<Work> all;
+  for (Work& work : std::exchange(noted_, {})) {
+    if (all.empty() || all.back().name != work.name) {
+      all.push_back(std::move(work));
+    } else {
+      all.back().scan = all.back().scan || work.scan;
+      context_.backlog.finish(std::move(work));
+    }
+  }
   Semaphore slots(kConcurrentRemovals);
   std::vector<Task<std::optional<std::uint64_t>>> assessments;
   assessments.reserve(all.size());

@@ -59,14 +59,21 @@ Task<> MirrorChecker::inspect_log(ClusterFile& log) {
   if (read_to >= log.size()) co_return;
   const auto source = [&log](std::uint64_t offset) { return log.file().read_written(offset); };
   client::RecordReader reader(log.file().executor(), source, target_.plan.chunk_size, read_to);
+  std::uint64_t skipped = 0;
   while (const std::optional<client::Record> record = co_await reader.next()) {
     const std::uint64_t id = number_at(record->bytes.view(), 0);
     const std::uint64_t first = offsets_.try_emplace(id, record->offset).first->second;
     if (first != record->offset)
       found(fmt::format("{} has record {} at {} and at {}", log.info().path, id, first, record->offset));
+    // The source has zeros between records if a sync has raced with a truncation.
+    const std::uint64_t from = std::max(read_to, log.begin());
+    if (std::exchange(skipped, reader.skipped()) != reader.skipped()) {
+      const Bytes between = co_await log.read(from, record->offset - from);
+      if (between.view().find_first_not_of('\0') != std::string_view::npos)
+        found(fmt::format("{} has a partial record before byte {}", log.info().path, record->offset));
+    }
     read_to = record->after;
   }
-  if (reader.skipped() > 0) found(fmt::format("{} has {} bytes that are no record", log.info().path, reader.skipped()));
 }
 
 void MirrorChecker::check_offsets(const std::map<std::uint64_t, std::uint64_t>& acknowledged) {
