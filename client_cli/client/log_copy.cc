@@ -6,6 +6,7 @@
 
 #include "base/probe.h"
 #include "client_cli/client/append/appender.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/record_format.h"
 
@@ -50,7 +51,7 @@ Task<Written> read_log(File& log, std::uint64_t offset) {
 }
 
 struct LogWriter::Writing {
-  explicit Writing(Context& context) : chunks(context) {}
+  explicit Writing(ChunkWriter& given) : chunks(given) {}
 
   bool has_room(std::uint64_t size, std::uint64_t window) const {
     std::uint64_t bytes = size;
@@ -58,7 +59,7 @@ struct LogWriter::Writing {
     return in_flight.empty() || (in_flight.size() < kLogAppendsInFlight && bytes <= window);
   }
 
-  ChunkWriter chunks;
+  ChunkWriter& chunks;  // of the Filesystem, because its shared requests to the master outlive this writer
   std::shared_ptr<FileAppender> appender;            // for the chunk in which the file ends
   std::map<std::uint64_t, std::uint64_t> in_flight;  // the sizes of the appends, by offset
   std::optional<Error> failed;                       // of the first append that failed
@@ -68,11 +69,11 @@ struct LogWriter::Writing {
 
 Task<std::unique_ptr<LogWriter>> LogWriter::open(Filesystem& filesystem, std::string path) {
   std::shared_ptr<File> file = co_await filesystem.open(std::move(path), Filesystem::Open::create);
-  co_return std::make_unique<LogWriter>(std::static_pointer_cast<OpenFile>(std::move(file)));
+  co_return std::make_unique<LogWriter>(std::static_pointer_cast<OpenFile>(std::move(file)), filesystem.parts().writer);
 }
 
-LogWriter::LogWriter(std::shared_ptr<OpenFile> file)
-    : file_(std::move(file)), end_(file_->size()), writing_(std::make_unique<Writing>(file_->context())) {}
+LogWriter::LogWriter(std::shared_ptr<OpenFile> file, ChunkWriter& chunks)
+    : file_(std::move(file)), end_(file_->size()), writing_(std::make_unique<Writing>(chunks)) {}
 
 LogWriter::~LogWriter() = default;
 

@@ -21,6 +21,7 @@
 
 namespace gfs::client {
 
+class ChunkWriter;
 class OpenFile;
 
 // Like File::read_written(), but the bytes do not end in the middle of a record (record_format.h). They exceed 1 MiB
@@ -35,7 +36,7 @@ class LogWriter {
  public:
   // Creates the file if it is missing.
   static Task<std::unique_ptr<LogWriter>> open(Filesystem& filesystem, std::string path);
-  explicit LogWriter(std::shared_ptr<OpenFile> file);
+  LogWriter(std::shared_ptr<OpenFile> file, ChunkWriter& chunks);
   ~LogWriter();
 
   const FileInfo& info() const;
