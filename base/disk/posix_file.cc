@@ -86,8 +86,8 @@ Descriptor reopen_direct(const Descriptor& file, int access) {
   return {::open(path.c_str(), access | O_CLOEXEC | O_DIRECT), path};
 }
 
-// Whether the page cache lacks a part of the range; false if that is unknown. A read with RWF_NOWAIT would also find
-// out, but it would start to read ahead into the cache.
+// Whether the page cache lacks a part of the range; also true if a system call filter forbids mincore(). A read with
+// RWF_NOWAIT would find out too, but it would start to read ahead into the cache.
 bool lacks_pages(const Descriptor& file, std::uint64_t offset, std::size_t size) {
   static const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
   const std::size_t length = offset % page + size;
@@ -97,7 +97,7 @@ bool lacks_pages(const Descriptor& file, std::uint64_t offset, std::size_t size)
   if (mapped == MAP_FAILED) return false;
   const bool known = ::mincore(mapped, length, cached.data()) == 0;
   ::munmap(mapped, length);
-  return known && std::ranges::any_of(cached, [](unsigned char state) { return (state & 1) == 0; });
+  return !known || std::ranges::any_of(cached, [](unsigned char state) { return (state & 1) == 0; });
 }
 
 // Reads what the device has. Some file systems (tmpfs) cannot do that, others (of a network) do not promise it: then
