@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kTick = 10s;
 constexpr Duration kPause = 1ms;  // between two slices of a scan, so that requests are served
 constexpr Duration kSettledKept = 24h;
-constexpr std::size_t kSlice = 20'000;          // packs or places that are visited without a pause
+constexpr std::size_t kSlice = 5000;            // packs or places that are visited without a pause
 constexpr std::uint64_t kBatchFiles = 200'000;  // of all packs in one scan
 constexpr std::size_t kSharersMax = 4096;       // files in one entry of the log
 
@@ -37,6 +37,7 @@ Task<> PackCompactor::run() {
     Batch batch = co_await find_files(changed_packs());
     for (auto& [handle, found] : batch) {
       const Result<> done = co_await maintain(handle, std::move(found)).outcome();
+      co_await executor_.sleep(kPause);  // a snapshot changes the references of many packs at once
       if (done) continue;
       log::write_limited(log::Level::warn, "pack_not_emptied", {{"chunk", handle}, {"why", done.error().text()}});
     }

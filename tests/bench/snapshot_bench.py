@@ -94,16 +94,19 @@ def measure(cluster: Cluster, thousands: int) -> None:
     }
     for probe in probes:
         probe.take_longest()
-    for name, step in steps.items():
-        before, started = memory_mib(cluster), time.monotonic()
-        step()
-        took = time.monotonic() - started
-        waits = "\t".join(probe.take_longest() for probe in probes)
-        after = memory_mib(cluster)
-        print(f"{thousands * 1000:,}\t{name}\t{took:.1f} s\t{after:.0f} MiB ({after - before:+.0f})\t{waits}", flush=True)
-    for probe in probes:
-        probe.stopping = True
-        probe.join()
+    try:
+        for name, step in steps.items():
+            before, started = memory_mib(cluster), time.monotonic()
+            step()
+            took = time.monotonic() - started
+            waits = "\t".join(probe.take_longest() for probe in probes)
+            after = memory_mib(cluster)
+            memory = f"{after:.0f} MiB ({after - before:+.0f})"
+            print(f"{thousands * 1000:,}\t{name}\t{took:.1f} s\t{memory}\t{waits}", flush=True)
+    finally:
+        for probe in probes:
+            probe.stopping = True
+            probe.join()
 
 
 def main() -> None:
