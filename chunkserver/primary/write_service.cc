@@ -202,7 +202,7 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
   const std::shared_ptr<OrderedWrite> write = co_await order_.order(chunk, std::move(mutation), std::move(wire), true);
   co_await order_.done(chunk, write);
   const bus::SyncChunk all{ask.handle, chunk->version};
-  if (!MUTANT("pack_not_synced")) (void)co_await sync(all, std::move(caller));
+  (void)co_await sync(all, std::move(caller));
   co_return bus::AddToPack::Reply{offset};
 }
 

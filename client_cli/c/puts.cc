@@ -62,25 +62,27 @@ Task<> store_large(Filesystem& filesystem, c::Place place, std::size_t size, c::
   co_await std::move(stored);
 }
 
-Task<> store_whole(Filesystem& filesystem, std::string path, std::size_t size, c::Part part) {
+Task<> store_whole(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path, std::size_t size,
+                   c::Part part) {
   const c::Place place = co_await c::place_of(filesystem, std::move(path));
   if (size > Filesystem::kSmallFile) {
     co_await store_large(filesystem, place, size, std::move(part));
     co_return;
   }
-  std::vector<Filesystem::SmallFile> one{{place.path, part(0, size), place.how}};
-  std::vector<Result<>> stored = co_await filesystem.store_small(std::move(one));
-  co_await std::move(stored.front());
+  Filesystem::SmallFile small{place.path, part(0, size), place.how};
+  co_await shared->puts.put(filesystem, std::move(small));
 }
 
 // One trace for all its steps.
-Task<> put(Filesystem& filesystem, std::string path, std::size_t size, c::Part part) {
-  return trace::within(trace::Span::operation("put"), store_whole(filesystem, std::move(path), size, std::move(part)));
+Task<> put(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path, std::size_t size,
+           c::Part part) {
+  return trace::within(trace::Span::operation("put"),
+                       store_whole(filesystem, std::move(shared), std::move(path), size, std::move(part)));
 }
 
 Task<Returned> put_call(Filesystem& filesystem, Arguments given) {
   std::string path = co_await given.path();
-  co_await put(filesystem, std::move(path), given.bytes.size(), c::parts_of(given.bytes));
+  co_await put(filesystem, given.shared, std::move(path), given.bytes.size(), c::parts_of(given.bytes));
   co_return Returned{};
 }
 
@@ -325,8 +327,9 @@ int gfs_put(gfs_client* client, const char* path, const void* from, std::size_t 
   return c::guarded([&]() -> int {
     Result<std::string> name = c::text_of(path, "path");
     if (!name) return c::note(std::move(name).error());
-    return c::result_of(client->core,
-                        [&](Filesystem& filesystem) { return put(filesystem, *name, size, c::copies_of(from)); });
+    return c::result_of(client->core, [&](Filesystem& filesystem) {
+      return put(filesystem, client->shared, *name, size, c::copies_of(from));
+    });
   });
 }
 

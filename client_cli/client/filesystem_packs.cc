@@ -1,6 +1,8 @@
 // Filesystem: small files. Several at once get a pack of their own (bus/messages/client/pack.h), and a single one goes to
 // an open pack (PackWriter).
 #include <algorithm>
+#include <set>
+#include <string_view>
 #include <utility>
 
 #include "base/probe.h"
@@ -17,6 +19,13 @@ constexpr std::size_t kAtOnce = 16;  // files that are stored one by one
 
 using SmallFile = Filesystem::SmallFile;
 static_assert(Filesystem::kSmallFile == PackWriter::kFileMax);
+
+// Such files are not worth a pack of their own, and can be stored concurrently.
+bool are_few_and_distinct(const std::vector<SmallFile>& files) {
+  if (files.size() > kAtOnce) return false;
+  std::set<std::string_view> paths;
+  return std::ranges::all_of(files, [&paths](const SmallFile& file) { return paths.insert(file.path).second; });
+}
 
 // The bytes of all files, in pieces that are appended to the pack.
 std::vector<Bytes> pieces_of(const std::vector<SmallFile>& files, const std::vector<std::size_t>& which) {
@@ -123,7 +132,8 @@ Task<std::vector<Result<>>> Filesystem::store_small(std::vector<SmallFile> files
     (fits ? packed : others).push_back(i);
     if (fits) size += files[i].bytes.size();
   }
-  if (packed.size() > 1 && size > 0) {
+  const bool few = parts_->packs.in_use() && size <= kSmallFile && are_few_and_distinct(files);
+  if (packed.size() > 1 && size > 0 && !few) {
     std::string path = place_of_pack(files, packed);
     Result<std::shared_ptr<File>> pack = co_await begin_file(std::move(path)).outcome();
     Result<> written = pack ? Result<>() : fail(Error(pack.error()));

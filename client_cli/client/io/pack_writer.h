@@ -29,6 +29,8 @@ class PackWriter {
   // Stores the file durably and gives it its name; this fills in the request's pack, offset and size. Returns nullopt if
   // no pack takes the file, and then nothing has happened. `replicas`: 0 for those of the directory.
   Task<std::optional<bus::FileInfo>> store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes);
+  // Whether this client has been given an open pack, so the cluster supports them.
+  bool in_use() const { return latest_ != nullptr; }
 
  private:
   struct Pack;

@@ -94,7 +94,7 @@ Task<std::vector<Result<>>> PackWork::store_separately(std::vector<client::Files
 Task<> PackWork::store(std::string folder, Files* files) {
   std::vector<client::Filesystem::SmallFile> all;
   Files stored;
-  for (std::uint64_t left = choices_.between(2, 12); left > 0; --left) {
+  for (std::uint64_t left = choices_.between(2, 28); left > 0; --left) {
     std::string path = fmt::format("{}/f{}", folder, choices_.below(30));
     if (stored.contains(path)) continue;
     std::string content = any_bytes(choices_.chance(0.3) ? 70'000 : 300);
