@@ -27,6 +27,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -143,6 +144,8 @@ class Bus {
   virtual void connect_ahead(const Address&, Port) {}
   // The round-trip time to the most distant peer that this node is connected to; zero if it is not known.
   virtual Duration round_trip() const { return {}; }
+  // The same for the control connection to one address; nothing until its handshake has ended.
+  virtual std::optional<Duration> round_trip_to(const Address&) const { return std::nullopt; }
 
   // Topics are matched by prefix.
   virtual Result<> publish(std::string topic, Frames frames) = 0;

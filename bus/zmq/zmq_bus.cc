@@ -230,6 +230,12 @@ void ZmqBus::connect_ahead(const Address& to, Port port) {
   if (room && to.starts_with("tcp://")) (void)link_to(kind, to);
 }
 
+std::optional<Duration> ZmqBus::round_trip_to(const Address& to) const {
+  const auto found = controls_.find(to);
+  if (found == controls_.end() || !found->second->is_connected()) return std::nullopt;
+  return found->second->round_trip();
+}
+
 Result<> ZmqBus::send_on_link(ZmqLink::Kind kind, const Address& to, Frames frames) {
   Result<ZmqLink*> link = link_to(kind, to);
   if (!link) return fail(std::move(link));

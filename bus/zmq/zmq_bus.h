@@ -58,6 +58,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Result<> push(const Address& to, Frames frames) override;
   void connect_ahead(const Address& to, Port port) override;
   Duration round_trip() const override { return round_trip_; }
+  std::optional<Duration> round_trip_to(const Address& to) const override;
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;

@@ -220,11 +220,6 @@ Bus::Traffic ZmqLink::traffic() const {
   return traffic;
 }
 
-Duration ZmqLink::round_trip() const {
-  const std::optional<TcpTraffic> tcp = state_ == State::connected ? tcp_traffic(descriptor_) : std::nullopt;
-  return tcp ? tcp->round_trip : Duration::zero();
-}
-
 void ZmqLink::close() {
   state_ = State::closed;
   poller_.loop().cancel(timer_);
@@ -281,6 +276,7 @@ void ZmqLink::connected() {
   poller_.loop().cancel(timer_);
   timer_ = 0;
   dialler_.succeeded();
+  if (const std::optional<TcpTraffic> tcp = tcp_traffic(descriptor_)) round_trip_ = tcp->round_trip;
   if (keys_ != nullptr && !peer_.nil()) {
     keys_->learn(address_, peer_);
     keys_->learn_beside(beside_);

@@ -64,8 +64,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   bool used() const { return given_ > 0; }
   const Bus::Ends& ends() const { return ends_; }
   Bus::Traffic traffic() const;
-  // The shortest one that the kernel has measured; zero if the link is not connected over tcp.
-  Duration round_trip() const;
+  // The shortest one of the handshake; zero if the link is not connected over tcp.
+  Duration round_trip() const { return round_trip_; }
 
   // Whose key answers; nil: there are no keys.
   const PublicKey& peer() const { return peer_; }
@@ -126,6 +126,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   std::uint64_t come_ = 0;          // bytes of whole messages
   std::uint64_t left_at_look_ = 0;  // by look_for_life()
   Instant next_look_;
+  Duration round_trip_{};
   std::shared_ptr<LentBytes> lent_;
   std::deque<Frames> queue_;
   std::size_t queued_bytes_ = 0;

@@ -178,6 +178,10 @@ Duration NodeBus::round_trip() const {
   return std::max(open_ ? open_->round_trip() : Duration(), keyed_ ? keyed_->round_trip() : Duration());
 }
 
+std::optional<Duration> NodeBus::round_trip_to(const Address& to) const {
+  return open_ || keyed_ ? way_now(to).round_trip_to(to) : std::nullopt;
+}
+
 void NodeBus::hang_up(const Peer& peer) {
   for (std::optional<ZmqBus>* bus : {&open_, &keyed_}) {
     if (*bus) (*bus)->hang_up(peer);

@@ -31,6 +31,7 @@ class NodeBus final : public Bus {
   Result<> push(const Address& to, Frames frames) override;
   void connect_ahead(const Address& to, Port port) override;
   Duration round_trip() const override;
+  std::optional<Duration> round_trip_to(const Address& to) const override;
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;

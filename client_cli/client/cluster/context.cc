@@ -10,6 +10,7 @@ namespace gfs::client {
 namespace {
 
 constexpr Duration kLongLink = 2ms;  // its round trip
+constexpr int kRoundTripsOfCall = 2, kRoundTripsOfFirstCall = 8;
 
 Settings within_bounds(Settings settings) {
   settings.fragment = std::clamp(settings.fragment, kBlockSize, kFragmentMax);
@@ -38,8 +39,17 @@ Context::Context(Executor& executor_given, Random& random_given, bus::Bus& bus, 
 }
 
 std::vector<bus::Member> Context::members_for(InodeId file, const bus::ChunkLayout& layout) {
-  if (layout.packed || endpoint.bus().round_trip() < kLongLink) return replicas.order(layout, executor.now());
+  const bus::Bus& bus = endpoint.bus();
+  const auto is_near = [&](const bus::Member& one) {
+    return bus.round_trip_to(one.control).value_or(bus.round_trip()) < kLongLink;
+  };
+  if (layout.packed || std::ranges::any_of(layout.members, is_near)) return replicas.order(layout, executor.now());
   return replicas.order_for_file(layout, file, executor.now());
+}
+
+Duration Context::network_time(const bus::Member& member) {
+  const std::optional<Duration> known = endpoint.bus().round_trip_to(member.control);
+  return known ? kRoundTripsOfCall * *known : kRoundTripsOfFirstCall * endpoint.bus().round_trip();
 }
 
 }  // namespace gfs::client

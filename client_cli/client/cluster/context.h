@@ -54,10 +54,10 @@ struct Context {
   }
   // The members that the bytes of a file are read from or pushed to, the best first.
   std::vector<bus::Member> members_for(InodeId file, const bus::ChunkLayout& layout);
-  // How long the first call to a server takes if nothing is slow but the network: it includes the handshake.
-  Duration first_call_time() { return kRoundTripsOfFirstCall * endpoint.bus().round_trip(); }
+  // How long a call to this server takes if nothing is slow but the network, with a margin. The first call includes the
+  // handshake.
+  Duration network_time(const bus::Member& member);
 
-  static constexpr int kRoundTripsOfFirstCall = 8;
   static constexpr std::size_t kLayoutsMax = 16384;  // about 1 KiB each with keys
   static constexpr Duration kDataTime = 10min;       // for 1 MiB
 

@@ -187,7 +187,7 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
   group.spawn(read_from(first, at, layout, offset, size, deadline),
               [&race](Result<Committed> got) { race.end(race.first, std::move(got)); });
   const Instant begun = context_.executor.now();
-  const Duration after = std::max(context_.hedges.after(), context_.first_call_time());
+  const Duration after = std::max(context_.hedges.after(), context_.network_time(first));
   bus::Bus::Traffic seen;
   // While its bytes are coming, another replica's would only take the same way.
   for (bool coming = true; coming && !race.over();) {
@@ -403,7 +403,6 @@ Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, s
       context_.endpoint.bus().connect_ahead(context_.members_for(inode, *layout).front().control,
                                             bus::Bus::Port::control);
     }
-    patience = std::max(patience, context_.first_call_time());
     Result<std::uint64_t> length =
         co_await length_of({inode, last, path}, *layout, stale_ok, patience, attempts, deadline).outcome();
     if (length && *length > 0) co_return std::max(page->size, last * context_.master.chunk_size() + *length);
@@ -497,7 +496,7 @@ Task<std::uint64_t> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, 
     bus::ChunkLength ask{layout.handle, layout.readable(), stale_ok};
     bus::Peer to = bus::Peer::at(member.control);
     bus::CallOptions options = context_.one_try(deadline);
-    options.deadline = std::min(options.deadline, patience);
+    options.deadline = std::min(options.deadline, std::max(patience, context_.network_time(member)));
     options.ticket = layout.ticket;
     Result<bus::ChunkLength::Reply> reply =
         co_await context_.endpoint.call(std::move(to), std::move(ask), options).outcome();
