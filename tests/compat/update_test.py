@@ -122,8 +122,8 @@ class Update(unittest.TestCase):
             writer.start()
         self.replace_all(TODAY, "master", *servers)
         self.assertTrue(self.nodes.status()["may_go_back"])
-        link = self.nodes.cli("ln", "-s", "/today", "/link", check=False)
-        self.assertIn(b"upgrade finalize", link.stderr)
+        schedule = self.nodes.cli("snapshot", "schedule", "/today", "--every", "1h", "--keep", "2", check=False)
+        self.assertIn(b"upgrade finalize", schedule.stderr)
         self.nodes.cli("put", "-r", str(Path(__file__).parent), "/tree")  # in the old way
         for _ in range(2):  # the program before finds nothing else
             self.nodes.cli("checkpoint", "now")

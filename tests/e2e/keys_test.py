@@ -244,7 +244,7 @@ class Limited(unittest.TestCase):
                     client.call(other["members"][0]["control"], "chunk.read", ask, ticket=ticket)
                 self.assertEqual(refused.exception.code, "not_allowed")
             server = own["members"][0]["control"]
-            sums = client.call(server, "chunk.inspect", {"handle": own["handle"]}, ticket=own["ticket"])
+            sums, _ = client.call(server, "chunk.inspect", {"handle": own["handle"]}, ticket=own["ticket"])
             self.assertEqual(len(sums["checksums"]), 48)
             inode = client.stat("/cameras/yard/small/7")["inode"]
             pack = client.ask("master.locate_for_read", {"inode": inode, **where})["layout"][0]
