@@ -117,6 +117,11 @@ class MirrorToDisk(ClusterTest):
         self.assertIn("mirror allow usb", self.once(status=REFUSED))
         self.assertTrue((self.copy / "moved/0").exists())
         self.cluster.cli("mirror", "allow", "usb")
+        self.copy.rename(f"{self.work}/unmounted")  # nor does this one cover a missing disk
+        self.assertIn("may not be mounted", self.once(status=REFUSED))
+        shutil.move(f"{self.work}/unmounted", self.copy)
+        self.once(status=REFUSED)
+        self.cluster.cli("mirror", "allow", "usb")
         self.assertEqual(self.once()["removed"], 1101)
 
         for arguments, status in ((["/data", str(self.tree), "--to", "local"], REFUSED),  # not empty

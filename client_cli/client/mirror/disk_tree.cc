@@ -124,7 +124,8 @@ Result<std::string> DiskTree::path(const std::string& name) const {
 Result<std::optional<Entry>> DiskTree::find(const std::string& name) const {
   Result<transfer::Node> node =
       if_ok(path(name), [&](const std::string& at) { return transfer::local_node(at, name.empty()); });
-  if (!node && (node.error().code == Code::not_found || node.error().code == Code::not_a_directory)) return std::nullopt;
+  if (!node && (node.error().code == Code::not_found || node.error().code == Code::not_a_directory))
+    return std::nullopt;
   if (!node) return fail(std::move(node));
   node->name = name;
   return Entry{std::move(*node)};
@@ -147,8 +148,8 @@ Result<DiskTree::Listing> DiskTree::start_listing(const std::string& directory, 
 }
 
 Result<Page> DiskTree::list(const std::string& directory, const std::string& after) {
-  const bool continued =
-      listing_ && listing_->directory == directory && !after.empty() && !transfer::listed_before(after, listing_->after);
+  const bool continued = listing_ && listing_->directory == directory && !after.empty() &&
+                         !transfer::listed_before(after, listing_->after);
   Result<Listing> listing = continued ? *std::exchange(listing_, std::nullopt) : start_listing(directory, after);
   if (!listing) return fail(std::move(listing));
   const auto is_new = [&](const Entry& entry) { return transfer::listed_before(after, entry.name); };
@@ -188,12 +189,16 @@ Result<> DiskTree::prepare() const {
   (void)::rmdir(join(top_, kPartsName).c_str());  // fails if it holds incomplete copies
   if (!ignores_case) return {};
   return fail(Code::invalid_argument,
-              "the file system of {} ignores case in names; use a file system such as ext4, or `get -r --update`", top_);
+              "the file system of {} ignores case in names; use a file system such as ext4, or `get -r --update`",
+              top_);
 }
 
 Result<std::shared_ptr<Descriptor>> DiskTree::open(const std::string& name, bool write) const {
   Result<std::string> at = path(name);
   if (!at) return fail(std::move(at));
+  // An incomplete copy may already have the read-only mode of its source.
+  if (struct stat found{}; write && is_reserved(name) && ::lstat(at->c_str(), &found) == 0 && S_ISREG(found.st_mode))
+    (void)::chmod(at->c_str(), found.st_mode | S_IWUSR);
   const int flags = (write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
   const int number = ::open(at->c_str(), flags, 0666);
   if (number < 0) return fail(local_error(*at, errno));

@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "client_cli/client/log_copy.h"
+#include "client_cli/client/mirror/file_copy.h"
 #include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
@@ -11,6 +12,7 @@ namespace gfs::mirror {
 namespace {
 
 constexpr std::uint64_t kTail = 4096;
+constexpr std::size_t kKeptNameMax = 200;
 constexpr std::size_t kBorder = 64;
 constexpr std::uint64_t kBurst = 4 << 20;
 constexpr std::uint64_t kUnsyncedMax = 256 << 10;  // between bursts, so that many followed logs need little memory
@@ -51,9 +53,7 @@ Task<bool> LogShipper::copy(Doubt doubt) {
   }
   if (!continues) {
     PROBE("a mirror copied a log again from its start");
-    context_.options.warn(
-        fmt::format("{} was replaced or truncated; its old copy goes to the trash", context_.shown(name_)));
-    co_await target.remove(name_);
+    co_await set_aside();
   }
   // The mode comes before the data: it may hide the records from other users, or make an old copy writable.
   const bool exists = there && continues;
@@ -74,6 +74,22 @@ Task<bool> LogShipper::copy(Doubt doubt) {
   if (!co_await settle()) co_return false;
   co_await set_attributes();
   co_return true;
+}
+
+// The trash is purged, so it is no place for records that have expired at the source or were lost in its restore.
+Task<> LogShipper::set_aside() {
+  Target& target = context_.target;
+  const std::string problem = context_.shown(name_) + " no longer continues its copy, and is copied again";
+  if (source_->begin() == 0 && !context_.marker_file.marker.held) {
+    context_.options.warn(problem + "; the old copy goes to the trash");
+    co_return co_await target.remove(name_);
+  }
+  const std::string kept =
+      fmt::format("{}/{}-{}-{}", kKeptName, context_.executor.wall_now(), transfer::base_name(part_name(name_)),
+                  transfer::base_name(name_).substr(0, kKeptNameMax));
+  co_await target.make_directory(kKeptName);
+  co_await target.rename(name_, kept);
+  context_.options.warn(fmt::format("{}; the old copy is now {} in the target", problem, kept));
 }
 
 Task<> LogShipper::follow() {
@@ -169,7 +185,7 @@ Task<> LogShipper::sync() {
 // The copy has a gap where the source has bytes, so only a new copy can continue.
 Task<> LogShipper::unless_sealed(Task<> step) {
   Result<> done = co_await std::move(step).outcome();
-  if (!done && done.error().code == Code::sealed) co_await context_.target.remove(name_);
+  if (!done && done.error().code == Code::sealed) co_await set_aside();
   co_await std::move(done);
 }
 

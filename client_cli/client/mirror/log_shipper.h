@@ -1,7 +1,7 @@
 // LogShipper: keeps the copy of one log up to date, with every byte at the same offset.
 //
 // The end of the copy is the only position. The copy is continued only while its first and last bytes are also in the source.
-// Otherwise the log was replaced or truncated: the old copy goes to the trash, and the log is copied from its start.
+// Otherwise the log was replaced or truncated: the old copy is set aside, and the log is copied from its start.
 // Appends produce no events, so an active log is followed at its chunkserver. A shipper is not used after an error.
 #pragma once
 
@@ -27,6 +27,7 @@ class LogShipper {
   WallMs last_active() const { return last_active_; }
 
  private:
+  Task<> set_aside();
   // Returns whether there was anything to ship.
   Task<bool> ship();
   Task<> check_source_has(std::uint64_t start, std::string expected);

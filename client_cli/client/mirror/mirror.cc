@@ -11,10 +11,11 @@ constexpr int kRestartsOfOnce = 3;
 
 bool needs_new_run(Code code) { return code == Code::conflict || code == Code::events_lapsed; }
 
-// A full or failing disk may recover. Wrong arguments and keys do not.
+// A full or failing disk may recover, and the snapshot of an earlier attempt may appear late.
+// Wrong arguments and keys do not.
 bool may_pass(Code code) {
   return needs_new_run(code) || client::is_temporary(code) || code == Code::no_space || code == Code::io_error ||
-         code == Code::quota_exceeded;
+         code == Code::quota_exceeded || code == Code::already_exists;
 }
 
 }  // namespace
@@ -37,7 +38,7 @@ Task<> Mirror::attempt() {
   Pairing pairing(options_, source_, target_);
   Result<bus::EventPosition> start = co_await pairing.establish(random_).outcome();
   if (!start) {
-    if (start.error().code != Code::refused) (void)co_await pairing.report_failure(start.error().message).outcome();
+    if (may_pass(start.error().code)) (void)co_await pairing.report_failure(start.error().message).outcome();
     co_await fail(std::move(start));
   }
   if (options_.once || options_.every > Duration::zero()) {

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "base/time.h"
 
@@ -31,6 +33,7 @@ struct Totals {
   std::uint64_t removed = 0;  // files
   std::uint64_t missed = 0;   // bytes of logs that expired at the source before they were copied
   std::uint64_t failed = 0;   // names that the last pass of --once or --every could not copy
+  std::deque<std::pair<Instant, std::uint64_t>> recent_removals;  // unconfirmed files of the last hour, by minute
 };
 
 inline constexpr std::string_view kCursorPrefix = "mirror:";

@@ -14,7 +14,9 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   const bool has_marker = co_await marker_file_.load();
   const bool allowed = cursor_ && cursor_->allowed_ms != report_.allowed_ms;
   const std::string problem = co_await objection(has_marker);
-  if (!problem.empty() && !allowed)
+  // A confirmation that was meant for held removals must not override a refusal that the operator has not seen.
+  const bool was_refused = report_.state == "refused" || report_.target != options_.target;
+  if (!problem.empty() && !(allowed && was_refused))
     co_await refuse(fmt::format("{}; if this is intended, run `gfs-cli mirror allow {}` and start the mirror again",
                                 problem, options_.name));
 
@@ -50,7 +52,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   report_.id = marker.id;
   report_.allowed_ms = cursor_ ? cursor_->allowed_ms : 0;
   const bus::EventPosition start = continues ? cursor_->at : now;
-  Status status{.state = "copying", .missed = report_.missed, .done = start};
+  Status status{.state = "copying", .done = start};
   (void)co_await write_cursor(std::move(status));
   co_return start;
 }
@@ -58,6 +60,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
 Task<> Pairing::read_cursor() {
   const bus::ListCursors::Reply all = co_await source_.filesystem().cursors();
   const auto found = std::ranges::find(all.cursors, cursor_name(options_.name), &bus::ListCursors::Cursor::name);
+  has_read_cursor_ = true;
   if (found == all.cursors.end()) co_return;
   cursor_ = *found;
   report_ = Report::parse(found->note);
@@ -106,6 +109,7 @@ Task<std::string> Pairing::objection(bool has_marker) {
 Task<> Pairing::refuse(std::string why) {
   if (report_.id.empty() || report_.target == options_.target) {
     Status status{.state = "refused", .why = why};
+    if (cursor_) report_.allowed_ms = cursor_->allowed_ms;
     if (!cursor_) status.done = co_await source_.position();
     (void)co_await write_cursor(std::move(status));
   }
@@ -139,8 +143,10 @@ Task<bool> Pairing::report(Status status) {
 }
 
 Task<> Pairing::report_failure(std::string why) {
-  if (!cursor_ || report_.target != options_.target) co_return;
-  Status status{.state = "offline", .why = std::move(why), .missed = report_.missed};
+  if (cursor_ ? report_.target != options_.target || report_.state == "refused" : !has_read_cursor_ || options_.once)
+    co_return;
+  Status status{.state = "offline", .why = std::move(why)};
+  if (!cursor_) status.done = co_await source_.position();
   (void)co_await write_cursor(std::move(status));
 }
 
@@ -150,12 +156,12 @@ Task<std::int64_t> Pairing::write_cursor(Status status) {
   report_.state = std::move(status.state);
   report_.why = std::move(status.why);
   report_.waiting = status.waiting;
-  report_.missed = status.missed;
+  report_.missed = std::max(report_.missed, status.missed);
   report_.reported_ms = source_.filesystem().executor().wall_now();
   bus::SetCursor ask{.name = cursor_name(options_.name),
                      .from = status.done ? bus::ReadFrom::position : bus::ReadFrom::cursor,
                      .at = status.done.value_or(bus::EventPosition()),
-                     .due_ms = report_.id.empty() ? 0 : to_ms(options_.due),
+                     .due_ms = options_.due == Duration::zero() ? bus::SetCursor::kKeep : to_ms(options_.due),
                      .caught_up = status.caught_up,
                      .has_note = true,
                      .note = report_.note()};

@@ -32,7 +32,7 @@ class Pairing {
   };
   // Updates the cursor. Returns true if an operator has confirmed the held removals.
   Task<bool> report(Status status);
-  // Records in an existing cursor why establish() failed.
+  // Records in the cursor why establish() failed, so that a mirror that has never worked is noticed too.
   Task<> report_failure(std::string why);
 
   MarkerFile& marker_file() { return marker_file_; }
@@ -52,6 +52,7 @@ class Pairing {
   MarkerFile marker_file_;
   std::optional<bus::ListCursors::Cursor> cursor_;  // as establish() found it
   Report report_;
+  bool has_read_cursor_ = false;
   bool cursor_written_ = false;
   InodeId inode_;  // of the source directory
   Target::Identity identity_;

@@ -114,6 +114,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   const std::string parent = parent_name(work.name);
   if (!source) {
     transfers_.recall(work.name);
+    if (work.size > 0 && files_.has_parts()) co_await context_.target.discard(part_name(work.name));
     if (!there || work.name == kLostAndFound) co_return;
     if (there->is_directory()) directories_[work.name] = false;
     const auto known = directories_.find(parent);
@@ -163,6 +164,10 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
   }
   const bool equal = there && transfer::same_content(source, *there) && work.doubt == Doubt::none;
   if (equal && (listed || !source.log)) co_return co_await update_attributes(std::move(source), std::move(there));
+  // After a restore of the source, the target may have the only copy of the newer version.
+  if (context_.marker_file.marker.held && there && !source.log &&
+      there->attributes.mtime_ms > source.attributes.mtime_ms)
+    co_return context_.backlog.hold(std::move(work));
   work.size = source.size;
   const bool to_verify = there && transfer::same_content(source, *there);
   const bool small = source.size <= Filesystem::kSmallFile && !work.alone && !to_verify;

@@ -90,21 +90,22 @@ Task<bool> Removals::admit(std::uint64_t files) {
   if (!top || top->inode.value != marker.inode || (co_await source.position()).epoch != marker.source_epoch)
     co_await fail(Code::unavailable, "the source was restored or replaced");
   const Instant now = context_.executor.now();
-  while (!recent_.empty() && now - recent_.front().first > 1h) recent_.pop_front();
+  auto& recent = context_.totals.recent_removals;
+  while (!recent.empty() && now - recent.front().first > 1h) recent.pop_front();
   std::uint64_t total = files;
-  for (const auto& [minute, count] : recent_) total += count;
+  for (const auto& [minute, count] : recent) total += count;
   if (total > context_.options.free_removals) {
     const std::uint64_t remaining = co_await context_.source.count_files("");
     if (total * 100 > (remaining + total) * kFreePercent) {
       PROBE("a mirror held a mass deletion");
       marker.held = true;
-      recent_.clear();
+      recent.clear();
       co_await context_.marker_file.save();
       co_return false;
     }
   }
-  if (recent_.empty() || now - recent_.back().first > 1min) recent_.emplace_back(now, 0);
-  recent_.back().second += files;
+  if (recent.empty() || now - recent.back().first > 1min) recent.emplace_back(now, 0);
+  recent.back().second += files;
   co_return true;
 }
 

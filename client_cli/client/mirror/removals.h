@@ -4,8 +4,6 @@
 // and 5 % of the files, none of them is done. Marker::held then records that all removals wait for `mirror allow`.
 #pragma once
 
-#include <deque>
-
 #include "client_cli/client/mirror/context.h"
 
 namespace gfs::mirror {
@@ -32,7 +30,6 @@ class Removals {
 
   Context& context_;
   std::vector<Work> noted_;
-  std::deque<std::pair<Instant, std::uint64_t>> recent_;  // admitted files, by minute
 };
 
 }  // namespace gfs::mirror

@@ -177,7 +177,7 @@ bool Run::is_finished() const { return events_read_ && !in_round_ && context_.ba
 
 std::string held_text(const std::string& mirror) {
   return fmt::format(
-      "removals are held, because there are many or the source was restored; to confirm them, run `gfs-cli mirror "
+      "changes are held after a mass deletion or a restore of the source; to confirm them, run `gfs-cli mirror "
       "allow {}`",
       mirror);
 }

@@ -21,10 +21,12 @@ using client::Filesystem;
 inline const std::string kMarkerName = ".gfs-mirror";
 inline const std::string kPartsName = ".gfs-mirror.parts";  // incomplete copies
 inline const std::string kTrashName = ".gfs-mirror.trash";  // only on a local disk
+inline const std::string kKeptName = ".gfs-mirror.kept";    // old copies of logs that the source cannot replace
 // The top of an ext4 file system has this directory. It is copied like any other, but never removed.
 inline const std::string kLostAndFound = "lost+found";
 
-// Whether the name is one of the mirror's own, or is below one. A marker deeper in the tree is an ordinary file.
+// Whether the name is one of the mirror's own or a cluster's directory of snapshots, or is below one. A marker deeper in
+// the tree is an ordinary file.
 bool is_reserved(std::string_view name);
 std::string parent_name(std::string_view name);
 bool is_at_or_below(std::string_view name, std::string_view top);
