@@ -29,6 +29,11 @@ void packing(Plan& plan) {
 
 void with_mirror(Plan& plan) { plan.mirror = true; }
 
+void mirror_with(Plan& plan, const char* condition) {
+  plan.mirror = true;
+  plan.procedures = {condition};
+}
+
 // Many renames.
 void naming(Plan& plan) {
   plan.names = 100;
@@ -487,8 +492,18 @@ const std::vector<Mutant>& mutants() {
       {"cursor_before_sync", kClient, "a mirror moves its cursor before the target has the data", "-", {}, with_mirror},
       {"append_without_offset", kServer, "an append ignores the offset that a mirror expects", "-", {}, with_mirror},
       {"rename_unchecked", kClient, "a mirror trusts a rename without comparing the names", "-", {}, with_mirror},
-      {"lapse_ignored", kClient, "a mirror does not scan after its events have lapsed", "-", {}, with_mirror},
-      {"failed_path_blocks", kClient, "a path that fails holds up all other paths of a mirror", "-", {}, with_mirror},
+      {"lapse_ignored",
+       kClient,
+       "a mirror does not scan after its events have lapsed",
+       "-",
+       {},
+       [](Plan& plan) { mirror_with(plan, "lapse"); }},
+      {"failed_path_blocks",
+       kClient,
+       "a path that fails holds up all other paths of a mirror",
+       "-",
+       {},
+       [](Plan& plan) { mirror_with(plan, "quota"); }},
   };
   return kMutants;
 }

@@ -37,7 +37,7 @@ class MirrorScenario {
       : world_(world),
         plan_(plan),
         random_(plan.seed ^ 0x6d6972726f72),
-        lapses_(random_.chance(0.35)),
+        lapses_(random_.chance(0.35) || plan.procedures.contains("lapse")),
         source_(world, plan_of_side(plan, random_, lapses_), "/cameras"),
         target_(world, plan_of_side(plan, random_, false), "/sites/yard"),
         users_(source_, random_.next()) {}
@@ -133,7 +133,7 @@ Task<> MirrorScenario::set_up() {
   options_.warn = [this](const std::string& text) { note("the mirror warns: " + text); };
   may_restore_ = random_.chance(0.4);
   users_.same_times = !lapses_ && !overflows && !may_restore_;
-  has_full_directory_ = random_.chance(0.25);
+  has_full_directory_ = random_.chance(0.25) || plan_.procedures.contains("quota");
   if (has_full_directory_) co_await source_.admin().make_directory(source_.top + "/" + kFullDirectory);
   if (!may_restore_ && random_.chance(0.3))
     co_await source_.admin().set_retention({.path = source_.top, .bytes = 128 << 10});

@@ -5,7 +5,8 @@
 
 namespace gfs::sim {
 
-// Uses the plan's seed, duration, keys and mutant, and chooses everything else from the seed.
+// Uses the plan's seed, duration, keys and mutant, and chooses everything else from the seed. The procedures "lapse"
+// and "quota" force a short event history and a directory that the target rejects.
 RunResult run_mirror(const Plan& plan);
 
 }  // namespace gfs::sim
