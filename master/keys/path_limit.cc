@@ -15,32 +15,37 @@ const Snapshots::Origin* origin_of(const Namespace& names, std::string_view snap
   return head ? names.snapshots().find(*head) : nullptr;
 }
 
-// A name that is still free counts, so that the caller can create the snapshot, or gets not_found.
-bool may_use_snapshot(const Namespace& names, std::string_view directory, std::string_view snapshot) {
-  if (!snapshot.starts_with(kOwnSnapshotPrefix) || snapshot.contains('/')) return false;
-  const Snapshots::Origin* origin = origin_of(names, snapshot);
-  return origin == nullptr || is_in(directory, origin->path);
+bool is_own_name(std::string_view snapshot) {
+  return snapshot.starts_with(kOwnSnapshotPrefix) && !snapshot.contains('/');
 }
 
-bool in_own_snapshot(const Namespace& names, std::string_view directory, std::string_view path) {
+// A free name fails here, because another key may create that snapshot before the request is executed.
+Result<> check_own_snapshot(const Namespace& names, const bus::Identity& who, std::string_view snapshot) {
+  const Snapshots::Origin* origin = is_own_name(snapshot) ? origin_of(names, snapshot) : nullptr;
+  if (origin != nullptr && is_in(who.path, origin->path)) return {};
+  if (origin == nullptr && is_own_name(snapshot)) return fail(Code::not_found, "there is no snapshot {}", snapshot);
+  return fail(Code::not_allowed, "snapshot {}: the key of {} is only for snapshots of {} whose names begin with '{}'",
+              snapshot, who.name, who.path, kOwnSnapshotPrefix);
+}
+
+// The name of the snapshot that contains the path; empty if it is not below /.snapshots.
+std::string_view snapshot_of(std::string_view path) {
   const std::string top = fmt::format("/{}/", kSnapshotsName);
-  // Until the first snapshot is made, an ordinary directory can have that name.
-  if (!path.starts_with(top) || (names.snapshots().directory().value == 0 && names.find(top.substr(0, top.size() - 1))))
-    return false;
+  if (!path.starts_with(top)) return {};
   path.remove_prefix(top.size());
-  return may_use_snapshot(names, directory, path.substr(0, path.find('/')));
+  return path.substr(0, path.find('/'));
 }
 
 // Named snapshots count against no quota of the directory, so their number is limited instead.
-Result<> check_snapshot_count(const Namespace& names, std::string_view directory) {
+Result<> check_snapshot_count(const Namespace& names, const bus::Identity& who) {
   if (names.snapshots().directory().value == 0) return {};
   std::size_t count = 0;
   names.list(names.snapshots().directory(), {}, [&](std::string_view name, InodeId) {
-    count += may_use_snapshot(names, directory, name) ? 1 : 0;
+    count += is_own_name(name) && check_own_snapshot(names, who, name) ? 1 : 0;
     return true;
   });
   if (count < kOwnSnapshotsMax) return {};
-  return fail(Code::too_large, "the keys for {} already have {} snapshots, which is the limit", directory, count);
+  return fail(Code::too_large, "the keys for {} already have {} snapshots, which is the limit", who.path, count);
 }
 
 }  // namespace
@@ -64,36 +69,37 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
   const auto outside = [&who](std::string_view what) {
     return fail(Code::not_allowed, "{}: the key of {} is only for what is in {}", what, who.name, who.path);
   };
-  const auto inside = [&](std::string_view path) {
-    return is_in(who.path, path) || in_own_snapshot(names, who.path, path);
+  // A copy may wait before it resolves its source, and by then the snapshot's name may belong to another key.
+  const bool copies = !places.below.empty() || places.snapshot;
+  const auto check_path = [&](std::string_view path, std::string_view what) -> Result<> {
+    if (is_in(who.path, path)) return {};
+    if (copies || snapshot_of(path).empty()) return outside(what);
+    return check_own_snapshot(names, who, snapshot_of(path));
   };
   // Who looks for links asks for each directory on the way.
   for (std::string_view path : places.along) {
-    if (path != "/" && !inside(path) && !is_in(path, who.path)) return outside(path);
+    if (path == "/" || is_in(path, who.path)) continue;
+    if (Result<> allowed = check_path(path, path); !allowed) return allowed;
   }
   for (std::string_view path : places.at) {
-    if (!inside(path)) return outside(path);
+    if (Result<> allowed = check_path(path, path); !allowed) return allowed;
   }
   for (std::string_view path : places.below) {
     if (!is_in(who.path, path) || path == who.path) return outside(path);
   }
   if (places.snapshot) {
-    if (!may_use_snapshot(names, who.path, *places.snapshot)) {
-      return fail(Code::not_allowed,
-                  "snapshot {}: the key of {} is only for snapshots of {} whose names begin with '{}'",
-                  *places.snapshot, who.name, who.path, kOwnSnapshotPrefix);
-    }
-    const bool creates = !places.at.empty() && origin_of(names, *places.snapshot) == nullptr;
-    // A snapshot of a snapshot would have its source outside the directory, and the key could not remove it.
-    if (creates && !is_in(who.path, places.at.front())) return outside(places.at.front());
-    if (Result<> room = creates ? check_snapshot_count(names, who.path) : Result<>(); !room) return room;
+    Result<> allowed = check_own_snapshot(names, who, *places.snapshot);
+    const bool creates = !allowed && allowed.error().code == Code::not_found && !places.at.empty();
+    if (creates) allowed = check_snapshot_count(names, who);
+    if (!allowed) return allowed;
   }
   const auto check_inode = [&](InodeId inode) -> Result<> {
     const std::string path = names.last_path_of(inode);
     if (path.empty()) return fail(Code::not_found, "file {} no longer exists", inode);
     const bool open_pack =
         path.ends_with(kOpenPackName) && (names.is_unfinished(inode) || names.packs().contains(inode));
-    return inside(path) && !open_pack ? Result<>() : outside(fmt::format("file {}", inode));
+    const std::string what = fmt::format("file {}", inode);
+    return open_pack ? Result<>(outside(what)) : check_path(path, what);
   };
   for (InodeId inode : places.inodes) {
     // Its parts may have gone elsewhere since.

@@ -38,7 +38,10 @@ Result<> Cursors::check_scope(std::string_view name, std::string_view directory)
   if (directory.empty()) return {};
   if (const Cursor* cursor = find(name)) {
     if (in_scope(*cursor, directory)) return {};
-    return fail(Code::already_exists, "cursor {} belongs to another key; choose a different name", name);
+    return fail(Code::already_exists,
+                "cursor {} was created with a key for another directory; choose a different name, or remove it with an "
+                "admin key",
+                name);
   }
   const auto own =
       std::ranges::count_if(cursors_, [&](const auto& one) { return one.second.status.scope == directory; });

@@ -181,6 +181,7 @@ TEST_F(KeysTest, AKeyWithAPathReachesOnlyItsOwnSnapshots) {
                                                                          {"/other", "mirror:stolen"},
                                                                          {"/a", "weekly"},
                                                                          {"/.snapshots/daily", "/a/old"},
+                                                                         {"/.snapshots/mirror:free", "/a/later"},
                                                                          {"/.snapshots/mirror:own", "mirror:twice"}})
     EXPECT_EQ(call(ask).error().code, Code::not_allowed) << ask.source << " " << ask.target;
   for (const std::string name : {"daily", "mirror:other"}) {
