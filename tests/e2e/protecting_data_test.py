@@ -19,25 +19,26 @@ class ProtectingData(unittest.TestCase):
 
     def setUp(self):
         self.work = self.enterContext(tempfile.TemporaryDirectory(prefix="gfs-e2e-work-"))
-        self.blocks_run = 0
-        self.centre = self.new_cluster("centre-admin.key")
-        self.site = self.new_cluster("site-admin.key")
+        self.blocks_run = set()
+        self.centre, self.site = self.new_cluster(), self.new_cluster()
+        shutil.copy(self.centre.key, f"{self.work}/centre-admin.key")
         os.makedirs(f"{self.work}/usb/cameras")
 
-    def new_cluster(self, key):
+    def new_cluster(self):
         cluster = Cluster(chunkservers=1, keys=True)
         self.addCleanup(cluster.close)
-        shutil.copy(cluster.format_and_start().key, f"{self.work}/{key}")
-        return cluster
+        return cluster.format_and_start()
 
     def replace_site(self):
         self.site.close()
-        Path(self.work, "centre.key").unlink(missing_ok=True)
-        self.site = self.new_cluster("site-admin.key")
+        for key in ("centre.key", "source.key"):
+            Path(self.work, key).unlink(missing_ok=True)
+        self.site = self.new_cluster()
+        self.follow("Recover a lost site")
 
     def follow(self, heading, first=0, last=None):
         blocks = manual.blocks(PAGE, heading)[first:last]
-        self.blocks_run += len(blocks)
+        self.blocks_run |= {(heading, block) for block in blocks}
         script = "".join(blocks).replace("/mnt/usb", f"{self.work}/usb")
         script = re.sub(r"^(.*?) *# exits with status (\d+)$", r"status=0; \1 || status=$?; test $status = \2", script,
                         flags=re.M)
@@ -79,8 +80,8 @@ class ProtectingData(unittest.TestCase):
     def test_a_site_is_protected_and_recovered(self):
         self.fill()
         original = self.contents()
-        for heading in ("Replicas", "The trash", "Snapshots", "A backup of the master", "Mirror to another cluster",
-                        "Mirror to a disk"):
+        for heading in ("Replicas", "The trash", "Snapshots", "A backup of the master", "A mirror",
+                        "Mirror to another cluster", "Mirror to a disk"):
             self.follow(heading)
         self.assertEqual(self.contents(), original)
         at_centre, on_disk = self.copies_at_centre(), self.copies_on_disk()
@@ -97,7 +98,7 @@ class ProtectingData(unittest.TestCase):
         self.follow("Recover from a disk")
         self.assertEqual(self.contents(), original)
         self.assertEqual(self.copies_on_disk(), on_disk, "no file was copied again")
-        self.assertEqual(self.blocks_run, Path(SOURCE, "docs", PAGE).read_text().count("```sh"))
+        self.assertEqual(len(self.blocks_run), Path(SOURCE, "docs", PAGE).read_text().count("```sh"))
 
 
 if __name__ == "__main__":
