@@ -61,7 +61,8 @@ class MirrorToDisk(ClusterTest):
             self.cluster.cli("append", "/data/log", stdin=line)
         self.cluster.cli("rappend", "/data/records", stdin=b"a record\n")
         records = self.cluster.cli("cat", "/data/records").stdout
-        wait_for("the record", lambda: (self.copy / "records").exists() and (self.copy / "records").read_bytes() == records)
+        copied = self.copy / "records"
+        wait_for("the record", lambda: copied.exists() and copied.read_bytes() == records)
 
         # The link becomes a directory. Its file must not be written to where the link pointed.
         self.cluster.cli("rm", "/data/link")
@@ -79,8 +80,8 @@ class MirrorToDisk(ClusterTest):
         self.assertEqual(len(list(self.copy.glob(".gfs-mirror.trash/*/many/*"))), 1100)
         process.send_signal(signal.SIGTERM)
         self.assertEqual(process.wait(timeout=30), 130)
-        self.assertEqual(contents(self.copy), {"large": self.large, "log": b"one\ntwo\n", "records": records, "link": None,
-                                               "link/inside": b"inside", "later": b"later"})
+        self.assertEqual(contents(self.copy), {"large": self.large, "log": b"one\ntwo\n", "records": records,
+                                               "link": None, "link/inside": b"inside", "later": b"later"})
 
     def test_only_differences_are_sent_and_only_to_the_right_target(self):
         self.once()
