@@ -73,7 +73,7 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
     if (path.empty()) co_return false;
     const std::unique_ptr<ClusterFile> file = co_await ClusterFile::open(context_.source.filesystem(), path);
     if (!file || (replaced && replaced->size > 0 && co_await is_copy_of(*replaced, *file))) co_return false;
-    matches = co_await is_copy_of(old, *file);
+    matches = MUTANT("rename_unchecked") || co_await is_copy_of(old, *file);
     if (!matches && !file->info().appends && file->size() > Filesystem::kSmallFile)
       co_await files_.reuse(old.name, rename.to, !old.log);
   }
