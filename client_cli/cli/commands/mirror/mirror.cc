@@ -52,8 +52,11 @@ Task<> run_mirror(MirrorJob& job, Filesystem& source) {
     target = co_await mirror::disk_target(source.executor(), job.path);
   }
   mirror::Mirror mirror(source, *target, random, job.options);
-  co_await mirror.run();
+  Result<> ended = co_await mirror.run().outcome();
   job.totals = mirror.totals();
+  co_await source.executor().sleep(
+      Duration::zero());  // the target's bus must not be destroyed while it delivers a reply
+  co_await std::move(ended);
 }
 
 // Removes the snapshots that an interrupted mirror may have left.
