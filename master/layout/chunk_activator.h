@@ -131,11 +131,11 @@ class ChunkActivator {
   std::function<void(InodeId)> opened_ = [](InodeId) {};
 
   // State.
-  std::multiset<ChunkHandle> frozen_;        // for snapshots that are being made
-  std::multiset<InodeId> closed_trees_;      // likewise
-  std::map<ChunkHandle, Failure> inactive_;  // could not be made active, since when
-  std::map<ChunkHandle, Failure> failed_;    // clients could not use it, since when
-  std::map<ChunkHandle, Renewal> renewals_;  // since it was active last
+  std::multiset<ChunkHandle> frozen_;          // for snapshots that are being made
+  std::multiset<InodeId> closed_trees_;        // likewise
+  std::map<ChunkHandle, Failure> inactive_;    // could not be made active, since when
+  std::map<ChunkHandle, Failure> failed_;      // clients could not use it, since when
+  std::map<ChunkHandle, Renewal> renewals_;    // since it was active last
   std::map<ChunkHandle, Version> open_packs_;  // OpenPacks closes each one
   SingleFlight<ChunkHandle> attempts_;
 };

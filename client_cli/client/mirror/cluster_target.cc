@@ -30,7 +30,8 @@ Task<> unless_absent(Task<bus::Remove::Reply> removal) {
 
 class ClusterTarget final : public Target {
  public:
-  ClusterTarget(Filesystem& filesystem, std::string path) : filesystem_(filesystem), tree_(filesystem, std::move(path)) {}
+  ClusterTarget(Filesystem& filesystem, std::string path)
+      : filesystem_(filesystem), tree_(filesystem, std::move(path)) {}
 
   Task<std::optional<Entry>> find(std::string name) override { return tree_.find(std::move(name)); }
   Task<Page> list(std::string directory, std::string after) override {

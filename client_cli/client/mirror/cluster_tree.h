@@ -40,7 +40,9 @@ class ClusterTree final : public Tree {
   Task<Page> list(std::string directory, std::string after) override;
   Task<std::uint64_t> count_files(std::string directory) override;
 
-  Task<std::unique_ptr<ClusterFile>> open(const std::string& name) { return ClusterFile::open(filesystem_, path(name)); }
+  Task<std::unique_ptr<ClusterFile>> open(const std::string& name) {
+    return ClusterFile::open(filesystem_, path(name));
+  }
   // Returns the present path of a file, or "" if it has none that this client may see.
   Task<std::string> path_of_file(InodeId inode);
   // Returns the position of the cluster's latest event.
