@@ -3,9 +3,9 @@
 
 Usage: snapshot_bench.py [THOUSANDS_OF_NAMES...]    The default is 100 and 1000.
 
-The tree consists of clones of 10,000 small files, and of 500 files that have a chunk of their own. Three clients run during
-each step: one reads metadata, one changes metadata in the tree, and one appends to a file in the tree. The table has the
-longest request of each. The first row shows these times without a snapshot.
+The tree consists of clones of 10,000 small files, and of 500 files that have a chunk of their own. Three clients run
+during each step: one reads metadata, one changes metadata in the tree, and one appends to a file in the tree. The table
+has the longest request of each. The first row shows these times without a snapshot.
 """
 
 import itertools
