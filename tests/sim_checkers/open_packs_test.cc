@@ -196,6 +196,22 @@ TEST_F(OpenPacksTest, FilesAreReadableWhileTheirPackIsInDoubt) {
   expect_intact({"/c"});
 }
 
+TEST_F(OpenPacksTest, APutSurvivesTheLossOfTheLeaderDuringItsLastRequest) {
+  plan.deadline = 30s;
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  lost = "master.store_file";
+  watch_requests();
+  world.after(500ms, [this] {
+    cluster->kill_master();
+    lost.clear();
+    cluster->start_master();
+  });
+  const Result<> stored = store("/b");
+  ASSERT_TRUE(stored) << stored.error().text();
+  expect_intact({"/a", "/b"});
+}
+
 TEST_F(OpenPacksTest, AClosedPackIsCompacted) {
   start(3);
   // This file is older than its pack.

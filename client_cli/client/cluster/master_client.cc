@@ -37,6 +37,8 @@ Task<> MasterClient::wait_for_turn(RequestWindow::Slot& slot, std::string what, 
 }
 
 Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& from, const Error& error) {
+  // The master logs this refusal of StoreFile under the request's id, so it also settles the earlier attempts.
+  if (error.code == Code::sealed) return fail(Error(error));
   if (tries.changes) {
     tries.attempts.failed_with_effect("master " + from, error);
   } else {
