@@ -7,6 +7,7 @@ be equal after each round, after the packs have been compacted, and after a rest
 import json
 import os
 import random
+import shutil
 import sys
 from pathlib import Path
 
@@ -47,9 +48,8 @@ class Packs(ClusterTest):
     def store_packed(self, tree):
         """Half of the files get a pack of their own, and the others arrive one by one."""
         names = sorted(self.contents)
-        together = [str(tree / name) for name in names[:FILES // 2]]
-        self.cluster.cli("mkdir", "/packed")
-        self.cluster.cli("put", *together, "/packed")
+        half = shutil.copytree(tree, f"{tree}-half", ignore=lambda *_: names[FILES // 2:])
+        self.cluster.cli("put", "-r", half, "/packed")
         for name in names[FILES // 2:]:
             self.cluster.cli("put", str(tree / name), "/packed")
 
