@@ -389,6 +389,8 @@ class Calls(unittest.TestCase):
         client.put(self.path, b"old")
         file, second = (gfs.Client(timeout=3).open(self.path, "w") for _ in range(2))
         file.write("new")
+        second.write("x" * 300_000)  # a small file would stay in memory until it is closed
+        second.flush()
         second.write("second")
         with silent_servers():
             with self.assertRaises(OSError):
@@ -397,7 +399,7 @@ class Calls(unittest.TestCase):
                 second.flush()
         self.assertEqual(client.read(self.path), b"old")
         second.close()
-        self.assertEqual(client.read(self.path), b"second")
+        self.assertEqual(client.read(self.path), b"x" * 300_000 + b"second")
 
     def test_end_of_a_file_after_an_exception(self):
         impatient = gfs.Client(timeout=3)
@@ -406,7 +408,7 @@ class Calls(unittest.TestCase):
             with self.assertRaises(ZeroDivisionError), impatient.open(self.path, "w") as discarded:
                 discarded.write("nobody needs this")
                 1 / 0
-            self.assertLess(self.interrupted(lambda: file.write(b"lost")), 2)
+            self.assertLess(self.interrupted(lambda: file.write(b"lost" * 100_000)), 2)  # too large to stay in memory
             with self.assertRaises(OSError):
                 file.close()
 
