@@ -197,8 +197,8 @@ class RandomOps {
         const std::vector<ServerId> members = servers(3);
         const ChunkHandle shared = state.chunks().at(inode, index);
         const std::optional<Chunk> chunk = state.chunks().find(shared);
-        const ReplaceChunkOp op{inode,   index,     shared, chunk ? chunk->frozen : Version{}, state.last_handle(),
-                                members, members[0]};
+        ReplaceChunkOp op{inode,   index,     shared, chunk ? chunk->frozen : Version{}, state.last_handle(),
+                          members, members[0]};
         if (!state.chunks().part(inode) || random_.chance(0.5)) return op;
         return MovePackedOp{op, {borrowed(state).first, file(state)}};
       }
