@@ -74,6 +74,7 @@ void note_packed(Namespace& names, InodeId pack, std::uint64_t files) {
 
 void drop_pack(Namespace& names, InodeId pack) {
   names.packs().erase(pack);
+  names.retention().erase(pack);  // it may have been appended to before it became a pack
   names.inodes().erase(pack);
 }
 
