@@ -1,6 +1,7 @@
 """Clients in Python and JavaScript, written after docs/reference/protocol.md, work with a real cluster; and the page
 agrees with the frozen bytes in tests/bus/golden. Needs Debian's python3, for python3-zmq and python3-msgpack."""
 
+import glob
 import json
 import os
 import re
@@ -276,7 +277,9 @@ class Vectors(unittest.TestCase):
         for kind, fields in questions:
             fields = re.sub(r"\{[^{}]*\}", "", fields)
             names = {field.split(":")[0].strip() for field in fields.split(", ") if field}
-            self.assertLessEqual(names, set(self.vector(kind)), kind)
+            later = sorted(glob.glob(os.path.join(SOURCE, f"tests/bus/golden/v1/{kind}.[2-9].hex")))  # with new fields
+            newest = os.path.basename(later[-1]).removesuffix(".hex") if later else kind
+            self.assertLessEqual(names, set(self.vector(newest)), kind)
 
     def test_checksums(self):
         self.assertEqual(crc32c(b"123456789"), 0xe3069283)
