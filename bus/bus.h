@@ -139,7 +139,7 @@ class Bus {
   virtual Result<> push(const Address& to, Frames frames) = 0;
 
   // Begins to connect to an address that will probably be used soon, so that the handshake overlaps with other work.
-  // Only a hint: nobody is told if it fails.
+  // This is only a hint, and a failure is not reported.
   enum class Port : std::uint8_t { control, data };
   virtual void connect_ahead(const Address&, Port) {}
   // The round-trip time to the most distant peer that this node is connected to; zero if it is not known.

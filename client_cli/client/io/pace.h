@@ -6,7 +6,7 @@
 //
 // Over a long link, `most` may be less than the bandwidth-delay product. The window then grows to what the connection
 // carries while one piece completes its round trips, up to three times `most`. It borrows the difference from a budget
-// that all files of the client share, and returns it when nothing is under way.
+// that all files of the client share, and returns it when no bytes are in flight.
 //
 // Pure. Owned by OpenFile; one thread.
 #pragma once

@@ -1,6 +1,6 @@
 """Compares two builds of gfs with each other, with plain baselines and with peers. scripts/bench runs this.
 
-Each run starts every system anew, one after the other, in an order that changes from run to run. All of it happens in
+Each run starts every system with empty disks, one after the other, in alternating order. All of it happens in
 network, mount and process namespaces that end with this program, so it needs root. Data is written to TMPDIR.
 The exit status is 1 if a job is more than 15 % slower than with the earlier build, and 2 if gfs has failed.
 """
