@@ -86,6 +86,7 @@ gfs_layer(gfs_master_tables HOT FOLDER master ONLY ${master_tables} LINK gfs_bus
 gfs_layer(gfs_master FOLDER master EXCLUDE ${master_tables} LINK gfs_master_tables gfs_gossip gfs_monitoring)
 gfs_layer(gfs_chunkserver FOLDER chunkserver LINK gfs_gossip gfs_monitoring)
 gfs_layer(gfs_client FOLDER client_cli/client LINK gfs_bus gfs_lib_json)
+gfs_layer(gfs_mount FOLDER client_cli/mount EXCLUDE /fuse/ LINK gfs_client)
 gfs_layer(gfs_embedded FOLDER client_cli/embedded LINK gfs_client gfs_master gfs_chunkserver)
 gfs_layer(gfs_cli_commands FOLDER client_cli/cli LINK gfs_embedded gfs_lib_cli)
 gfs_optimize_less(gfs_cli_commands)

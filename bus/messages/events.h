@@ -57,6 +57,8 @@ struct Event {
   std::uint32_t replicas = 0;
   std::string reason;
   std::string by;  // the name of the key that made the change; empty: a master, or a cluster without keys
+  InodeId parent, target_parent;  // the directories of `path` and `target`, if a name comes or goes there
+  std::uint64_t mount = 0;        // the session that made the change
 
   template <class Visit>
   void fields(Visit&& visit) const {
@@ -80,7 +82,8 @@ struct Event {
                                path, "target", target, "inode", inode, "size", size, "handle", handle, "chunk", chunk,
                                "version", version, "length", length, "sealed", sealed, "members", members, "primary",
                                primary, "server", server, "address", address, "rack", rack, "replicas", replicas,
-                               "reason", reason, "by", by)
+                               "reason", reason, "by", by, "parent", parent, "target_parent", target_parent, "mount",
+                               mount)
         .unpack(in);
   }
   EventPosition position() const { return {epoch, index, sub}; }
@@ -112,6 +115,9 @@ struct Event {
     visit("replicas", self.replicas);
     visit("reason", self.reason);
     visit("by", self.by);
+    visit("parent", self.parent);
+    visit("target_parent", self.target_parent);
+    visit("mount", self.mount);
   }
   template <class T>
   static bool told(std::string_view name, const T& value) {
@@ -133,7 +139,8 @@ struct EventFilter {
   ChunkHandle handle;              // 0: any
   InodeId inode;                   // 0: any
   ServerId server;                 // the event is about it, or about a chunk of which it is a member. Nil: any
-  GFS_FIELDS(path, kinds, handle, inode, server);
+  std::uint64_t except_mount = 0;  // leaves out the changes of this session
+  GFS_FIELDS(path, kinds, handle, inode, server, except_mount);
   bool operator==(const EventFilter&) const = default;
 };
 

@@ -53,6 +53,16 @@ struct Done {
 
 enum class FileType : std::uint8_t { file = 1, directory = 2, link = 3 };  // link: a symbolic one
 
+// A special file has the type `file` and no content, so a client that does not know this enum sees an empty file.
+enum class SpecialFile : std::uint8_t { none = 0, fifo = 1, socket = 2, character_device = 3, block_device = 4 };
+
+// Names the mount that holds locks on a file, in a request to write to it. The master answers `refused` if the mount has
+// lost its locks since (mount.h).
+struct LockHolder {
+  std::uint64_t mount = 0, term = 0;  // mount 0: the request does not depend on a lock
+  GFS_FIELDS(mount, term);
+};
+
 // When a mutation is acknowledged.
 enum class AckMode : std::uint8_t {
   all = 1,      // every member has applied it
@@ -104,8 +114,9 @@ struct FileInfo {
   bool packed = false;              // `size` is exact: the bytes are in a pack, which nobody writes to
   std::uint64_t begin = 0;          // the first byte that is kept (SetRetention)
   bool appends = false;             // records have been appended to the file, so its chunks may end in gaps
+  SpecialFile special = SpecialFile::none;
   GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin,
-             appends);
+             appends, special);
 };
 
 // A chunkserver as others reach it.
@@ -184,6 +195,7 @@ inline bool unpack(Unpacker& in, RequestId& id) {
 }  // namespace gfs::bus
 
 MSGPACK_ADD_ENUM(gfs::bus::FileType)
+MSGPACK_ADD_ENUM(gfs::bus::SpecialFile)
 MSGPACK_ADD_ENUM(gfs::bus::AckMode)
 MSGPACK_ADD_ENUM(gfs::bus::DiskState)
 

@@ -15,7 +15,7 @@ struct StatInode {
   GFS_FIELDS(inode);
 };
 
-// Like Truncate. not_found: the file has no path.
+// Like Truncate. not_found: the file has no path, and `nameless` is not set.
 struct TruncateInode {
   static constexpr std::string_view kind = "master.truncate_inode";
   static constexpr Roles senders = kWriters;
@@ -23,7 +23,9 @@ struct TruncateInode {
   using Reply = FileInfo;
   InodeId inode;
   std::uint64_t size = 0;
-  GFS_FIELDS(inode, size);
+  bool nameless = false;  // the file may be in the trash, or have a path that is too long for a request
+  LockHolder holder = {};
+  GFS_FIELDS(inode, size, nameless, holder);
 };
 
 }  // namespace gfs::bus

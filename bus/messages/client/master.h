@@ -221,7 +221,8 @@ struct LocateForWrite {
   std::uint32_t index = 0;
   Version failed;        // a write with this version has just failed (0: none): the master checks it again
   ServerId unreachable;  // this server could not be reached (nil: none): the master probes it
-  GFS_FIELDS(inode, index, failed, unreachable);
+  LockHolder holder = {};
+  GFS_FIELDS(inode, index, failed, unreachable, holder);
 };
 
 // Asks for the chunk to append to, with an active version: the file's last one, or a new one if that is sealed. All
@@ -243,7 +244,8 @@ struct LocateForAppend {
   Version failed;  // as in LocateForWrite, for the chunk that was the last one
   ServerId unreachable;
   std::uint32_t first = 0;  // the lowest chunk index that the client wants
-  GFS_FIELDS(inode, failed, unreachable, first);
+  LockHolder holder = {};
+  GFS_FIELDS(inode, failed, unreachable, first, holder);
 };
 
 // Sets the size of a file. A file that grows reads as zeros there, and gets no chunk. Ordered with the writes.

@@ -19,7 +19,7 @@ namespace gfs::bus {
 struct OpenPack {
   static constexpr std::string_view kind = "master.open_pack";
   static constexpr Roles senders = kWriters;
-  Places places() const { return {.below = {path}}; }
+  Places places() const { return file.value == 0 ? Places{.below = {path}} : Places{.inodes = {file}}; }
   struct Reply {
     InodeId pack;
     ChunkLayout layout;
@@ -30,7 +30,8 @@ struct OpenPack {
   ClientId client;             // spreads the clients of a large cluster over several packs
   InodeId failed;              // AddToPack has failed in this pack (0: none): the master closes it
   ServerId unreachable;        // as in LocateForWrite
-  GFS_FIELDS(path, replicas, client, failed, unreachable);
+  InodeId file = {};           // an existing file, instead of `path` and `replicas`
+  GFS_FIELDS(path, replicas, client, failed, unreachable, file);
 };
 
 // Writes at most 1 MiB at the end of the chunk, and replies when the bytes are on the disks of all members. A repeat

@@ -1,0 +1,321 @@
+// Mount -> master: names and attributes by inode, sessions, and locks. docs/design/mount.md explains how they are used.
+//
+// Every reply has a stamp, which says how new the state is that it shows. A mount compares it with the stamps of events,
+// so that it never caches a reply that an event has overtaken.
+//
+// A key that is limited to a directory is checked by the handlers, for each step on its own: an inode may be gone when a
+// batch is repeated.
+#pragma once
+
+#include "bus/messages/types.h"
+
+namespace gfs::bus {
+
+// A log epoch and index as one ordered number.
+using Stamp = std::uint64_t;
+constexpr Stamp stamp_of(std::uint64_t epoch, std::uint64_t index) { return epoch << 48 | index; }
+
+// An inode as a mount sees it.
+struct InodeRecord {
+  static constexpr std::int64_t kNoTime = INT64_MIN;
+  InodeId inode;
+  InodeId parent;  // the directory of one of its names; 0: it has none, or it is the root
+  FileType type = FileType::file;
+  SpecialFile special = SpecialFile::none;
+  Attributes attributes;            // the mode and owner are kKeep if they were never set
+  std::int64_t ctime_ns = 0;        // rises with every change; 0: it has not changed since log level 6
+  std::int64_t atime_ns = kNoTime;  // only as set by a user
+  std::uint64_t size = 0;           // without gaps; of a directory: its entries
+  std::uint32_t links = 0;          // names outside the trash; of a directory: 2 + subdirectories, or 1 for "many"
+  std::uint32_t device = 0;
+  std::uint32_t replicas = 0;
+  std::uint32_t chunks = 0;  // highest chunk index + 1
+  ChunkHandle pack;          // 0: the file is not packed
+  std::uint64_t offset = 0;  // in the pack
+  bool appends = false;
+  bool xattrs = false;     // it has extended attributes
+  bool read_only = false;  // it is in a snapshot
+  GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
+             offset, appends, xattrs, read_only);
+};
+
+struct DirectoryEntry {
+  InodeId directory;
+  std::string name;
+  auto operator<=>(const DirectoryEntry&) const = default;
+  GFS_FIELDS(directory, name);
+};
+
+struct ExtendedAttribute {
+  static constexpr std::size_t kBytesMax = 4096;  // names and values of one inode
+  std::string name, value;                        // the value may be binary
+  GFS_FIELDS(name, value);
+};
+
+// Asks for one inode: the one at `path` if that is given; else the entry `name` of the directory `inode`; else `inode`.
+// An inode in the trash is found by its number.
+//   not_found: `path` or `inode` does not exist. A missing `name` is not an error
+struct MountLook {
+  static constexpr std::string_view kind = "mount.look";
+  static constexpr Roles senders = kAnyClient;
+  static constexpr std::size_t kNamesMax = 8;
+  Places places() const { return Places::none(); }
+  // Bits of `wants`.
+  static constexpr std::uint32_t kPath = 1, kTarget = 2, kXattrs = 4, kGaps = 8, kLayout = 16, kSpace = 32;
+  struct Space {
+    // In bytes of files, within the quotas. What the trash and the quarantine hold counts as free.
+    std::uint64_t total = 0, free = 0;
+    std::uint64_t files = 0, files_free = 0;
+    GFS_FIELDS(total, free, files, files_free);
+  };
+  struct Reply {
+    Stamp stamp = 0;
+    InodeRecord record;                     // inode 0: the directory has no such name
+    std::uint32_t moved = 0;                // bit i: names[i] no longer refers to this inode
+    std::string path;                       // kPath; empty: it has none
+    std::string target;                     // kTarget: of a symbolic link
+    std::vector<ExtendedAttribute> xattrs;  // kXattrs, by name
+    // kGaps. These offsets count the gaps, as all offsets outside a mount do.
+    std::vector<std::uint64_t> gaps;  // the end of each sealed chunk that is not full, in order
+    std::uint64_t begin = 0;          // the first byte that is kept
+    std::uint64_t expired_gaps = 0;   // the total size of the gaps before `begin`
+    std::vector<ChunkLayout> layout;  // kLayout: the first chunks, never older than `record`; may be empty
+    Space space;                      // kSpace: for new files in this directory
+    std::int64_t wall_ms = 0;         // the master's wall clock
+    bool writable = false;            // the key and the log level allow a session
+    GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable);
+  };
+  InodeId inode;
+  std::string name;
+  std::string path;
+  std::vector<DirectoryEntry> names;  // by which the mount knows the inode
+  std::uint32_t wants = 0;
+  std::int64_t known_ctime_ns = -1;  // no layout is sent if the inode still has this ctime
+  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns);
+};
+
+// Asks for one page of a directory, by name. not_found, not_a_directory.
+struct MountList {
+  static constexpr std::string_view kind = "mount.list";
+  static constexpr Roles senders = kAnyClient;
+  Places places() const { return Places::none(); }
+  struct Entry {
+    std::string name;
+    InodeRecord record;
+    GFS_FIELDS(name, record);
+  };
+  struct Reply {
+    Stamp stamp = 0;
+    InodeRecord record;       // of the directory
+    std::uint32_t moved = 0;  // as in MountLook
+    std::vector<Entry> entries;
+    bool more = false;
+    GFS_FIELDS(stamp, record, moved, entries, more);
+  };
+  InodeId directory;
+  std::string after;
+  std::uint32_t limit = 1000;         // at most 1000
+  std::vector<DirectoryEntry> names;  // as in MountLook
+  GFS_FIELDS(directory, after, limit, names);
+};
+
+// Begins a session. A repeat does nothing. Only the same key can use the session.
+//   unknown_kind: the upgrade is not finalized · too_large: there are too many sessions
+struct MountOpen {
+  static constexpr std::string_view kind = "mount.open";
+  static constexpr Roles senders = kWriters;
+  static constexpr std::uint64_t kLeaseMs = 10'000;
+  static constexpr std::size_t kTextMax = 4096;
+  Places places() const { return Places::none(); }
+  using Reply = Done;
+  std::uint64_t mount = 0;             // random, never 0
+  std::string host, mountpoint, path;  // only for ListMounts
+  GFS_FIELDS(mount, host, mountpoint, path);
+};
+
+// Ends a session and releases its locks. not_found.
+struct MountClose {
+  static constexpr std::string_view kind = "mount.close";
+  static constexpr Roles senders = kWriters;
+  Places places() const { return Places::none(); }
+  using Reply = Done;
+  std::uint64_t mount = 0;
+  bool evict = false;  // the mount may still run, so it is fenced first. With keys, this needs an admin's key
+  GFS_FIELDS(mount, evict);
+};
+
+// Covers the bytes [begin, end). Locks of flock() and of fcntl() do not conflict with each other.
+struct FileLock {
+  static constexpr std::uint64_t kEnd = UINT64_MAX;
+  std::uint64_t begin = 0, end = kEnd;
+  bool exclusive = false;
+  bool flock = false;
+  bool conflicts(const FileLock& other) const {
+    return flock == other.flock && (exclusive || other.exclusive) && begin < other.end && other.begin < end;
+  }
+  auto operator<=>(const FileLock&) const = default;
+  GFS_FIELDS(begin, end, exclusive, flock);
+};
+
+// One change. Each kind uses the fields that its comment names, and `time_ns`.
+struct MountStep {
+  enum class Kind : std::uint8_t {
+    // entry, type, special, device, target, attributes (with the mtime). already_exists.
+    create = 1,
+    // Gives `inode` the further name `entry`. too_large: it has kLinksMax names.
+    link = 2,
+    // entry, and `type`: directory for rmdir, file for anything else. inode and flags describe the expected file.
+    remove = 3,
+    // entry, to; flags kNoReplace or kExchange. inode and the other flags describe the file that it may replace.
+    rename = 4,
+    // inode, attributes, atime_ns. With kWritten the file has been written to from `offset` on, and grows to `size` if
+    // it is smaller. Both count the gaps.
+    set = 5,
+    // Replaces the content of `inode` by `size` bytes at `offset` of `pack`; also attributes and atime_ns.
+    //   conflict: the file's pack, offset and size are no longer base_pack, base_offset and base_size
+    //   sealed: as for StoreFile
+    store = 6,
+    // `inode` is open, although it has no name: it is not deleted for kKeepMs.
+    keep = 7,
+    // Replaces all locks of the session on `inode` by `locks`. With kToken, the session gets the file's token instead if
+    // no other session has a lock on it; it may then grant any lock itself. conflict: nothing has changed.
+    lock = 8,
+    // inode, `entry.name` as the name, `target` as the value; flags kNoReplace, kMustExist or kRemove.
+    //   missing_data: there is no such attribute · no_space: ExtendedAttribute::kBytesMax
+    xattr = 9,
+  };
+  // Bits of `flags`. These two apply only if the name that is removed or replaced refers to `inode`:
+  static constexpr std::uint32_t kTemporary = 1;  // the file skips the trash
+  static constexpr std::uint32_t kNotOpen = 2;    // this mount does not have the file open
+  static constexpr std::uint32_t kNoReplace = 4, kExchange = 8, kMustExist = 16, kRemove = 32, kToken = 64;
+  static constexpr std::uint32_t kWritten = 128;
+  static constexpr std::uint32_t kComplete = 256;  // set, store: the writer has closed the file
+  static constexpr std::uint32_t kLinksMax = 1000;
+  static constexpr std::size_t kLocksMax = 1024;
+  static constexpr std::int64_t kKeepMs = 600'000;
+
+  Kind kind = Kind::set;
+  std::uint32_t flags = 0;
+  std::int64_t time_ns = 0;  // for ctimes, and the mtimes of directories
+  InodeId inode;
+  DirectoryEntry entry, to;
+  FileType type = FileType::file;
+  SpecialFile special = SpecialFile::none;
+  std::uint32_t device = 0;
+  std::string target;
+  Attributes attributes;
+  std::int64_t atime_ns = InodeRecord::kNoTime;
+  InodeId pack;
+  std::uint64_t offset = 0, size = 0;
+  ChunkHandle base_pack;
+  std::uint64_t base_offset = 0, base_size = 0;
+  std::vector<FileLock> locks;
+  GFS_FIELDS(kind, flags, time_ns, inode, entry, to, type, special, device, target, attributes, atime_ns, pack, offset,
+             size, base_pack, base_offset, base_size, locks);
+};
+
+// Applies a batch of steps in order, as one log entry, and renews the lease. Each step succeeds or fails on its own.
+//
+// Batch numbers rise. A repeat of the latest batch gets the recorded results, even after the session was fenced.
+//   not_found: there is no such session · record_expired: a later batch has been applied
+//   lease_lost: the session's term is not `term`, because it has lost its locks; no step was applied
+// Besides the errors that MountStep lists and those of the requests by path, a step fails with:
+//   stale_version: `inode` or a directory no longer exists · read_only: it is in a snapshot
+struct MountApply {
+  static constexpr std::string_view kind = "mount.apply";
+  static constexpr Roles senders = kWriters;
+  static constexpr std::size_t kStepsMax = 512;
+  static constexpr std::size_t kBytesMax = 512 << 10;  // encoded
+  Places places() const { return Places::none(); }
+  struct StepResult {
+    std::uint16_t code = 0;
+    std::string text;
+    InodeId inode;       // that was created, linked, removed, renamed or changed
+    InodeId replaced;    // rename: the inode that had the name `to`
+    bool token = false;  // lock: the session has the token
+    GFS_FIELDS(code, text, inode, replaced, token);
+  };
+  struct Reply {
+    Stamp stamp = 0;
+    std::vector<StepResult> results;
+    std::vector<InodeRecord> records;  // of the inodes and directories of all steps and results, if they still exist
+    GFS_FIELDS(stamp, results, records);
+  };
+  std::uint64_t mount = 0, term = 0;  // the first term is 1
+  std::uint64_t number = 0;
+  std::vector<MountStep> steps;
+  GFS_FIELDS(mount, term, number, steps);
+};
+
+// What a mount reports about itself.
+struct MountCounters {
+  std::uint64_t requests = 0, errors = 0;  // of the kernel; errors are those that it has logged
+  std::uint64_t bytes_read = 0, bytes_written = 0;
+  std::uint64_t unsent_bytes = 0, open_files = 0, inodes = 0;
+  GFS_FIELDS(requests, errors, bytes_read, bytes_written, unsent_bytes, open_files, inodes);
+};
+
+// Renews the lease, counted from the arrival of the request, and waits until a token is recalled or the term is not
+// `term`. A token is recalled in every reply for as long as the session has it and another session waits for it.
+//   not_found: there is no such session
+struct MountWait {
+  static constexpr std::string_view kind = "mount.wait";
+  static constexpr Roles senders = kWriters;
+  Places places() const { return Places::none(); }
+  struct Reply {
+    std::uint64_t term = 0;
+    std::vector<InodeId> recalled;
+    std::int64_t wall_ms = 0;  // the master's wall clock
+    GFS_FIELDS(term, recalled, wall_ms);
+  };
+  std::uint64_t mount = 0, term = 0;
+  std::vector<InodeId> returning;  // recalled tokens that the mount is working on; they do not end the wait
+  MountCounters counters;
+  std::uint32_t wait_ms = 0;  // at most 5000
+  GFS_FIELDS(mount, term, returning, counters, wait_ms);
+};
+
+// Waits until no other session stands in the way of a lock. It recalls tokens, and takes the locks from sessions whose
+// lease has expired. It grants nothing; a step does that.
+struct MountAwaitLock {
+  static constexpr std::string_view kind = "mount.await_lock";
+  static constexpr Roles senders = kWriters;
+  Places places() const { return Places::none(); }
+  struct Reply {
+    bool free = false;
+    bool held = false;  // by `holder`. If neither is set, a token has not come back yet: ask again
+    FileLock holder;
+    GFS_FIELDS(free, held, holder);
+  };
+  std::uint64_t mount = 0;
+  InodeId inode;
+  FileLock lock;
+  bool blocking = false;      // also waits for a lock of a session that is alive
+  std::uint32_t wait_ms = 0;  // at most 5000
+  GFS_FIELDS(mount, inode, lock, blocking, wait_ms);
+};
+
+// Asks for the sessions, by id.
+struct ListMounts {
+  static constexpr std::string_view kind = "mount.sessions";
+  static constexpr Roles senders = kAnyClient;
+  struct Mount {
+    std::uint64_t mount = 0;
+    std::string host, mountpoint, path, key;
+    std::int64_t silent_ms = 0;  // since its last request, or since this master began to lead
+    std::uint64_t locked_files = 0;
+    MountCounters counters;
+    GFS_FIELDS(mount, host, mountpoint, path, key, silent_ms, locked_files, counters);
+  };
+  struct Reply {
+    std::vector<Mount> mounts;
+    bool more = false;
+    GFS_FIELDS(mounts, more);
+  };
+  std::uint64_t after = 0;
+  GFS_FIELDS(after);
+};
+
+}  // namespace gfs::bus
+
+MSGPACK_ADD_ENUM(gfs::bus::MountStep::Kind)

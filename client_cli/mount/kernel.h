@@ -1,0 +1,34 @@
+// Kernel: the caches above a Volume, which it must invalidate. Real: fuse/notifier.h. Simulated: tests/sim/mount.
+//
+// A real kernel blocks an invalidation while it waits for the reply to a request about the same directory or page. The
+// calls therefore only queue their work, which is done in order. All are made on the Volume's thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/runtime/task.h"
+
+namespace gfs::mount {
+
+// An inode number, except that the top of the mount is kRootNode.
+using NodeId = std::uint64_t;
+inline constexpr NodeId kRootNode = 1;
+
+class Kernel {
+ public:
+  virtual ~Kernel() = default;
+
+  // This one never blocks, and has taken effect when it returns.
+  virtual void invalidate_attributes(NodeId node) = 0;
+  // Drops the attributes, and the pages from `offset` on.
+  virtual void invalidate_pages(NodeId node, std::uint64_t offset) = 0;
+  // Makes the kernel look the name up again at its next use. What is mounted below it stays.
+  virtual void expire_name(NodeId directory, const std::string& name) = 0;
+  // Drops the name, so that the kernel can forget its inode.
+  virtual void drop_name(NodeId directory, const std::string& name) = 0;
+  // Becomes ready when everything that was queued before has been done.
+  virtual Future<void> drained() = 0;
+};
+
+}  // namespace gfs::mount

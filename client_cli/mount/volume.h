@@ -1,0 +1,95 @@
+// Volume: one mounted directory of a cluster. It has one method for each request of the kernel.
+//
+// A call waits for as long as the cluster is away. The caller may cancel it at any time, by destroying its task; a change
+// may then have happened. errors.h maps errors to errno. The caller must hold a lookup of each node, and must not
+// release a handle, while a call uses them; it must not suspend between the end of a call and its reply.
+//
+// One thread. The executor, the bus and the kernel outlive it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "base/runtime/executor.h"
+#include "bus/bus.h"
+#include "client_cli/client/settings.h"
+#include "client_cli/mount/requests.h"
+
+namespace gfs::mount {
+
+struct Settings {
+  client::Settings client;
+  std::string path = "/";        // of the directory in the cluster
+  std::string host, mountpoint;  // for `gfs-cli mounts`
+  User owner;                    // of files that have none
+  bool read_only = false;
+  std::size_t nodes_max = 100'000;      // above this, the kernel is asked to forget the oldest
+  std::uint64_t unsent_max = 32 << 20;  // bytes; above this, writers wait
+};
+
+class Volume {
+ public:
+  Volume(Executor& executor, Random& random, bus::Bus& bus, Kernel& kernel, Settings settings);
+  ~Volume();
+
+  // Waits until the directory has been found. Fails if that is impossible: it does not exist, or the key is refused.
+  // The Volume keeps trying either way, and other calls need not wait for this one. Returns the reason why the mount is
+  // read-only, or an empty text.
+  Task<std::string> connected();
+  // Why the latest attempt to reach the cluster failed; empty if it did not.
+  std::string trouble() const;
+  // Sends everything that is still unsent, and ends the session. No call may follow.
+  Task<> close();
+  // The caller counts `requests` and `errors`.
+  bus::MountCounters& counters();
+  // For log lines: a path that the node has or had, relative to the mount.
+  std::string describe(NodeId node) const;
+
+  Task<Entry> lookup(NodeId directory, std::string name);
+  void forget(NodeId node, std::uint64_t lookups);
+  // For the root, this and space() give an old answer rather than wait for the cluster.
+  Task<Status> status(NodeId node);
+  Task<bus::MountLook::Space> space();
+  Task<Status> change(NodeId node, StatusChange change);
+  Task<std::string> read_link(NodeId node);
+  Task<Entry> make(NodeId directory, std::string name, NewInode inode);
+  Task<Entry> link(NodeId node, NodeId directory, std::string name);
+  Task<> remove(NodeId directory, std::string name, bool is_directory);
+  Task<> rename(NodeId directory, std::string name, NodeId new_directory, std::string new_name, RenameMode mode);
+  Task<std::vector<bus::ExtendedAttribute>> xattrs(NodeId node);
+  Task<> set_xattr(NodeId node, bus::ExtendedAttribute attribute, XattrMode mode);
+
+  // These three fail with ESTALE once if the name refers to another inode by now; the kernel then looks it up again.
+  // create() also does so if another mount has just created the name, unless `exclusive` is set.
+  Task<Opened> open(NodeId node, bool writes);
+  Task<Created> create(NodeId directory, std::string name, NewInode inode, bool exclusive);
+  Task<HandleId> open_directory(NodeId node);
+
+  // Returns fewer bytes only at the end of the file.
+  Task<Bytes> read(HandleId handle, std::uint64_t offset, std::uint64_t size);
+  Task<> write(HandleId handle, std::uint64_t offset, std::string bytes);
+  Task<> append(HandleId handle, std::string bytes);
+  // Makes the file at least this long.
+  Task<> allocate(HandleId handle, std::uint64_t size);
+  Task<> sync(HandleId handle, bool data_only);
+  // At each close(): as sync() if the handle can write, and releases the fcntl() locks of `owner`.
+  Task<> flush(HandleId handle, std::uint64_t owner);
+  // After the last close() of a file or directory.
+  void release(HandleId handle);
+  Task<> lock(HandleId handle, LockRequest request);
+  Task<std::optional<LockConflict>> test_lock(HandleId handle, LockRequest request);
+
+  // Offers the names from a position on to `take`, without suspending in between, until it returns false (which refuses
+  // that name) or a page ends. It offers none only at the end. `with_status`: as readdirplus.
+  Task<> list(HandleId handle, std::uint64_t position, bool with_status, std::function<bool(const Listed&)> take);
+
+ private:
+  struct Parts;
+  const std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace gfs::mount
