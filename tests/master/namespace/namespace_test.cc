@@ -294,5 +294,17 @@ TEST(Namespace, N10NamesAreBytes) {
   EXPECT_EQ(space.files(), 8u);
 }
 
+// The file was appended to before it became a pack.
+TEST(Namespace, ADroppedPackLeavesNoRetentionRecordThatWouldSpoilACheckpoint) {
+  Namespace space;
+  const InodeId pack = begin_file(space, "/pack", file(), {1, 100}, 1).value();
+  space.retention().mark(pack, {.chunks = 1, .time = 2});
+  note_packed(space, pack, 1);
+  drop_pack(space, pack);
+  const Result<> loaded = check_loaded(space);
+  EXPECT_TRUE(loaded) << loaded.error().text();
+  EXPECT_THAT(space.retention().marks(pack), ElementsAre());
+}
+
 }  // namespace
 }  // namespace gfs::master
