@@ -1,6 +1,7 @@
 // A site without an operator: the power goes, a board does not come back, clocks are wrong.
 #include <gmock/gmock.h>
 
+#include "client_cli/client/mirror/cluster_target.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -62,6 +63,22 @@ TEST_F(SiteTest, ForgettingADeadBoardEndsTheWaitForIt) {
   const Result<> forgotten = world.run(filesystem->forget_server(dead), 60s);
   ASSERT_TRUE(forgotten) << forgotten.error().text();
   EXPECT_TRUE(readable("/open", 20s));
+}
+
+TEST_F(SiteTest, AMirrorSyncsTheBytesOfAnInterruptedCopyToo) {
+  plan.chunk_size = plan.fragment = plan.window = 256 << 10;  // any sync would save smaller writes, in the journal
+  start(3);
+  const std::string text(20 * plan.chunk_size, 'x');
+  const std::unique_ptr<mirror::Target> target = mirror::cluster_target(*filesystem, "/");
+  const auto interrupted = world.run(target->open("part", true), 60s).value();
+  ASSERT_TRUE(world.run(interrupted->write(0, Bytes::of(text)), 60s));
+  const auto resumed = world.run(target->open("part", true), 60s).value();
+  ASSERT_TRUE(world.run(resumed->write(text.size(), Bytes::of(std::string("end"))), 60s));
+  ASSERT_TRUE(world.run(resumed->sync(), 60s));
+  for (int i = 0; i < plan.chunkservers; ++i) cluster->power_cut_chunkserver(i);
+  for (int i = 0; i < plan.chunkservers; ++i) cluster->start_chunkserver(i);
+  world.run_for(10s);
+  EXPECT_TRUE(get("/part") == text + "end");
 }
 
 TEST_F(SiteTest, I35_ClockThatIsSetRightLeavesTheTrash) {

@@ -15,6 +15,7 @@ constexpr Duration kKeepEvery = 10min;  // the master keeps an unfinished file f
 // The round trips that a window should cover. A write passes the chain, the primary and the secondaries, and a new chunk
 // has to be located and activated first.
 constexpr int kReadRoundTrips = 4, kWriteRoundTrips = 12;
+constexpr std::size_t kConcurrentSyncs = 16;  // chunks, in sync_all()
 constexpr std::string_view kWritten = "the earlier data was written";
 
 // One error for several failed parts: the first error, with the reasons of all.
@@ -309,6 +310,16 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
 Task<> OpenFile::sync() {
   co_await check_open();
   co_await save(std::exchange(written_from_, bus::SetSize::kNowhere), false);
+}
+
+Task<> OpenFile::sync_all() {
+  co_await check_writable(0, 0);
+  // The bytes in a pack were synced before the file got its name.
+  for (std::uint32_t index = info_.packed ? 1 : 0; index * context_.master.chunk_size() < info_.size; ++index) {
+    if (unsynced_.size() >= kConcurrentSyncs) co_await sync();
+    unsynced_[index].note(++writes_, {});
+  }
+  co_await sync();
 }
 
 Task<FileInfo> OpenFile::stat() {

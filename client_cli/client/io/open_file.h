@@ -57,6 +57,8 @@ class OpenFile final : public File {
   Task<FileInfo> stat();
   // Syncs earlier writes first. not_found: the file was removed, or has no name yet.
   Task<> truncate(std::uint64_t size);
+  // Like sync(), but also covers the bytes that the file had when it was opened. Their writer may not have synced them.
+  Task<> sync_all();
 
   For purpose() const { return purpose_; }
   // Waits for all writes so far and forces them to the disks of the chunks' members. Then the caller tells the master,

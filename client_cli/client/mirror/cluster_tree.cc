@@ -78,6 +78,8 @@ Task<std::vector<std::uint64_t>> ClusterFile::hashes(std::uint64_t offset, std::
 
 Task<> ClusterFile::resize(std::uint64_t size) { return static_cast<client::OpenFile&>(*file_).truncate(size); }
 
+Task<> ClusterFile::sync() { return static_cast<client::OpenFile&>(*file_).sync_all(); }
+
 Task<std::optional<Entry>> ClusterTree::find(std::string name) {
   bus::Stat ask{path(name)};
   Result<bus::FileInfo> found = co_await ask_leader(filesystem_, std::move(ask), "stat " + path(name)).outcome();

@@ -25,7 +25,7 @@ class ClusterFile final : public Content {
   Task<std::vector<std::uint64_t>> hashes(std::uint64_t offset, std::uint64_t size) override;
   Task<> write(std::uint64_t offset, Bytes bytes) override { return file_->write(offset, std::move(bytes)); }
   Task<> resize(std::uint64_t size) override;
-  Task<> sync() override { return file_->sync(); }
+  Task<> sync() override;
 
  private:
   Filesystem& filesystem_;

@@ -57,6 +57,7 @@ class Content {
   // Several writes may be in progress.
   virtual Task<> write(std::uint64_t offset, Bytes bytes) = 0;
   virtual Task<> resize(std::uint64_t size) = 0;
+  // Makes the whole file durable, including the bytes that an interrupted copy has left in it.
   virtual Task<> sync() = 0;
 };
 
