@@ -1,6 +1,7 @@
 // Copies of files and trees: gfs_upload(), gfs_download() and gfs_copy().
 #include "client_cli/c/calls.h"
 #include "client_cli/c/library_host.h"
+#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/downloads.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/remote_cursor.h"
@@ -87,6 +88,7 @@ class Copy {
   Result<Tree> open_source(std::string path, bool for_get) {
     const Result<FileInfo> top = find(path, false);
     if (!top) return fail(Error(top.error()));
+    if (Result<> plain = client::refuse_special(*top); !plain) return fail(std::move(plain));
     return transfer::remote_tree(host_, *top, for_get);
   }
 

@@ -7,6 +7,7 @@
 #include "client_cli/c/calls.h"
 #include "client_cli/c/library_host.h"
 #include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/small_files.h"
 #include "client_cli/client/transfer/transfer.h"
@@ -32,6 +33,7 @@ Task<std::optional<FileInfo>> look_at(Filesystem& filesystem, std::string path) 
 Result<c::Place> c::place_at(std::string path, const std::optional<FileInfo>& there) {
   if (!there) return Place{std::move(path), {.replace = true, .attributes = {}}};
   if (there->type == FileType::directory) return fail(Code::is_a_directory, "open {}: it is a directory", path);
+  if (Result<> plain = client::refuse_special(*there); !plain) return fail(std::move(plain));
   return Place{there->path,
                {.replace = true, .attributes = {.mode = there->mode, .uid = there->uid, .gid = there->gid}}};
 }

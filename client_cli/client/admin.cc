@@ -31,6 +31,26 @@ Task<std::vector<bus::ServerInfo>> Admin::servers() {
   co_return std::move(reply.servers);
 }
 
+Task<std::vector<bus::ListMounts::Mount>> Admin::mounts() {
+  const Instant deadline = parts_->context.deadline();
+  std::vector<bus::ListMounts::Mount> all;
+  bus::ListMounts ask;
+  while (true) {
+    bus::ListMounts::Reply page =
+        co_await parts_->context.master.ask(ask, "list mounts", deadline, MasterClient::AnswerFrom::master);
+    std::ranges::move(page.mounts, std::back_inserter(all));
+    if (!page.more || page.mounts.empty()) co_return all;
+    if (all.back().mount <= ask.after) co_await fail(Code::malformed, "mounts: the master's listing does not advance");
+    ask.after = all.back().mount;
+  }
+}
+
+Task<> Admin::evict_mount(std::uint64_t mount) {
+  const bus::MountClose ask{.mount = mount, .evict = true};
+  std::string what = fmt::format("evict mount {:016x}", mount);
+  (void)co_await parts_->context.master.change(ask, std::move(what), parts_->context.deadline());
+}
+
 Task<std::vector<bus::ListChunks::Chunk>> Admin::chunks(std::string path) {
   Instant deadline = parts_->context.deadline();
   std::vector<bus::ListChunks::Chunk> all;

@@ -16,6 +16,7 @@
 #include "bus/messages/client/log.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/masters.h"
+#include "bus/messages/client/mount.h"
 #include "bus/messages/client/repair.h"
 #include "bus/messages/client/scrub.h"
 #include "bus/messages/client/snapshot.h"
@@ -51,6 +52,10 @@ class Admin {
   // Snapshot schedules. A `keep` of 0 ends the schedule, or, if `every` is 0 too, all schedules of the path.
   Task<> set_snapshot_schedule(std::string path, Duration every, std::uint32_t keep);
   Task<std::vector<bus::ListSnapshotSchedules::Schedule>> snapshot_schedules();
+
+  // The sessions of writable mounts. Evicting one fences it and releases its locks.
+  Task<std::vector<bus::ListMounts::Mount>> mounts();
+  Task<> evict_mount(std::uint64_t mount);
 
   // Chunks and leases.
   Task<std::vector<bus::ListChunks::Chunk>> chunks(std::string path);

@@ -6,6 +6,7 @@
 #include "client_cli/client/cluster/trees.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/special_files.h"
 
 namespace gfs::client {
 
@@ -41,6 +42,7 @@ Task<FileInfo> Admin::Parts::find_file(std::string path, Instant deadline, Maste
     info = co_await context.master.ask(std::move(behind), "open " + path, deadline, from);
   }
   if (info.type != FileType::file) co_await fail(Code::is_a_directory, "open {}: it is a directory", path);
+  co_await refuse_special(info);
   co_return info;
 }
 

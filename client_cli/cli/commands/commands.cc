@@ -112,6 +112,8 @@ const std::vector<const Command*>& commands() {
                                                &kStatus,
                                                &kHealth,
                                                &kDf,
+                                               &kMounts,
+                                               &kMountsEvict,
                                                &kMachineInvite,
                                                &kMachineLs,
                                                &kMachineRemove,

@@ -18,6 +18,7 @@ extern const Command kServerReplace, kServerForget, kMasterLs, kMasterAdd, kMast
     kRebalanceStatus, kRebalanceStart, kRebalanceStop;
 extern const Command kMachineInvite, kMachineLs, kMachineRemove, kMachineReplace;
 extern const Command kUpgradeFinalize;
+extern const Command kMounts, kMountsEvict;
 extern const Command kTop, kHealthMute, kHealthUnmute, kHealthTest, kLogLevel, kSupport;
 extern const Command kScrubStatus, kScrubStart, kScrubPause, kScrubResume;
 extern const Command kGossip, kChunkLs, kChunkInfo, kChunkVerify, kLeaseLs, kLeaseRevoke;

@@ -7,6 +7,7 @@
 #include "bus/dial_errors.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/failed_attempts.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -142,6 +143,8 @@ std::string advice_for_code(const Error& error, std::string_view verb) {
   switch (error.code) {
     case Code::invalid_argument:
     case Code::too_large:
+      if (error.message.contains(transfer::kOnlyMounts))
+        return "use a mount, or `mv` a directory above it to a shorter path";
       return see_help(verb);
     case Code::not_found:
       return not_found_advice(error, verb);

@@ -11,6 +11,23 @@ inline std::string_view type_text(client::FileType type) {
   return type == client::FileType::directory ? "dir" : type == client::FileType::link ? "link" : "file";
 }
 
+// The same, but a special file is named by its kind.
+inline std::string_view type_text(const client::FileInfo& info) {
+  switch (info.special) {
+    case bus::SpecialFile::fifo:
+      return "fifo";
+    case bus::SpecialFile::socket:
+      return "socket";
+    case bus::SpecialFile::character_device:
+      return "chardev";
+    case bus::SpecialFile::block_device:
+      return "blockdev";
+    case bus::SpecialFile::none:
+      break;
+  }
+  return type_text(info.type);
+}
+
 inline Json file_json(const client::FileInfo& info) {
   Json json{{"path", info.path},        {"type", type_text(info.type)},
             {"size", info.size},        {"replicas", info.replicas},
@@ -22,6 +39,7 @@ inline Json file_json(const client::FileInfo& info) {
   if (info.uid >= 0) json["uid"] = info.uid;
   if (info.gid >= 0) json["gid"] = info.gid;
   if (info.type == client::FileType::link) json["target"] = info.target;
+  if (info.special != bus::SpecialFile::none) json["special"] = type_text(info);
   return json;
 }
 

@@ -4,6 +4,9 @@
 #include <string_view>
 #include <vector>
 
+#include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/transfer/paths.h"
+
 namespace gfs::cli {
 
 Result<FileInfo> stat(Session& session, const std::string& path) {
@@ -16,6 +19,14 @@ Result<FileInfo> stat_for_change(Session& session, const std::string& path) {
 
 Result<std::vector<FileInfo>> list(Session& session, const std::string& path) {
   return session.run<std::vector<FileInfo>>([path](Filesystem& filesystem) { return filesystem.list(path); });
+}
+
+bool can_name(Session& session, std::string_view verb, const std::string& path, int& exit) {
+  const Result<> fits = transfer::check_length(path);
+  if (fits) return true;
+  if (transfer::check_length(transfer::parent_of(path))) session.report(verb, fits.error());
+  exit = kPartly;
+  return false;
 }
 
 Result<> walk(Session& session, FileInfo root, const std::function<Result<>(const Visit&)>& visitor) {

@@ -39,11 +39,12 @@ Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std
   Result<std::shared_ptr<client::File>> file = co_await filesystem.open(path, Filesystem::Open::read).outcome();
   if (file && (*file)->info().path == path) co_return std::make_unique<ClusterFile>(filesystem, std::move(*file));
   if (file || means_no_entry(file.error().code) || file.error().code == Code::is_a_directory) co_return nullptr;
-  // A link that loops, or that leads out of the key's directory, gives other errors.
+  // A special file, and a link that loops or that leads out of the key's directory, give other errors.
   if (file.error().code == Code::not_allowed || file.error().code == Code::invalid_argument) {
     bus::Stat ask{path};
     const Result<bus::FileInfo> found = co_await ask_leader(filesystem, std::move(ask), "stat " + path).outcome();
-    if (found ? found->type == FileType::link : means_no_entry(found.error().code)) co_return nullptr;
+    const bool other_kind = found && (found->type == FileType::link || found->special != bus::SpecialFile::none);
+    if (other_kind || (!found && means_no_entry(found.error().code))) co_return nullptr;
   }
   co_return fail(std::move(file));
 }

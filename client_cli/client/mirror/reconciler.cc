@@ -112,6 +112,10 @@ Task<std::string> Reconciler::walk(Work work) {
 Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   auto& [source, there] = pair;
   const std::string parent = parent_name(work.name);
+  if (source && !source->special.empty()) {
+    context_.options.warn(fmt::format("skipped, {}: {}", source->special, context_.shown(work.name)));
+    source.reset();
+  }
   if (!source) {
     transfers_.recall(work.name);
     if (work.size > 0 && files_.has_parts()) co_await context_.target.discard(part_name(work.name));

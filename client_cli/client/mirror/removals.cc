@@ -68,7 +68,8 @@ Task<bool> Removals::make_way(Entry there, Work work) {
 
 // If the parent is missing too, its own removal covers the name. That also spares everything if the source is gone.
 Task<std::optional<std::uint64_t>> Removals::assess(std::string name) {
-  if (co_await context_.source.find(name)) co_return std::nullopt;
+  const std::optional<Entry> source = co_await context_.source.find(name);
+  if (source && source->special.empty()) co_return std::nullopt;
   const std::optional<Entry> parent = co_await context_.source.find(parent_name(name));
   if (!parent || !parent->is_directory()) co_return std::nullopt;
   std::optional<Entry> there = co_await context_.target.find(std::move(name));

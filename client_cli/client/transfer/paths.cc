@@ -34,6 +34,13 @@ std::string join(std::string_view directory, std::string_view name) {
   return path + std::string(name);
 }
 
+Result<> check_length(std::string_view path) {
+  constexpr std::size_t kPathMax = 4096, kShown = 60;
+  if (path.size() <= kPathMax) return {};
+  return fail(Code::too_large, "skipped {}...{}: its path has {} bytes, and {} {}", path.substr(0, kShown),
+              path.substr(path.size() - kShown), path.size(), kOnlyMounts, kPathMax);
+}
+
 std::string temporary_beside(std::string_view path) {
   constexpr std::size_t kKept = 200;  // of 255: leaves space for the additions
   std::string name = "." + std::string(base_name(path).substr(0, kKept)) + ".gfs-" + hex(Random::seed_from_machine());

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "client_cli/client/escape.h"
+#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
 
@@ -100,6 +101,7 @@ Node node_of(const FileInfo& info) {
   node.attributes = attributes_of(info);
   node.target = info.target;
   node.replicas = info.replicas;
+  node.special = client::special_text(info.special);
   node.inode = info.inode;
   return node;
 }

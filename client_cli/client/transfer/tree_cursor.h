@@ -21,7 +21,7 @@ struct Node {
   bus::Attributes attributes;  // only those that are known
   std::string target;          // of a link
   std::uint32_t replicas = 0;  // 0: the default of the destination
-  std::string_view special;    // "a fifo", for a local entry that is no file, directory or link
+  std::string_view special;    // "a fifo", for an entry that is not a plain file, directory or link
   InodeId inode;               // only in the cluster
 
   bool is_directory() const { return type == bus::FileType::directory; }

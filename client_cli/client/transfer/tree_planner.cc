@@ -43,6 +43,10 @@ std::optional<Error> objection(const Step& step, const Node& there, Choice choic
                step.to);
 }
 
+Result<> check_lengths(const Step& step) {
+  return check_length(step.from.size() > step.to.size() ? step.from : step.to);
+}
+
 Result<> skip_both(TreeCursor& source, TreeCursor& target) {
   const Result<> skipped = source.skip();
   return skipped ? target.skip() : skipped;
@@ -72,7 +76,11 @@ Result<> TreePlanner::add(TreeCursor& source, TreeCursor& target) {
 }
 
 Result<> TreePlanner::create(TreeCursor& source, Step step) {
-  Result<> done;
+  Result<> done = check_lengths(step);
+  if (!done) {
+    hooks_.refuse(std::move(done).error());
+    return source.skip();
+  }
   if (step.node.is_directory()) {
     done = emit(Action::make_directory, step);
     if (done) done = source.next();
@@ -95,7 +103,11 @@ Result<> TreePlanner::compare(TreeCursor& source, TreeCursor& target, Step step,
                               bool other_spelling) {
   const Node& there = *target.current();
   step.exists = true;
-  Result<> done;
+  Result<> done = check_lengths(step);
+  if (!done) {
+    hooks_.refuse(std::move(done).error());
+    return skip_both(source, target);
+  }
   if (step.node.is_directory() && there.is_directory()) {
     const bool differs = !same_attributes(step.node.attributes, there.attributes);
     return merge(source, target, {std::move(step), there.attributes.mode, other_spelling, differs});
@@ -145,7 +157,7 @@ Result<> TreePlanner::merge_entry(TreeCursor& source, TreeCursor& target, std::s
 }
 
 Result<> TreePlanner::add_unlisted(TreeCursor& source, Step step, Directory& parent) {
-  if (!step.node.special.empty()) return create(source, std::move(step));
+  if (!step.node.special.empty() || !check_lengths(step)) return create(source, std::move(step));
   Result<Alias> alias = hooks_.find_alias ? hooks_.find_alias(step) : Alias{};
   if (alias && alias->tree && !aliases_.insert(alias->listed).second) {
     alias = fail(Code::already_exists, "{}: the target ignores case, and another entry of the source has this name",

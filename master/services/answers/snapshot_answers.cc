@@ -12,7 +12,7 @@ using bus::CompareTrees;
 
 constexpr std::uint32_t kPageMax = 1000;
 constexpr std::size_t kLookedAtMost = 5000;
-constexpr std::size_t kCursorMax = 8192;
+constexpr std::size_t kCursorMax = 32 << 10;  // a mount makes paths of up to 16 KiB
 
 struct Entry {
   std::string name;  // empty: there is no entry

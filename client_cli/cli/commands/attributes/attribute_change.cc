@@ -20,8 +20,10 @@ Task<Moved> set_one(Filesystem& filesystem, std::string path, bus::Attributes at
 Result<> change_tree(Session& session, std::string_view verb, const FileInfo& top, bool with_links,
                      const AttributeChange& change, JobsDone& done) {
   std::vector<FileJob> jobs;
+  int exit = kOk;
   Result<> walked = walk(session, top, [&](const Visit& visit) -> Result<> {
     if (visit.info.type == FileType::link && !with_links) return {};
+    if (!can_name(session, verb, visit.info.path, exit)) return {};
     Result<bus::Attributes> wanted = change(visit.info);
     if (!wanted) return fail(std::move(wanted));
     auto set = [path = visit.info.path, attributes = *wanted](Filesystem& filesystem) {
@@ -31,6 +33,7 @@ Result<> change_tree(Session& session, std::string_view verb, const FileInfo& to
     return {};
   });
   if (!walked) return walked;
+  if (exit != kOk) done.note_failure(Code::too_large);
   JobsDone sum;
   Result<> ran = run_jobs(session, verb, std::move(jobs), sum);
   if (sum.failed > 0 && done.failed == 0) done.first_failure = sum.first_failure;

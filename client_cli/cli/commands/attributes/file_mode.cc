@@ -127,8 +127,15 @@ std::int64_t mode_or_default(const client::FileInfo& info) {
   return info.type == FileType::directory ? 0755 : 0644;
 }
 
+char type_letter(const client::FileInfo& info) {
+  constexpr std::string_view kOfFiles = "fpscb";  // by bus::SpecialFile
+  if (info.type != FileType::file) return info.type == FileType::directory ? 'd' : 'l';
+  const auto special = static_cast<std::size_t>(info.special);
+  return special < kOfFiles.size() ? kOfFiles[special] : '?';
+}
+
 std::string mode_text(const client::FileInfo& info) {
-  const char type = info.type == FileType::directory ? 'd' : info.type == FileType::link ? 'l' : '-';
+  const char type = type_letter(info) == 'f' ? '-' : type_letter(info);
   if (info.type == FileType::link) return "lrwxrwxrwx";
   const std::int64_t mode = mode_or_default(info);
   std::string text = std::string(1, type) + "rwxrwxrwx";

@@ -17,6 +17,8 @@ Result<std::int64_t> changed_mode(std::string_view change, std::int64_t mode, bo
 // What a file has if nobody has set a mode.
 std::int64_t mode_or_default(const client::FileInfo& info);
 
+// As in `find -type`: one of f, d, l, p, s, c and b.
+char type_letter(const client::FileInfo& info);
 // Returns mode_or_default() in the form "-rw-r--r--".
 std::string mode_text(const client::FileInfo& info);
 // The name on this machine, else the number; "-": nobody has set one.

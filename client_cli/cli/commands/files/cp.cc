@@ -2,6 +2,7 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
+#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/remote_steps.h"
 #include "client_cli/client/transfer/transfer.h"
@@ -48,6 +49,7 @@ class Copy {
     const std::string name(base_name(*source));
     Result<FileInfo> info = stat_followed(session_, *source);
     if (!info) return fail(std::move(info));
+    if (Result<> plain = client::refuse_special(*info); !plain && !recursive_) return plain;
     const bool directory = info->type == FileType::directory;
     if (directory && !recursive_) return fail(Code::is_a_directory, "{} is a directory", *source);
     Result<std::string> path = path_in(destination_, {name, directory, contents}, several_);

@@ -1,6 +1,7 @@
 #include <optional>
 
 #include "base/units.h"
+#include "client_cli/cli/commands/attributes/file_mode.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/each_path.h"
 #include "client_cli/cli/session/file_json.h"
@@ -33,13 +34,10 @@ struct Condition {
   bool holds(const FileInfo& info) const {
     if (name && !fits(*name, base_name(info.path))) return false;
     const bool directory = info.type == FileType::directory;
-    if (!type.empty() && type != type_letter(info.type)) return false;
+    if (!type.empty() && type[0] != type_letter(info)) return false;
     if (size && (directory || !size->allows(static_cast<std::int64_t>(info.size)))) return false;
     if (age && !age->allows(now_ms - info.mtime_ms)) return false;
     return !newer_than_ms || info.mtime_ms > *newer_than_ms;
-  }
-  static std::string_view type_letter(FileType type) {
-    return type == FileType::directory ? "d" : type == FileType::file ? "f" : "l";
   }
 };
 
@@ -79,8 +77,9 @@ Result<Condition> condition_of(Session& session, const Arguments& arguments) {
   Condition condition;
   if (arguments.has("name")) condition.name = arguments.value("name");
   condition.type = arguments.value("type");
-  if (arguments.has("type") && condition.type != "f" && condition.type != "d" && condition.type != "l")
-    return fail(Code::invalid_argument, "--type {}: f (file), d (directory) or l (link)",
+  if (arguments.has("type") && (condition.type.size() != 1 || !std::string_view("fdlpscb").contains(condition.type)))
+    return fail(Code::invalid_argument,
+                "--type {}: f (file), d (directory), l (link), p (FIFO), s (socket), c or b (device)",
                 escape_for_terminal(condition.type.substr(0, 100)));
   Result<std::optional<Bound>> size = size_bound(arguments), age = age_bound(arguments);
   if (!size || !age) return fail(std::move(size ? age : size));
@@ -139,7 +138,8 @@ const Command kFind{
         "bytes and times are in days.\n"
         "Example: find /logs -name '*.old' -type f -mtime +30",
     .options = {{0, "name", "PATTERN", "the name matches this pattern: * ? [a-z]"},
-                {0, "type", "f|d|l", "the entry is a file, directory or link"},
+                {0, "type", "f|d|l|p|s|c|b",
+                 "the entry is a file, directory, link, FIFO, socket, or character or block device"},
                 {0, "size", "SIZE", "the file is larger (+), smaller (-) or exactly this size"},
                 {0, "mtime", "TIME", "modified more (+) or less (-) than this long ago"},
                 {0, "newer", "PATH", "modified more recently than this file"},

@@ -14,6 +14,7 @@
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/cli/transfer/walk.h"
+#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/downloads.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/local/local_tree.h"
@@ -96,6 +97,7 @@ class Get {
     const std::string given = *source;
     Result<FileInfo> info = stat_followed(session_, *source);
     if (!info) return fail(std::move(info));
+    if (Result<> plain = client::refuse_special(*info); !plain && !recursive_) return plain;
     const Named named{std::string(base_name(given)), info->type == FileType::directory, contents};
     if (named.directory && !recursive_) return fail(Code::is_a_directory, "{} is a directory", *source);
     Result<CopyTarget> target =

@@ -26,6 +26,7 @@ struct Listing {
   const Arguments& arguments;
   std::string root;
   Shown shown = Shown::name;
+  int exit = kOk;
 
   bool for_people() const { return session.out().to_terminal() && !arguments.has("null"); }
 };
@@ -87,7 +88,7 @@ void print(const Listing& listing, const std::vector<FileInfo>& entries) {
       bool human = listing.arguments.has("human");
       std::vector<std::string> row{human ? format_size(info.size) : std::to_string(info.size),
                                    std::to_string(info.replicas), format_wall(info.mtime_ms), shown(listing, info)};
-      row.insert(row.begin(), people ? mode_text(info) : std::string(type_text(info.type)));
+      row.insert(row.begin(), people ? mode_text(info) : std::string(type_text(info)));
       if (people) row.insert(row.begin() + 1, {user_text(info.uid), group_text(info.gid)});
       if (people && info.type == FileType::link) row.back() += " -> " + out.name(info.target);
       table.add(std::move(row));
@@ -116,7 +117,7 @@ Result<> list_directory(Listing& listing, const std::string& path, const std::st
   print(listing, *entries);
   if (!listing.arguments.has("recursive")) return {};
   for (const FileInfo& info : *entries) {
-    if (info.type != FileType::directory) continue;
+    if (info.type != FileType::directory || !can_name(listing.session, "ls", info.path, listing.exit)) continue;
     if (for_people) out.line("");
     Result<> below = list_directory(listing, info.path, info.path);
     if (!below) return below;
@@ -199,6 +200,7 @@ Result<int> run_ls(Session& session, const Arguments& arguments) {
     if (!listing.for_people() && (several || recursive)) one.shown = several ? Shown::path : Shown::below;
     Result<> listed = list_directory(one, directory.path, several || recursive ? directory.named : "");
     some = some || listed;
+    if (found->failed == kOk) found->failed = one.exit;
     if (!listed) listed = pass_over(session, std::move(listed).error(), several, found->failed);
     if (!listed) return fail(std::move(listed));
   }

@@ -9,6 +9,7 @@
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/cli/transfer/walk.h"
+#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/local/local_tree.h"
 #include "client_cli/client/transfer/paths.h"
@@ -34,12 +35,11 @@ Result<int> put_stream(Session& session, const Destination& target, RemoteTarget
   if (target.is == Destination::Is::directory || target.slash) {
     return fail(Code::is_a_directory, "{} is a directory; standard input needs a file's name", target.path);
   }
-  if (target.is == Destination::Is::other && !settings.replace) {
-    return fail(Code::already_exists, "{} exists", target.path);
-  }
   if (target.is == Destination::Is::other) {
-    // A stream has no mode or owner of its own: a private file stays private.
     Result<FileInfo> there = stat(session, target.path);
+    if (Result<> plain = there ? client::refuse_special(*there) : Result<>(); !plain) return fail(std::move(plain));
+    if (!settings.replace) return fail(Code::already_exists, "{} exists", target.path);
+    // A stream has no mode or owner of its own: a private file stays private.
     if (there) settings.attributes = attributes_of(*there);
     settings.attributes.mtime_ms = bus::Attributes::kKeepTime;
     settings.attributes.mtime_ns = 0;

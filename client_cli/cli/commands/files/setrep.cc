@@ -3,6 +3,7 @@
 #include "base/after_effects.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/each_path.h"
+#include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
 #include "client_cli/cli/transfer/remote_tree.h"
@@ -12,9 +13,10 @@ namespace gfs::cli {
 
 namespace {
 
-Result<> set_all(Session& session, FileInfo root, std::uint32_t replicas, std::uint64_t& files) {
+Result<> set_all(Session& session, FileInfo root, std::uint32_t replicas, std::uint64_t& files, int& exit) {
   return walk(session, std::move(root), [&](const Visit& visit) -> Result<> {
-    if (visit.info.type != FileType::file) return {};
+    if (!can_name(session, "setrep", visit.info.path, exit)) return {};
+    if (visit.info.type != FileType::file || visit.info.special != bus::SpecialFile::none) return {};
     auto set = [path = visit.info.path, replicas](Filesystem& filesystem) {
       return filesystem.set_replicas(path, replicas);
     };
@@ -37,7 +39,8 @@ Result<int> run_setrep(Session& session, const Arguments& arguments) {
                 escape_for_terminal(text.substr(0, 100)));
   }
   const Words paths(arguments.rest().begin() + 1, arguments.rest().end());
-  return for_each_path(session, "setrep", paths, [&](std::string path) -> Result<> {
+  int exit = kOk;
+  Result<int> all = for_each_path(session, "setrep", paths, [&](std::string path) -> Result<> {
     Result<FileInfo> there = stat_followed(session, path, true);
     if (!there) return fail(std::move(there));
     if (there->type == FileType::directory) {
@@ -46,7 +49,7 @@ Result<int> run_setrep(Session& session, const Arguments& arguments) {
                     "{} is a directory: setrep -R for the files in it, setpolicy --replicas for new ones", path);
       }
       std::uint64_t files = 0;
-      Result<> done = set_all(session, *std::move(there), replicas, files);
+      Result<> done = set_all(session, *std::move(there), replicas, files, exit);
       if (!done) return fail(std::move(done));
       if (session.out().json()) session.out().object({{"path", path}, {"replicas", replicas}, {"files", files}});
       return {};
@@ -57,6 +60,8 @@ Result<int> run_setrep(Session& session, const Arguments& arguments) {
     print_mutation(session, arguments, file_json(*done));
     return {};
   });
+  if (all && *all == kOk) return exit;
+  return all;
 }
 
 }  // namespace

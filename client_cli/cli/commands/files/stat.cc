@@ -25,7 +25,7 @@ Result<int> run_stat(Session& session, const Arguments& arguments) {
       return {};
     }
     std::vector<std::pair<std::string, std::string>> fields{{"path", out.name(info->path)},
-                                                            {"type", std::string(type_text(info->type))}};
+                                                            {"type", std::string(type_text(*info))}};
     std::string size = std::to_string(info->size);
     if (out.to_terminal() && info->size >= KiB) size += " (" + format_size(info->size) + ")";
     fields.emplace_back("size", size);

@@ -21,9 +21,10 @@ Result<int> run_test(Session& session, const Arguments& arguments) {
   if (!info) return fail(std::move(info));
   if (of_link) return info->type == FileType::link ? kOk : kFailed;
   bool directory = info->type == FileType::directory;
+  const bool plain = !directory && info->special == bus::SpecialFile::none;
   if (arguments.has("directory") && !directory) return kFailed;
-  if (arguments.has("file") && directory) return kFailed;
-  if (arguments.has("zero") && (directory || info->size > 0)) return kFailed;
+  if (arguments.has("file") && !plain) return kFailed;
+  if (arguments.has("zero") && (!plain || info->size > 0)) return kFailed;
   return kOk;
 }
 
