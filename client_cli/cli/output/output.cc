@@ -75,10 +75,11 @@ unsigned Output::width() const {
 }
 
 void Output::data(std::string_view text) {
-  pending_ += text;
-  if (pending_.size() < kPendingMax) return;
-  int failed = broken_ != 0 ? broken_ : write_all(streams_.output, pending_);
-  broken_ = failed;
+  const bool copied = !pending_.empty() || text.size() < kPendingMax;
+  if (copied) pending_ += text;
+  const std::string_view all = copied ? std::string_view(pending_) : text;
+  if (all.size() < kPendingMax) return;
+  if (broken_ == 0) broken_ = write_all(streams_.output, all);
   pending_.clear();
 }
 
