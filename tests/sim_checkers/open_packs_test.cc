@@ -17,6 +17,13 @@ struct OpenPacksTest : ClusterTest {
     std::vector<Result<>> stored = co_await to.store_small(std::move(one));
     co_await std::move(stored.front());
   }
+  Task<> store_series(std::string prefix, Duration delay, int count) {
+    co_await node.sleep(delay);
+    for (int i = 0; i < count; ++i) {
+      const std::string path = fmt::format("{}-{}", prefix, i);
+      co_await store_in(*filesystem, path, path);
+    }
+  }
   template <class T>
   Result<T> run(Task<T> task) {
     return world.run(std::move(task), 120s);
@@ -71,6 +78,18 @@ TEST_F(OpenPacksTest, ConcurrentFilesShareAWrite) {
   ASSERT_TRUE(run(all_of(std::move(stores))));
   EXPECT_LE(requests["chunk.add_to_pack"], 2);
   expect_intact(paths);
+}
+
+TEST_F(OpenPacksTest, WritersThatStartApartSoonShareTheirWrites) {
+  start(3);
+  ASSERT_TRUE(store("/first"));
+  watch_requests();
+  std::vector<Task<>> writers;
+  for (int i = 0; i < 4; ++i) writers.push_back(store_series(fmt::format("/w{}", i), i * 300us, 20));
+  const std::vector<Result<>> stored = run(all_of(std::move(writers))).value();
+  for (const Result<>& one : stored) EXPECT_TRUE(one);
+  EXPECT_LE(requests["chunk.add_to_pack"], 30);
+  expect_intact({"/w0-0", "/w3-19"});
 }
 
 TEST_F(OpenPacksTest, ClientsShareAPackUnlessPoliciesDiffer) {

@@ -9,6 +9,7 @@
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/cluster/links.h"
 #include "client_cli/client/io/chunk_writer.h"
+#include "client_cli/client/io/in_flight.h"
 
 namespace gfs::client {
 
@@ -36,6 +37,8 @@ struct PackWriter::Pack {
   std::deque<Waiting> waiting;
   std::uint64_t waiting_bytes = 0;
   std::size_t senders = 0;
+  InFlight naming;        // files that are in the pack and wait for the master
+  Duration write_time{};  // of the latest batch
 };
 
 Task<std::optional<bus::FileInfo>> PackWriter::store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes) {
@@ -56,6 +59,7 @@ Task<std::optional<bus::FileInfo>> PackWriter::store(bus::StoreFile ask, std::ui
     ask.pack = pack->open.pack;
     ask.offset = *offset;
     ask.size = bytes.size();
+    const InFlight::Ticket naming = pack->naming.begin();
     Result<bus::FileInfo> stored =
         co_await change_path(context_.master, ask, what, context_.after_progress(deadline)).outcome();
     if (stored) co_return std::move(*stored);
@@ -114,6 +118,8 @@ Task<std::uint64_t> PackWriter::add(std::shared_ptr<Pack> pack, Bytes bytes) {
 
 Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
   while (!pack->waiting.empty()) {
+    if (pack->waiting_bytes < kBatchMax) co_await wait_for_more(pack);
+    if (pack->waiting.empty()) break;  // another sender took them
     std::vector<Pack::Waiting> batch;
     std::string bytes;
     while (!pack->waiting.empty() &&
@@ -125,7 +131,9 @@ Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
     pack->waiting_bytes -= bytes.size();
     if (batch.size() > 1) PROBE("several small files share a write to their pack");
     Task<std::uint64_t> sending = context_.meter.measure(Meter::Op::write, send(pack, Bytes::of(std::move(bytes))));
+    const Instant sent = context_.executor.now();
     Result<std::uint64_t> offset = co_await std::move(sending).outcome();
+    pack->write_time = context_.executor.now() - sent;
     if (!offset) pack->failed = true;
     for (Pack::Waiting& file : batch) {
       file.offset.set(offset);
@@ -133,6 +141,18 @@ Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
     }
   }
   --pack->senders;
+}
+
+// The callers whose files are being named often store their next file right afterwards. Without this wait, concurrent
+// callers split into two groups that take turns, each with a write and a sync of its own.
+Task<> PackWriter::wait_for_more(std::shared_ptr<Pack> pack) {
+  Executor& executor = context_.executor;
+  co_await executor.sleep(Duration::zero());  // the files of the last batch start to be named
+  Task<> named = pack->naming.settled(pack->naming.last());
+  std::string what = "naming the files of a pack";
+  (void)co_await with_deadline(executor, executor.now() + pack->write_time, std::move(what), std::move(named))
+      .outcome();
+  co_await executor.sleep(Duration::zero());  // their callers add the next files
 }
 
 Task<std::uint64_t> PackWriter::send(std::shared_ptr<Pack> pack, Bytes bytes) {

@@ -1,7 +1,8 @@
 // PackWriter: stores small files in open packs (bus/messages/client/open_pack.h).
 //
 // It remembers the pack of each directory. Files that wait for the same pack at the same time share one write and one
-// sync; a file that arrives alone is sent immediately. It gives up after a few attempts, because the caller can always
+// sync. A file that arrives alone is sent immediately. While the master is naming earlier files, a batch waits for more
+// files, at most as long as the last write took. The writer gives up after a few attempts, because the caller can always
 // store the file in a chunk of its own, with the full retry rules of ChunkWriter.
 //
 // Owned by Filesystem; one thread; its tasks must not outlive it.
@@ -42,6 +43,7 @@ class PackWriter {
   // Returns the offset of the bytes, once they are on the disks of all members.
   Task<std::uint64_t> add(std::shared_ptr<Pack> pack, Bytes bytes);
   Task<> send_waiting(std::shared_ptr<Pack> pack);
+  Task<> wait_for_more(std::shared_ptr<Pack> pack);
   Task<std::uint64_t> send(std::shared_ptr<Pack> pack, Bytes bytes);
 
   Context& context_;
