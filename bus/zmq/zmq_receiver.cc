@@ -22,6 +22,10 @@ namespace {
 constexpr int kAttempts = 50;
 constexpr long kBetweenAttemptsNs = 2'000'000;
 
+// Clients that send one costly request after another can keep a socket from ever being empty. Disks, timers and other
+// sockets get their turn after this time, however few messages were handled.
+constexpr Duration kReceiveTurn = 5ms;
+
 void pause_between_attempts() {
   timespec pause{0, kBetweenAttemptsNs};
   nanosleep(&pause, nullptr);
@@ -101,10 +105,13 @@ void ZmqReceiver::close() {
 }
 
 bool ZmqReceiver::handle(std::size_t budget) {
+  EventLoop& loop = poller_.loop();
+  const Instant end = loop.now() + kReceiveTurn;
   for (; budget > 0; --budget) {
     Parts parts;
     if (!socket_.is_open() || !socket_.receive(parts)) return false;
     take_(parts);
+    if (loop.now() >= end) break;
   }
   return true;
 }

@@ -6,8 +6,10 @@
 #include <array>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "bus/zmq/zmq_receiver.h"
 #include "tests/sanitized.h"
 
 namespace gfs::bus {
@@ -40,6 +42,26 @@ TEST(ZmqSocket, ConnectionsMayBreakWhileSocketsCloseWithHalfAMessageSent) {
     // Each round closes at another part of the messages.
     for (int more = 0; more < 200 * (round % 20); ++more) (void)sockets.back()->send(message);
   }
+}
+
+TEST(ZmqReceiver, CostlyMessagesDoNotKeepTheLoopFromItsOtherWork) {
+  EventLoop loop;
+  ZmqPoller poller(loop);
+  int taken = 0;
+  const auto receiver = std::make_shared<ZmqReceiver>(poller, [&taken](const Parts&) {
+    ++taken;
+    std::this_thread::sleep_for(10ms);
+  });
+  ZmqSocket client(loop);
+  const SocketOptions options{.frame_max = 100, .messages_max = 10};
+  ASSERT_TRUE(receiver->open(zmq::socket_type::router, options) &&
+              client.open(zmq::socket_type::dealer, options, [] {}));
+  ASSERT_TRUE(client.connect(receiver->listen("inproc://costly").value()));
+  const Bytes part = Bytes::of(std::string("x"));
+  const std::array<const Bytes*, 1> message{&part};
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(client.send(message), Sent::ok);
+  EXPECT_TRUE(receiver->handle(10)) << "it must be called again";
+  EXPECT_EQ(taken, 1);
 }
 
 }  // namespace
