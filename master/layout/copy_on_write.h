@@ -46,6 +46,8 @@ class CopyOnWrite {
   Task<> wait_until_readable(InodeId file, std::uint32_t first, std::uint32_t count);
   // Servers are copying a chunk to this handle, which no chunk has yet.
   bool is_copying(ChunkHandle handle) const;
+  // Whether any copy is in progress.
+  bool is_busy() const { return copies_.size() > 0; }
 
   // The handle waits for its copy: what servers hold of it matters although no chunk has it.
   bool has_reserved(ChunkHandle handle) const { return places_.contains(handle); }

@@ -15,6 +15,8 @@ constexpr Duration kTick = 1s;
 constexpr Duration kWaitMin = 100ms;  // before a reply that says `pending`
 constexpr Duration kPause = 1ms;      // between two steps, so that requests are served however fast the log is
 constexpr int kSourcesMax = 8;        // how often the source may be replaced during one attempt
+// How often and for how long a step waits for writers, in pause_for_writers().
+constexpr Duration kWriterPoll = 10ms, kWriterWaitMax = 100ms;
 
 // With an `inode` of {0} the op can only be refused.
 BeginCopyOp begin_op(const CopyRequest& request, InodeId inode) {
@@ -209,11 +211,22 @@ Task<Decision> SnapshotService::finish_pending() {
     (void)co_await journal_.commit(step);
     ++progress_;
     co_await executor_.sleep(kPause);
+    co_await pause_for_writers();
   }
   const FinishCopyOp finish{head, request.source};
   // The journal would not apply an op whose request id has expired, or has been used for something else.
   const RequestId id = state_.repeated({request.id, request.digest, 0}) ? RequestId{} : request.id;
   co_return co_await journal_.commit(finish, id, request.digest);
+}
+
+// A writer needs about ten round trips, one after another, until it has its own copy of a chunk. Each of them would wait
+// for a step. The last pause is for the activation of the new chunk.
+Task<> SnapshotService::pause_for_writers() {
+  const Instant end = executor_.now() + kWriterWaitMax;
+  for (bool busy = layout_.copies.is_busy(); busy && executor_.now() < end;) {
+    busy = layout_.copies.is_busy();
+    co_await executor_.sleep(kWriterPoll);
+  }
 }
 
 }  // namespace gfs::master

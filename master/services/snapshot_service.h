@@ -53,6 +53,8 @@ class SnapshotService {
   Task<Decision> capture(CopyRequest request, bool in_steps, InodeId head);
   // Logs the remaining steps of the pending copy.
   Task<Decision> finish_pending();
+  // Delays the next step for a limited time while chunks are copied for writers.
+  Task<> pause_for_writers();
 
   // Set once.
   const MasterState& state_;

@@ -537,6 +537,17 @@ TEST_F(LargeSnapshotTest, AFileThatIsNotCopiedYetIsCopiedForItsWriter) {
   EXPECT_EQ(reading(inode_of("/.snapshots/s/f7")).layout.at(0).handle, layouts.back().handle);
 }
 
+TEST_F(LargeSnapshotTest, StepsWaitForTheCopyOfAWritersChunkButNotForever) {
+  for (const auto& one : servers) one->copy_takes = 5s;
+  auto made = begin(bus::CreateSnapshot{"/d", "s"});
+  run_until_copying();
+  auto located = begin(bus::LocateForWrite{files.front(), 0});
+  world.clock.run_for(90ms);
+  EXPECT_FALSE(*made);
+  ASSERT_TRUE(wait([&] { return made->has_value(); }));
+  EXPECT_FALSE(*located);
+}
+
 TEST_F(LargeSnapshotTest, N05_TheNextMasterCompletesItForTheSameRequest) {
   auto made = begin(bus::CreateSnapshot{"/d", "s"}, request(1));
   run_until_copying();
