@@ -87,6 +87,7 @@ gfs_layer(gfs_master FOLDER master EXCLUDE ${master_tables} LINK gfs_master_tabl
 gfs_layer(gfs_chunkserver FOLDER chunkserver LINK gfs_gossip gfs_monitoring)
 gfs_layer(gfs_client FOLDER client_cli/client LINK gfs_bus gfs_lib_json)
 gfs_layer(gfs_mount FOLDER client_cli/mount EXCLUDE /fuse/ LINK gfs_client)
+gfs_layer(gfs_mount_fuse FOLDER client_cli/mount/fuse LINK gfs_mount gfs_lib_fuse)
 gfs_layer(gfs_embedded FOLDER client_cli/embedded LINK gfs_client gfs_master gfs_chunkserver)
 gfs_layer(gfs_cli_commands FOLDER client_cli/cli LINK gfs_embedded gfs_lib_cli)
 gfs_optimize_less(gfs_cli_commands)

@@ -5,6 +5,7 @@
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/rotating_file_sink.h>
 #include <sys/stat.h>
+#include <syslog.h>
 
 #include <algorithm>
 #include <atomic>
@@ -61,16 +62,28 @@ Level level_from(spdlog::level::level_enum level) {
   return Level::error;
 }
 
+int syslog_priority(Level level) {
+  if (level == Level::debug) return LOG_DEBUG;
+  if (level == Level::info) return LOG_INFO;
+  return level == Level::warn ? LOG_WARNING : LOG_ERR;
+}
+
 constexpr std::size_t kFileMax = 1 << 20;
 constexpr std::size_t kRecentBytes = 256 << 10;
 
-// stderr, or the file that write_to() named.
+// stderr, syslog, or the file that write_to() named.
 class Sink final : public spdlog::sinks::base_sink<std::mutex> {
  public:
   void write_to(std::string path) {
     std::lock_guard guard(mutex_);
     path_ = std::move(path);
     file_.reset();
+  }
+
+  void write_to_syslog(const char* program) {
+    const std::lock_guard guard(mutex_);
+    ::openlog(program, LOG_PID, LOG_DAEMON);
+    to_syslog_ = true;
   }
 
   void keep_recent() {
@@ -98,6 +111,10 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
   }
   void sink_it_(const spdlog::details::log_msg& line) override {
     if (keeps_) remember(line);
+    if (to_syslog_) {
+      return ::syslog(syslog_priority(level_from(line.level)), "%.*s", static_cast<int>(line.payload.size()),
+                      line.payload.data());
+    }
     if (path_.empty()) return print(line);
     try {
       if (!file_) {
@@ -114,6 +131,7 @@ class Sink final : public spdlog::sinks::base_sink<std::mutex> {
 
   std::string path_;
   bool keeps_ = false;
+  bool to_syslog_ = false;
   std::deque<char> recent_;  // whole lines
   std::unique_ptr<spdlog::sinks::rotating_file_sink_st> file_;
 };
@@ -231,6 +249,8 @@ void write_to(std::string path) {
   logger();  // gives the sink its format
   sink()->write_to(std::move(path));
 }
+
+void write_to_syslog(const char* program) { sink()->write_to_syslog(program); }
 
 Level level() { return current_level.load(std::memory_order_relaxed); }
 

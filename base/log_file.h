@@ -13,6 +13,9 @@ namespace gfs::log {
 // Empty: stderr again. Safe on every thread.
 void write_to(std::string path);
 
+// From now on lines go to syslog, under this name, instead of stderr. Safe on every thread.
+void write_to_syslog(const char* program);
+
 // What a line on stderr starts with to get this level as its priority in the journal, such as "<4>". Empty unless stderr
 // is connected to the journal.
 std::string_view journal_prefix(Level level);

@@ -6,8 +6,8 @@ function(gfs_need package found)
   endif()
 endfunction()
 
-# Each Debian release has its own incompatible version of these three libraries. All others keep their ABI.
-option(GFS_STATIC_LIBRARIES "Link spdlog, fmt and Boost.Filesystem statically; packages do" OFF)
+# Each Debian release has its own incompatible version of these four libraries. All others keep their ABI.
+option(GFS_STATIC_LIBRARIES "Link spdlog, fmt, Boost.Filesystem and libfuse statically; packages do" OFF)
 if(GFS_STATIC_LIBRARIES)
   set(Boost_USE_STATIC_LIBS ON)
 endif()
@@ -60,6 +60,10 @@ if(NOT GFS_LIBRARY_ONLY)
   gfs_need(libgnutls28-dev GNUTLS)
   find_path(CLI11_INCLUDE CLI/CLI.hpp)
   gfs_need(libcli11-dev CLI11_INCLUDE)
+  find_path(FUSE_INCLUDE fuse3/fuse_lowlevel.h)
+  find_library(FUSE fuse3)
+  find_library(FUSE_STATIC libfuse3.a)
+  gfs_need(libfuse3-dev FUSE_INCLUDE)
   if(NOT GFS_SANITIZE)  # they have an allocator of their own
     find_library(TCMALLOC tcmalloc_minimal)
     gfs_need(libgoogle-perftools-dev TCMALLOC)
@@ -98,6 +102,10 @@ endif()
 add_library(gfs_lib_cli INTERFACE)
 target_link_libraries(gfs_lib_cli INTERFACE ${EDIT})
 target_include_directories(gfs_lib_cli SYSTEM INTERFACE ${CLI11_INCLUDE})
+
+add_library(gfs_lib_fuse INTERFACE)
+target_link_libraries(gfs_lib_fuse INTERFACE $<IF:$<BOOL:${GFS_STATIC_LIBRARIES}>,${FUSE_STATIC},${FUSE}>)
+target_include_directories(gfs_lib_fuse SYSTEM INTERFACE ${FUSE_INCLUDE})
 
 add_library(gfs_lib_http INTERFACE)
 target_link_libraries(gfs_lib_http INTERFACE ${MICROHTTPD} ${GNUTLS})

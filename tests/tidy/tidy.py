@@ -25,7 +25,7 @@ LAYERS = [
     ["gossip"],
     ["master", "chunkserver", "client_cli/client"],
     ["client_cli/embedded", "client_cli/c"],
-    ["client_cli/cli"],
+    ["client_cli/cli", "client_cli/mount"],
 ]
 EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 

@@ -1,0 +1,48 @@
+#include "client_cli/mount/fuse/caller.h"
+
+#include <fmt/format.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+#include <sstream>
+#include <string>
+#include <vector>
+
+namespace gfs::mount::fuse {
+
+namespace {
+
+// The kernel turns every fatal signal into a pending SIGKILL.
+bool has_pending_kill(pid_t thread) {
+  std::ifstream status(fmt::format("/proc/{}/status", thread));
+  for (std::string line; std::getline(status, line);) {
+    if (!line.starts_with("SigPnd:") && !line.starts_with("ShdPnd:")) continue;
+    const std::uint64_t signals = std::strtoull(line.c_str() + line.find(':') + 1, nullptr, 16);
+    if ((signals >> (SIGKILL - 1) & 1) != 0) return true;
+  }
+  return false;
+}
+
+// The thread has taken the signal, and is closing its files.
+bool exits_by_signal(pid_t thread) {
+  // As proc(5) numbers the fields. The second is the name in parentheses, which may contain anything.
+  constexpr std::size_t kAfterName = 3, kFlags = 9, kExitCode = 52;
+  constexpr std::uint64_t kExiting = 4, kSignalBits = 0x7f;
+  std::string text;
+  std::getline(std::ifstream(fmt::format("/proc/{}/stat", thread)), text, '\0');
+  std::istringstream rest(text.substr(text.rfind(')') + 1));
+  const std::vector<std::string> fields(std::istream_iterator<std::string>(rest), {});
+  if (fields.size() <= kExitCode - kAfterName) return false;
+  const auto field = [&](std::size_t number) {
+    return std::strtoull(fields[number - kAfterName].c_str(), nullptr, 10);
+  };
+  return (field(kFlags) & kExiting) != 0 && (field(kExitCode) & kSignalBits) != 0;
+}
+
+}  // namespace
+
+bool is_dying(pid_t thread) { return thread > 0 && (has_pending_kill(thread) || exits_by_signal(thread)); }
+
+}  // namespace gfs::mount::fuse

@@ -1,0 +1,107 @@
+#include "client_cli/mount/fuse/mountpoint.h"
+
+#include <spawn.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <climits>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <sstream>
+
+namespace gfs::mount::fuse {
+
+namespace {
+
+constexpr unsigned kProbeSeconds = 3;
+
+// As mountinfo writes a path.
+std::string escaped_path(const std::string& path) {
+  std::string text;
+  for (const char c : path) {
+    const bool special = std::string_view(" \t\n\\").contains(c);
+    text += special ? fmt::format("\\{:03o}", static_cast<int>(c)) : std::string(1, c);
+  }
+  return text;
+}
+
+int status_of_child(pid_t child) {
+  int status = 0;
+  return child > 0 && ::waitpid(child, &status, 0) == child ? status : -1;
+}
+
+// A mount always answers statfs() at once, unless its process is stopped. A child asks, so that this process cannot hang.
+Result<> check_dead(const std::string& path) {
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::signal(SIGALRM, SIG_DFL);
+    ::alarm(kProbeSeconds);
+    struct statfs space{};
+    ::_exit(::statfs(path.c_str(), &space) != 0 && (errno == ENOTCONN || errno == ECONNABORTED) ? 0 : 1);
+  }
+  const int status = status_of_child(child);
+  if (status == 0) return {};
+  if (WIFEXITED(status)) return fail(Code::already_exists, "gfs is already mounted on {}", path);
+  return fail(Code::already_exists, "the gfs mount on {} does not answer; `umount -f` ends it", path);
+}
+
+Result<> detach_mount(std::string path) {
+  if (::umount2(path.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) return {};
+  std::string program = "fusermount3", flags = "-uz";
+  const std::array<char*, 4> arguments{program.data(), flags.data(), path.data(), nullptr};
+  pid_t child = 0;
+  if (::posix_spawnp(&child, program.c_str(), nullptr, nullptr, arguments.data(), environ) == 0 &&
+      status_of_child(child) == 0)
+    return {};
+  return fail(Code::not_allowed, "cannot detach the dead mount on {}", path);
+}
+
+std::unexpected<Error> unusable(const std::string& path, int number) {
+  const Code code = number == ENOENT ? Code::not_found : Code::not_allowed;
+  return fail(code, "the mount point {}: {}", path, std::strerror(number));
+}
+
+}  // namespace
+
+std::optional<MountedHere> mounted_on(const std::string& path) {
+  const std::string wanted = escaped_path(path);
+  std::optional<MountedHere> topmost;
+  std::ifstream table("/proc/self/mountinfo");
+  for (std::string line; std::getline(table, line);) {
+    std::istringstream fields(line);
+    MountedHere one;
+    std::string other, place;
+    fields >> other >> other >> one.device >> other >> place;
+    if (place != wanted) continue;
+    while (fields >> other && other != "-") continue;
+    fields >> one.type;
+    topmost = std::move(one);
+  }
+  return topmost;
+}
+
+Result<std::string> prepare_mountpoint(std::string path) {
+  // With a slash at the end, realpath() would ask the dead mount whether it is a directory.
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  std::array<char, PATH_MAX> canonical{};
+  if (::realpath(path.c_str(), canonical.data()) == nullptr) return unusable(path, errno);
+  path = canonical.data();
+  while (mounted_on(path).value_or(MountedHere{}).type == "fuse.gfs") {
+    Result<> cleared = check_dead(path);
+    if (cleared) cleared = detach_mount(path);
+    if (!cleared) return fail(std::move(cleared));
+  }
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0) return unusable(path, errno);
+  if (!S_ISDIR(status.st_mode)) return fail(Code::not_a_directory, "the mount point {} is not a directory", path);
+  return path;
+}
+
+}  // namespace gfs::mount::fuse

@@ -1,0 +1,22 @@
+// Translates each request of the kernel into a call of the Volume, and the result into the reply.
+#pragma once
+
+#include "client_cli/mount/fuse/libfuse.h"
+#include "client_cli/mount/fuse/pending_requests.h"
+#include "client_cli/mount/volume.h"
+
+namespace gfs::mount::fuse {
+
+// The most that one request reads or writes.
+inline constexpr unsigned kTransferMax = 1U << 20;
+
+// The user data of the libfuse session.
+struct Target {
+  Volume& volume;
+  PendingRequests requests;
+};
+
+// Without `xattr` the kernel is told that there are no extended attributes, and stops asking before each write.
+fuse_lowlevel_ops operations(bool xattr);
+
+}  // namespace gfs::mount::fuse
