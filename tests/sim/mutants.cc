@@ -34,6 +34,13 @@ void mirror_with(Plan& plan, const char* condition) {
   plan.procedures = {condition};
 }
 
+// Only these users of the mount simulation run, and faults are frequent.
+void mounts_with(Plan& plan, std::set<std::string> users) {
+  plan.mount = true;
+  plan.procedures = std::move(users);
+  plan.between_faults = 4s;
+}
+
 // Many renames.
 void naming(Plan& plan) {
   plan.names = 100;
@@ -504,6 +511,48 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        [](Plan& plan) { mirror_with(plan, "quota"); }},
+      {"mount_caches_overtaken_reply",
+       kClient,
+       "a mount caches a reply that an event has overtaken",
+       "-",
+       {"late"},
+       [](Plan& plan) { mounts_with(plan, {"races"}); }},
+      {"mount_skips_recall",
+       kMaster,
+       "a lock is granted although another mount has the file's token",
+       "-",
+       {},
+       [](Plan& plan) { mounts_with(plan, {"counters"}); }},
+      {"mount_steps_before_sync",
+       kClient,
+       "a mount sends a batch before its data is synced",
+       "-",
+       {"power_all"},
+       [](Plan& plan) { mounts_with(plan, {"tree"}); }},
+      {"mount_batch_applied_twice",
+       kMaster,
+       "a repeated batch of a mount is applied again",
+       "-",
+       {"loss", "repeat"},
+       [](Plan& plan) {
+         mounts_with(plan, {"tree"});
+         plan.loss = 0.01;
+       }},
+      {"mount_skips_fence",
+       kMaster,
+       "a mount that has lost its locks can still write",
+       "-",
+       {"pause", "split"},
+       [](Plan& plan) {
+         mounts_with(plan, {"counters"});
+         plan.long_pause = 1;
+       }},
+      {"mount_forgets_keep",
+       kClient,
+       "a mount does not keep a removed file that it has open",
+       "-",
+       {},
+       [](Plan& plan) { mounts_with(plan, {"removed"}); }},
   };
   return kMutants;
 }

@@ -44,6 +44,7 @@ struct Plan {
   std::uint64_t seed = 0;
   bool site = false;                 // the site simulation runs (site/site_run.h), and ignores faults and workload
   bool mirror = false;               // the mirror simulation runs (mirror/mirror_run.h)
+  bool mount = false;                // the mount simulation runs (mount/mount_run.h)
   std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
   bool keys = false;
   bool limited_client = false;  // the key of the last client is restricted to the directory of the data files

@@ -1,0 +1,136 @@
+#include "tests/sim/mount/sim_kernel.h"
+
+#include <sys/stat.h>
+
+namespace gfs::sim::mounts {
+
+void CachedInode::drop_pages(std::uint64_t offset) {
+  pages.erase(pages.lower_bound(offset - offset % kPageSize), pages.end());
+  ++page_drops;
+}
+
+SimKernel::SimKernel(Executor& executor, std::uint64_t seed) : executor_(executor), random_(seed) {
+  const InodeRef top = inodes_[mount::kRootNode] = std::make_shared<CachedInode>();
+  top->status = {.node = mount::kRootNode, .mode = S_IFDIR};
+}
+
+// Stale names can form a cycle of directories.
+SimKernel::~SimKernel() {
+  tasks_.cancel();
+  for (const auto& [node, inode] : inodes_) inode->names.clear();
+}
+
+void SimKernel::invalidate_attributes(mount::NodeId node) {
+  if (const InodeRef inode = find(node)) inode->until = {};
+}
+
+void SimKernel::invalidate_pages(mount::NodeId node, std::uint64_t offset) {
+  enqueue({.kind = Notice::Kind::pages, .node = node, .offset = offset});
+}
+
+void SimKernel::expire_name(mount::NodeId directory, const std::string& name) {
+  enqueue({.kind = Notice::Kind::expire, .node = directory, .name = name});
+}
+
+void SimKernel::drop_name(mount::NodeId directory, const std::string& name) {
+  enqueue({.kind = Notice::Kind::drop, .node = directory, .name = name});
+}
+
+Future<void> SimKernel::drained() {
+  Notice marker;
+  Future<void> done = marker.done.future();
+  enqueue(std::move(marker));
+  return done;
+}
+
+void SimKernel::cache_status(CachedInode& inode, const mount::Status& status, std::uint64_t asked) {
+  CHECK(status.node == inode.node() && (status.mode & S_IFMT) == (inode.status.mode & S_IFMT),
+        "an inode keeps its number and its type");
+  if (inode.version > asked) return;
+  if (status.size != inode.status.size) inode.drop_pages();
+  inode.status = status;
+  inode.until = executor_.now() + status.valid;
+  inode.version = ++version_;
+}
+
+NameRef SimKernel::cache_entry(CachedInode& directory, const std::string& name, const mount::Entry& entry,
+                               std::uint64_t asked) {
+  InodeRef& inode = inodes_[entry.status.node];
+  if (!inode) {
+    inode = std::make_shared<CachedInode>();
+    inode->status = entry.status;
+  }
+  ++inode->lookups;
+  cache_status(*inode, entry.status, asked);
+  const auto known = directory.names.find(name);
+  if (known == directory.names.end() || known->second->inode != inode) {
+    // A directory has only one name.
+    if (S_ISDIR(entry.status.mode)) {
+      for (const auto& [node, other] : inodes_)
+        std::erase_if(other->names, [&inode](const auto& one) { return one.second->inode == inode; });
+    }
+    directory.names[name] = std::make_shared<CachedName>(inode);
+  }
+  const NameRef& cached = directory.names.at(name);
+  cached->until = executor_.now() + entry.valid;
+  return cached;
+}
+
+void SimKernel::set_size(CachedInode& inode, std::uint64_t size) {
+  inode.status.size = size;
+  inode.version = ++version_;
+}
+
+void SimKernel::shrink(mount::Volume& volume, double share) {
+  for (const auto& [node, inode] : inodes_) {
+    std::erase_if(inode->names, [&](const auto& one) {
+      return one.second.use_count() == 1 && one.second->inode->names.empty() && random_.chance(share);
+    });
+    if (random_.chance(share)) inode->drop_pages(random_.below(inode->status.size + 1));
+  }
+  for (auto next = inodes_.begin(); next != inodes_.end();) {
+    const auto current = next++;
+    const mount::NodeId node = current->first;
+    if (node == mount::kRootNode || current->second.use_count() > 1) continue;
+    const std::uint64_t lookups = current->second->lookups;
+    inodes_.erase(current);
+    volume.forget(node, lookups);
+  }
+}
+
+InodeRef SimKernel::find(mount::NodeId node) const {
+  const auto found = inodes_.find(node);
+  return found == inodes_.end() ? nullptr : found->second;
+}
+
+void SimKernel::enqueue(Notice notice) {
+  notices_.push_back(std::move(notice));
+  if (notices_.size() == 1) tasks_.spawn(deliver_all());
+}
+
+Task<> SimKernel::deliver_all() {
+  co_await executor_.sleep(random_.jitter(random_.chance(0.1) ? 30ms : 200us));
+  while (!notices_.empty()) {
+    co_await deliver(notices_.front());
+    notices_.front().done.set({});
+    notices_.pop_front();
+  }
+}
+
+Task<> SimKernel::deliver(const Notice& notice) {
+  const InodeRef inode = find(notice.node);
+  if (!inode) co_return;
+  if (notice.kind == Notice::Kind::pages) {
+    inode->until = {};
+    const Semaphore::Held idle = co_await inode->page_lock.take(kExclusive);
+    inode->drop_pages(notice.offset);
+    co_return;
+  }
+  const Semaphore::Held idle = co_await inode->lock.take(kExclusive);
+  const auto found = inode->names.find(notice.name);
+  if (found == inode->names.end()) co_return;
+  found->second->until = {};
+  if (notice.kind == Notice::Kind::drop) inode->names.erase(found);
+}
+
+}  // namespace gfs::sim::mounts
