@@ -16,6 +16,14 @@ The Debian package runs it as {name}.service. Its settings are in {file}. The fi
 /usr/share/gfs documents each setting."""
 CLI = "Data is written to standard output, and all other messages to standard error."
 
+MOUNT = """A change of names is committed when its call returns. Data is durable after fsync or close, and an open on any
+machine then sees it. Locks of fcntl and flock apply in the whole cluster.
+
+While the cluster is unreachable, calls wait, and their processes can be killed. In the background, the program logs
+to syslog. SIGTERM and SIGINT unmount the file system. A mount whose process has died is detached by the next start.
+
+mount(8) calls the program as mount.fuse.gfs for the type fuse.gfs. The usual options of /etc/fstab are accepted."""
+
 
 def said(program: Path, *arguments: str) -> str:
     return subprocess.run([program, *arguments], check=True, capture_output=True, text=True).stdout.strip("\n")
@@ -78,6 +86,19 @@ def daemon(program: Path, settings: str, relative: str) -> str:
     return page(program.name, 8, short, said(program, "--version").split()[-1], sections)
 
 
+def mount(program: Path) -> str:
+    summary, rest = said(program, "--help").split("\nUsage: ")
+    usage, text, options, examples = rest.split("\n\n")
+    entries = [re.split(r" {2,}", line.strip(), maxsplit=1) for line in options.splitlines()[1:]]
+    sections = section("SYNOPSIS", f".B {escaped(usage)}")
+    sections += section("DESCRIPTION", paragraphs(f"{summary}\n\n{text}\n\n{MOUNT}"))
+    sections += section("OPTIONS", "\n".join(entry(*one) for one in entries))
+    sections += section("EXAMPLES", as_it_is(examples.partition("\n")[2]))
+    sections += section("SEE ALSO", ".BR gfs\\-cli (1),\n.BR fusermount3 (1),\n.BR fstab (5)")
+    short = summary[0].lower() + summary[1:].rstrip(".")
+    return page(program.name, 8, short, said(program, "--version").split()[-1], sections)
+
+
 def help_of(program: Path, words: list[str]) -> str:
     """Returns the help of a command, whose name has one or two words."""
     try:
@@ -103,7 +124,7 @@ def cli(program: Path) -> str:
                 sections += f".SS {escaped(head)}\n{as_it_is(body)}\n"
     variables = [(row[1].split("=")[0], f"The default for {row[0].split()[0]}.") for row in rows if row[1]]
     sections += section("ENVIRONMENT", "\n".join(entry(*one) for one in variables)) + exit_status(1)
-    sections += section("SEE ALSO", ".BR gfs\\-master (8),\n.BR gfs\\-chunkserver (8)")
+    sections += section("SEE ALSO", ".BR gfs\\-master (8),\n.BR gfs\\-chunkserver (8),\n.BR gfs\\-mount (8)")
     summary = "access the files of a gfs cluster and administer it"
     return page(program.name, 1, summary, said(program, "--version").split()[-1], sections)
 
@@ -114,6 +135,7 @@ def main() -> None:
     pages = {
         "gfs-master.8": daemon(programs / "gfs-master", "master.toml", ".BR gfs\\-chunkserver (8)"),
         "gfs-chunkserver.8": daemon(programs / "gfs-chunkserver", "chunkserver.toml", ".BR gfs\\-master (8)"),
+        "gfs-mount.8": mount(programs / "gfs-mount"),
         "gfs-cli.1": cli(programs / "gfs-cli"),
     }
     for name, text in pages.items():

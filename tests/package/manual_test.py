@@ -28,7 +28,7 @@ class Manual(unittest.TestCase):
             text = page.read_text(encoding="utf-8").replace("\\-", "-")
             arguments = ["help", "all"] if page.stem == "gfs-cli" else ["--help"]
             said = subprocess.run([BIN / page.stem, *arguments], check=True, capture_output=True, text=True).stdout
-            wanted = re.findall(r"--[a-z][a-z-]+", said) + re.findall(r"^  ([a-z]+)", said, re.M)
+            wanted = re.findall(r"--[a-z][a-z-]+|-o [a-z_]+", said) + re.findall(r"^  ([a-z]+)", said, re.M)
             self.assertGreater(len(wanted), 10)
             self.assertEqual([one for one in wanted if one not in text], [], page.name)
 

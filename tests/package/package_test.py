@@ -51,6 +51,7 @@ class Package(unittest.TestCase):
             self.units_are_confined(machine)
             self.a_file_goes_in_and_out(machine)
             self.a_mirror_copies_to_a_disk(machine)
+            self.mount_finds_its_helper(machine)
             self.idle_daemons_are_small(machine)
             self.a_hung_daemon_is_restarted(machine)
             self.a_masters_own_token_sets_up_a_master(machine, switch)
@@ -65,6 +66,7 @@ class Package(unittest.TestCase):
             machine.run("gfs-cli", "setup", "master", "--chunkserver")
             machine.run("gfs-cli", "put", "/etc/os-release", "/first")
             self.assertIn("trixie", machine.run("gfs-cli", "cat", "/first"))
+            self.mount_finds_its_helper(machine)
             self.assertEqual(machine.warnings(*UNITS), "")
 
     def nothing_runs_yet(self, machine: Machine) -> None:
@@ -118,6 +120,12 @@ class Package(unittest.TestCase):
         self.assertIn("disk", machine.run("gfs-cli", "mirror", "ls"))
         machine.run("systemctl", "restart", MIRROR)
         self.assertEqual(machine.warnings(MIRROR), "")
+
+    def mount_finds_its_helper(self, machine: Machine) -> None:
+        """The machine has no /dev/fuse; tests/e2e/mount_test.py makes real mounts."""
+        self.assertIn("gfs-mount: cannot mount /a", machine.failure("mount -t fuse.gfs -o key=/missing /a /mnt"))
+        self.assertIn("gfs-mount", machine.run("gfs-mount", "--version"))
+        self.assertNotIn("libfuse", machine.run("ldd", "/usr/bin/gfs-mount"))
 
     def idle_daemons_are_small(self, machine: Machine) -> None:
         """If they are not: docs/design/decisions/020-small-when-idle.md."""
