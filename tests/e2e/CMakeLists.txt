@@ -7,7 +7,7 @@ add_executable(e2e_overwriter overwriter.cc)
 target_link_libraries(e2e_overwriter PRIVATE gfs_client)
 gfs_precompile(e2e_overwriter)
 gfs_inline_less(e2e_overwriter)
-add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli e2e_overwriter)
+add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli gfs-mount e2e_overwriter)
 
 # gfs_e2e(NAME SCRIPT [ARGUMENT...]): a test whose arguments choose classes or methods of the script.
 #
@@ -68,6 +68,9 @@ gfs_e2e(protecting_data protecting_data)
 gfs_e2e(files_commands files/commands)
 gfs_e2e(files_copies files/copies)
 gfs_e2e(files_packs files/packs)
+
+gfs_e2e(mount mount)
+set_tests_properties(e2e_mount PROPERTIES SKIP_RETURN_CODE 77)  # where nothing can be mounted
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
