@@ -16,8 +16,8 @@ The Debian package runs it as {name}.service. Its settings are in {file}. The fi
 /usr/share/gfs documents each setting."""
 CLI = "Data is written to standard output, and all other messages to standard error."
 
-MOUNT = """A change of names is committed when its call returns. Data is durable after fsync or close, and an open on any
-machine then sees it. Locks of fcntl and flock apply in the whole cluster.
+MOUNT = """A change of names is committed when its call returns. Data is durable after fsync or close, and an open on
+any machine then sees it. Locks of fcntl and flock apply in the whole cluster.
 
 While the cluster is unreachable, calls wait, and their processes can be killed. In the background, the program logs
 to syslog. SIGTERM and SIGINT unmount the file system. A mount whose process has died is detached by the next start.

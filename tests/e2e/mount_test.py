@@ -300,7 +300,7 @@ class Limits(MountTest):
         self.assert_fails(errno.EROFS, os.mkdir, f"{mount.path}/d")
 
     def test_a_quota_is_reported_and_shown_by_df(self):
-        cluster.cli("quota", "set", self.remote, "--bytes", "1MiB", "--files", "3")
+        cluster.cli("setpolicy", self.remote, "--quota-bytes", "1MiB", "--quota-files", "3")
         mount = self.new_mount()
         space, whole = os.statvfs(mount.path), os.statvfs(mounts[0].path)
         self.assertLessEqual(space.f_blocks * space.f_frsize, MIB)
