@@ -12,6 +12,7 @@
 #include "bus/messages/client/log.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/masters.h"
+#include "bus/messages/client/mount.h"
 #include "bus/messages/client/open_pack.h"
 #include "bus/messages/client/pack.h"
 #include "bus/messages/client/policy.h"
@@ -58,8 +59,9 @@ void each_example_message(Visit&& visit) {
   const Version version{3};
   const Serial serial{41};
   const std::vector<std::uint32_t> crcs = {1, 0xe3069283};
-  const FileInfo file{"/a/b", FileType::file, 70000, 3,      2,      1767225600123, inode, AckMode::primary,
-                      0640,   1000,           1001,  456789, "../b", false,         65536};
+  const FileInfo file{"/a/b", FileType::file, 70000,  3,      2,     1767225600123, inode, AckMode::primary, 0640,
+                      1000,   1001,           456789, "../b", false, 65536,         true,  SpecialFile::fifo};
+  const LockHolder holder{0xabcdef, 2};
   const Attributes attributes{04755, 1000, 1001, 1767225600123, 456789};
   const Member member{server, "tcp://127.0.0.1:7510", "tcp://127.0.0.1:7511", "rack1", false};
   const ChunkLayout layout{1, handle, version, {member}, server, true, 5000};
@@ -98,7 +100,7 @@ void each_example_message(Visit&& visit) {
   visit("master.remove.reply", Remove::Reply{4, 2});
   visit("master.locate_for_read", LocateForRead{inode, 1, 2});
   visit("master.locate_for_read.reply", LocateForRead::Reply{70000, 2, {layout}, 65536});
-  visit("master.locate_for_write", LocateForWrite{inode, 1, version, server});
+  visit("master.locate_for_write", LocateForWrite{inode, 1, version, server, holder});
   visit("master.locate_for_write.reply", layout);
   visit("master.set_size", SetSize{inode, 70000, true, 5000, true});
   visit("master.list_servers", ListServers{false});
@@ -260,7 +262,7 @@ void each_example_message(Visit&& visit) {
   visit("server.clone_chunk", CloneChunk{handle, member});
   visit("server.clone_chunk.reply", CloneChunk::Reply{65536});
   visit("server.release_chunk", ReleaseChunk{handle, version, true});
-  visit("master.locate_for_append", LocateForAppend{inode, version, server});
+  visit("master.locate_for_append", LocateForAppend{inode, version, server, 1, holder});
   visit("master.locate_for_append.reply", LocateForAppend::Reply{layout, 1767225600123});
   visit("master.truncate", Truncate{"/a/b", 5000});
   visit("master.set_policy", SetPolicy{"/a/b", AckMode::primary});
@@ -455,13 +457,21 @@ void each_example_message(Visit&& visit) {
               "r1",
               3,
               "why",
-              "bob"};
+              "bob",
+              InodeId{7},
+              InodeId{8},
+              holder.mount};
   visit("events.event", event);
   visit("events.short", Event{1, 7, 0, "file.created"});
   visit("event", Notice{event});
   visit("events.list", EventList{{event, Event{1, 906, 0, "file.created"}}});
-  visit("events.read",
-        ReadEvents{ReadFrom::cursor, position, "camera", {"/a", {"chunk."}, handle, inode, server}, 65536, 1000, true});
+  visit("events.read", ReadEvents{ReadFrom::cursor,
+                                  position,
+                                  "camera",
+                                  {"/a", {"chunk."}, handle, inode, server, holder.mount},
+                                  65536,
+                                  1000,
+                                  true});
   visit("events.read.reply", ReadEvents::Reply{position, {1, 12, 0}, {1, 950, 0}, 4, 700, {}});
   visit("cursor.set", SetCursor{"camera", ReadFrom::now, position, true});
   visit("cursor.set.reply", SetCursor::Reply{position});
@@ -611,18 +621,86 @@ void each_example_message(Visit&& visit) {
                                                         {{1795485600123, 905, "server.lost", "pi1 is down"}},
                                                         {{master, "http://127.0.0.1:7504/"}}});
   visit("master.stat_inode", StatInode{InodeId{7}});
-  visit("master.truncate_inode", TruncateInode{InodeId{7}, 5000});
+  visit("master.truncate_inode", TruncateInode{InodeId{7}, 5000, true, holder});
 
   visit("master.set_snapshot_schedule", SetSnapshotSchedule{"/a", 3600000, 24});
   visit("master.list_snapshot_schedules", ListSnapshotSchedules{});
   visit("master.list_snapshot_schedules.reply",
         ListSnapshotSchedules::Reply{{{"/a", 3600000, 24, 2, "a-1h-20260101T000000Z", 5000, "/a does not exist"}}});
 
-  visit("master.open_pack", OpenPack{"/a/b", 3, request.client, InodeId{7}, server});
+  visit("master.open_pack", OpenPack{"/a/b", 3, request.client, InodeId{7}, server, inode});
   visit("master.open_pack.reply", OpenPack::Reply{InodeId{7}, layout});
   visit("chunk.add_to_pack", AddToPack{handle, version, {0x1234}, Bytes::of("bytes")});
   visit("chunk.add_to_pack.reply", AddToPack::Reply{4096});
   visit("master.store_file", StoreFile{"/a/b", true, attributes, inode, InodeId{7}, 4096, 100});
+
+  const Stamp stamp = stamp_of(1, 905);
+  const InodeRecord mounted{inode,
+                            InodeId{7},
+                            FileType::file,
+                            SpecialFile::block_device,
+                            attributes,
+                            1767225600123456789,
+                            1767225500000000000,
+                            70000,
+                            2,
+                            0x801,
+                            3,
+                            2,
+                            handle,
+                            4096,
+                            true,
+                            true,
+                            true};
+  const DirectoryEntry named{InodeId{7}, "b"};
+  const FileLock range{100, 200, true, true};
+  const MountCounters counters{900, 1, 70000, 4096, 100, 2, 50};
+  const MountStep step{MountStep::Kind::rename,
+                       MountStep::kNoReplace,
+                       1767225600123456789,
+                       inode,
+                       named,
+                       {InodeId{8}, "c"},
+                       FileType::directory,
+                       SpecialFile::socket,
+                       0x801,
+                       "../b",
+                       attributes,
+                       1767225500000000000,
+                       InodeId{9},
+                       4096,
+                       100,
+                       handle,
+                       512,
+                       50,
+                       {range}};
+  visit("mount.look", MountLook{inode, "b", "/a/b", {named}, MountLook::kPath | MountLook::kGaps, 1767225600123456789});
+  visit("mount.look.reply", MountLook::Reply{stamp,
+                                             mounted,
+                                             1,
+                                             "/a/b",
+                                             "../b",
+                                             {{"user.tag", "red"}},
+                                             {5000},
+                                             65536,
+                                             100,
+                                             {layout},
+                                             {4000, 1000, 20, 80},
+                                             1767225600123,
+                                             true});
+  visit("mount.list", MountList{InodeId{7}, "a", 100, {named}});
+  visit("mount.list.reply", MountList::Reply{stamp, mounted, 1, {{"b", mounted}}, true});
+  visit("mount.open", MountOpen{holder.mount, "pi1", "/mnt/a", "/a"});
+  visit("mount.close", MountClose{holder.mount, true});
+  visit("mount.apply", MountApply{holder.mount, 2, 41, {step}});
+  visit("mount.apply.reply", MountApply::Reply{stamp, {{3, "b exists", inode, InodeId{9}, true}}, {mounted}});
+  visit("mount.wait", MountWait{holder.mount, 2, {inode}, counters, 100});
+  visit("mount.wait.reply", MountWait::Reply{2, {inode}, 1767225600123});
+  visit("mount.await_lock", MountAwaitLock{holder.mount, inode, range, true, 100});
+  visit("mount.await_lock.reply", MountAwaitLock::Reply{true, true, range});
+  visit("mount.sessions", ListMounts{0xabcd});
+  visit("mount.sessions.reply",
+        ListMounts::Reply{{{holder.mount, "pi1", "/mnt/a", "/a", "bob", 1500, 1, counters}}, true});
 }
 
 }  // namespace gfs::bus

@@ -1,8 +1,9 @@
 // Faults of a single kind of message, or of its answers: they are lost for half a minute, or repeated and late by up to
-// 90 s (longer than a lease). Meanwhile a client works, and one chunkserver after another dies and restarts. In the end
-// every acknowledged write is there, and new writes succeed.
+// 90 s (longer than a lease). Meanwhile a client and a mount work, and one chunkserver after another dies and restarts. In
+// the end every acknowledged write is there, and new writes succeed.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include "base/log.h"
 #include "base/runtime/task_group.h"
@@ -11,6 +12,7 @@
 #include "client_cli/client/filesystem.h"
 #include "client_cli/client/io/open_file.h"
 #include "tests/sim/cluster/cluster.h"
+#include "tests/sim/mount/system_calls.h"
 #include "tests/sim/scenarios/liveness.h"
 #include "tests/sim/workload/client.h"
 
@@ -27,6 +29,7 @@ const std::set<std::string> kKinds = {
     "chunk.read",
     "chunk.sync",
     "chunk.write",
+    "events.read",
     "gossip.ack",
     "gossip.exchange",
     "gossip.find_members",
@@ -48,6 +51,13 @@ const std::set<std::string> kKinds = {
     "master.store_file",
     "master.truncate",
     "master.truncate_inode",
+    "mount.apply",
+    "mount.await_lock",
+    "mount.close",
+    "mount.list",
+    "mount.look",
+    "mount.open",
+    "mount.wait",
     "replica.adopt",
     "replica.apply",
     "replica.committed",
@@ -84,6 +94,7 @@ struct MessageMatrix : testing::Test {
       return judge(from, to, frames);
     });
     group.spawn(work());
+    group.spawn(mount_repeatedly());
     kill_somebody();
   }
   ~MessageMatrix() override { group.cancel(); }
@@ -148,6 +159,32 @@ struct MessageMatrix : testing::Test {
       co_await world.sleep(500ms);
     }
   }
+  Task<> use_mount(mounts::SimKernel& kernel, mount::Volume& volume, std::string name) {
+    mounts::SystemCalls calls(node, kernel, volume);
+    const mount::NewInode inode{.mode = S_IFDIR | 0755};
+    co_await calls.make(name, inode);
+    const std::string path = "/" + name + "/f";
+    const mounts::OpenFile file = co_await calls.open(path.substr(1), mounts::Access::create_new);
+    const mount::LockRequest request{.lock = {.exclusive = true}};
+    EXPECT_FALSE(co_await volume.test_lock(file->handle(), request));
+    co_await file->lock(request);
+    co_await file->write(0, path);
+    co_await file->close();
+    closed_on_mounts.push_back(path);
+    EXPECT_EQ((co_await calls.list(name, true)).size(), 1u);
+    co_await volume.close();
+  }
+  // A mount waits for the cluster, so none of its calls may fail.
+  Task<> mount_repeatedly() {
+    for (int number = 0;; ++number) {
+      mounts::SimKernel kernel(node, 1);
+      bus::SimBus own_bus(network, node, fmt::format("mount{}", number));
+      mount::Volume volume(node, random, own_bus, kernel, {.client = client_settings(plan)});
+      const Result<> used = co_await use_mount(kernel, volume, fmt::format("m{}", number)).outcome();
+      EXPECT_TRUE(used) << used.error().text();
+      co_await world.sleep(10s);
+    }
+  }
   void kill_somebody() {
     world.after(9s, [this] {
       const int number = static_cast<int>(random.below(static_cast<std::uint64_t>(plan.chunkservers)));
@@ -165,6 +202,8 @@ struct MessageMatrix : testing::Test {
     world.run_for(20s);
     group.cancel();
     EXPECT_TRUE(world.run_until([this] { return cluster->whole(); }, 60s));
+    EXPECT_GT(closed_on_mounts.size(), 10u);
+    acknowledged.insert(acknowledged.end(), closed_on_mounts.begin(), closed_on_mounts.end());
     for (const std::string& path : acknowledged) {
       const Result<std::string> text = world.run(get(path), 60s);
       ASSERT_TRUE(text) << path << ": " << text.error().text();
@@ -181,7 +220,7 @@ struct MessageMatrix : testing::Test {
   Random random{5};
   bus::SimBus bus{network, node, "client0"};
   std::optional<client::Filesystem> filesystem;
-  std::vector<std::string> acknowledged;
+  std::vector<std::string> acknowledged, closed_on_mounts;
   std::set<std::string> kinds;  // all kinds seen so far
   std::map<std::tuple<std::string, std::string, std::uint64_t>, std::string> of_kind;
   std::string kind;
