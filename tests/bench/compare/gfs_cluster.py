@@ -26,8 +26,9 @@ class GfsCluster:
         self.options = ["--master", ",".join(masters)]
         insecure = ["--insecure"] if servers[0].enter and has_keys(programs) else []
         self.start("gfs-master", 0, servers[0], masters[0], "--format", *(["--keys"] if keys else insecure))
+        self.key = f"{daemons.directory}/gfs-master-0/admin.key"
         if keys:
-            self.options += ["--key", f"{daemons.directory}/gfs-master-0/admin.key"]
+            self.options += ["--key", self.key]
         for i, address in enumerate(masters[1:], 1):
             self.start("gfs-master", i, servers[i], address, "--join", self.invite("master", f"m{i}"))
         for i, machine in enumerate(servers):

@@ -19,12 +19,13 @@ from pathlib import Path
 import baselines
 import gfs_jobs
 import measure
+import mount_jobs
 import peers
 from gfs_cluster import has_keys
 from report import GFS, KEYS, Report
 from workload import MIB, Workload
 
-JOBS = ("large", "small", "append", "local", "far", "trips")
+JOBS = ("large", "small", "append", "local", "far", "trips", "mount")
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
 Step = Callable[[Workload, Path], measure.Samples]
 
@@ -42,7 +43,7 @@ def other_systems(options: argparse.Namespace) -> dict[str, list[Step]]:
     if options.no_peers:
         return systems
     if shutil.which("mfsmaster") and os.path.exists("/dev/fuse"):
-        systems["MooseFS"] = [peers.moosefs]
+        systems["MooseFS"] = [peers.moosefs, mount_jobs.moosefs]
     else:
         print("MooseFS is not measured: it needs its Debian packages and /dev/fuse", file=sys.stderr)
     if options.weed and options.weed.exists():
@@ -60,8 +61,12 @@ def compare(options: argparse.Namespace) -> int:
     for name in [name for name in os.environ if name.startswith("GFS_")]:
         del os.environ[name]
     versions = gfs_systems(GFS, options.programs.resolve()) | gfs_systems(options.name, options.earlier.resolve())
+    if os.path.exists("/dev/fuse"):
+        versions[GFS + KEYS].append(partial(mount_jobs.gfs, options.programs.resolve()))
+    elif "mount" in options.only:
+        print("The mount is not measured: it needs /dev/fuse", file=sys.stderr)
     systems = versions | other_systems(options)
-    work = Workload(root, options.mib * MIB, set(options.only), options.delay_line.resolve())
+    work = Workload(root, options.mib * MIB, options.files, set(options.only), options.delay_line.resolve())
     report = Report(list(systems), options.name)
     failed = False
     numbers = itertools.count()
@@ -108,6 +113,7 @@ def main() -> int:
     parser.add_argument("--weed", type=Path, help="the program of SeaweedFS")
     parser.add_argument("--runs", type=positive, default=3)
     parser.add_argument("--mib", type=positive, default=1024, help="the size of the large file")
+    parser.add_argument("--files", type=positive, default=10000, help="the size of the tree on a mount")
     parser.add_argument("--only", type=job_list, default=JOBS, help=f"some of {','.join(JOBS)}")
     parser.add_argument("--no-peers", action="store_true", help="measure only the two builds")
     parser.add_argument("--plot", type=Path, help="write a plot to this PNG or SVG file")

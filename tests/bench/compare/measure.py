@@ -32,8 +32,27 @@ FAR_PUT = Metric("large put, 20 ms round trip", "MiB/s", True)
 FAR_GET = Metric("large get, 20 ms round trip", "MiB/s", True)
 CAT_TRIPS = Metric("cat of a tiny file", "round trips", False)
 PUT_TRIPS = Metric("put of a tiny file", "round trips", False)
+MOUNT_PUT = Metric("put beside the mount", "MiB/s", True)
+# By the names that workloads.sh prints.
+MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
+    ("untar", "untar", "files/s"),
+    ("git-clone", "git clone", "files/s"),
+    ("find cold", "find, cold", "files/s"),
+    ("find warm", "find, warm", "files/s"),
+    ("ls-lR cold", "ls -lR, cold", "files/s"),
+    ("ls-lR warm", "ls -lR, warm", "files/s"),
+    ("git-status warm", "git status", "files/s"),
+    ("read-tree cold", "read a tree, cold", "files/s"),
+    ("read-tree warm", "read a tree, warm", "files/s"),
+    ("rm-r", "rm -r", "files/s"),
+    ("write-fsync", "large write with fsync", "MiB/s"),
+    ("read cold", "large read, cold", "MiB/s"),
+    ("random-4k cold", "random 4 KiB reads", "reads/s"),
+    ("sqlite-delete", "SQLite, rollback journal", "commits/s"),
+    ("sqlite-wal", "SQLite, WAL", "commits/s"),
+    ("append-lines", "appended lines", "lines/s"))}
 METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
-           LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS)
+           LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT)
 
 Samples = Iterator[tuple[Metric, float]]
 
@@ -42,15 +61,16 @@ class Failed(Exception):
     """A program of a measured system has failed."""
 
 
-def run(command: Sequence[object], keep_output: bool = True) -> str:
+def run(command: Sequence[object], keep_output: bool = True, seconds: float = STEP_SECONDS) -> str:
     words = list(map(str, command))
     try:
-        done = subprocess.run(words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, timeout=STEP_SECONDS,
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, timeout=seconds,
                               stdout=subprocess.PIPE if keep_output else subprocess.DEVNULL)
     except subprocess.TimeoutExpired as error:
         raise Failed(str(error)) from None
     if done.returncode != 0:
-        raise Failed(f"{' '.join(words)} exited with status {done.returncode}: {done.stderr[-2000:]}")
+        reason = done.stderr or done.stdout or ""
+        raise Failed(f"{' '.join(words)} exited with status {done.returncode}: {reason[-2000:]}")
     return done.stdout or ""
 
 
@@ -93,6 +113,12 @@ class Daemons:
         wait_for(f"{name} to start", lambda: ready in log.read_text(errors="replace") or process.poll() is not None)
         if process.poll():
             raise Failed(f"{name} exited with status {process.returncode}:\n{log.read_text(errors='replace')[-2000:]}")
+
+
+def unmount(point: Path) -> None:
+    """Does nothing if `point` is not mounted. The program behind the mount may be dead."""
+    if any(line.split()[1] == str(point) for line in Path("/proc/self/mounts").read_text().splitlines()):
+        run(["umount", "--lazy", point])
 
 
 def machine_cpu_seconds() -> float:

@@ -68,9 +68,8 @@ def moosefs(work: Workload, directory: Path) -> Samples:
                 read = ["dd", f"if={reader}/large", "of=/dev/null", "bs=1M"]
                 yield from per_gib(lambda: run(read), work.size, measure.READ_CPU, measure.READ_TIME)
     finally:
-        for line in Path("/proc/self/mounts").read_text().splitlines():
-            if line.split()[1] in (str(writer), str(reader)):
-                run(["umount", "--lazy", line.split()[1]])
+        measure.unmount(writer)
+        measure.unmount(reader)
 
 
 def start_seaweedfs(daemons: Daemons, weed: Path) -> None:

@@ -9,11 +9,20 @@ from measure import METRICS, Metric
 
 GFS, KEYS = "gfs", ", keys"  # the working tree; the suffix of a cluster with three masters and keys
 TOLERANCE = 1.15
+# How many times as fast as MooseFS the mount should be.
+MOUNT_GOALS = {"untar": 1.5, "git-clone": 1.5, "sqlite-delete": 2, "sqlite-wal": 2, "ls-lR cold": 2, "ls-lR warm": 2,
+               "git-status warm": 2, "read-tree cold": 1.3, "read-tree warm": 1.3, "read cold": 1.3,
+               "random-4k cold": 1.3, "append-lines": 1.3, "rm-r": 0.7}
+MOUNT_WRITE_GOAL = 1.2  # a large write with fsync may take this many times as long as put
 PLOTTED = (measure.WRITE_CPU, measure.READ_CPU, measure.SMALL_ONE, measure.SMALL_MANY)
 
 
 def figure(value: float) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+
+
+def met(holds: bool) -> str:
+    return "yes" if holds else "NO"
 
 
 def table(head: list[str], rows: list[list[str]]) -> str:
@@ -55,13 +64,29 @@ class Report:
         rows = [[metric.name, *(cell(self.ratios(metric, *pair)) for pair in pairs)] for metric in METRICS]
         return table(["ratio: median (range)", *(f"{ours} / {theirs}" for ours, theirs in pairs)], rows)
 
+    def goals_table(self) -> str:
+        rows = []
+        for job, goal in MOUNT_GOALS.items():
+            metric = measure.MOUNT_JOBS[job]
+            if ratios := self.ratios(metric, GFS + KEYS, "MooseFS"):
+                ratio = statistics.median(ratios)
+                rows.append([f"{metric.name} / MooseFS", f"{ratio:.2f}", f"at least {goal}", met(ratio >= goal)])
+        puts = self.samples[measure.MOUNT_PUT, GFS + KEYS]
+        writes = self.samples[measure.MOUNT_JOBS["write-fsync"], GFS + KEYS]
+        if ratios := [puts[run] / writes[run] for run in puts if writes.get(run)]:
+            ratio = statistics.median(ratios)
+            rows.append(["mount: time of a large write / put", f"{ratio:.2f}", f"at most {MOUNT_WRITE_GOAL}",
+                         met(ratio <= MOUNT_WRITE_GOAL)])
+        return table(["goal", "median ratio", "wanted", "met"], rows)
+
     def version_pairs(self) -> list[tuple[str, str]]:
         return [(GFS, self.against), (GFS + KEYS, self.against + KEYS)]
 
     def text(self) -> str:
         versions = {system for pair in self.version_pairs() for system in pair}
         others = [(GFS + KEYS, system) for system in self.systems if system not in versions]
-        tables = [self.medians_table(), self.ratios_table(self.version_pairs()), self.ratios_table(others)]
+        tables = [self.medians_table(), self.ratios_table(self.version_pairs()), self.ratios_table(others),
+                  self.goals_table()]
         return "\n\n".join(one for one in tables if one.count("\n") > 1)  # some have no rows
 
     def regressions(self) -> list[str]:

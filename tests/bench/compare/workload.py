@@ -15,10 +15,11 @@ FAR_ROUND_TRIP = 0.020
 
 
 class Workload:
-    """`large` is a file of random bytes that stays in the page cache. `jobs` names what is measured."""
+    """`large` is a file of random bytes that stays in the page cache. `jobs` names what is measured. `files` is the
+    size of the tree on a mount."""
 
-    def __init__(self, directory: Path, size: int, jobs: set[str], delay_line: Path) -> None:
-        self.size, self.jobs, self.delay_line = size, jobs, delay_line
+    def __init__(self, directory: Path, size: int, files: int, jobs: set[str], delay_line: Path) -> None:
+        self.size, self.files, self.jobs, self.delay_line = size, files, jobs, delay_line
         self.large, self.tiny = directory / "large", directory / "tiny"
         self.tiny.write_bytes(os.urandom(100))
         with self.large.open("wb") as file:
