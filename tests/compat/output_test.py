@@ -30,7 +30,7 @@ trash ls | trash restore /made/moved | trash purge --all
 snapshot create /made one | snapshot ls | snapshot diff monday /tree | snapshot restore one /again | snapshot rm one
 snapshot schedule /made --every 1d --keep 1 | snapshot schedule | snapshot schedule /made --off
 cursor set me beginning | cursor ls | cursor rm me | events tail -n 100000 | watch / --from beginning -n 50
-mirror /made COPY --to local --name usb --once --due 1h | mirror ls | mirror allow usb
+mirror /made COPY --to local --name usb --once --due 1h | mirror ls | mirror allow usb | mounts
 repair status | repair ls | repair resume | repair limit --server 32MiB
 rebalance status | rebalance stop | rebalance start
 scrub status | scrub start | scrub pause | scrub resume
@@ -40,11 +40,11 @@ checkpoint now | log stat | log dump | master ls | machine ls | backup -f FILE
 lease revoke HANDLE | server maint SERVER | server replace SERVER OTHER | server undrain SERVER | server drain SERVER
 """
 # They print bytes or text, or belong to the shell; gc restore, log repair and server forget need something broken, and
-# others a second master, a restored one, a webhook, or a cluster with keys.
+# others a second master, a restored one, a webhook, a mount, or a cluster with keys.
 OTHERS = {"cat", "head", "tail", "help", "completion", "cd", "pwd", "lcd", "lpwd", "clear", "history", "quit", "exit",
           "gc restore", "log repair", "server forget", "master add", "master remove", "master transfer",
           "health test", "master promote", "orphan ls", "orphan get", "orphan rm",
-          "machine invite", "machine remove", "machine replace",
+          "machine invite", "machine remove", "machine replace", "mounts evict",
           "key init", "key require", "key invite", "key ls", "key revoke", "key renew", "join", "setup", "restore"}
 # Which records they print depends on the moment: only the fields that all of them have count.
 VARIED = {"log dump", "events tail", "watch"}

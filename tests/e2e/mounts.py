@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 
 from harness import SLOW, Daemon, program
@@ -25,6 +26,13 @@ def why_not():
                 return "this container may not mount file systems"
             subprocess.run(["umount", path], check=True)
     return ""
+
+
+def exit_if_impossible():
+    """Ends a script that needs a mount with the status that means "skipped"."""
+    if reason := why_not():
+        print(f"skipped: {reason}")
+        sys.exit(77)
 
 
 def mount_options(path):

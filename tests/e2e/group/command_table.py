@@ -108,6 +108,8 @@ RESTRICTED = [
     Row("snapshot schedule {data} --off"),
     Row("events tail -n 5", r"\d"),
     Row("group ls"),
+    Row("mounts", r"\A\Z"),
+    Row("mounts evict 1", statuses=(NOT_FOUND,)),  # mounted/commands_test.py evicts a real mount
     Row("server ls", "{up}"),
     Row("server info {up}", "{up}"),
     Row("server ok-to-stop {up}", statuses=(NO,)),  # one machine is off already
