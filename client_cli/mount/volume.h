@@ -4,7 +4,8 @@
 // may then have happened. errors.h maps errors to errno. The caller must hold a lookup of each node, and must not
 // release a handle, while a call uses them; it must not suspend between the end of a call and its reply.
 //
-// One thread. The executor, the bus and the kernel outlive it.
+// One thread. The executor, the bus and the kernel outlive it. Destroy it from within a task, so that none of its own
+// tasks continues meanwhile.
 #pragma once
 
 #include <functional>

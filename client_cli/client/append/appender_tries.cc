@@ -179,7 +179,7 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
     bool fresh = target_ && context_.executor.now() - target_->since < context_.layouts.age_of(target_->layout);
     if (fresh && version_of(target_->layout) > failed) co_return target_;
     const std::string what = "locating the end of " + info_.path + " for appending";
-    bus::LocateForAppend ask{info_.inode, failed.version, unreachable};
+    bus::LocateForAppend ask{info_.inode, failed.version, unreachable, 0, context_.lock_holder(info_.inode)};
     Task<bus::LocateForAppend::Reply> asking = context_.master.change_aside(std::move(ask), what, deadline);
     auto flight = context_.locating_to_append.join({info_.inode, failed}, std::move(asking));
     std::string waiting = what;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 #include "base/random.h"
@@ -58,6 +59,11 @@ struct Context {
   // handshake.
   Duration network_time(const bus::Member& member);
 
+  bus::LockHolder lock_holder(InodeId file) const {
+    const auto found = lock_holders.find(file);
+    return found == lock_holders.end() ? bus::LockHolder() : found->second;
+  }
+
   static constexpr std::size_t kLayoutsMax = 16384;  // about 1 KiB each with keys
   static constexpr Duration kDataTime = 10min;       // for 1 MiB
 
@@ -72,6 +78,7 @@ struct Context {
   ReplicaChoice replicas;
   HedgeClock hedges;
   WriteFloors floors;
+  std::map<InodeId, bus::LockHolder> lock_holders;   // the files that a mount writes to under a lock
   std::uint64_t spare_window = 2 * settings.window;  // what the windows of all files may still grow by (Pace)
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.

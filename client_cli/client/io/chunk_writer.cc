@@ -224,7 +224,7 @@ Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, Serv
 Task<bus::ChunkLayout> ChunkWriter::ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable,
                                                Instant deadline) {
   const LayoutCache::Question question = context_.layouts.question();
-  bus::LocateForWrite ask{at.inode, at.index, failed.version, unreachable};
+  bus::LocateForWrite ask{at.inode, at.index, failed.version, unreachable, context_.lock_holder(at.inode)};
   bus::ChunkLayout layout =
       co_await context_.master.change_aside(std::move(ask), "locating " + at.text() + " for writing", deadline);
   if (layout.index != at.index || layout.handle.value == 0 || layout.version.value == 0) {

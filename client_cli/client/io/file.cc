@@ -296,7 +296,7 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
   InFlight::Ticket running = std::move(ticket);
   std::uint64_t end = offset + fragment.from + bytes.size();
   Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
-  const bool only_writer = purpose_ == For::writing_unfinished || purpose_ == For::writing_hidden;
+  const bool only_writer = purpose_ != For::writing && purpose_ != For::writing_new;
   const std::uint32_t crc = only_writer ? crc32c(bytes.span()) : 0;  // now, while the bytes are in the CPU's cache
   ChunkVersion version;
   ChunkHandle handle = co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &version);

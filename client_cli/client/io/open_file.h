@@ -36,7 +36,8 @@ class OpenFile final : public File {
  public:
   // writing_new: open() has created the file. writing_unfinished: it has no name yet (Filesystem::begin_file).
   // writing_hidden: the same with a master that knows no files without a name: it has a hidden one.
-  enum class For : std::uint8_t { reading, writing, writing_new, writing_unfinished, writing_hidden };
+  // writing_mounted: a mount writes, and assumes that others do not write to the same bytes before it has synced them.
+  enum class For : std::uint8_t { reading, writing, writing_new, writing_unfinished, writing_hidden, writing_mounted };
   OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose);
 
   const FileInfo& info() const override { return info_; }

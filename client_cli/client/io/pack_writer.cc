@@ -49,7 +49,8 @@ Task<std::optional<bus::FileInfo>> PackWriter::store(bus::StoreFile ask, std::ui
   if (bytes.empty() || bytes.size() > std::min(kFileMax, context_.master.chunk_size() / 2)) co_return std::nullopt;
   const Directory directory{ask.path.substr(0, ask.path.rfind('/')), replicas};
   for (int attempt = 0; attempt < kAttemptsMax && context_.executor.now() <= last_attempt; ++attempt) {
-    const std::shared_ptr<Pack> pack = co_await find(directory, ask.path, deadline);
+    bus::OpenPack open{.path = ask.path, .replicas = replicas};
+    const std::shared_ptr<Pack> pack = co_await find(directory, std::move(open), deadline);
     if (!pack) break;
     const Result<std::uint64_t> offset = co_await add(pack, bytes).outcome();
     if (!offset) {
@@ -64,18 +65,35 @@ Task<std::optional<bus::FileInfo>> PackWriter::store(bus::StoreFile ask, std::ui
         co_await change_path(context_.master, ask, what, context_.after_progress(deadline)).outcome();
     if (stored) co_return std::move(*stored);
     if (stored.error().code != Code::sealed) co_await fail(std::move(stored));
-    if (const auto found = known_.find(directory); found != known_.end() && found->second == pack) known_.erase(found);
+    forget(ask.pack);
   }
   PROBE("no open pack took a small file");
   co_return std::nullopt;
 }
 
-Task<std::shared_ptr<PackWriter::Pack>> PackWriter::find(Directory directory, std::string path, Instant deadline) {
+Task<std::optional<PackWriter::Added>> PackWriter::add_content(Owner owner, Bytes bytes) {
+  const Directory directory{hex(owner.directory), owner.replicas};
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    bus::OpenPack open{.file = owner.file};
+    const std::shared_ptr<Pack> pack = co_await find(directory, std::move(open), context_.deadline());
+    if (!pack) break;
+    const Result<std::uint64_t> offset = co_await add(pack, bytes).outcome();
+    if (offset) co_return Added{pack->open.pack, *offset};
+    context_.meter.note_retry(Meter::Op::write, offset.error().code);
+  }
+  co_return std::nullopt;
+}
+
+void PackWriter::forget(InodeId pack) {
+  std::erase_if(known_, [pack](const auto& one) { return one.second->open.pack == pack && !one.second->failed; });
+}
+
+Task<std::shared_ptr<PackWriter::Pack>> PackWriter::find(Directory directory, bus::OpenPack ask, Instant deadline) {
   while (context_.executor.now() >= unsupported_until_) {
     const auto found = known_.find(directory);
     if (found != known_.end() && !found->second->failed && context_.executor.now() - found->second->asked < kPackAge)
       co_return found->second;
-    auto flight = asking_.join(directory, ask_master(directory, path, deadline));
+    auto flight = asking_.join(directory, ask_master(directory, ask, deadline));
     Result<std::shared_ptr<Pack>> pack = co_await std::move(flight.landing).outcome();
     // Writing the file without a pack explains any other error better, but would wait for the masters once more.
     if (!pack && !master_may_recover(pack.error().code)) break;
@@ -84,15 +102,16 @@ Task<std::shared_ptr<PackWriter::Pack>> PackWriter::find(Directory directory, st
   co_return std::shared_ptr<Pack>();
 }
 
-Task<std::shared_ptr<PackWriter::Pack>> PackWriter::ask_master(Directory directory, std::string path,
+Task<std::shared_ptr<PackWriter::Pack>> PackWriter::ask_master(Directory directory, bus::OpenPack ask,
                                                                Instant deadline) {
-  bus::OpenPack ask{path, directory.second, context_.master.client(), {}, {}};
+  ask.client = context_.master.client();
+  std::string what = ask.path.empty() ? fmt::format("store file {}", ask.file) : "create " + ask.path;
   if (const auto before = known_.find(directory); before != known_.end() && before->second->failed) {
     ask.failed = before->second->open.pack;
     ask.unreachable = before->second->unreachable;
   }
   const Instant asked = context_.executor.now();
-  Result<bus::OpenPack::Reply> reply = co_await ask_about_path(context_.master, std::move(ask), "create " + path,
+  Result<bus::OpenPack::Reply> reply = co_await ask_about_path(context_.master, std::move(ask), std::move(what),
                                                                deadline, MasterClient::AnswerFrom::master)
                                            .outcome();
   if (!reply && reply.error().code == Code::unknown_kind) unsupported_until_ = asked + kUnsupportedTime;

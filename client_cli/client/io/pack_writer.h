@@ -30,16 +30,28 @@ class PackWriter {
   // Stores the file durably and gives it its name; this fills in the request's pack, offset and size. Returns nullopt if
   // no pack takes the file, and then nothing has happened. `replicas`: 0 for those of the directory.
   Task<std::optional<bus::FileInfo>> store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes);
+  // Adds new content for an existing file to a pack; the caller then refers to it. nullopt: no pack takes it.
+  struct Owner {
+    InodeId file, directory;
+    std::uint32_t replicas = 0;
+  };
+  struct Added {
+    InodeId pack;
+    std::uint64_t offset = 0;
+  };
+  Task<std::optional<Added>> add_content(Owner owner, Bytes bytes);
+  // The master has answered `sealed` for this pack.
+  void forget(InodeId pack);
   // Whether this client has been given an open pack, so the cluster supports them.
   bool in_use() const { return latest_ != nullptr; }
 
  private:
   struct Pack;
-  using Directory = std::pair<std::string, std::uint32_t>;  // path and replicas
+  using Directory = std::pair<std::string, std::uint32_t>;  // path or inode number, and replicas
 
   // Returns null if there is no pack for the file.
-  Task<std::shared_ptr<Pack>> find(Directory directory, std::string path, Instant deadline);
-  Task<std::shared_ptr<Pack>> ask_master(Directory directory, std::string path, Instant deadline);
+  Task<std::shared_ptr<Pack>> find(Directory directory, bus::OpenPack ask, Instant deadline);
+  Task<std::shared_ptr<Pack>> ask_master(Directory directory, bus::OpenPack ask, Instant deadline);
   // Returns the offset of the bytes, once they are on the disks of all members.
   Task<std::uint64_t> add(std::shared_ptr<Pack> pack, Bytes bytes);
   Task<> send_waiting(std::shared_ptr<Pack> pack);

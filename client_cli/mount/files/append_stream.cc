@@ -1,0 +1,114 @@
+#include "client_cli/mount/files/append_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/probe.h"
+
+namespace gfs::mount {
+
+namespace {
+
+constexpr std::uint64_t kRecordBytesMax = 1 << 20;
+constexpr std::uint64_t kWorthSending = 64 << 10;
+constexpr Duration kLinger = 10ms;  // for more writes, before a small record is sent
+
+}  // namespace
+
+void AppendStream::add(std::string bytes) {
+  if (bytes.empty()) return;
+  end_ = std::max(end_, idle() ? view_.record().size : 0) + bytes.size();
+  added_ += bytes.size();
+  const std::uint64_t record_max = std::min(kRecordBytesMax, services_.connection.chunk_size() / 4);
+  if (!records_.empty() && records_.back().size() + bytes.size() <= record_max) {
+    records_.back() += bytes;
+  } else {
+    records_.push_back(std::move(bytes));
+  }
+  pump();
+}
+
+void AppendStream::pump() {
+  if (sending_ || records_.empty()) return;
+  if (due_ <= done_ && bytes() < kWorthSending) {
+    if (std::exchange(lingering_, true)) return;
+    linger_.emplace(services_.connection.executor(), services_.connection.now() + kLinger, [this] {
+      due_ = added_;
+      pump();
+    });
+    return;
+  }
+  lingering_ = false;
+  sending_ = true;
+  Bytes record = Bytes::of(std::move(records_.front()));
+  records_.pop_front();
+  const std::uint64_t size = record.size();
+  group_.spawn(send(std::move(record)), [this, size](Result<> landed) {
+    sending_ = false;
+    done_ += size;
+    if (!landed) {
+      records_.clear();
+      done_ = added_;
+      end_ = 0;
+    }
+    ended_(std::move(landed));
+    progress_.tell();
+    pump();
+  });
+}
+
+Task<> AppendStream::send(Bytes record) {
+  Connection& connection = services_.connection;
+  if (!appender_) {
+    const client::AppendOptions options{.client = services_.writer};
+    appender_ = std::make_shared<client::FileAppender>(connection.context, connection.writer, view_.info(), options);
+  }
+  const auto locate = [this] { return appender_->now_ms(); };
+  const std::int64_t asked_ms = co_await connection.persist<std::int64_t>(locate);
+  const std::uint64_t sequence = ++services_.last_sequence;
+  bool repeat = false;
+  const auto attempt = [&] {
+    if (std::exchange(repeat, true)) {
+      PROBE("a mount repeated a record after its deadline");
+      appender_->expect_repeats(sequence, asked_ms);
+    }
+    return appender_->append_as(sequence, record);
+  };
+  const client::Appended landed = co_await connection.persist<client::Appended>(attempt);
+  view_.note_landed(landed.offset);
+  // The record may have sealed a chunk, or moved the file out of its pack.
+  const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
+  Task<> updated = known ? view_.update() : view_.refresh();
+  co_await std::move(updated);
+  end_ = view_.map().shown_size(landed.offset + record.size()) + bytes() - record.size();
+  view_.note_write();
+}
+
+Task<> AppendStream::drain() {
+  const std::uint64_t last = due_ = added_;
+  pump();
+  while (done_ < last) co_await progress_.wait();
+}
+
+Task<> AppendStream::sync() {
+  const std::uint64_t last = added_;
+  co_await drain();
+  const auto attempt = [this] { return appender_->sync(); };
+  Result<> synced = appender_ ? co_await services_.connection.persist<void>(attempt).outcome() : Result<>();
+  if (synced) synced = co_await view_.refresh().outcome();
+  synced_ = last;
+  if (!unsynced()) end_ = 0;
+  co_await std::move(synced);
+}
+
+void AppendStream::abandon() {
+  group_.cancel();
+  appender_.reset();
+  records_.clear();
+  done_ = synced_ = added_;
+  end_ = 0;
+  sending_ = false;
+  progress_.tell();
+}
+
+}  // namespace gfs::mount

@@ -1,0 +1,61 @@
+// AppendStream: the O_APPEND writes of one file, on their way to its end.
+//
+// Whole writes are joined into records. One record is in flight, and is repeated under the same sequence until its
+// outcome is known. So each write lands in one piece, once, and in order. After a failure the waiting ones are dropped.
+//
+// Owned by File; one thread.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "base/runtime/scoped_timer.h"
+#include "client_cli/client/append/appender.h"
+#include "client_cli/mount/files/file_view.h"
+
+namespace gfs::mount {
+
+class AppendStream {
+ public:
+  // `ended` is called with the result of each record.
+  AppendStream(Services& services, FileView& view, std::function<void(Result<>)> ended)
+      : services_(services), view_(view), ended_(std::move(ended)) {}
+
+  void add(std::string bytes);
+  // Waits until the writes that were added before have landed or failed.
+  Task<> drain();
+  // The same, and forces them to disk.
+  Task<> sync();
+  // Cancels and forgets everything.
+  void abandon();
+
+  bool idle() const { return done_ == added_; }
+  bool unsynced() const { return synced_ != added_; }
+  std::uint64_t bytes() const { return added_ - done_; }
+  // The size that the file is expected to have with all writes; 0 once the master knows it.
+  std::uint64_t end() const { return end_; }
+
+ private:
+  // Starts the next record if it is due.
+  void pump();
+  Task<> send(Bytes record);
+
+  // Set once.
+  Services& services_;
+  FileView& view_;
+  const std::function<void(Result<>)> ended_;
+
+  // State.
+  std::shared_ptr<client::FileAppender> appender_;  // from the first record on
+  std::deque<std::string> records_;
+  std::uint64_t added_ = 0, due_ = 0, done_ = 0, synced_ = 0;  // in bytes since the beginning
+  std::uint64_t end_ = 0;
+  bool sending_ = false, lingering_ = false;
+  std::optional<ScopedTimer> linger_;
+  WaitList<> progress_;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::mount

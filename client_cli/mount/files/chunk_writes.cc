@@ -1,0 +1,104 @@
+#include "client_cli/mount/files/chunk_writes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+
+namespace gfs::mount {
+
+namespace {
+
+constexpr std::size_t kWritesMax = 64;
+constexpr std::uint64_t kBytesInFlightMax = 16 << 20;
+
+bool overlaps(const Patch& patch, DirtyRanges::Range range) {
+  return patch.offset < range.offset + range.size && range.offset < patch.end();
+}
+
+}  // namespace
+
+bool ChunkWrites::has_room(DirtyRanges::Range range) const {
+  if (flying_.empty()) return true;
+  if (view_.record().appends || flying_.size() >= kWritesMax || bytes_ >= kBytesInFlightMax) return false;
+  return std::ranges::none_of(flying_, [range](const Patch& one) { return overlaps(one, range); });
+}
+
+void ChunkWrites::start(Patch patch) {
+  Connection& connection = services_.connection;
+  if (!file_) {
+    file_ = std::make_unique<client::OpenFile>(connection.context, connection.reader, connection.writer, view_.info(),
+                                               client::OpenFile::For::writing_mounted);
+  }
+  bytes_ += patch.bytes.size();
+  ++unsynced_;
+  const auto place = flying_.insert(flying_.end(), patch);
+  group_.spawn(write(std::move(patch)), [this, place](Result<> written) {
+    bytes_ -= place->bytes.size();
+    flying_.erase(place);
+    ended_(std::move(written));
+    progress_.tell();
+  });
+}
+
+Task<> ChunkWrites::write(Patch patch) {
+  const std::uint64_t chunk_size = services_.connection.chunk_size();
+  for (std::uint64_t done = 0; done < patch.bytes.size();) {
+    const FileMap::Run run = view_.map().locate(patch.offset + done);
+    const Bytes part = patch.bytes.slice(done, std::min(run.size, chunk_size - run.offset % chunk_size));
+    if (view_.record().appends) co_await fill_last_chunk(run.offset);
+    co_await write_stored(run.offset, part);
+    done += part.size();
+  }
+}
+
+Task<> ChunkWrites::fill_last_chunk(std::uint64_t offset) {
+  const std::uint64_t chunk_size = services_.connection.chunk_size();
+  const std::uint64_t end = std::max(view_.map().stored_size(view_.record().size), written_.size);
+  const std::uint64_t chunks = std::max<std::uint64_t>(view_.record().chunks, (end + chunk_size - 1) / chunk_size);
+  const std::uint64_t full = chunks * chunk_size;
+  if (offset >= full && end < full && !view_.map().gap_ends_at(full)) co_await write_stored(full - 1, client::zeros(1));
+}
+
+Task<> ChunkWrites::write_stored(std::uint64_t offset, Bytes bytes) {
+  written_.from = std::min(written_.from, offset);
+  const auto attempt = [&] { return file_->write(offset, bytes); };
+  co_await services_.connection.persist<void>(attempt);
+  view_.note_landed(offset);
+  written_.size = std::max(written_.size, offset + bytes.size());
+}
+
+Task<ChunkWrites::Synced> ChunkWrites::sync() {
+  while (!flying_.empty()) co_await progress();
+  if (unsynced_ == 0) co_return Synced{};
+  Synced synced = std::exchange(written_, {});
+  unsynced_ = 0;
+  if (MUTANT("mount_steps_before_sync")) co_return synced;
+  const auto attempt = [this] { return file_->force(); };
+  Result<client::OpenFile::Forced> forced =
+      co_await services_.connection.persist<client::OpenFile::Forced>(attempt).outcome();
+  if (!forced) {
+    file_.reset();  // it would fail in the same way again
+    co_await fail(std::move(forced));
+  }
+  file_->reported(*forced);
+  synced.size = forced->size;
+  co_return synced;
+}
+
+void ChunkWrites::abandon() {
+  group_.cancel();
+  file_.reset();
+  flying_.clear();
+  bytes_ = unsynced_ = 0;
+  written_ = {};
+  progress_.tell();
+}
+
+void ChunkWrites::collect(DirtyRanges::Range range, std::vector<Patch>& patches) const {
+  for (const Patch& one : flying_) {
+    if (overlaps(one, range)) patches.push_back(one);
+  }
+}
+
+}  // namespace gfs::mount

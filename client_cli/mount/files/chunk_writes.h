@@ -1,0 +1,67 @@
+// ChunkWrites: the writes of one file that are on their way to its chunks, or have arrived and are not synced.
+//
+// Writes to the same bytes are never in flight together. In a file that takes appends, a new chunk seals the one before
+// at the length that it has then. There, writes go one at a time, and a chunk is filled up before they leave it.
+//
+// Owned by File; one thread.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+
+#include "bus/messages/client/master.h"
+#include "client_cli/client/io/open_file.h"
+#include "client_cli/mount/files/dirty_ranges.h"
+#include "client_cli/mount/files/file_view.h"
+
+namespace gfs::mount {
+
+class ChunkWrites {
+ public:
+  // `ended` is called with the result of each write.
+  ChunkWrites(Services& services, FileView& view, std::function<void(Result<>)> ended)
+      : services_(services), view_(view), ended_(std::move(ended)) {}
+
+  bool has_room(DirtyRanges::Range range) const;
+  // Becomes ready when a write has ended.
+  Future<void> progress() { return progress_.wait(); }
+  // The view must be up to date, and has_room() true.
+  void start(Patch patch);
+
+  // In the cluster's offsets: the first byte that was written, and the end of the last chunk that was written to.
+  struct Synced {
+    std::uint64_t from = bus::SetSize::kNowhere, size = 0;
+  };
+  // Waits for all writes, and forces them to disk. No write may start meanwhile.
+  Task<Synced> sync();
+  // Cancels the writes in flight, and forgets the others.
+  void abandon();
+
+  // Adds the bytes in flight that overlap a range.
+  void collect(DirtyRanges::Range range, std::vector<Patch>& patches) const;
+  bool idle() const { return flying_.empty(); }
+  std::uint64_t unsynced() const { return unsynced_; }  // writes, also those in flight
+  std::uint64_t bytes() const { return bytes_; }        // in flight
+
+ private:
+  Task<> write(Patch patch);
+  Task<> write_stored(std::uint64_t offset, Bytes bytes);
+  // Extends the last chunk to its full size, if `offset` lies in a later one.
+  Task<> fill_last_chunk(std::uint64_t offset);
+
+  // Set once.
+  Services& services_;
+  FileView& view_;
+  const std::function<void(Result<>)> ended_;
+
+  // State.
+  std::unique_ptr<client::OpenFile> file_;  // from the first write on
+  std::list<Patch> flying_;
+  std::uint64_t bytes_ = 0, unsynced_ = 0;
+  Synced written_;  // since the last sync; `size` is the end of the highest write
+  WaitList<> progress_;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::mount

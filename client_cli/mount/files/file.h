@@ -1,0 +1,123 @@
+// File: the content and attributes of an open file, with the changes that this mount has not committed yet.
+//
+//   write ──► DirtyRanges ──┬──► small file: all of it goes to an open pack ──► `store` step
+//                           └──► ChunkWrites ──► sync ──► `set` step
+//   append ──► AppendStream ──► sync
+//
+// Writes are accepted at once, and are sent within a second. commit() makes them durable: a step is sent only after its
+// data is synced. Sending, committing and truncating take turns, and continue if their caller goes away. A failure drops
+// the unsent data, and is counted, so that every handle that is open then can report it.
+//
+// Owned by OpenFiles; one thread.
+#pragma once
+
+#include <optional>
+
+#include "client_cli/mount/files/append_stream.h"
+#include "client_cli/mount/files/chunk_writes.h"
+#include "client_cli/mount/files/prefetch.h"
+#include "client_cli/mount/status.h"
+
+namespace gfs::mount {
+
+class File {
+ public:
+  File(Services& services, Node& node);
+
+  FileView& view() { return view_; }
+  std::uint64_t size() const;
+  // Adds the changes that the master does not have yet.
+  void show_in(InodeRecord& record) const;
+
+  Task<Bytes> read(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch);
+  Task<> write(std::uint64_t offset, std::string bytes);
+  Task<> append(std::string bytes);
+  // The change is sent with the next commit. Its size is ignored.
+  void change(const StatusChange& change);
+  Task<> resize(std::uint64_t size);
+
+  enum class Commit : std::uint8_t {
+    all,
+    data,     // the mtime may follow a moment later
+    closing,  // subscribers hear that the file is complete, if it has changed since they last did
+  };
+  Task<> commit(Commit what);
+  // Whether commit() has nothing to do.
+  bool clean() const;
+  // Sends what is unsent after this time at the latest, without syncing it.
+  void flush_within(Duration delay);
+  // The file has been created or changed since subscribers last heard that it is complete.
+  bool incomplete() const { return incomplete_; }
+  void note_created() { incomplete_ = true; }
+  // Tells them; this does not wait for unsent data.
+  Task<> announce_complete();
+
+  // Drops everything that is unsent, for good: the locks that protected it are lost.
+  void abandon();
+  bool abandoned() const { return abandoned_; }
+  // The latest failure, if there has been one since failures() had this value.
+  std::uint64_t failures() const { return failures_; }
+  Result<> check_failures(std::uint64_t since) const;
+
+ private:
+  // Waits until the file may be read or written: under a lock, that needs the lease.
+  Task<> wait_for_lease();
+  Task<> wait_for_room();
+  // Runs `work` in its turn, even if the caller goes away.
+  Task<> in_turn(Task<> work);
+  Task<> take_turn(Task<> work);
+
+  // These need the turn.
+  Task<> flush(bool partial_blocks);
+  Task<> save(Commit what);
+  Task<> try_save(Commit what);
+  Task<> send_dirty(bool partial_blocks);
+  // Returns false if the file needs chunks of its own. `new_size` truncates or extends it.
+  Task<bool> store_in_pack(bool closing, std::optional<std::uint64_t> new_size = {});
+  Task<std::string> packed_content(InodeRecord base);
+  Task<> report(bool closing);
+  Task<> truncate(std::uint64_t size);
+
+  bool fits_in_pack(std::uint64_t size) const;
+  // The master has applied a step that was made when `pending_` had this time.
+  void note_reported(std::int64_t time_ns, bool closing);
+  void note_written();
+  void note_result(const Result<>& result);
+  void account();
+
+  // Set once.
+  Services& services_;
+  Node& node_;
+
+  // State.
+  FileView view_;
+  DirtyRanges dirty_;
+  std::uint64_t writes_ = 0;                       // into dirty_, so far
+  std::uint64_t sent_end_ = 0;                     // of the writes that have left dirty_, until they are reported
+  std::optional<ChunkWrites::Synced> unreported_;  // synced, but the master does not know
+  AttributeChange pending_;
+  bool changed_by_user_ = false;  // pending_ has more than the mtime of a write
+  bool incomplete_ = false;
+  // The content that this mount has stored last, so that the next store need not read it.
+  struct Stored {
+    ChunkHandle pack;
+    std::uint64_t offset = 0;
+    Bytes bytes;
+  };
+  Stored stored_;
+  int stores_ = 0;
+  bool has_chunks_ = false;  // this mount has begun to write to chunks of the file
+  bool abandoned_ = false;
+  std::uint64_t failures_ = 0;
+  Error failure_;
+  WriteBudget::Share share_;
+  ChunkWrites chunks_;
+  AppendStream appends_;
+  Semaphore turn_{1};
+  bool streaming_ = false, flushing_ = false;  // such a task waits for its turn
+  Instant flush_due_ = Instant::max();
+  std::optional<ScopedTimer> flush_timer_;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::mount

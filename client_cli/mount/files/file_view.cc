@@ -1,0 +1,88 @@
+#include "client_cli/mount/files/file_view.h"
+
+#include <algorithm>
+
+#include "client_cli/client/cluster/fragments.h"
+
+namespace gfs::mount {
+
+bus::FileInfo FileView::info() const {
+  bus::FileInfo info;
+  info.path = services_.nodes.describe(node_.id);
+  info.inode = inode_;
+  return info;
+}
+
+FileView::Placement FileView::placement() const {
+  const InodeRecord& file = record();
+  return {file.pack, file.offset, file.pack.value == 0 ? 0 : file.size, file.chunks};
+}
+
+Task<> FileView::update() {
+  const bool mapped = !record().appends || mapped_ == ContentVersion::of(record());
+  if (!mapped || !services_.nodes.is_fresh(node_)) co_await refresh();
+  if (placement_ != placement()) forget_layouts();
+}
+
+// A lookup may bring a newer record meanwhile, but no map for it.
+Task<> FileView::refresh() {
+  do {
+    bus::MountLook ask{.inode = inode_, .wants = bus::MountLook::kGaps | bus::MountLook::kLayout};
+    Result<bus::MountLook::Reply> reply = co_await services_.connection.ask(std::move(ask)).outcome();
+    if (!reply) co_await fail(as_stale(std::move(reply).error()));
+    adopt(*reply);
+  } while (record().appends && mapped_ != ContentVersion::of(record()));
+}
+
+void FileView::adopt(const bus::MountLook::Reply& reply) {
+  const bool is_latest = reply.stamp >= node_.stamp;
+  services_.nodes.update(reply.record, reply.stamp);
+  const ContentVersion version = ContentVersion::of(reply.record);
+  if (version != ContentVersion::of(record())) return forget_layouts();
+  if (mapped_ != version) {
+    map_ = FileMap(services_.connection.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+    mapped_ = version;
+    forget_layouts();
+  }
+  if (!is_latest || services_.nodes.is_overtaken(inode_, reply.stamp)) return;
+  if (placement_ != placement()) forget_layouts();
+  client::LayoutCache& layouts = services_.connection.context.layouts;
+  for (const bus::ChunkLayout& layout : reply.layout)
+    layouts.put(inode_, layout, client::LayoutCache::Use::read, layouts.question(), services_.connection.now());
+}
+
+void FileView::forget_layouts() {
+  services_.connection.context.layouts.drop_file(inode_);
+  placement_ = placement();
+  landed_.clear();
+  ++generation_;
+}
+
+Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {
+  if (size == 0) co_return Bytes();
+  Bytes first = co_await read_some(offset, size);
+  if (first.size() == size) co_return first;
+  std::string all(first.view());
+  while (all.size() < size) all += (co_await read_some(offset + all.size(), size - all.size())).view();
+  co_return Bytes::of(std::move(all));
+}
+
+Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
+  Connection& connection = services_.connection;
+  const FileMap::Run run = map_.locate(offset);
+  const std::uint64_t in_chunk = run.offset % connection.chunk_size();
+  size = std::min({size, run.size, connection.chunk_size() - in_chunk, client::kFragmentMax});
+  if (run.offset < map_.begin()) co_return client::zeros(size);
+  const client::ChunkAt at{inode_, static_cast<std::uint32_t>(run.offset / connection.chunk_size()),
+                           services_.nodes.describe(node_.id)};
+  client::LayoutCache& layouts = connection.context.layouts;
+  if (landed_.erase(at.index) > 0 && !layouts.find(inode_, at.index, client::LayoutCache::Use::write, connection.now()))
+    layouts.drop_file(inode_);
+  const auto attempt = [&] { return connection.reader.read(at, in_chunk, size, connection.context.deadline()); };
+  Result<Bytes> bytes = co_await connection.persist<Bytes>(attempt).outcome();
+  if (bytes) co_return std::move(*bytes);
+  if (bytes.error().code == Code::not_kept) co_return client::zeros(size);
+  co_return fail(as_stale(std::move(bytes).error()));
+}
+
+}  // namespace gfs::mount

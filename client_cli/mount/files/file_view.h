@@ -1,0 +1,65 @@
+// FileView: an open file as the cluster has it, without what this mount has not sent yet. Offsets skip the gaps.
+//
+// Owned by File; one thread.
+#pragma once
+
+#include <set>
+
+#include "client_cli/mount/files/file_map.h"
+#include "client_cli/mount/files/services.h"
+
+namespace gfs::mount {
+
+class FileView {
+ public:
+  FileView(Services& services, Node& node) : services_(services), node_(node), inode_(node.record.inode) {}
+
+  InodeId inode() const { return inode_; }
+  const InodeRecord& record() const { return node_.record; }
+  const FileMap& map() const { return map_; }
+  // For the client library, which uses the path in error texts.
+  bus::FileInfo info() const;
+  // Rises whenever bytes that were read before may be outdated.
+  std::uint64_t generation() const { return generation_; }
+  void note_write() { ++generation_; }
+  // This mount's bytes have arrived at this offset of the cluster.
+  void note_landed(std::uint64_t stored) { landed_.insert(stored / services_.connection.chunk_size()); }
+
+  // Asks the master if the record or the map is stale.
+  Task<> update();
+  Task<> refresh();
+  // Takes the reply to a question with kGaps and kLayout.
+  void adopt(const bus::MountLook::Reply& reply);
+  // The file may have other chunks now.
+  void forget_layouts();
+
+  // Exactly `size` bytes; holes and expired bytes are zeros.
+  Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
+
+ private:
+  // What the cached layouts depend on.
+  struct Placement {
+    ChunkHandle pack;
+    std::uint64_t offset = 0, packed_size = 0;
+    std::uint32_t chunks = 0;
+    bool operator==(const Placement&) const = default;
+  };
+
+  Placement placement() const;
+  // Reads at most `size` bytes, up to a gap or the end of a chunk.
+  Task<Bytes> read_some(std::uint64_t offset, std::uint64_t size);
+
+  // Set once.
+  Services& services_;
+  Node& node_;
+  const InodeId inode_;
+
+  // State.
+  FileMap map_;
+  std::optional<ContentVersion> mapped_;  // the version that the map belongs to
+  Placement placement_;
+  std::set<std::uint64_t> landed_;  // chunks that the layout cache may still list as holes
+  std::uint64_t generation_ = 0;
+};
+
+}  // namespace gfs::mount

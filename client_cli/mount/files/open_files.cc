@@ -1,0 +1,177 @@
+#include "client_cli/mount/files/open_files.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "base/probe.h"
+
+namespace gfs::mount {
+
+namespace {
+
+constexpr Duration kKeepAgain = std::chrono::milliseconds(MountStep::kKeepMs / 4);
+// A journal or a lock file is removed right after it is closed, and then nobody needs to hear that it is complete.
+constexpr Duration kCompleteDelay = 20ms;
+
+bool is_companion(const DirectoryEntry& name, const DirectoryEntry& of) {
+  return name.directory == of.directory && name.name.size() > of.name.size() && name.name.starts_with(of.name);
+}
+
+}  // namespace
+
+OpenFiles::Shared::Shared(Services& services, Node& its_node)
+    : nodes(services.nodes), node(its_node), file(services, its_node), locks(services, file, its_node.id) {
+  ++node.lookups;
+}
+
+OpenFiles::Shared::~Shared() { nodes.forget(node.id, 1); }
+
+OpenFiles::Handle& OpenFiles::open(HandleId id, Node& node, bool writes) {
+  std::shared_ptr<Shared>& shared = files_[node.record.inode];
+  if (!shared) shared = std::make_shared<Shared>(services_, node);
+  ++shared->handles;
+  if (writes) ++shared->writers;
+  File& file = shared->file;
+  std::unique_ptr<Handle> handle(new Handle{shared, writes, file.failures(), Prefetch(services_, file.view())});
+  return *(handles_[id] = std::move(handle));
+}
+
+bool OpenFiles::release(HandleId id) {
+  const auto found = handles_.find(id);
+  if (found == handles_.end()) return false;
+  const std::shared_ptr<Shared> shared = found->second->shared;
+  --shared->handles;
+  if (found->second->writes) --shared->writers;
+  handles_.erase(found);
+  if (shared->handles == 0) fenced_.erase(shared.get());
+  const File& file = shared->file;
+  const bool locked = shared->locks.granted() || shared->locks.busy() || !shared->locks.held().empty();
+  if (!file.abandoned() && (locked || (shared->writers == 0 && (!file.clean() || file.incomplete())))) {
+    finishing_.spawn(finish(shared, id));
+  } else {
+    retire_if_unused(shared);
+  }
+  return true;
+}
+
+// Errors have been logged, and there is no handle left to report them.
+Task<> OpenFiles::finish(std::shared_ptr<Shared> shared, HandleId handle) {
+  File& file = shared->file;
+  if (shared->locks.held().has_handle(handle) || shared->locks.busy())
+    (void)co_await shared->locks.release(handle).outcome();
+  do {
+    if (shared->writers == 0) (void)co_await file.commit(File::Commit::closing).outcome();
+    if (shared->handles == 0 && !(co_await shared->locks.give_back().outcome())) break;
+  } while (shared->handles == 0 && !file.clean() && !file.abandoned());
+  if (shared->writers == 0 && file.incomplete()) {
+    co_await services_.connection.executor().sleep(kCompleteDelay);
+    if (shared->writers == 0 && shared->node.record.links > 0) (void)co_await file.announce_complete().outcome();
+  }
+  retire_if_unused(shared);
+}
+
+// If the file has been opened and released again meanwhile, the task of that release retires it.
+void OpenFiles::retire_if_unused(const std::shared_ptr<Shared>& shared) {
+  const auto found = files_.find(shared->file.view().inode());
+  if (found == files_.end() || found->second != shared || shared->handles > 0) return;
+  if (!shared->file.clean() || shared->locks.busy()) {
+    finishing_.spawn(finish(shared, 0));
+    return;
+  }
+  services_.connection.context.lock_holders.erase(found->first);
+  files_.erase(found);
+}
+
+Result<OpenFiles::Handle*> OpenFiles::handle(HandleId id) {
+  const auto found = handles_.find(id);
+  if (found == handles_.end()) return fail(Code::invalid_argument, "handle {} is not an open file", id);
+  return found->second.get();
+}
+
+std::shared_ptr<OpenFiles::Shared> OpenFiles::find(InodeId inode) const {
+  const auto found = files_.find(inode);
+  return found == files_.end() ? nullptr : found->second;
+}
+
+void OpenFiles::keep_if_removed(Shared& shared) {
+  if (MUTANT("mount_forgets_keep") || (shared.handles == 0 && shared.file.clean())) return;
+  if (std::exchange(shared.keeping, true)) return;
+  shared.group.spawn(keep(&shared), [&shared](const Result<>&) { shared.keeping = false; });
+}
+
+Task<> OpenFiles::keep(Shared* shared) {
+  while (true) {
+    co_await shared->file.view().update();
+    if (shared->node.record.links > 0) {
+      if (services_.nodes.is_fresh(shared->node)) co_return;
+      co_await services_.connection.executor().sleep(kCompleteDelay);
+      continue;
+    }
+    PROBE("a mount kept a removed file");
+    MountStep step;
+    step.kind = MountStep::Kind::keep;
+    step.inode = shared->file.view().inode();
+    const Result<Session::Applied> kept = co_await services_.session.submit(std::move(step)).outcome();
+    // A step also fails if the mount loses its locks or its session.
+    if (!kept && kept.error().code != Code::refused && kept.error().code != Code::io_error) co_return;
+    co_await services_.connection.executor().sleep(kept ? kKeepAgain : Duration(1s));
+  }
+}
+
+Task<> OpenFiles::give_back_token(InodeId inode) {
+  if (const std::shared_ptr<Shared> shared = find(inode); shared && (shared->locks.granted() || shared->locks.busy()))
+    co_return co_await shared->locks.give_back();
+  MountStep step;
+  step.kind = MountStep::Kind::lock;
+  step.inode = inode;
+  (void)co_await services_.session.submit(std::move(step));
+}
+
+// Nothing is lost with a token that protects no lock and no unsent data.
+void OpenFiles::note_locks_lost() {
+  for (const auto& [inode, shared] : std::map(files_)) {
+    if (!shared->locks.granted()) continue;
+    const bool in_use = !shared->locks.held().empty() || !shared->file.clean();
+    shared->locks.note_lost();
+    if (!in_use) continue;
+    for (const DirectoryEntry& name : NodeTable::names_of(shared->node)) fenced_.emplace(shared.get(), name);
+    abandon(shared);
+  }
+  for (const auto& [inode, shared] : std::map(files_)) {
+    const auto is_fenced = [this](const DirectoryEntry& name) { return !check_not_fenced(name); };
+    const bool writes = shared->writers > 0 || !shared->file.clean();
+    if (writes && std::ranges::any_of(NodeTable::names_of(shared->node), is_fenced)) abandon(shared);
+  }
+  std::erase_if(fenced_, [this](const auto& one) {
+    return std::ranges::none_of(handles_, [&](const auto& handle) { return handle.second->shared.get() == one.first; });
+  });
+}
+
+void OpenFiles::abandon(const std::shared_ptr<Shared>& shared) {
+  shared->group.cancel();
+  shared->file.abandon();
+  files_.erase(shared->file.view().inode());
+}
+
+Result<> OpenFiles::check_not_fenced(const DirectoryEntry& name) const {
+  if (std::ranges::none_of(fenced_, [&name](const auto& one) { return is_companion(name, one.second); })) return {};
+  return fail(Code::refused, "{} belongs to a file whose lock this mount has lost; close that file first", name.name);
+}
+
+Result<> OpenFiles::check_not_abandoned(const Node& node) const {
+  if (std::ranges::none_of(fenced_, [&node](const auto& one) { return &one.first->node == &node; })) return {};
+  return fail(Code::refused, "this mount has lost its lock on the file; close the file first");
+}
+
+Task<> OpenFiles::commit_all() {
+  std::vector<Task<>> commits;
+  const std::map<InodeId, std::shared_ptr<Shared>> all = files_;
+  commits.reserve(all.size());
+  for (const auto& [inode, shared] : all) commits.push_back(shared->file.commit(File::Commit::closing));
+  std::vector<Result<>> results = co_await all_of(std::move(commits));
+  co_await finishing_.idle();
+  for (Result<>& result : results) co_await std::move(result);
+}
+
+}  // namespace gfs::mount

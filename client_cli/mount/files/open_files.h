@@ -1,0 +1,80 @@
+// OpenFiles: the regular files that are in use on a mount, and their handles.
+//
+// All handles of an inode share one File. It stays after the last one is released, until its changes are committed and
+// its locks are returned. A File that has lost its locks stays with its old handles, and new ones get a new File.
+//
+// Owned by Volume; one thread.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "client_cli/mount/files/file_locks.h"
+
+namespace gfs::mount {
+
+class OpenFiles {
+ public:
+  struct Shared {
+    Shared(Services& services, Node& its_node);
+    Shared(const Shared&) = delete;
+    Shared& operator=(const Shared&) = delete;
+    ~Shared();
+
+    NodeTable& nodes;
+    Node& node;
+    File file;
+    FileLocks locks;
+    std::size_t handles = 0, writers = 0;
+    bool keeping = false;
+    TaskGroup group;
+  };
+  struct Handle {
+    std::shared_ptr<Shared> shared;
+    bool writes = false;
+    std::uint64_t failures = 0;  // of the file, before it was opened
+    Prefetch prefetch;
+    Result<> check() const { return shared->file.check_failures(failures); }
+  };
+
+  explicit OpenFiles(Services& services) : services_(services) {}
+
+  Handle& open(HandleId id, Node& node, bool writes);
+  // Returns false if there is no such handle.
+  bool release(HandleId id);
+  // invalid_argument if there is no such handle.
+  Result<Handle*> handle(HandleId id);
+  // Null if the inode is not in use.
+  std::shared_ptr<Shared> find(InodeId inode) const;
+  std::size_t size() const { return files_.size(); }
+  template <class Visit>
+  void each(const Visit& visit) const {
+    for (const auto& [inode, shared] : files_) visit(*shared);
+  }
+
+  // The file may have lost its last name. If so, it is kept for as long as it is in use.
+  void keep_if_removed(Shared& shared);
+  Task<> give_back_token(InodeId inode);
+  void note_locks_lost();
+  // Fails for a companion of a file whose handles have lost their locks: a name in the same directory that begins with
+  // that file's name, such as a database's journal. The lock is assumed to have protected it, too.
+  Result<> check_not_fenced(const DirectoryEntry& name) const;
+  // Fails while handles of this file have lost their locks. The kernel does not say which handle truncates a file.
+  Result<> check_not_abandoned(const Node& node) const;
+  // Commits all files, and waits for those that are being closed.
+  Task<> commit_all();
+
+ private:
+  Task<> keep(Shared* shared);
+  Task<> finish(std::shared_ptr<Shared> shared, HandleId handle);
+  void abandon(const std::shared_ptr<Shared>& shared);
+  void retire_if_unused(const std::shared_ptr<Shared>& shared);
+
+  Services& services_;
+  std::map<InodeId, std::shared_ptr<Shared>> files_;
+  std::map<HandleId, std::unique_ptr<Handle>> handles_;
+  std::multimap<const Shared*, DirectoryEntry> fenced_;  // while they have handles; the order has no effect
+  TaskGroup finishing_;
+};
+
+}  // namespace gfs::mount

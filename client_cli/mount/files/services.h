@@ -1,0 +1,67 @@
+// Services: what the open files of a mount share. Owned by Volume; one thread.
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "base/runtime/wait_list.h"
+#include "client_cli/mount/node_table.h"
+#include "client_cli/mount/session.h"
+
+namespace gfs::mount {
+
+// Limits the bytes that all files together have accepted and not yet sent.
+class WriteBudget {
+ public:
+  // What one file has of it.
+  class Share {
+   public:
+    explicit Share(WriteBudget& budget) : budget_(budget) {}
+    Share(const Share&) = delete;
+    Share& operator=(const Share&) = delete;
+    ~Share() { set(0); }
+    void set(std::uint64_t bytes) {
+      const std::uint64_t before = std::exchange(bytes_, bytes);
+      budget_.used_ += bytes - before;
+      if (bytes < before && !budget_.full()) budget_.freed_.tell();
+    }
+
+   private:
+    WriteBudget& budget_;
+    std::uint64_t bytes_ = 0;
+  };
+
+  explicit WriteBudget(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
+  bool full() const { return used_ >= bytes_max_; }
+  std::uint64_t used() const { return used_; }
+  Future<void> freed() { return freed_.wait(); }
+
+ private:
+  const std::uint64_t bytes_max_;
+  std::uint64_t used_ = 0;
+  WaitList<> freed_;
+};
+
+struct Services {
+  Connection& connection;
+  Session& session;
+  NodeTable& nodes;
+  Kernel& kernel;
+  WriteBudget budget;
+  // Applies all events up to now to the caches.
+  std::function<Task<>()> catch_up = {};
+  // Makes all files send what they hold.
+  std::function<void()> flush_all = {};
+  // All appends of the mount have this writer, and rising sequences.
+  const ClientId writer = ClientId::random(connection.context.random);
+  std::uint64_t last_sequence = 0;
+  std::size_t prefetched = 0;  // pieces of all files
+};
+
+// The kernel refers to inodes that it has looked up, so one that is missing is stale.
+inline Error as_stale(Error error) {
+  if (error.code == Code::not_found) error.code = Code::stale_version;
+  return error;
+}
+
+}  // namespace gfs::mount

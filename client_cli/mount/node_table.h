@@ -1,0 +1,114 @@
+// NodeTable: the inodes that the kernel knows, with their latest records and the names by which it found them.
+//
+// A record is fresh until an event about its inode arrives, and for kCacheTime at most. An event may arrive before a
+// reply that was sent earlier, so the table also remembers which inodes have changed lately.
+//
+// Owned by Volume; one thread. A Node stays at its address while it has lookups.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <tuple>
+#include <unordered_map>
+#include <vector>
+
+#include "base/runtime/executor.h"
+#include "client_cli/mount/requests.h"
+
+namespace gfs::mount {
+
+using bus::DirectoryEntry;
+using bus::InodeRecord;
+using bus::Stamp;
+
+inline constexpr Duration kCacheTime = 60s;
+
+// Equal versions mean equal content. The ctime alone is not enough before log level 6.
+struct ContentVersion {
+  std::int64_t ctime_ns = 0, mtime_ms = 0;
+  std::uint64_t size = 0;
+  bool operator==(const ContentVersion&) const = default;
+  static ContentVersion of(const InodeRecord& record) {
+    return {record.ctime_ns, record.attributes.mtime_ms, record.size};
+  }
+};
+
+struct Node {
+  using Names = std::map<DirectoryEntry, NodeId>;
+
+  NodeId id = 0;
+  InodeRecord record;
+  Stamp stamp = 0;    // of the record
+  Instant expires{};  // the record is fresh until then
+  std::uint64_t lookups = 0;
+  std::vector<Names::iterator> names;   // the latest one last
+  std::optional<ContentVersion> pages;  // that the kernel has cached
+  std::optional<Instant> created;       // by this mount
+};
+
+class NodeTable {
+ public:
+  NodeTable(Executor& executor, Kernel& kernel, std::size_t nodes_max);
+
+  // {0} until set_root().
+  InodeId root() const { return nodes_.at(kRootNode).record.inode; }
+  void set_root(const InodeRecord& record, Stamp stamp);
+  NodeId id_of(InodeId inode) const { return inode == root() ? kRootNode : inode.value; }
+
+  Node* find(NodeId id);
+  Node* find(InodeId inode) { return inode.value == 0 ? nullptr : find(id_of(inode)); }
+  Node* find(const DirectoryEntry& name);
+  std::size_t size() const { return nodes_.size(); }
+  // A path for log lines.
+  std::string describe(NodeId id) const;
+
+  // Counts a lookup of the inode under this name.
+  Node& add(const DirectoryEntry& name, const InodeRecord& record, Stamp stamp);
+  void forget(NodeId id, std::uint64_t lookups);
+  // Keeps the record if its inode is known, and the table has no newer one.
+  void update(const InodeRecord& record, Stamp stamp);
+  void set_name(const DirectoryEntry& name, Node& node);
+  void remove_name(const DirectoryEntry& name);
+  // The latest names of a node, for the master to check.
+  static std::vector<DirectoryEntry> names_of(const Node& node);
+
+  // How much longer the record is fresh; zero: it is stale.
+  Duration fresh_for(const Node& node) const { return std::max(node.expires - executor_.now(), Duration::zero()); }
+  bool is_fresh(const Node& node) const { return node.expires > executor_.now(); }
+  // Records a change, which makes older records stale.
+  void note_change(InodeId inode, Stamp stamp, bool own);
+  // Whether the inode may have changed after a reply with this stamp.
+  bool is_overtaken(InodeId inode, Stamp stamp) const;
+  // Whether an event about the inode may have arrived since last_event() had this value.
+  Stamp last_event() const { return last_event_; }
+  bool had_event(InodeId inode, Stamp since) const;
+  // Everything before this stamp may have changed. Invalidates the kernel's caches, too.
+  void invalidate_all(Stamp stamp);
+
+ private:
+  struct Change {
+    Stamp any = 0, foreign = 0;
+  };
+
+  void store(Node& node, const InodeRecord& record, Stamp stamp);
+  void drop_names(Node& node);
+  // Asks the kernel to forget old nodes, if there are too many.
+  void evict();
+
+  // Set once.
+  Executor& executor_;
+  Kernel& kernel_;
+  const std::size_t nodes_max_;
+
+  // State.
+  std::unordered_map<NodeId, Node> nodes_;  // walked only in the order of `by_age_`
+  Node::Names names_;
+  std::deque<NodeId> by_age_;                                          // may have forgotten nodes, and duplicates
+  std::unordered_map<std::uint64_t, Change> changes_, older_changes_;  // by inode; never walked
+  Change latest_, older_latest_;                                       // of these two tables
+  Change forgotten_;                                                   // changes up to here are not in them
+  Stamp last_event_ = 0;
+};
+
+}  // namespace gfs::mount

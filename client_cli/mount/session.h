@@ -1,0 +1,101 @@
+// Session: a mount's session with the master. It sends the mount's steps in order, and keeps the lease of its locks.
+//
+// One batch is in flight; the steps that arrive meanwhile form the next one. A batch is repeated under its number until
+// the master answers, so each step is applied once. When the session loses its locks, all steps that were submitted
+// before fail, unless they had been applied: they may depend on those locks.
+//
+// Owned by Volume; one thread.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "base/runtime/wait_list.h"
+#include "client_cli/mount/connection.h"
+
+namespace gfs::mount {
+
+using bus::MountStep;
+
+class Session {
+ public:
+  struct Applied {
+    bus::MountApply::StepResult result;
+    bus::InodeRecord record;  // of `result.inode`, after the batch; inode 0: it no longer exists
+    bus::Stamp stamp = 0;
+  };
+  class Observer {
+   public:
+    virtual ~Observer() = default;
+    // Called for each step that was applied, before its caller continues. `awaited`: the caller still waits.
+    virtual void step_applied(const MountStep& step, const Applied& applied, bool awaited) = 0;
+    // The step may have been applied or not.
+    virtual void step_unknown(const MountStep& step) = 0;
+    virtual void record_arrived(const bus::InodeRecord& record, bus::Stamp stamp) = 0;
+    // Another mount wants a lock on the file.
+    virtual Task<> give_back_token(InodeId file) = 0;
+    virtual void locks_lost() = 0;
+    // Adds the counters that show a present state.
+    virtual void fill_in(bus::MountCounters& counters) const = 0;
+  };
+
+  // `description` lacks the id.
+  Session(Connection& connection, Observer& observer, bus::MountOpen description);
+
+  // Opens the session, unless it is open. read_only: the key or the log level does not allow one.
+  Task<> open();
+  Task<> close();
+  // Cancels its tasks, which may refer to the observer.
+  void stop() { group_.cancel(); }
+  // A step whose caller goes away is dropped, unless it has been sent.
+  Task<Applied> submit(MountStep step);
+
+  bool is_open() const { return term_ != 0; }
+  bus::LockHolder holder() const { return {description_.mount, term_}; }
+  bool has_lease() const;
+  // Waits until the lease is valid, or the locks are lost.
+  Task<> wait_for_lease();
+  // Whether other mounts have wanted locks on the file lately, so that its token is not worth having.
+  bool is_contended(InodeId file) const;
+  void note_contention(InodeId file);
+
+ private:
+  struct Waiting {
+    MountStep step;
+    Promise<Applied> promise;
+  };
+
+  Task<> begin();
+  Task<> send_batches();
+  std::vector<Waiting> take_batch();
+  Task<> send(std::vector<Waiting>* batch);
+  void deliver(std::vector<Waiting>& batch, const bus::MountApply::Reply& reply, bool same_term);
+  Task<> poll(std::uint64_t mount);
+  Task<> give_back(InodeId file);
+  void extend_lease(Instant asked);
+  // `term` 0: the master no longer has the session.
+  void lose_locks(std::uint64_t term);
+  void choose_id();
+
+  // Set once.
+  Connection& connection_;
+  Observer& observer_;
+
+  // State.
+  bus::MountOpen description_;
+  std::uint64_t term_ = 0;  // 0: the session is not open
+  std::uint64_t last_batch_ = 0;
+  Instant lease_end_{};
+  bool sending_ = false, closed_ = false;
+  std::deque<Waiting> waiting_;
+  std::set<InodeId> returning_;
+  std::map<InodeId, Instant> contended_;  // until when
+  WaitList<> changed_;                    // the lease or the term
+  SingleFlight<int> opening_;
+  TaskGroup group_;
+};
+
+}  // namespace gfs::mount

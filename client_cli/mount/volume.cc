@@ -1,0 +1,258 @@
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "client_cli/mount/status.h"
+#include "client_cli/mount/volume_parts.h"
+
+namespace gfs::mount {
+
+namespace {
+
+constexpr std::size_t kNameMax = 255;
+constexpr Duration kTemporaryAge = 1min;  // a younger file of this mount skips the trash
+constexpr Duration kGlanceTime = 500ms;
+
+MountStep step_of(MountStep::Kind kind, DirectoryEntry entry) {
+  MountStep step;
+  step.kind = kind;
+  step.entry = std::move(entry);
+  return step;
+}
+
+Task<> open_session(Invalidator* invalidator, Session* session, Executor* executor) {
+  while (!co_await invalidator->root_found().outcome()) co_await executor->sleep(1s);
+  if (co_await invalidator->root_found()) co_await session->open();
+}
+
+Task<> wait_for(Future<void> done) { co_await std::move(done); }
+
+}  // namespace
+
+Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& its_kernel, Settings given)
+    : settings(std::move(given)),
+      kernel(its_kernel),
+      connection(executor, random, bus, settings.client),
+      nodes(executor, kernel, settings.nodes_max),
+      session(connection, *this, {.host = settings.host, .mountpoint = settings.mountpoint, .path = settings.path}),
+      services{connection, session, nodes, kernel, WriteBudget(settings.unsent_max)},
+      files(services),
+      invalidator(services, files, settings.path) {
+  services.catch_up = [this] { return invalidator.catch_up(); };
+  services.flush_all = [this] { files.each([](OpenFiles::Shared& shared) { shared.file.flush_within({}); }); };
+  group.spawn(invalidator.run());
+  group.spawn(open_session(&invalidator, &session, &executor));
+}
+
+Task<Node*> Volume::Parts::node(NodeId id) {
+  if (nodes.root().value == 0) (void)co_await invalidator.root_found();
+  Node* found = nodes.find(id);
+  if (found == nullptr) co_await fail(Code::stale_version, "inode {} has not been looked up", InodeId{id});
+  co_return found;
+}
+
+Task<DirectoryEntry> Volume::Parts::name_in(NodeId directory, std::string name) {
+  if (name.size() > kNameMax) co_await fail(Code::too_large, "a name has at most {} bytes", kNameMax);
+  co_return DirectoryEntry{(co_await node(directory))->record.inode, std::move(name)};
+}
+
+Task<bus::MountLook::Reply> Volume::Parts::look(Node* node, std::uint32_t wants) {
+  bus::MountLook ask{.inode = node->record.inode, .wants = wants};
+  Result<bus::MountLook::Reply> reply = co_await connection.ask(std::move(ask)).outcome();
+  if (!reply) co_await fail(as_stale(std::move(reply).error()));
+  nodes.update(reply->record, reply->stamp);
+  co_return std::move(reply);
+}
+
+Status Volume::Parts::status_of(const Node& node) const {
+  InodeRecord record = node.record;
+  if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) shared->file.show_in(record);
+  return mount::status_of(node.id, record, settings.owner, nodes.fresh_for(node));
+}
+
+Result<> Volume::Parts::check_writable() const {
+  if (settings.read_only) return fail(Code::read_only, "this mount is read-only");
+  return {};
+}
+
+Task<Entry> Volume::Parts::add_name(MountStep step) {
+  co_await check_writable();
+  co_await files.check_not_fenced(step.entry);
+  const DirectoryEntry name = step.entry;
+  const bool creates = step.kind == MountStep::Kind::create;
+  const Stamp last_event = nodes.last_event();
+  const Session::Applied applied = co_await session.submit(std::move(step));
+  if (applied.record.inode.value == 0)
+    co_await fail(Code::not_found, "{} was deleted as soon as it existed", name.name);
+  Node& named = nodes.add(name, applied.record, applied.stamp);
+  if (creates) named.created = connection.now();
+  co_return Entry{status_of(named), nodes.had_event(name.directory, last_event) ? Duration::zero() : kCacheTime};
+}
+
+void Volume::Parts::describe_victim(const DirectoryEntry& name, MountStep& step) {
+  const Node* victim = nodes.find(name);
+  if (victim == nullptr) return;
+  step.inode = victim->record.inode;
+  if (victim->created && connection.now() - *victim->created < kTemporaryAge) step.flags |= MountStep::kTemporary;
+  const std::shared_ptr<OpenFiles::Shared> shared = files.find(step.inode);
+  if (!shared || (shared->handles == 0 && shared->file.clean())) step.flags |= MountStep::kNotOpen;
+}
+
+Task<> Volume::Parts::glance_at_root() {
+  if (!root_asked) {
+    root_asked = connection.now();
+    group.spawn(refresh_root(), [this](const Result<>&) {
+      root_asked.reset();
+      root_refreshed.tell();
+    });
+  }
+  const Instant until = root_asked.value_or(Instant{}) + kGlanceTime;
+  if (connection.now() >= until) co_return;
+  (void)co_await with_deadline(connection.executor(), until, "the root", wait_for(root_refreshed.wait())).outcome();
+}
+
+Task<> Volume::Parts::refresh_root() {
+  space = (co_await look(co_await node(kRootNode), bus::MountLook::kSpace)).space;
+}
+
+void Volume::Parts::step_applied(const MountStep& step, const Session::Applied& applied, bool awaited) {
+  invalidator.step_applied(step, applied, awaited);
+}
+
+void Volume::Parts::fill_in(bus::MountCounters& counters) const {
+  counters.unsent_bytes = services.budget.used();
+  counters.open_files = files.size();
+  counters.inodes = nodes.size();
+}
+
+Volume::Volume(Executor& executor, Random& random, bus::Bus& bus, Kernel& kernel, Settings settings)
+    : parts_(std::make_unique<Parts>(executor, random, bus, kernel, std::move(settings))) {}
+
+Volume::~Volume() = default;
+
+Task<std::string> Volume::connected() {
+  (void)co_await parts_->invalidator.root_found();
+  const Result<> opened = co_await parts_->session.open().outcome();
+  if (!opened && opened.error().code == Code::read_only) co_return opened.error().message;
+  co_await Result<>(opened);
+  co_return std::string();
+}
+
+std::string Volume::trouble() const { return parts_->connection.trouble(); }
+
+Task<> Volume::close() {
+  const Result<> committed = co_await parts_->files.commit_all().outcome();
+  co_await parts_->session.close();
+  co_await Result<>(committed);
+}
+
+bus::MountCounters& Volume::counters() {
+  parts_->fill_in(parts_->connection.counters);
+  return parts_->connection.counters;
+}
+
+std::string Volume::describe(NodeId node) const { return parts_->nodes.describe(node); }
+
+Task<Entry> Volume::lookup(NodeId directory, std::string name) {
+  Parts& parts = *parts_;
+  const DirectoryEntry entry = co_await parts.name_in(directory, std::move(name));
+  bus::MountLook ask{.inode = entry.directory, .name = entry.name};
+  const bus::MountLook::Reply reply = co_await parts.connection.ask(std::move(ask));
+  const bool overtaken = parts.nodes.is_overtaken(entry.directory, reply.stamp);
+  if (reply.record.inode.value == 0) {
+    if (!overtaken) parts.nodes.remove_name(entry);
+    co_await fail(Code::not_found, "no such name");
+  }
+  const Node& found = parts.nodes.add(entry, reply.record, reply.stamp);
+  co_return Entry{parts.status_of(found), overtaken ? Duration::zero() : kCacheTime};
+}
+
+void Volume::forget(NodeId node, std::uint64_t lookups) { parts_->nodes.forget(node, lookups); }
+
+Task<Status> Volume::status(NodeId node) {
+  Parts& parts = *parts_;
+  Node* found = node == kRootNode ? parts.nodes.find(node) : co_await parts.node(node);
+  if (parts.nodes.is_fresh(*found)) co_return parts.status_of(*found);
+  if (node == kRootNode) {
+    co_await parts.glance_at_root();
+  } else {
+    (void)co_await parts.look(found, 0);
+  }
+  co_return parts.status_of(*found);
+}
+
+Task<bus::MountLook::Space> Volume::space() {
+  co_await parts_->glance_at_root();
+  co_return parts_->space;
+}
+
+Task<std::string> Volume::read_link(NodeId node) {
+  co_return (co_await parts_->look(co_await parts_->node(node), bus::MountLook::kTarget)).target;
+}
+
+Task<Entry> Volume::make(NodeId directory, std::string name, NewInode inode) {
+  Parts& parts = *parts_;
+  DirectoryEntry entry = co_await parts.name_in(directory, std::move(name));
+  const InodeRecord& parent = parts.nodes.find(directory)->record;
+  MountStep step = co_await creation_of(inode, parent, parts.settings.owner, parts.connection.time_ns());
+  step.entry = std::move(entry);
+  co_return co_await parts.add_name(std::move(step));
+}
+
+Task<Entry> Volume::link(NodeId node, NodeId directory, std::string name) {
+  Parts& parts = *parts_;
+  MountStep step = step_of(MountStep::Kind::link, co_await parts.name_in(directory, std::move(name)));
+  step.inode = (co_await parts.node(node))->record.inode;
+  if (const std::shared_ptr<OpenFiles::Shared> shared = parts.files.find(step.inode))
+    co_await shared->file.commit(File::Commit::all);
+  co_return co_await parts.add_name(std::move(step));
+}
+
+Task<> Volume::remove(NodeId directory, std::string name, bool is_directory) {
+  Parts& parts = *parts_;
+  co_await parts.check_writable();
+  MountStep step = step_of(MountStep::Kind::remove, co_await parts.name_in(directory, std::move(name)));
+  co_await parts.files.check_not_fenced(step.entry);
+  step.type = is_directory ? bus::FileType::directory : bus::FileType::file;
+  parts.describe_victim(step.entry, step);
+  (void)co_await parts.session.submit(std::move(step));
+}
+
+Task<> Volume::rename(NodeId directory, std::string name, NodeId new_directory, std::string new_name, RenameMode mode) {
+  Parts& parts = *parts_;
+  co_await parts.check_writable();
+  MountStep step = step_of(MountStep::Kind::rename, co_await parts.name_in(directory, std::move(name)));
+  step.to = co_await parts.name_in(new_directory, std::move(new_name));
+  // A program that replaces a file without syncing the new one must not lose both.
+  const Node* moved = parts.nodes.find(step.entry);
+  if (const std::shared_ptr<OpenFiles::Shared> shared =
+          moved != nullptr ? parts.files.find(moved->record.inode) : nullptr)
+    co_await shared->file.commit(File::Commit::all);
+  co_await parts.files.check_not_fenced(step.entry);
+  co_await parts.files.check_not_fenced(step.to);
+  if (mode != RenameMode::replace)
+    step.flags = mode == RenameMode::exchange ? MountStep::kExchange : MountStep::kNoReplace;
+  parts.describe_victim(step.to, step);
+  (void)co_await parts.session.submit(std::move(step));
+}
+
+Task<std::vector<bus::ExtendedAttribute>> Volume::xattrs(NodeId node) {
+  Node* found = co_await parts_->node(node);
+  if (parts_->nodes.is_fresh(*found) && !found->record.xattrs) co_return std::vector<bus::ExtendedAttribute>();
+  co_return (co_await parts_->look(found, bus::MountLook::kXattrs)).xattrs;
+}
+
+Task<> Volume::set_xattr(NodeId node, bus::ExtendedAttribute attribute, XattrMode mode) {
+  co_await parts_->check_writable();
+  if (attribute.name.size() + attribute.value.size() > bus::ExtendedAttribute::kBytesMax)
+    co_await fail(Code::no_space, "the attributes of a file have at most {} bytes", bus::ExtendedAttribute::kBytesMax);
+  MountStep step = step_of(MountStep::Kind::xattr, {{}, std::move(attribute.name)});
+  step.inode = (co_await parts_->node(node))->record.inode;
+  step.target = std::move(attribute.value);
+  if (mode == XattrMode::create) step.flags = MountStep::kNoReplace;
+  if (mode == XattrMode::replace) step.flags = MountStep::kMustExist;
+  if (mode == XattrMode::remove) step.flags = MountStep::kRemove;
+  (void)co_await parts_->session.submit(std::move(step));
+}
+
+}  // namespace gfs::mount

@@ -1,0 +1,211 @@
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "base/probe.h"
+#include "client_cli/mount/status.h"
+#include "client_cli/mount/volume_parts.h"
+
+namespace gfs::mount {
+
+namespace {
+
+constexpr Duration kRetryTime = 1s;  // in which the kernel repeats a call that failed with ESTALE
+constexpr std::size_t kAnsweredMax = 1024;
+
+// Keeps a file in use during a call that has no handle.
+class TemporaryHandle {
+ public:
+  TemporaryHandle(OpenFiles& files, HandleId id, Node& node)
+      : files_(files), id_(id), handle_(files.open(id, node, false)) {}
+  TemporaryHandle(const TemporaryHandle&) = delete;
+  TemporaryHandle& operator=(const TemporaryHandle&) = delete;
+  ~TemporaryHandle() { files_.release(id_); }
+  OpenFiles::Shared& shared() const { return *handle_.shared; }
+
+ private:
+  OpenFiles& files_;
+  const HandleId id_;
+  const OpenFiles::Handle& handle_;
+};
+
+}  // namespace
+
+// The kernel repeats the call only once, right after a lookup. That one must succeed even if the name has moved again.
+Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved) {
+  bool stale = false;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto answered = answered_stale.extract(names[i]);
+    if ((moved >> i & 1) == 0) continue;
+    nodes.remove_name(names[i]);
+    kernel.expire_name(nodes.id_of(names[i].directory), names[i].name);
+    if (answered && connection.now() - answered.mapped() < kRetryTime) continue;
+    if (answered_stale.size() >= kAnsweredMax) answered_stale.clear();
+    answered_stale[names[i]] = connection.now();
+    stale = true;
+  }
+  if (!stale) return {};
+  PROBE("a name had moved when a mount opened it");
+  return fail(Code::stale_version, "the name refers to another file by now");
+}
+
+Task<Status> Volume::change(NodeId node, StatusChange change) {
+  Parts& parts = *parts_;
+  co_await parts.check_writable();
+  Node* found = co_await parts.node(node);
+  if (found->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
+  if (!change.size && !parts.files.find(found->record.inode)) {
+    AttributeChange attributes;
+    attributes.add(change, parts.connection.time_ns());
+    (void)co_await parts.session.submit(attributes.step(found->record.inode));
+    co_return parts.status_of(*found);
+  }
+  if (file_type_of(found->record) != S_IFREG) co_await fail(Code::invalid_argument, "it is not a regular file");
+  for (const DirectoryEntry& name : NodeTable::names_of(*found)) co_await parts.files.check_not_fenced(name);
+  if (change.size) co_await parts.files.check_not_abandoned(*found);
+  const bool is_open = parts.files.find(found->record.inode) != nullptr;
+  const TemporaryHandle handle(parts.files, ++parts.last_handle, *found);
+  File& file = handle.shared().file;
+  if (change.size) {
+    if (!is_open) co_await file.view().refresh();
+    co_await file.resize(*change.size);
+    if (!change.mtime) change.mtime = timespec{.tv_nsec = UTIME_NOW};
+  }
+  file.change(change);
+  if (handle.shared().writers == 0) co_await file.commit(File::Commit::closing);
+  co_return parts.status_of(*found);
+}
+
+Task<Opened> Volume::open(NodeId node, bool writes) {
+  Parts& parts = *parts_;
+  if (writes) co_await parts.check_writable();
+  Node* found = co_await parts.node(node);
+  const std::vector<DirectoryEntry> names = NodeTable::names_of(*found);
+  bus::MountLook ask{.inode = found->record.inode, .names = names};
+  ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
+  if (found->pages) ask.known_ctime_ns = found->pages->ctime_ns;
+  const ContentVersion shown = ContentVersion::of(found->record);
+  Result<bus::MountLook::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
+  if (!reply) co_await fail(as_stale(std::move(reply).error()));
+  co_await parts.check_names(names, reply->moved);
+  if (writes && reply->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
+  if (writes) {
+    if (!parts.session.is_open()) co_await parts.session.open();
+    for (const DirectoryEntry& name : names) co_await parts.files.check_not_fenced(name);
+  }
+  const HandleId id = ++parts.last_handle;
+  OpenFiles::Shared& shared = *parts.files.open(id, *found, writes).shared;
+  shared.file.view().adopt(*reply);
+  const ContentVersion version = ContentVersion::of(found->record);
+  // The event about a change may still be on its way. The kernel's attributes may be older than the record, too.
+  if (version != shown || found->pages != version) parts.kernel.invalidate_attributes(node);
+  if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
+  co_return Opened{id, std::exchange(found->pages, version) == version};
+}
+
+Task<Created> Volume::create(NodeId directory, std::string name, NewInode inode, bool exclusive) {
+  Result<Entry> made = co_await make(directory, std::move(name), std::move(inode)).outcome();
+  if (!made && made.error().code == Code::already_exists && !exclusive) made.error().code = Code::stale_version;
+  const Entry entry = co_await std::move(made);
+  Node& node = *parts_->nodes.find(entry.status.node);
+  const HandleId id = ++parts_->last_handle;
+  OpenFiles::Shared& shared = *parts_->files.open(id, node, true).shared;
+  shared.file.note_created();
+  if (node.record.links == 0 || !parts_->nodes.is_fresh(node)) parts_->files.keep_if_removed(shared);
+  co_return Created{entry, id};
+}
+
+Task<HandleId> Volume::open_directory(NodeId node) {
+  Parts& parts = *parts_;
+  Node* found = co_await parts.node(node);
+  bus::MountList ask = Listing::first_question(found->record.inode);
+  const std::vector<DirectoryEntry> names = ask.names = NodeTable::names_of(*found);
+  Result<bus::MountList::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
+  if (!reply && reply.error().code == Code::not_found && names.empty()) co_await fail(std::move(reply));
+  if (!reply) co_await fail(as_stale(std::move(reply).error()));
+  co_await parts.check_names(names, reply->moved);
+  if (reply->record.ctime_ns != found->record.ctime_ns) parts.kernel.invalidate_attributes(node);
+  parts.nodes.update(reply->record, reply->stamp);
+  parts.listings[++parts.last_handle] = std::make_unique<Listing>(parts.services, *found, std::move(*reply));
+  co_return parts.last_handle;
+}
+
+Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size) {
+  OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  Bytes bytes = co_await open->shared->file.read(offset, size, open->prefetch);
+  parts_->connection.counters.bytes_read += bytes.size();
+  co_return bytes;
+}
+
+Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  co_await open->check();
+  parts_->connection.counters.bytes_written += bytes.size();
+  co_await open->shared->file.write(offset, std::move(bytes));
+  co_await open->check();
+}
+
+Task<> Volume::append(HandleId handle, std::string bytes) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  co_await open->check();
+  parts_->connection.counters.bytes_written += bytes.size();
+  OpenFiles::Shared& shared = *open->shared;
+  const std::uint64_t size = shared.file.size();
+  co_await shared.file.append(std::move(bytes));
+  // Appends bypass the kernel's pages, and the last one of these is filled up with zeros.
+  if (shared.handles > 1) parts_->kernel.invalidate_pages(shared.node.id, size);
+  co_await open->check();
+}
+
+Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  File& file = open->shared->file;
+  if (size > file.size()) co_await file.view().refresh();
+  if (size <= file.size()) co_return;
+  co_await file.resize(size);
+  file.change({.mtime = timespec{.tv_nsec = UTIME_NOW}});
+}
+
+Task<> Volume::sync(HandleId handle, bool data_only) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  co_await open->shared->file.commit(data_only ? File::Commit::data : File::Commit::all);
+  co_await open->check();
+}
+
+Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  OpenFiles::Shared& shared = *open->shared;
+  Result<> done;
+  if (open->writes) done = co_await shared.file.commit(File::Commit::closing).outcome();
+  if (shared.locks.held().has_owner(owner)) {
+    const LockRequest unlock{.owner = owner, .unlock = true};
+    co_await shared.locks.set(handle, unlock);
+  }
+  co_await std::move(done);
+  if (open->writes) co_await open->check();
+}
+
+void Volume::release(HandleId handle) {
+  if (!parts_->files.release(handle)) parts_->listings.erase(handle);
+}
+
+Task<> Volume::lock(HandleId handle, LockRequest request) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  co_await open->shared->locks.set(handle, request);
+}
+
+Task<std::optional<LockConflict>> Volume::test_lock(HandleId handle, LockRequest request) {
+  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  co_return co_await open->shared->locks.test(request);
+}
+
+Task<> Volume::list(HandleId handle, std::uint64_t position, bool with_status,
+                    std::function<bool(const Listed&)> take) {
+  const auto found = parts_->listings.find(handle);
+  if (found == parts_->listings.end()) co_await fail(Code::invalid_argument, "handle {} is not a directory", handle);
+  std::function<Status(const Node&)> describe;
+  if (with_status) describe = [this](const Node& node) { return parts_->status_of(node); };
+  co_await found->second->list(position, std::move(describe), std::move(take));
+}
+
+}  // namespace gfs::mount

@@ -1,0 +1,61 @@
+// Volume::Parts: what the calls of a Volume share. They are in two files:
+//
+//   volume.cc         start and end, names, attributes
+//   volume_files.cc   open files and directories
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "client_cli/mount/invalidator.h"
+#include "client_cli/mount/listing.h"
+#include "client_cli/mount/volume.h"
+
+namespace gfs::mount {
+
+struct Volume::Parts final : Session::Observer {
+  Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& its_kernel, Settings given);
+  ~Parts() override { session.stop(); }
+
+  // The node of a request. For the root, this waits until the directory has been found.
+  Task<Node*> node(NodeId id);
+  Task<DirectoryEntry> name_in(NodeId directory, std::string name);
+  // Asks the master about a node, and keeps the record.
+  Task<bus::MountLook::Reply> look(Node* node, std::uint32_t wants);
+  Status status_of(const Node& node) const;
+  Result<> check_writable() const;
+  // Applies a step that gives a name, and counts a lookup.
+  Task<Entry> add_name(MountStep step);
+  // Tells the master what it may assume about the file that loses this name.
+  void describe_victim(const DirectoryEntry& name, MountStep& step);
+  // Fails with stale_version if a name by which the kernel may have found the node has moved.
+  Result<> check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved);
+  // Refreshes the root's record and the space in the background, and waits for that for a moment at most.
+  Task<> glance_at_root();
+  Task<> refresh_root();
+
+  void step_applied(const MountStep& step, const Session::Applied& applied, bool awaited) override;
+  void step_unknown(const MountStep& step) override { invalidator.step_unknown(step); }
+  void record_arrived(const InodeRecord& record, Stamp stamp) override { nodes.update(record, stamp); }
+  Task<> give_back_token(InodeId file) override { return files.give_back_token(file); }
+  void locks_lost() override { files.note_locks_lost(); }
+  void fill_in(bus::MountCounters& counters) const override;
+
+  const Settings settings;
+  Kernel& kernel;
+  Connection connection;
+  NodeTable nodes;
+  Session session;
+  Services services;
+  OpenFiles files;
+  Invalidator invalidator;
+  std::map<HandleId, std::unique_ptr<Listing>> listings;
+  HandleId last_handle = 0;
+  std::map<DirectoryEntry, Instant> answered_stale;  // names for which the kernel has just been told to look again
+  bus::MountLook::Space space;
+  std::optional<Instant> root_asked;  // refresh_root() has been running since then
+  WaitList<> root_refreshed;
+  TaskGroup group;
+};
+
+}  // namespace gfs::mount
