@@ -117,7 +117,8 @@ TEST_F(ZmqNamesTest, OnlyARefusalSaysThatThereIsNoListener) {
   }
   names_.table["board"] = {"127.0.0.1"};
   std::string why;
-  while ((why = ask(client, address)) == "answered" || why == "the connection was closed") {  // ZeroMQ closes it later
+  // ZeroMQ closes the listener later, and until then a connection can end at any stage.
+  while ((why = ask(client, address)) == "answered" || why.starts_with("the connection was closed")) {
   }
   EXPECT_THAT(why, HasSubstr(kRefused));
   EXPECT_TRUE(is_refused(Error{Code::unreachable, "hello to board: " + why, {}}));
