@@ -52,6 +52,10 @@ Task<> Session::begin() {
   group_.spawn(poll(description_.mount));
 }
 
+Task<> Session::barrier() {
+  for (const std::uint64_t batch = last_batch_; finished_batch_ < batch;) co_await changed_.wait();
+}
+
 Task<> Session::close() {
   while (sending_) co_await changed_.wait();
   closed_ = true;
@@ -75,6 +79,8 @@ Task<> Session::send_batches() {
     Result<> sent = co_await open().outcome();
     std::vector<Waiting> batch = take_batch();
     if (sent && !batch.empty()) sent = co_await send(&batch).outcome();
+    finished_batch_ = last_batch_;
+    changed_.tell();
     if (sent) continue;
     for (Waiting& one : batch) one.promise.set(fail(Error(sent.error())));
   }

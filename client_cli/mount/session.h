@@ -52,6 +52,8 @@ class Session {
   void stop() { group_.cancel(); }
   // A step whose caller goes away is dropped, unless it has been sent.
   Task<Applied> submit(MountStep step);
+  // Waits for the batch in flight. Steps that are still waiting have callers that wait for them.
+  Task<> barrier();
 
   bool is_open() const { return term_ != 0; }
   bus::LockHolder holder() const { return {description_.mount, term_}; }
@@ -87,13 +89,13 @@ class Session {
   // State.
   bus::MountOpen description_;
   std::uint64_t term_ = 0;  // 0: the session is not open
-  std::uint64_t last_batch_ = 0;
+  std::uint64_t last_batch_ = 0, finished_batch_ = 0;
   Instant lease_end_{};
   bool sending_ = false, closed_ = false;
   std::deque<Waiting> waiting_;
   std::set<InodeId> returning_;
   std::map<InodeId, Instant> contended_;  // until when
-  WaitList<> changed_;                    // the lease or the term
+  WaitList<> changed_;                    // the lease, the term, or a batch has ended
   SingleFlight<int> opening_;
   TaskGroup group_;
 };

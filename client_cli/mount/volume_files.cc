@@ -167,6 +167,8 @@ Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
 }
 
 Task<> Volume::sync(HandleId handle, bool data_only) {
+  // A change of a name is durable when its call returns, but that call may have been cancelled.
+  if (parts_->listings.contains(handle)) co_return co_await parts_->session.barrier();
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   co_await open->shared->file.commit(data_only ? File::Commit::data : File::Commit::all);
   co_await open->check();

@@ -83,8 +83,8 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
   if (appends_.unsynced()) co_await commit(Commit::data);
   co_await wait_for_room();
   const bool ends_block = (offset + bytes.size()) / DirtyRanges::kBlock > offset / DirtyRanges::kBlock;
+  if (since_store_) since_store_->write(offset, bytes);
   dirty_.write(offset, std::move(bytes));
-  ++writes_;
   note_written();
   if (ends_block && !std::exchange(streaming_, true)) group_.spawn(take_turn(flush(false)));
 }
@@ -229,7 +229,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     if (!new_size) dirty_.collect({0, content.size()}, patches);
     apply_patches(patches, 0, content);
     const Bytes bytes = Bytes::of(std::move(content));
-    const std::uint64_t writes = writes_;
+    if (!new_size) since_store_.emplace();
     MountStep step = pending_.step(view_.inode());
     const auto added = co_await services_.connection.packs.add_content({base.inode, base.parent, base.replicas}, bytes);
     if (!added) break;
@@ -248,7 +248,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
       // The record shows the file after the whole batch, when another mount may have stored it again.
       const bool ours = applied->record.offset == added->offset && applied->record.ctime_ns == time_ns;
       stored_ = closing || !ours ? Stored() : Stored{applied->record.pack, added->offset, bytes};
-      if (writes == writes_ && !new_size) dirty_.clear();
+      if (since_store_) dirty_ = *std::exchange(since_store_, std::nullopt);
       view_.forget_layouts();
       note_reported(time_ns, closing);
       if (!closing) flush_within(kFlushTime);
@@ -263,6 +263,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
       co_await fail(Error(applied.error()));
     }
   }
+  since_store_.reset();
   co_return false;
 }
 
@@ -326,6 +327,7 @@ void File::note_result(const Result<>& result) {
     ++services_.connection.counters.errors;
     log::write_limited(log::Level::error, "write_failed", {{"path", view_.info().path}, {"why", failure_.text()}});
     dirty_.clear();
+    since_store_.reset();
     sent_end_ = 0;
     unreported_.reset();
     pending_ = {};

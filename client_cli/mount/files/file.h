@@ -92,7 +92,7 @@ class File {
   // State.
   FileView view_;
   DirtyRanges dirty_;
-  std::uint64_t writes_ = 0;                       // into dirty_, so far
+  std::optional<DirtyRanges> since_store_;         // the part of dirty_ that the store in flight lacks
   std::uint64_t sent_end_ = 0;                     // of the writes that have left dirty_, until they are reported
   std::optional<ChunkWrites::Synced> unreported_;  // synced, but the master does not know
   AttributeChange pending_;
