@@ -38,6 +38,7 @@ PARTS = {
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
     " < operations transfer < mirror",
+    "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < . < fuse",
     "client_cli/cli": "output < session < transfer commands/commands.h < commands < .",
 }
 
