@@ -48,9 +48,9 @@ TEST(ZmqReceiver, CostlyMessagesDoNotKeepTheLoopFromItsOtherWork) {
   EventLoop loop;
   ZmqPoller poller(loop);
   int taken = 0;
-  const auto receiver = std::make_shared<ZmqReceiver>(poller, [&taken](const Parts&) {
+  const auto receiver = std::make_shared<ZmqReceiver>(poller, [&](const Parts&) {
     ++taken;
-    std::this_thread::sleep_for(10ms);
+    for (const Instant end = loop.now() + 10ms; loop.now() < end;) continue;
   });
   ZmqSocket client(loop);
   const SocketOptions options{.frame_max = 100, .messages_max = 10};

@@ -305,11 +305,6 @@ void on_readdir(fuse_req_t req, fuse_ino_t node, std::size_t size, off_t positio
          [reply](fuse_req_t /*done*/) { reply->send(); });
 }
 
-// A change of names is committed before its call returns.
-void on_fsyncdir(fuse_req_t req, fuse_ino_t /*node*/, int /*data_only*/, fuse_file_info* /*file*/) {
-  fuse_reply_err(req, 0);
-}
-
 // Locks
 
 LockRequest lock_request_of(const fuse_file_info& file, const RangeLock& range) {
@@ -434,7 +429,7 @@ fuse_lowlevel_ops operations(bool xattr) {
           .opendir = on_opendir,
           .readdir = on_readdir<false>,
           .releasedir = on_release,
-          .fsyncdir = on_fsyncdir,
+          .fsyncdir = on_fsync,
           .statfs = on_statfs,
           .setxattr = xattr ? on_setxattr : nullptr,
           .getxattr = xattr ? on_getxattr : nullptr,
