@@ -96,6 +96,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
       open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
                   {settings_.replicas, to_ms(settings_.trash)}),
+      mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, executor_,
+              {settings_.replicas, to_ms(settings_.trash)}),
       compactor_(executor_, state_, journal_, servers_, layout_),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,
                  {settings_.heartbeat, settings_.lease * (MUTANT("lease_times_ten") ? 10 : 1)}),
@@ -233,6 +235,7 @@ void Leadership::serve() {
   written_.serve(endpoint_);
   packs_.serve(endpoint_);
   open_packs_.serve();
+  mounts_.serve(endpoint_);
   registrar_.serve(endpoint_);
   admin_.serve(endpoint_);
   operations_.serve(endpoint_);
@@ -273,6 +276,7 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(scheduler_.run());
   policies_.on_replicas_changed([this](InodeId file) { compactor_.note_replicas(file); });
   group_.spawn(compactor_.run());
+  group_.spawn(mounts_.sessions.run());
   group_.spawn(address_checks_.run());
   group_.spawn(repair_.run());
   if (settings_.balance_threshold > 0) group_.spawn(balance_.run());
@@ -340,6 +344,7 @@ void Leadership::join_gossip(Addresses addresses) {
 
 Task<> Leadership::observe(Sheet& sheet) {
   gossip::add_gossip(sheet, members_ ? members_->swim() : nullptr);
+  mounts_.sessions.observe(sheet);
   return overview_.observe(sheet);
 }
 

@@ -18,6 +18,7 @@
 #include "master/keys/key_service.h"
 #include "master/layout/layout.h"
 #include "master/layout/layout_service.h"
+#include "master/mounts/mounts.h"
 #include "master/queues/queue_service.h"
 #include "master/repair/balance_loop.h"
 #include "master/repair/garbage_collector.h"
@@ -112,6 +113,7 @@ class Leadership {
   WrittenService written_;
   PackService packs_;
   OpenPacks open_packs_;
+  Mounts mounts_;
   PackCompactor compactor_;
   ServerService registrar_;
   GarbageCollector collector_;

@@ -55,7 +55,7 @@ void add_ops(Sheet& sheet) {
 
 // By the usual size of an entry, which the tables' headers explain: to add up their pages would stall the loop.
 void add_memory(Sheet& sheet, const Replica& replica) {
-  constexpr std::uint64_t kPerName = 80, kPerChunk = 35, kPerMapEntry = 32;
+  constexpr std::uint64_t kPerName = 96, kPerChunk = 35, kPerMapEntry = 32;
   const Namespace& names = replica.state.names();
   sheet.gauges("gfs_master_memory_bytes", "Estimated from the number of entries.", "kind",
                {{"namespace", (names.files() + names.directories() + names.trashed().files) * kPerName},

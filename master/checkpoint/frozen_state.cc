@@ -32,7 +32,11 @@ FrozenState::FrozenState(const MasterState& state)
       links_(frozen_if_used(state.tables_.names.links())),
       unfinished_(frozen_if_used(state.tables_.names.unfinished())),
       packs_(frozen_if_used(state.tables_.names.packs())),
-      schedules_(state.tables_.schedules.freeze()) {
+      schedules_(state.tables_.schedules.freeze()),
+      details_(state.tables_.names.inodes().freeze_details()),
+      xattrs_(frozen_if_used(state.tables_.names.xattrs())),
+      expired_gaps_(state.tables_.names.retention().freeze_gaps()),
+      mounts_(state.tables_.mounts.freeze()) {
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
   put(head_, static_cast<std::uint64_t>(state.last_time_));
@@ -151,6 +155,17 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::schedules:
       piece = std::exchange(schedules_, {});
       return !piece.empty();
+    case PieceKind::details:
+      return details_.next(piece);
+    case PieceKind::xattrs:
+      return xattrs_.next(piece);
+    case PieceKind::expired_gaps:
+      piece = std::exchange(expired_gaps_, {});
+      return !piece.empty();
+    case PieceKind::mounts:
+      if (next_of_mounts_ == mounts_.size()) return false;
+      piece = std::move(mounts_[next_of_mounts_++]);
+      return true;
   }
   return false;
 }
@@ -233,6 +248,14 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return PendingCopy::load(piece, state_.tables_.names.pending_copy());
     case PieceKind::schedules:
       return state_.tables_.schedules.load(piece);
+    case PieceKind::details:
+      return state_.tables_.names.inodes().load_details(piece);
+    case PieceKind::xattrs:
+      return state_.tables_.names.xattrs().load(piece);
+    case PieceKind::expired_gaps:
+      return state_.tables_.names.retention().load_gaps(piece);
+    case PieceKind::mounts:
+      return state_.tables_.mounts.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }

@@ -44,9 +44,13 @@ enum class PieceKind : std::uint8_t {
   pack_holds = 24,
   cursor_statuses = 25,
   pending_copy = 26,
-  schedules = 27
+  schedules = 27,
+  details = 28,
+  xattrs = 29,
+  expired_gaps = 30,
+  mounts = 31
 };
-inline constexpr PieceKind kLastPiece = PieceKind::schedules;
+inline constexpr PieceKind kLastPiece = PieceKind::mounts;
 
 class FrozenState {
  public:
@@ -76,6 +80,11 @@ class FrozenState {
   std::string schedules_;
   std::vector<std::string> pending_copy_;
   std::size_t next_of_copy_ = 0;
+  InodeTable::FrozenDetails details_;
+  EntryMap::Frozen xattrs_;
+  std::string expired_gaps_;
+  std::vector<std::string> mounts_;
+  std::size_t next_of_mounts_ = 0;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

@@ -50,14 +50,17 @@ bool matches(const bus::EventFilter& filter, const bus::Event& event) {
   if (event.kind == "epoch.began") return true;
   if (!matches_kind(filter.kinds, event.kind) || !matches_path(filter.path, event)) return false;
   if (filter.handle.value != 0 && event.handle != filter.handle) return false;
+  if (filter.except_mount != 0 && event.mount == filter.except_mount) return false;
   if (filter.inode.value != 0 && event.inode != filter.inode) return false;
   return filter.server.nil() || event.server == filter.server || event.primary == filter.server ||
          std::ranges::find(event.members, filter.server) != event.members.end();
 }
 
 void hide_outside(std::string_view directory, bus::Event& event) {
-  for (std::string* path : {&event.path, &event.target}) {
-    if (!is_in(directory, *path)) path->clear();
+  for (auto [path, parent] : {std::pair(&event.path, &event.parent), std::pair(&event.target, &event.target_parent)}) {
+    if (is_in(directory, *path)) continue;
+    path->clear();
+    *parent = {};
   }
 }
 

@@ -15,10 +15,14 @@ namespace {
 
 // At once or later, on the master or on the chunkservers.
 bool frees_space(const OpBody& body) {
+  if (const auto* batch = std::get_if<MountBatchOp>(&body)) {
+    return std::ranges::all_of(batch->steps,
+                               [](const bus::MountStep& step) { return step.kind == bus::MountStep::Kind::remove; });
+  }
   return std::holds_alternative<RemoveOp>(body) || std::holds_alternative<ExpireOp>(body) ||
          std::holds_alternative<PurgeOp>(body) || std::holds_alternative<TruncateOp>(body) ||
          std::holds_alternative<CloseClientOp>(body) || std::holds_alternative<RemoveSnapshotOp>(body) ||
-         std::holds_alternative<TrimHeadOp>(body);
+         std::holds_alternative<TrimHeadOp>(body) || std::holds_alternative<CloseMountOp>(body);
 }
 
 // The log is as it was.

@@ -1,5 +1,6 @@
 #include "master/keys/path_limit.h"
 
+#include "master/namespace/hard_links.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
@@ -94,7 +95,8 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
     if (!allowed) return allowed;
   }
   const auto check_inode = [&](InodeId inode) -> Result<> {
-    const std::string path = names.last_path_of(inode);
+    std::string path = path_inside(names, inode, who.path);
+    if (path.empty()) path = names.last_path_of(inode);
     if (path.empty()) return fail(Code::not_found, "file {} no longer exists", inode);
     const bool open_pack =
         path.ends_with(kOpenPackName) && (names.is_unfinished(inode) || names.packs().contains(inode));

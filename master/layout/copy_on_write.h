@@ -48,6 +48,10 @@ class CopyOnWrite {
   bool is_copying(ChunkHandle handle) const;
   // Whether any copy is in progress.
   bool is_busy() const { return copies_.size() > 0; }
+  // Whether a copy of this chunk of the file is in progress, or may be continued by another try.
+  bool is_copying(InodeId file, std::uint32_t index) const {
+    return copies_.flies({file, index}) || reserved_.contains({file, index});
+  }
 
   // The handle waits for its copy: what servers hold of it matters although no chunk has it.
   bool has_reserved(ChunkHandle handle) const { return places_.contains(handle); }

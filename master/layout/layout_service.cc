@@ -34,6 +34,10 @@ void LayoutService::serve() {
 
 Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRead ask, bus::Caller caller) {
   const std::uint32_t count = std::min(ask.count, kPageMax);
+  // An older client takes a special file for an empty one.
+  if (const Inode* found = state_.names().inode(ask.inode);
+      found != nullptr && found->type == FileType::file && !found->is_regular())
+    co_return bus::LocateForRead::Reply{};
   // An older client would read from the beginning of the pack.
   if (!ask.packs && state_.chunks().part(ask.inode)) (void)co_await layout_.copies.own_chunk(ask.inode, 0);
   co_await layout_.copies.wait_until_readable(ask.inode, ask.first, count);
@@ -69,6 +73,7 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
     co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", ask.index, kChunksMax);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.check_kept(ask.inode, ask.index);
+  co_await state_.mounts().check_holder(ask.holder);
   const ChunkHandle before = state_.chunks().at(ask.inode, ask.index);
   for (int round = 0; round < kRoundsMax; ++round) {
     co_await layout_.freezer.wait_until_writable(ask.inode);
@@ -78,8 +83,9 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
     co_await layout_.activator.make_writable(handle, handle == before ? ask.failed : Version{});
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     if (!chunk) co_await fail(Code::not_found, "file {} no longer exists", ask.inode);
-    // A snapshot may have taken the chunk from the file.
-    const bool still_its = state_.chunks().at(ask.inode, ask.index) == handle;
+    co_await state_.mounts().check_holder(ask.holder);
+    // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
+    const bool still_its = state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
     if (still_its && !layout_.activator.must_be_frozen(handle, *chunk)) {
       bus::ChunkLayout there = describe(*chunk, handle, false);
       add_ticket(there, caller, true);
@@ -95,6 +101,7 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
 Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateForAppend ask, bus::Caller caller) {
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
+  co_await state_.mounts().check_holder(ask.holder);
   if (!inode->appends) {
     co_await pad_to_size(ask.inode);
     MarkAppendOp op{ask.inode};
@@ -121,6 +128,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
     const std::optional<Chunk> chunk = state_.chunks().find(last);
     const bool still_last = state_.chunks().end(ask.inode) == end && state_.chunks().at(ask.inode, end - 1) == last;
     if (!chunk || chunk->sealed || !still_last || layout_.activator.must_be_frozen(last, *chunk)) continue;
+    co_await state_.mounts().check_holder(ask.holder);
     bus::LocateForAppend::Reply reply;
     reply.layout = describe(*chunk, last, false);
     add_ticket(reply.layout, caller, true);
@@ -208,15 +216,20 @@ Task<bus::RevokeLease::Reply> LayoutService::revoke_lease(bus::RevokeLease ask, 
 }
 
 Task<bus::FileInfo> LayoutService::truncate(bus::Truncate ask, bus::Caller caller) {
-  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(ask), std::move(caller));
+  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(ask), std::move(caller), {});
   co_return co_await after_truncation(std::move(info));
 }
 
 Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::Caller caller) {
   if (ask.inode.value == 0) co_await fail(Code::not_found, "inode 0 does not exist");
   bus::Truncate cut{{}, ask.size};
-  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), std::move(caller), ask.inode);
-  co_return co_await after_truncation(std::move(info));
+  co_await state_.mounts().check_holder(ask.holder);
+  const Truncation::Target target{ask.inode, ask.nameless && state_.has_level(kLevelOfMounts), ask.holder};
+  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), std::move(caller), target);
+  info = co_await after_truncation(std::move(info));
+  if (Result<> holds = state_.mounts().check_holder(ask.holder); !holds)
+    co_await fail(after_effects(std::move(holds).error(), "the file was truncated before that"));
+  co_return info;
 }
 
 Task<bus::FileInfo> LayoutService::after_truncation(bus::FileInfo info) {
@@ -316,7 +329,7 @@ Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
   const Inode* now = co_await state_.names().file(file);
   const bool truncated =
       layout_.truncation.cuts(file) || (truncations != layout_.truncation.begun() && now->size != inode.size);
-  if (primary == nullptr || truncated || layout_.activator.must_be_frozen(handle, *chunk))
+  if (primary == nullptr || truncated || chunk->shared() || layout_.activator.must_be_frozen(handle, *chunk))
     co_await fail(Code::unavailable, "file {} keeps changing", file);
   const bus::ExtendChunk ask{handle, chunk->configuration.version,
                              std::min(inode.size - index * state_.chunk_size(), state_.chunk_size()),

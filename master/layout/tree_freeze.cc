@@ -106,7 +106,7 @@ TreeFreeze::Work TreeFreeze::next_slice() {
       const std::size_t whole = names.path_of(top).size();
       const std::size_t prefix = head_ == Namespace::kRoot && top != head_ ? 0 : names.path_of(head_).size();
       if (inside && names.inode(top) != nullptr) {
-        visit(top, whole - prefix);
+        visit(top, whole - std::min(whole, prefix));  // the path of a hard link may be outside the tree
       } else {
         ++visited;
       }

@@ -37,7 +37,8 @@ class Truncation::Cutting {
   std::optional<std::multiset<InodeId>::iterator> at_;
 };
 
-Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, InodeId inode) {
+Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, Target target) {
+  const InodeId inode = target.inode;
   const std::uint64_t size_max = state_.chunk_size() * kChunksMax;
   if (ask.size > size_max) co_await fail(Code::too_large, "{} bytes: a file has at most {}", ask.size, size_max);
   TruncateOp asked;
@@ -55,10 +56,12 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
     const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
     if (inode.value != 0) {
       op.inode = {};
-      op.path = ask.path = state_.names().path_of(inode);
-      if (op.path.empty() && !repeat) co_await fail(Code::not_found, "the file (inode {}) was removed", inode);
+      ask.path = state_.names().path_of(inode);
+      if (!target.nameless) op.path = ask.path;
+      const bool reachable = target.nameless ? !state_.names().nameless_path(inode) : !op.path.empty();
+      if (!reachable && !repeat) co_await fail(Code::not_found, "the file (inode {}) was removed", inode);
     }
-    Result<InodeId> file = state_.names().find(ask.path);
+    const Result<InodeId> file = target.nameless ? inode : state_.names().find(ask.path);
     const std::uint64_t begin = file ? state_.names().retention().begin(*file) : 0;
     const bool kept = ask.size == 0 || ask.size >= begin;
     // The op itself refuses what is impossible, so that the log remembers the answer.
@@ -66,6 +69,8 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       if (!cutting.marks(*file)) {
         co_await freezer_.wait_until_writable(*file);
         if (state_.names().inode(*file) == nullptr) continue;
+        // From here on, a fence waits for this truncation.
+        co_await state_.mounts().check_holder(target.holder);
         cutting.mark(*file);
         ++begun_;
       }
@@ -83,7 +88,7 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
     }
     if (op.inode.value != 0) {
       begun = begun || lost_chunks(op.inode, ask.size).size() > settings_.cut_max;
-      Result<std::vector<EndedChunk>> ended = co_await end_lost_chunks(ask.path, op.inode, ask.size).outcome();
+      Result<std::vector<EndedChunk>> ended = co_await end_lost_chunks(op.path, op.inode, ask.size).outcome();
       if (!ended) {
         PROBE("a chunk that a cut takes away could not be ended at the first try");
         why = ended.error().text();
@@ -115,7 +120,11 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
         continue;
       }
     }
-    if (inode.value != 0 && state_.names().path_of(inode) != op.path) continue;  // it was renamed meanwhile
+    if (target.nameless) {
+      op.inode = inode;
+    } else if (inode.value != 0 && state_.names().path_of(inode) != op.path) {
+      continue;  // it was renamed meanwhile
+    }
     Result<Decision> decided = co_await journal_.commit(std::move(op), caller.request, digest, caller.index).outcome();
     if (!decided && decided.error().code == Code::conflict) continue;
     // A quota refuses only to make a file longer.

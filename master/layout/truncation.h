@@ -43,8 +43,14 @@ class Truncation {
         endpoint_(endpoint),
         settings_(settings) {}
 
-  // If `inode` is given, that file is truncated under whichever path it has, and `ask.path` is empty.
-  Task<bus::FileInfo> truncate(bus::Truncate ask, bus::Caller caller, InodeId inode = {});
+  // If `inode` is given, that file is truncated under whichever path it has, and `ask.path` is empty. The fields are those
+  // of bus::TruncateInode.
+  struct Target {
+    InodeId inode;
+    bool nameless = false;
+    bus::LockHolder holder;
+  };
+  Task<bus::FileInfo> truncate(bus::Truncate ask, bus::Caller caller, Target target);
   // Until none of the files is being cut. unavailable: not before `until`.
   Task<> wait_for_cuts(std::vector<InodeId> files, Instant until);
   bool cuts(InodeId file) const { return cutting_.contains(file); }

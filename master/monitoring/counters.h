@@ -21,6 +21,7 @@ struct Counters {
   std::array<Ops, 64> ops{};                 // by their place in OpBody
   std::uint64_t replayed = 0, rejected = 0;  // repeated requests
   std::uint64_t leases_extended = 0, leases_revoked = 0;
+  std::uint64_t mounts_fenced = 0;
   std::uint64_t backfills = 0, lapsed_reads = 0;  // of events
   std::uint64_t alerts_sent = 0, alerts_failed = 0, alerts_dropped = 0;
 };

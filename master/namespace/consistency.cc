@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/encoding/crc32c.h"
 #include "master/namespace/path.h"
+#include "master/namespace/xattrs.h"
 
 namespace gfs::master {
 
@@ -14,7 +16,7 @@ std::string usage_text(const Usage& usage) {
 }
 
 // Checks that every entry names an inode that nothing else names, and that every directory has as many entries as it
-// counts. Sets each inode's parent.
+// counts. Sets each inode's parent, and collects the further names.
 Result<> check_entries(Namespace& names) {
   Result<> found;
   InodeId directory;
@@ -40,6 +42,7 @@ Result<> check_entries(Namespace& names) {
       return false;
     }
     child->parent = parent;
+    if (child->special == Special::further_name) names.further_names().add(InodeId{child->size}, id);
     entries += child->type == FileType::directory ? child->size : 0;
     return true;
   });
@@ -53,6 +56,7 @@ Result<> check_entries(Namespace& names) {
       heads = fail(Code::malformed, "the trash has inode {}, which does not exist", item.inode);
       return false;
     }
+    if (head->special == Special::further_name) names.further_names().add(InodeId{head->size}, item.inode);
     entries += head->type == FileType::directory ? head->size : 0;
     return true;
   });
@@ -87,9 +91,9 @@ Result<> check_snapshots(const Namespace& names) {
 Result<> check_pending_copy(const Namespace& names) {
   if (!names.pending_copy()) return {};
   const PendingCopy& copy = *names.pending_copy();
-  bool sound = copy.head != Namespace::kRoot && names.inode(copy.head)->parent.value == 0 &&
-               !names.trash().contains(copy.head) && !names.nameless_path(copy.head) &&
-               split_path(copy.request.source).has_value();
+  bool sound = copy.head != Namespace::kRoot && names.inode(copy.head)->special != Special::further_name &&
+               names.inode(copy.head)->parent.value == 0 && !names.trash().contains(copy.head) &&
+               !names.nameless_path(copy.head) && split_path(copy.request.source).has_value();
   for (const auto& [source, directory] : copy.open) {
     sound = sound && source < copy.head && names.is_within(directory.copy, copy.head) &&
             names.inode(directory.copy)->type == FileType::directory;
@@ -103,7 +107,7 @@ Result<> check_nameless(const Namespace& names, const auto& files) {
   Result<> sound;
   files.walk(0, {}, [&](const auto& item) {
     const Inode* found = names.inode(item.inode);
-    if (found == nullptr || found->type != FileType::file || found->parent.value != 0 || names.trash().find(item.inode))
+    if (found == nullptr || !found->is_regular() || found->parent.value != 0 || names.trash().find(item.inode))
       sound = fail(Code::malformed, "inode {} is no file without a name", item.inode);
     return sound.has_value();
   });
@@ -116,6 +120,27 @@ Result<> check_links(const Namespace& names) {
     const Inode* found = names.inode(link);
     if (found == nullptr || found->type != FileType::link || found->size != names.links().find(link).size())
       sound = fail(Code::malformed, "inode {} has a link's target, but is no link of that size", link);
+    return sound.has_value();
+  });
+  return sound;
+}
+
+Result<> check_further_names(const Namespace& names) {
+  for (const auto& [id, further] : names.further_names().all()) {
+    const Inode* file = names.inode(id);
+    const bool sound = file != nullptr && file->type != FileType::directory && file->special != Special::further_name &&
+                       (file->parent.value != 0 || names.trash().contains(id));
+    if (!sound)
+      return fail(Code::malformed, "inode {} is a name of inode {}, which is not a file", further.front(), id);
+  }
+  return {};
+}
+
+Result<> check_xattrs(const Namespace& names) {
+  Result<> sound;
+  names.xattrs().walk([&](InodeId id) {
+    if (names.inode(id) == nullptr || !read_xattrs(names, id))
+      sound = fail(Code::malformed, "the extended attributes of inode {} are damaged, or it does not exist", id);
     return sound.has_value();
   });
   return sound;
@@ -184,6 +209,7 @@ Result<> check_loaded(Namespace& names) {
   Result<> entries = check_entries(names);
   if (!entries) return entries;
   names.entries().place_all(names.placed());
+  if (Result<> linked = check_further_names(names); !linked) return linked;
   const bool ruled = names.policies().all([&](InodeId id) {
     const Inode* directory = names.inode(id);
     return directory != nullptr && directory->type == FileType::directory;
@@ -194,7 +220,7 @@ Result<> check_loaded(Namespace& names) {
       [&](InodeId id, std::uint64_t begin) { return names.file(id) && names.inode(id)->size >= begin; });
   if (!kept) return fail(Code::malformed, "a rule for keeping, or a file's begin, belongs to nothing");
   for (const Result<>& rest : {check_snapshots(names), check_nameless(names, names.unfinished()),
-                               check_nameless(names, names.packs()), check_links(names)}) {
+                               check_nameless(names, names.packs()), check_links(names), check_xattrs(names)}) {
     if (!rest) return rest;
   }
   Result<> added = add_up(names);  // finds circles, in which the next check would not end
@@ -213,6 +239,12 @@ std::string dump_names(const Namespace& names) {
                          found.mtime_ns);
     }
     if (found.type == FileType::link) more += fmt::format("  link to {}\n", names.links().find(id));
+    if (found.has_details()) {
+      more += fmt::format("  ctime {} special {} atime {} {}\n", found.ctime_ns, static_cast<int>(found.special),
+                          found.has_atime, found.atime_ns);
+    }
+    if (const std::string xattrs = names.xattrs().find(id); !xattrs.empty())
+      more += fmt::format("  xattrs {} {:08x}\n", xattrs.size(), crc32c(xattrs));
     return more;
   };
   names.entries().walk_all([&](InodeId directory, std::string_view name, InodeId id) {

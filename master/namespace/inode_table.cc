@@ -1,5 +1,7 @@
 #include "master/namespace/inode_table.h"
 
+#include <bit>
+
 #include "base/check.h"
 #include "base/encoding/little_endian.h"
 
@@ -9,9 +11,38 @@ namespace {
 
 constexpr std::uint16_t kNoMode = 0xffff;
 constexpr std::uint32_t kTimed = 1u << 31;
+constexpr std::uint8_t kHasAtime = 0x80;
 constexpr std::size_t kPieceMin = 16 << 10;  // of attributes, in bytes
 
 }  // namespace
+
+InodeTable::Page::Page() : inodes(kPage, Inode{.type = kNone}) { slots.fill(UINT64_MAX); }
+
+const Inode* InodeTable::Page::find(std::uint64_t position) const {
+  std::size_t slot = position;
+  if (inodes.size() < kPage) {
+    const std::uint64_t bit = std::uint64_t{1} << (position % 64);
+    if ((slots[position / 64] & bit) == 0) return nullptr;
+    slot = static_cast<std::size_t>(std::popcount(slots[position / 64] & (bit - 1)));
+    for (std::size_t word = 0; word < position / 64; ++word)
+      slot += static_cast<std::size_t>(std::popcount(slots[word]));
+  }
+  return inodes[slot].type == kNone ? nullptr : &inodes[slot];
+}
+
+void InodeTable::Page::rebuild(bool full) {
+  decltype(slots) new_slots{};
+  std::vector<Inode> new_inodes;
+  new_inodes.reserve(full ? kPage : used);
+  for (std::uint64_t position = 0; position < kPage; ++position) {
+    const Inode* inode = find(position);
+    if (inode == nullptr && !full) continue;
+    new_slots[position / 64] |= std::uint64_t{1} << (position % 64);
+    new_inodes.push_back(inode != nullptr ? *inode : Inode{.type = kNone});
+  }
+  slots = new_slots;
+  inodes = std::move(new_inodes);
+}
 
 const Cow<InodeTable::Page>* InodeTable::page_of(std::uint64_t number) const {
   const std::uint64_t block = number / kPage / kBlock;
@@ -22,13 +53,13 @@ const Cow<InodeTable::Page>* InodeTable::page_of(std::uint64_t number) const {
 
 const Inode* InodeTable::find(InodeId id) const {
   const Cow<Page>* page = page_of(id.value);
-  if (page == nullptr) return nullptr;
-  const Inode& inode = (*page)->inodes[id.value % kPage];
-  return inode.type == kNone ? nullptr : &inode;
+  return page == nullptr ? nullptr : (*page)->find(id.value % kPage);
 }
 
 Inode* InodeTable::change(InodeId id) {
-  return find(id) == nullptr ? nullptr : &page_for(id.value).inodes[id.value % kPage];
+  if (find(id) == nullptr) return nullptr;
+  Page& page = page_for(id.value);
+  return &page.inodes[static_cast<std::size_t>(page.find(id.value % kPage) - page.inodes.data())];
 }
 
 InodeTable::Page& InodeTable::page_for(std::uint64_t number) {
@@ -43,6 +74,14 @@ InodeTable::Page& InodeTable::page_for(std::uint64_t number) {
   return page.change();
 }
 
+void InodeTable::store(std::uint64_t number, const Inode& inode) {
+  Page& page = page_for(number);
+  if (page.inodes.size() < kPage) page.rebuild(true);  // only while loading: compact() spares the last page
+  page.inodes[number % kPage] = inode;
+  ++page.used;
+  ++size_;
+}
+
 void InodeTable::set_owner(InodeId id, Owner owner) {
   Inode* inode = change(id);
   CHECK(inode != nullptr, "only an existing inode has an owner");
@@ -54,10 +93,7 @@ void InodeTable::set_owner(InodeId id, Owner owner) {
 InodeId InodeTable::add(Inode inode) {
   const InodeId id{++last_};
   owners_.hold(inode.owner);
-  Page& page = page_for(id.value);
-  page.inodes[id.value % kPage] = inode;
-  ++page.used;
-  ++size_;
+  store(id.value, inode);
   return id;
 }
 
@@ -68,10 +104,26 @@ void InodeTable::erase(InodeId id) {
   owners_.release(std::exchange(inode->owner, 0));
   --size_;
   Page& page = page_for(id.value);
-  if (--page.used > 0) return;
+  --page.used;
+  if (page.is_sparse()) thinned_.insert(id.value / kPage);
+  if (page.used > 0) return;
   std::unique_ptr<Block>& block = blocks_[id.value / kPage / kBlock];
   block->pages[id.value / kPage % kBlock] = Cow<Page>();
   if (--block->used == 0) block.reset();
+}
+
+void InodeTable::compact() {
+  const std::uint64_t growing = (last_ + 1) / kPage;
+  while (!thinned_.empty() && *thinned_.begin() < growing) {
+    const std::uint64_t first = thinned_.extract(thinned_.begin()).value() * kPage;
+    if (const Cow<Page>* page = page_of(first); page != nullptr && (*page)->is_sparse()) page_for(first).rebuild(false);
+  }
+}
+
+std::uint64_t InodeTable::capacity() const {
+  std::uint64_t slots = 0;
+  for (const auto& [number, page] : freeze().pages_) slots += page->inodes.size();
+  return slots;
 }
 
 InodeTable::Frozen InodeTable::freeze() const {
@@ -89,8 +141,8 @@ bool InodeTable::Frozen::next(std::string& piece) {
   if (next_ == pages_.size()) return false;
   const auto [number, page] = std::move(pages_[next_++]);
   for (std::uint64_t i = 0; i < kPage; ++i) {
-    const Inode& inode = page->inodes[i];
-    if (inode.type == kNone) continue;
+    if (page->find(i) == nullptr) continue;
+    const Inode& inode = *page->find(i);
     put(piece, number * kPage + i);
     put(piece, static_cast<std::uint8_t>(inode.type));
     put(piece, inode.replicas);
@@ -114,8 +166,9 @@ bool InodeTable::FrozenAttributes::next(std::string& piece) {
   while (next_ < pages_.size() && piece.size() < kPieceMin) {
     const auto [number, page] = std::move(pages_[next_++]);
     for (std::uint64_t i = 0; i < kPage; ++i) {
-      const Inode& inode = page->inodes[i];
-      if (inode.type == kNone || !inode.has_attributes()) continue;
+      const Inode* found = page->find(i);
+      if (found == nullptr || !found->has_attributes()) continue;
+      const Inode& inode = *found;
       const Owner owner = owners_.at(inode.owner);
       put(piece, number * kPage + i);
       put(piece, inode.has_mode ? static_cast<std::uint16_t>(inode.mode) : kNoMode);
@@ -125,6 +178,49 @@ bool InodeTable::FrozenAttributes::next(std::string& piece) {
     }
   }
   return !piece.empty();
+}
+
+InodeTable::FrozenDetails InodeTable::freeze_details() const {
+  FrozenDetails frozen;
+  frozen.pages_ = freeze().pages_;
+  return frozen;
+}
+
+bool InodeTable::FrozenDetails::next(std::string& piece) {
+  while (next_ < pages_.size() && piece.size() < kPieceMin) {
+    const auto [number, page] = std::move(pages_[next_++]);
+    for (std::uint64_t i = 0; i < kPage; ++i) {
+      const Inode* inode = page->find(i);
+      if (inode == nullptr || !inode->has_details()) continue;
+      put(piece, number * kPage + i);
+      put(piece,
+          static_cast<std::uint8_t>(static_cast<std::uint8_t>(inode->special) | (inode->has_atime ? kHasAtime : 0)));
+      put(piece, static_cast<std::uint64_t>(inode->ctime_ns));
+      if (inode->has_atime) put(piece, static_cast<std::uint64_t>(inode->atime_ns));
+    }
+  }
+  return !piece.empty();
+}
+
+Result<> InodeTable::load_details(std::string_view piece) {
+  ByteReader reader(piece);
+  while (!reader.done()) {
+    const InodeId id{reader.u64()};
+    const std::uint8_t flags = reader.u8();
+    const auto special = static_cast<Special>(flags & ~kHasAtime);
+    const auto ctime_ns = static_cast<std::int64_t>(reader.u64());
+    const bool has_atime = (flags & kHasAtime) != 0;
+    const auto atime_ns = has_atime ? static_cast<std::int64_t>(reader.u64()) : 0;
+    Inode* inode = reader.failed() ? nullptr : change(id);
+    const bool sound = inode != nullptr && !inode->has_details() && ctime_ns >= 0 && special <= Special::further_name &&
+                       (special == Special::none || (inode->type == FileType::file && inode->chunks == 0));
+    if (!sound) return fail(Code::malformed, "the details of inode {} are damaged, or it does not exist", id);
+    inode->special = special;
+    inode->ctime_ns = ctime_ns;
+    inode->has_atime = has_atime;
+    inode->atime_ns = atime_ns;
+  }
+  return {};
 }
 
 Result<> InodeTable::load_attributes(std::string_view piece) {
@@ -171,12 +267,11 @@ Result<> InodeTable::load(std::string_view piece, InodeId last) {
     if (!known) return fail(Code::malformed, "inode {} is neither file, directory nor link", number);
     if (number == 0 || number > last.value || find(InodeId{number}) != nullptr)
       return fail(Code::malformed, "inode {} comes twice, or was never given (the last one is {})", number, last);
-    Page& page = page_for(number);
-    page.inodes[number % kPage] = inode;
-    ++page.used;
-    ++size_;
+    store(number, inode);
+    thinned_.insert(number / kPage);
   }
   last_ = last.value;
+  compact();
   return {};
 }
 

@@ -1,9 +1,40 @@
 #include "master/namespace/namespace.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
+
+namespace {
+
+bool entry_is_within(const Namespace& names, InodeId name, InodeId top) {
+  while (name != top) {
+    const Inode* found = names.inode(name);
+    if (found == nullptr || found->parent.value == 0) return false;
+    name = found->parent;
+  }
+  return true;
+}
+
+// Returns the path of a name below the head of its tree, and sets `name` to that head.
+std::string path_below_head(const Namespace& names, InodeId& name) {
+  std::vector<std::string_view> components;  // from the last one up
+  std::size_t size = 0;
+  for (const Inode* one = names.inode(name); one != nullptr && one->parent.value != 0; one = names.inode(name)) {
+    components.push_back(names.entries().name_of(one->parent, name, one->page));
+    CHECK(!components.back().empty(), "every inode with a parent has a name in it");
+    size += components.back().size() + 1;
+    name = one->parent;
+  }
+  std::string path;
+  path.reserve(size);
+  for (auto one = components.rbegin(); one != components.rend(); ++one) (path += '/') += *one;
+  return path;
+}
+
+}  // namespace
 
 Usage& Usage::operator+=(const Usage& more) {
   files += more.files;
@@ -33,7 +64,7 @@ Result<InodeId> Namespace::find(std::string_view path) const {
     std::string_view upto = path.substr(0, static_cast<std::size_t>(component.data() - path.data()) + component.size());
     if (inode(at)->type != FileType::directory)
       return fail(nothing_below(at, upto.substr(0, upto.size() - component.size() - 1)));
-    at = entries_.find(at, component);
+    at = child(at, component);
     if (at.value == 0) return fail(Code::not_found, "{} does not exist", upto);
   }
   return at;
@@ -45,16 +76,38 @@ Result<> Namespace::check_exists(std::string_view path) const {
   return {};
 }
 
+InodeId Namespace::resolve(InodeId id) const {
+  const Inode* found = further_names_.empty() ? nullptr : inode(id);
+  return found != nullptr && found->special == Special::further_name ? InodeId{found->size} : id;
+}
+
+std::vector<InodeId> Namespace::names_of(InodeId id) const {
+  std::vector<InodeId> all{resolve(id)};
+  const std::span<const InodeId> further = further_names_.of(all.front());
+  all.insert(all.end(), further.begin(), further.end());
+  return all;
+}
+
+InodeId Namespace::main_name(InodeId id) const {
+  id = resolve(id);
+  const std::span<const InodeId> further = further_names_.of(id);
+  if (further.empty() || is_live(*this, id)) return id;
+  const auto live = std::ranges::find_if(further, [this](InodeId name) { return is_live(*this, name); });
+  return live == further.end() ? id : *live;
+}
+
 Result<const Inode*> Namespace::file(InodeId id) const {
   const Inode* inode = inodes_.find(id);
   if (inode == nullptr) return fail(Code::not_found, "file {} no longer exists", id);
   if (inode->type == FileType::link) return fail(Code::invalid_argument, "{} is a symbolic link", name_of(id));
   if (inode->type != FileType::file) return fail(Code::is_a_directory, "{} is a directory", name_of(id));
+  if (!inode->is_regular()) return fail(Code::invalid_argument, "{} is not a regular file", name_of(id));
   return inode;
 }
 
 void Namespace::list(InodeId directory, std::string_view after, const Visit& visit) const {
-  entries_.walk(directory, after, [&](InodeId, std::string_view name, InodeId inode) { return visit(name, inode); });
+  entries_.walk(directory, after,
+                [&](InodeId, std::string_view name, InodeId inode) { return visit(name, resolve(inode)); });
 }
 
 Error Namespace::nothing_below(InodeId id, std::string_view path) const {
@@ -71,7 +124,7 @@ Result<Namespace::Place> Namespace::place(std::string_view path) const {
   Result<InodeId> directory = find(parent.empty() ? "/" : parent);
   if (!directory) return fail(std::move(directory));
   if (inode(*directory)->type != FileType::directory) return fail(nothing_below(*directory, parent));
-  return Place{*directory, name};
+  return Place{*directory, name, path};
 }
 
 Namespace::Nearest Namespace::nearest(const std::vector<std::string_view>& components) const {
@@ -85,23 +138,7 @@ Namespace::Nearest Namespace::nearest(const std::vector<std::string_view>& compo
   return nearest;
 }
 
-std::string Namespace::path_of(InodeId id) const {
-  std::vector<std::string_view> names;  // from the last one up
-  std::size_t size = 0;
-  for (InodeId at = id; at != kRoot;) {
-    const Inode* one = inode(at);
-    if (one == nullptr || one->parent.value == 0) return {};
-    names.push_back(entries_.name_of(one->parent, at, one->page));
-    CHECK(!names.back().empty(), "every inode with a parent has a name in it");
-    size += names.back().size() + 1;
-    at = one->parent;
-  }
-  if (names.empty()) return "/";
-  std::string path;
-  path.reserve(size);
-  for (auto name = names.rbegin(); name != names.rend(); ++name) (path += '/') += *name;
-  return path;
-}
+std::string Namespace::path_of(InodeId id) const { return entry_path(*this, main_name(id)); }
 
 std::string Namespace::planned_path_of(InodeId id) const {
   std::string path = path_of(id);
@@ -109,20 +146,7 @@ std::string Namespace::planned_path_of(InodeId id) const {
   return nameless_path(id).value_or("");
 }
 
-std::string Namespace::last_path_of(InodeId id) const {
-  std::string path = planned_path_of(id), below;
-  for (InodeId at = id; path.empty();) {
-    const Inode* one = inode(at);
-    if (one == nullptr) return {};
-    if (one->parent.value == 0) {
-      const std::optional<TrashItem> item = trash_.find(at);
-      return item ? item->path + below : std::string();
-    }
-    below = "/" + std::string(entries_.name_of(one->parent, at, one->page)) + below;
-    at = one->parent;
-  }
-  return path;
-}
+std::string Namespace::last_path_of(InodeId id) const { return last_entry_path(*this, main_name(id)); }
 
 std::string Namespace::name_of(InodeId id) const {
   std::string path = path_of(id);
@@ -130,7 +154,7 @@ std::string Namespace::name_of(InodeId id) const {
 }
 
 InodeId Namespace::directory_of(InodeId file) const {
-  const InodeId parent = inode(file)->parent;
+  const InodeId parent = inode(main_name(file))->parent;
   if (parent.value != 0) return parent;
   const std::optional<std::string> path = nameless_path(file);
   if (!path) return parent;
@@ -153,12 +177,9 @@ bool Namespace::is_unfinished(InodeId file) const {
 
 bool Namespace::is_within(InodeId id, InodeId top) const {
   if (top.value == 0) return false;
-  while (id != top) {
-    const Inode* found = inode(id);
-    if (found == nullptr || found->parent.value == 0) return false;
-    id = found->parent;
-  }
-  return true;
+  id = resolve(id);
+  const auto within = [&](InodeId name) { return entry_is_within(*this, name, top); };
+  return within(id) || std::ranges::any_of(further_names_.of(id), within);
 }
 
 bool Namespace::is_in_snapshot(InodeId id) const {
@@ -176,8 +197,9 @@ Usage Namespace::usage(InodeId directory) const {
 }
 
 Usage Namespace::whole(InodeId id) const {
+  id = resolve(id);
   const Inode& found = *inode(id);
-  if (found.type != FileType::directory) return {.files = 1, .bytes = found.size - retention_.begin(id)};
+  if (found.type != FileType::directory) return {.files = 1, .bytes = found.bytes() - retention_.begin(id)};
   Usage whole = usage(id);
   ++whole.directories;
   return whole;
@@ -189,10 +211,8 @@ void Namespace::resize(InodeId file, std::uint64_t size) {
   const std::uint64_t before = found->size;
   if (before == size) return;
   found->size = size;
-  const InodeId parent = found->parent;
-  if (parent.value == 0 && nameless_path(file)) return;
-  shrink(parent, {.bytes = before});
-  grow(parent, {.bytes = size});
+  if (found->parent.value == 0 && nameless_path(file)) return;
+  for (const InodeId name : names_of(file)) grow(inode(name)->parent, {.bytes = size - before});  // may wrap
 }
 
 InodeId Namespace::add(const Place& place, Inode inode, WallMs now) {
@@ -203,7 +223,7 @@ InodeId Namespace::add(const Place& place, Inode inode, WallMs now) {
 }
 
 void Namespace::attach(const Place& place, InodeId id, WallMs now) {
-  if (observer_ != nullptr) observer_->before_attach(place.parent, id);
+  announce_attach(place.parent, id);
   insert(place, id, now);
 }
 
@@ -211,6 +231,7 @@ void Namespace::insert(const Place& place, InodeId id, WallMs now) {
   const bool fresh = entries_.insert(place.parent, place.name, id, placed());
   CHECK(fresh, "names are unique in their directory");
   inodes_.change(id)->parent = place.parent;
+  stamp(resolve(id));
   touch(place.parent, 1, now);
   grow(place.parent, whole(id));
 }
@@ -220,6 +241,7 @@ void Namespace::detach(const Place& place, InodeId id, WallMs now) {
   const bool named = entries_.erase(place.parent, place.name, placed());
   CHECK(named, "only an existing entry is removed");
   inodes_.change(id)->parent = {};
+  stamp(resolve(id));
   touch(place.parent, -1, now);
   shrink(place.parent, whole(id));
 }
@@ -229,6 +251,14 @@ void Namespace::touch(InodeId directory, std::int64_t entries, WallMs now) {
   CHECK(found != nullptr, "a directory with entries exists");
   found->size = static_cast<std::uint64_t>(static_cast<std::int64_t>(found->size) + entries);
   found->touch(now);
+  if (clock_ns_ / kNsPerMs == now) found->mtime_ns = static_cast<std::uint32_t>(clock_ns_ % kNsPerMs);
+}
+
+Inode* Namespace::stamp(InodeId id) {
+  Inode* found = inodes_.change(id);
+  if (found != nullptr && clock_ns_ > 0 && found->ctime_ns < INT64_MAX)
+    found->ctime_ns = std::max(found->ctime_ns + 1, clock_ns_);
+  return found;
 }
 
 void Namespace::grow(InodeId directory, const Usage& more) {
@@ -248,6 +278,9 @@ std::size_t Namespace::shrink(InodeId directory, const Usage& less) {
 }
 
 void Namespace::erase(InodeId id) {
+  CHECK(further_names_.of(id).empty(), "a file is deleted with its last name");
+  if (const InodeId file = resolve(id); file != id) further_names_.erase(file, id);
+  if (xattrs_.size() > 0) xattrs_.erase(id);
   if (inode(id)->type == FileType::directory) {
     usage_.erase(id.value);
     policies_.erase(id);
@@ -255,6 +288,23 @@ void Namespace::erase(InodeId id) {
   retention_.erase(id);
   if (inode(id)->type == FileType::link) links_.erase(id);
   inodes_.erase(id);
+}
+
+bool is_live(const Namespace& names, InodeId name) { return entry_is_within(names, name, Namespace::kRoot); }
+
+std::string entry_path(const Namespace& names, InodeId name) {
+  if (name == Namespace::kRoot) return "/";
+  std::string path = path_below_head(names, name);
+  if (name != Namespace::kRoot) path.clear();
+  return path;
+}
+
+std::string last_entry_path(const Namespace& names, InodeId name) {
+  if (name == Namespace::kRoot) return "/";
+  std::string below = path_below_head(names, name);
+  if (name == Namespace::kRoot) return below;
+  if (const std::optional<TrashItem> item = names.trash().find(name)) return item->path + below;
+  return names.nameless_path(name).value_or("");
 }
 
 }  // namespace gfs::master

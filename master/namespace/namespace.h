@@ -10,6 +10,9 @@
 //   naming.h     create, rename, link, set attributes      removal.h      remove, restore, purge
 //   uploads.h    unfinished files and packs                tree_copy.h    copies of trees, snapshots
 //   rules.h      policies, quotas, retention               consistency.h  check after loading, dump as text
+//   hard_links.h files with several names                  xattrs.h       extended attributes
+//
+// Lookups by name return the file that a further name refers to. Only entries() shows the inodes of further names.
 //
 // Pure: part of the state that the log rebuilds. Only MasterState::apply() changes it.
 #pragma once
@@ -27,8 +30,9 @@
 #include "base/time.h"
 #include "master/namespace/directory_policies.h"
 #include "master/namespace/entry_map.h"
+#include "master/namespace/further_names.h"
 #include "master/namespace/inode_table.h"
-#include "master/namespace/link_targets.h"
+#include "master/namespace/inode_texts.h"
 #include "master/namespace/nameless_files.h"
 #include "master/namespace/pending_copy.h"
 #include "master/namespace/retention.h"
@@ -57,6 +61,8 @@ class NamespaceObserver {
   virtual void before_attach(InodeId directory, InodeId id) = 0;
 };
 
+inline constexpr std::int64_t kNsPerMs = 1'000'000;
+
 class Namespace {
  public:
   static constexpr InodeId kRoot{1};
@@ -71,9 +77,15 @@ class Namespace {
   Result<InodeId> find(std::string_view path) const;
   Result<> check_exists(std::string_view path) const;
   // {0}: the directory has no such entry.
-  InodeId child(InodeId directory, std::string_view name) const { return entries_.find(directory, name); }
+  InodeId child(InodeId directory, std::string_view name) const { return resolve(entries_.find(directory, name)); }
   const Inode* inode(InodeId id) const { return inodes_.find(id); }
-  // not_found, is_a_directory.
+  // The file that a further name refers to; any other inode is returned as it is.
+  InodeId resolve(InodeId id) const;
+  // The file's own inode, followed by its further names.
+  std::vector<InodeId> names_of(InodeId id) const;
+  // The name that stands for a file: the first one that is not in the trash, or else its own inode.
+  InodeId main_name(InodeId id) const;
+  // A regular file. not_found, is_a_directory, invalid_argument.
   Result<const Inode*> file(InodeId id) const;
   // Visits the entries of a directory by name, starting after `after`, until `visit` returns false.
   using Visit = std::function<bool(std::string_view name, InodeId inode)>;
@@ -82,7 +94,8 @@ class Namespace {
   // The directory and the name of a path's last component, which need not exist.
   struct Place {
     InodeId parent;
-    std::string_view name;  // points into the path
+    std::string_view name;       // points into the path
+    std::string_view path = {};  // for messages and for the trash
   };
   Result<Place> place(std::string_view path) const;
   // The nearest existing directory on the way to a path, and the number of missing components after it.
@@ -106,7 +119,7 @@ class Namespace {
   // The path with which an unfinished file or a pack was begun; nothing for other inodes.
   std::optional<std::string> nameless_path(InodeId file) const;
   bool is_unfinished(InodeId file) const;
-  // True if `id` is `top`, or is below it.
+  // True if `id` is `top`, or has a name below it.
   bool is_within(InodeId id, InodeId top) const;
   // True in a read-only snapshot, for the directory of all snapshots, and in the pending copy.
   bool is_in_snapshot(InodeId id) const;
@@ -126,6 +139,8 @@ class Namespace {
   auto& entries(this auto& self) { return self.entries_; }
   auto& inodes(this auto& self) { return self.inodes_; }
   auto& links(this auto& self) { return self.links_; }
+  auto& xattrs(this auto& self) { return self.xattrs_; }
+  auto& further_names(this auto& self) { return self.further_names_; }
   auto& trash(this auto& self) { return self.trash_; }
   auto& unfinished(this auto& self) { return self.unfinished_; }
   auto& packs(this auto& self) { return self.packs_; }
@@ -141,12 +156,18 @@ class Namespace {
     if (observer_ != nullptr) observer_->before_change(id);
   }
 
+  void announce_attach(InodeId directory, InodeId id) {
+    if (observer_ != nullptr) observer_->before_attach(directory, id);
+  }
+  // Sets the time for the ctimes of the following changes. With 0 they stay as they are.
+  void set_clock(std::int64_t time_ns) { clock_ns_ = time_ns; }
+
   // Changes that check nothing. `now` is for the modification times of directories.
 
   // For all attributes except the size, which resize() changes.
   Inode* change(InodeId id) {
     announce_change(id);
-    return inodes_.change(id);
+    return stamp(id);
   }
   void resize(InodeId file, std::uint64_t size);
   InodeId add(const Place& place, Inode inode, WallMs now);
@@ -170,6 +191,8 @@ class Namespace {
  private:
   Error nothing_below(InodeId id, std::string_view path) const;
   void insert(const Place& place, InodeId id, WallMs now);
+  // Raises the ctime.
+  Inode* stamp(InodeId id);
 
   EntryMap entries_;
   InodeTable inodes_;
@@ -177,13 +200,21 @@ class Namespace {
   DirectoryPolicies policies_;
   Retention retention_;
   Snapshots snapshots_;
-  LinkTargets links_;
+  InodeTexts links_, xattrs_;
   UnfinishedFiles unfinished_;
   Packs packs_;
   std::optional<PendingCopy> pending_copy_;
   NamespaceObserver* observer_ = nullptr;
+  std::int64_t clock_ns_ = 0;
   // Derived from the rest, like each inode's parent.
+  FurtherNames further_names_;
   std::unordered_map<std::uint64_t, Usage> usage_;  // by directory, without empty ones; for look-ups only
 };
+
+// These are about one name of a file, and ignore its others. A live name is in the tree below the root.
+bool is_live(const Namespace& names, InodeId name);
+// As Namespace::path_of() and Namespace::last_path_of().
+std::string entry_path(const Namespace& names, InodeId name);
+std::string last_entry_path(const Namespace& names, InodeId name);
 
 }  // namespace gfs::master

@@ -7,6 +7,35 @@
 
 namespace gfs::master {
 
+namespace {
+
+Result<> make_way(Namespace& names, const Namespace::Place& to, FileType type, const Usage& more, InodeId from,
+                  const Replacement& replace, std::vector<InodeId>& dropped, WallMs now) {
+  Result<> changeable = names.check_changeable(to.parent);
+  if (!changeable) return changeable;
+  const InodeId there = names.child(to.parent, to.name);
+  const bool is_directory = type == FileType::directory;
+  Usage replaced;
+  if (there.value != 0) {
+    changeable = names.check_changeable(there);
+    if (!changeable) return changeable;
+    const Inode& old = *names.inode(there);
+    if (!replace.allowed) return fail(Code::already_exists, "{} exists already", to.path);
+    if (old.type == FileType::directory && !is_directory)
+      return fail(Code::is_a_directory, "{} is a directory", to.path);
+    if (old.type != FileType::directory && is_directory) return fail(Code::not_a_directory, "{} is a file", to.path);
+    if (old.type == FileType::directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", to.path);
+    replaced = names.whole(there);
+  }
+  Result<> room = check_quota(names, to.parent, more, replaced, from);
+  if (!room || there.value == 0) return room;
+  const RemovedTree removed = discard_entry(names, to, is_directory ? TrashPeriod() : replace.kept, now);
+  dropped.insert(dropped.end(), removed.files.begin(), removed.files.end());
+  return {};
+}
+
+}  // namespace
+
 Result<> check_create(const Namespace& names, std::string_view path) {
   Result<Namespace::Place> at = names.place(path);
   if (!at) return fail(std::move(at));
@@ -26,13 +55,17 @@ Result<> check_directory(const Namespace& names, std::string_view path) {
 Result<InodeId> create_inode(Namespace& names, std::string_view path, Inode inode, WallMs now) {
   Result<Namespace::Place> at = names.place(path);
   if (!at) return fail(std::move(at));
-  Result<> changeable = names.check_changeable(at->parent);
+  return create_inode(names, *at, inode, now);
+}
+
+Result<InodeId> create_inode(Namespace& names, const Namespace::Place& at, Inode inode, WallMs now) {
+  Result<> changeable = names.check_changeable(at.parent);
   if (!changeable) return fail(std::move(changeable));
-  if (names.entries().find(at->parent, at->name).value != 0)
-    return fail(Code::already_exists, "{} exists already", path);
-  Result<> room = check_quota(names, at->parent, {.files = 1});
+  if (names.entries().find(at.parent, at.name).value != 0)
+    return fail(Code::already_exists, "{} exists already", at.path);
+  Result<> room = check_quota(names, at.parent, {.files = 1});
   if (!room) return fail(std::move(room));
-  return names.add(*at, inode, now);
+  return names.add(at, inode, now);
 }
 
 Result<InodeId> make_directory(Namespace& names, std::string_view path, bool parents, WallMs now) {
@@ -52,6 +85,7 @@ Result<InodeId> make_directory(Namespace& names, std::string_view path, bool par
   for (std::uint64_t left = there.missing; left > 0; --left) {
     const InodeId made = names.inodes().add(Inode{.mtime = now, .type = FileType::directory, .parent = at});
     names.entries().insert(at, (*components)[components->size() - left], made, names.placed());
+    (void)names.change(made);  // sets its ctime
     names.touch(at, 1, now);
     if (left > 1) names.stored_usage(made).directories = left - 1;
     at = made;
@@ -73,28 +107,58 @@ Result<NamedInode> rename_entry(Namespace& names, std::string_view source, std::
   }
   Result<Namespace::Place> to = names.place(target);
   if (!to) return fail(std::move(to));
-  for (InodeId touched : {moved, to->parent}) {
+  return rename_entry(names, *from, *to, replace, now);
+}
+
+Result<NamedInode> rename_entry(Namespace& names, const Namespace::Place& from, const Namespace::Place& to,
+                                Replacement replace, WallMs now) {
+  const InodeId moved = names.entries().find(from.parent, from.name);
+  for (InodeId touched : {moved, to.parent}) {
     Result<> changeable = names.check_changeable(touched);
     if (!changeable) return fail(std::move(changeable));
   }
-  NamedInode renamed{moved, {}};
-  if (names.entries().find(to->parent, to->name) == moved) return renamed;
-  to = clear_place(names, target, type, names.whole(moved), from->parent, replace, renamed.dropped, now);
-  if (!to) return fail(std::move(to));
-  names.detach(*from, moved, now);
-  names.attach(*to, moved, now);
+  NamedInode renamed{names.resolve(moved), {}};
+  const InodeId there = names.entries().find(to.parent, to.name);
+  if (there == moved || (replace.allowed && names.resolve(there) == renamed.inode)) return renamed;
+  Result<> free =
+      make_way(names, to, names.inode(moved)->type, names.whole(moved), from.parent, replace, renamed.dropped, now);
+  if (!free) return fail(std::move(free));
+  names.detach(from, moved, now);
+  names.attach(to, moved, now);
   return renamed;
+}
+
+Result<> exchange_entries(Namespace& names, const Namespace::Place& one, const Namespace::Place& other, WallMs now) {
+  const InodeId first = names.entries().find(one.parent, one.name);
+  const InodeId second = names.entries().find(other.parent, other.name);
+  if (names.resolve(first) == names.resolve(second)) return {};
+  for (const Result<>& room : {check_quota(names, other.parent, names.whole(first), names.whole(second), one.parent),
+                               check_quota(names, one.parent, names.whole(second), names.whole(first), other.parent)}) {
+    if (!room) return room;
+  }
+  names.detach(one, first, now);
+  names.detach(other, second, now);
+  names.attach(other, first, now);
+  names.attach(one, second, now);
+  return {};
+}
+
+Result<NamedInode> make_link(Namespace& names, const Namespace::Place& at, std::string_view target, Replacement replace,
+                             WallMs now) {
+  NamedInode made;
+  Result<> free =
+      make_way(names, at, FileType::link, {.files = 1, .bytes = target.size()}, {}, replace, made.dropped, now);
+  if (!free) return fail(std::move(free));
+  made.inode = names.add(at, Inode{.type = FileType::link, .size = target.size()}, now);
+  names.links().add(made.inode, target);
+  return made;
 }
 
 Result<NamedInode> make_link(Namespace& names, std::string_view path, std::string_view target, Replacement replace,
                              WallMs now) {
-  NamedInode made;
-  Result<Namespace::Place> to =
-      clear_place(names, path, FileType::link, {.files = 1, .bytes = target.size()}, {}, replace, made.dropped, now);
-  if (!to) return fail(std::move(to));
-  made.inode = names.add(*to, Inode{.type = FileType::link, .size = target.size()}, now);
-  names.links().add(made.inode, target);
-  return made;
+  Result<Namespace::Place> at = names.place(path);
+  if (!at) return fail(std::move(at));
+  return make_link(names, *at, target, replace, now);
 }
 
 void set_attributes(Namespace& names, InodeId id, const bus::Attributes& attributes) {
@@ -121,32 +185,8 @@ Result<Namespace::Place> clear_place(Namespace& names, std::string_view path, Fi
                                      WallMs now) {
   Result<Namespace::Place> to = names.place(path);
   if (!to) return to;
-  Result<> changeable = names.check_changeable(to->parent);
-  if (!changeable) return fail(std::move(changeable));
-  const InodeId there = names.entries().find(to->parent, to->name);
-  Usage replaced;
-  if (there.value != 0) {
-    changeable = names.check_changeable(there);
-    if (!changeable) return fail(std::move(changeable));
-    const Inode& old = *names.inode(there);
-    const bool is_directory = type == FileType::directory;
-    if (!replace.allowed) return fail(Code::already_exists, "{} exists already", path);
-    if (old.type == FileType::directory && !is_directory) return fail(Code::is_a_directory, "{} is a directory", path);
-    if (old.type != FileType::directory && is_directory) return fail(Code::not_a_directory, "{} is a file", path);
-    if (old.type == FileType::directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", path);
-    replaced = names.whole(there);
-  }
-  Result<> room = check_quota(names, to->parent, more, replaced, from);
-  if (!room) return fail(std::move(room));
-  if (there.value == 0) return to;
-  names.detach(*to, there, now);
-  if (replace.kept.until > 0 && type != FileType::directory) {
-    names.grow({}, replaced);
-    names.trash().add(
-        {.inode = there, .path = std::string(path), .removed = replace.kept.since, .until = replace.kept.until});
-  } else {
-    drop_tree(names, there, path, dropped, now);
-  }
+  Result<> free = make_way(names, *to, type, more, from, replace, dropped, now);
+  if (!free) return fail(std::move(free));
   return to;
 }
 

@@ -48,4 +48,18 @@ std::string join_path(std::string_view directory, std::string_view name) {
   return path;
 }
 
+std::string shorten_path(std::string_view path) {
+  if (path.size() <= kPathMax) return std::string(path);
+  const std::string tail = "/..." + std::string(path.substr(path.rfind('/')));
+  return std::string(path.substr(0, path.rfind('/', kPathMax - tail.size()))) + tail;
+}
+
+Result<> check_component(std::string_view name) {
+  if (name.size() > kComponentMax)
+    return fail(Code::too_large, "a name has {} bytes, and the limit is {}", name.size(), kComponentMax);
+  if (name.empty() || name == "." || name == ".." || name.contains('/') || name.contains('\0'))
+    return fail(Code::invalid_argument, "'{}' is not a valid name", shown(name));
+  return {};
+}
+
 }  // namespace gfs::master

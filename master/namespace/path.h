@@ -11,6 +11,8 @@
 namespace gfs::master {
 
 inline constexpr std::size_t kPathMax = 4096;
+// A mount names entries by their directory, so it can create paths that no request can contain.
+inline constexpr std::size_t kDeepPathMax = 16 << 10;
 inline constexpr std::size_t kComponentMax = 255;
 
 // The components of a valid path, as views into it ("/" has none). invalid_argument says what is wrong.
@@ -23,5 +25,10 @@ inline bool is_in(std::string_view top, std::string_view path) {
 
 // "/a" + "b" -> "/a/b"; "/" + "b" -> "/b".
 std::string join_path(std::string_view directory, std::string_view name);
+
+// Shortens a path that exceeds kPathMax, by replacing its deepest directories with one component "...".
+std::string shorten_path(std::string_view path);
+// Checks one component. invalid_argument, too_large.
+Result<> check_component(std::string_view name);
 
 }  // namespace gfs::master

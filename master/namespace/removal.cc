@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "master/namespace/hard_links.h"
 #include "master/namespace/naming.h"
 #include "master/namespace/path.h"
 #include "master/namespace/rules.h"
@@ -44,23 +45,44 @@ Result<RemovedTree> remove_entry(Namespace& names, std::string_view path, bool r
   if (old.type == FileType::directory && old.size > 0 && !recursive) {
     return fail(Code::not_empty, "{} is not empty", path);
   }
+  return discard_entry(names, *at, kept, now);
+}
+
+RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPeriod kept, WallMs now) {
+  InodeId gone = names.entries().find(at.parent, at.name);
   RemovedTree removed;
   removed.what = names.whole(gone);
-  names.detach(*at, gone, now);
-  if (kept.until == 0) {
-    drop_tree(names, gone, path, removed.files, now);
+  const bool lingers = kept.since == kLingering;
+  const bool stays = !names.further_names().empty() && count_live_names(names, gone) > 1;
+  if (kept.until == 0 || stays || (lingers && removed.what.files == 0)) {
+    gone = vacate_name(names, gone);
+    names.detach(at, gone, now);
+    drop_tree(names, gone, at.path, removed.files, now);
     return removed;
   }
+  names.detach(at, gone, now);
   names.grow({}, removed.what);
-  names.trash().add({.inode = gone, .path = std::string(path), .removed = kept.since, .until = kept.until});
-  removed.item = gone;
+  names.trash().add({.inode = gone, .path = shorten_path(at.path), .removed = kept.since, .until = kept.until});
+  if (!lingers) removed.item = gone;
   return removed;
+}
+
+Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until) {
+  if (is_live(names, names.main_name(id))) return {};
+  for (InodeId head : names.names_of(id)) {
+    while (names.inode(head)->parent.value != 0) head = names.inode(head)->parent;
+    std::optional<TrashItem> item = names.trash().find(head);
+    if (!item || item->until <= std::max(due, Trash::kNow)) continue;
+    names.trash().extend(*std::move(item), until);
+    return {};
+  }
+  return fail(Code::stale_version, "inode {} is being purged from the trash", id);
 }
 
 Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
                              WallMs now) {
   const std::optional<TrashItem> found = names.trash().find(item);
-  if (!found) return fail(Code::not_found, "nothing in the trash has the id {}", item);
+  if (!found || found->removed == kLingering) return fail(Code::not_found, "nothing in the trash has the id {}", item);
   if (found->until <= std::max(due, Trash::kNow))
     return fail(Code::not_found, "{} is being purged from the trash", found->path);
   Result<std::vector<std::string_view>> components = split_path(path);
@@ -92,12 +114,12 @@ Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view pa
 void drop_tree(Namespace& names, InodeId id, std::string_view path, std::vector<InodeId>& files, WallMs now) {
   names.grow({}, names.whole(id));
   if (!is_small(names, id)) {
-    names.trash().add({.inode = id, .path = std::string(path), .removed = now, .until = Trash::kNow});
+    names.trash().add({.inode = id, .path = shorten_path(path), .removed = now, .until = Trash::kNow});
     return;
   }
   for (InodeId at = id;;) {
-    const InodeId leaf = leaf_of(names, at);
-    if (names.inode(leaf)->type == FileType::file) files.push_back(leaf);
+    const InodeId leaf = vacate_name(names, leaf_of(names, at));
+    if (names.inode(leaf)->is_regular()) files.push_back(leaf);
     at = names.inode(leaf)->parent;
     (void)erase_leaf(names, leaf, id);
     if (leaf == id) return;
@@ -135,6 +157,12 @@ std::size_t erase_leaf(Namespace& names, InodeId leaf, InodeId item) {
   }
   names.erase(leaf);
   return updated;
+}
+
+TrashTotals trash_totals(const Namespace& names) {
+  TrashTotals totals{names.trash().size() - names.trash().lingering().size(), names.trashed()};
+  for (const InodeId item : names.trash().lingering()) totals.usage -= names.whole(item);
+  return totals;
 }
 
 }  // namespace gfs::master

@@ -22,6 +22,10 @@ struct RemovedTree {
 };
 
 Result<RemovedTree> remove_entry(Namespace& names, std::string_view path, bool recursive, TrashPeriod kept, WallMs now);
+// Removes an existing entry without any check. A file that has another live name does not use the trash.
+RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPeriod kept, WallMs now);
+// Keeps an inode without a live name at least until then. stale_version: it was due for deletion at `due`.
+Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until);
 // Moves an item out of the trash to a free path. `parents`: creates missing directories. not_found: the item is gone, or
 // its time had ended at `due`, the master's time.
 Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
@@ -33,5 +37,12 @@ void drop_tree(Namespace& names, InodeId id, std::string_view path, std::vector<
 InodeId leaf_of(const Namespace& names, InodeId item);
 // Deletes such a leaf. Returns the number of directories that were updated.
 std::size_t erase_leaf(Namespace& names, InodeId leaf, InodeId item);
+
+// The trash as users see it: without the lingering items.
+struct TrashTotals {
+  std::size_t items = 0;
+  Usage usage;
+};
+TrashTotals trash_totals(const Namespace& names);
 
 }  // namespace gfs::master

@@ -43,7 +43,17 @@ const std::vector<Retention::Mark>& Retention::marks(InodeId file) const {
 void Retention::set_begin(InodeId file, std::uint64_t begin) {
   Head& head = heads_[file];
   head.begin = begin;
+  head.gaps = std::min(head.gaps, begin);
   if (head.empty()) heads_.erase(file);
+}
+
+std::uint64_t Retention::expired_gaps(InodeId file) const {
+  const auto found = heads_.find(file);
+  return found == heads_.end() ? 0 : found->second.gaps;
+}
+
+void Retention::add_expired_gaps(InodeId file, std::uint64_t bytes) {
+  if (bytes > 0) heads_.at(file).gaps += bytes;
 }
 
 void Retention::mark(InodeId file, Mark mark) {
@@ -119,11 +129,33 @@ Result<> Retention::load(std::string_view piece) {
   return {};
 }
 
+std::string Retention::freeze_gaps() const {
+  std::string piece;
+  for (const auto& [file, head] : heads_) {
+    if (head.gaps == 0) continue;
+    put(piece, file.value);
+    put(piece, head.gaps);
+  }
+  return piece;
+}
+
+Result<> Retention::load_gaps(std::string_view piece) {
+  for (ByteReader reader(piece); !reader.done();) {
+    const InodeId file{reader.u64()};
+    const std::uint64_t bytes = reader.u64();
+    if (reader.failed() || bytes > begin(file) || expired_gaps(file) != 0)
+      return fail(Code::malformed, "the expired gaps of file {} are damaged", file);
+    add_expired_gaps(file, bytes);
+  }
+  return {};
+}
+
 std::string Retention::dump() const {
   std::string text;
   for (const auto& [inode, rule] : rules_) text += fmt::format("keep {} {} {}\n", inode, rule.age, rule.bytes);
   for (const auto& [file, head] : heads_) {
     text += fmt::format("begin {} {}", file, head.begin);
+    if (head.gaps > 0) text += fmt::format(" gaps {}", head.gaps);
     for (const Mark& mark : head.marks) text += fmt::format(" {}@{}", mark.chunks, mark.time);
     text += '\n';
   }

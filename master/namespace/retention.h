@@ -51,6 +51,9 @@ class Retention {
   std::uint64_t begin(InodeId file) const;
   const std::vector<Mark>& marks(InodeId file) const;
   void set_begin(InodeId file, std::uint64_t begin);
+  // The total size of the gaps in the chunks that have expired since log level 6. A `begin` of 0 resets it.
+  std::uint64_t expired_gaps(InodeId file) const;
+  void add_expired_gaps(InodeId file, std::uint64_t bytes);
   // Of kMarksMax marks every second one is dropped: then chunks are kept longer, never shorter.
   void mark(InodeId file, Mark mark);
   // The file was cut, and has only this many chunks.
@@ -63,6 +66,9 @@ class Retention {
   std::string freeze() const;
   // Adds what freeze() returned; malformed.
   Result<> load(std::string_view piece);
+  // The expired gaps have their own piece, which is loaded afterwards: rows of {file u64, bytes u64}.
+  std::string freeze_gaps() const;
+  Result<> load_gaps(std::string_view piece);
   // True if `exists` holds for everything with a rule, and `may_begin` for every file with a row and where it begins.
   template <class Exists, class MayBegin>
   bool all(Exists exists, MayBegin may_begin) const {
@@ -79,6 +85,7 @@ class Retention {
  private:
   struct Head {
     std::uint64_t begin = 0;
+    std::uint64_t gaps = 0;   // before `begin`
     std::vector<Mark> marks;  // both rise
     bool empty() const { return begin == 0 && marks.empty(); }
   };

@@ -63,9 +63,19 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
   return {};
 }
 
+Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after) {
+  if (names.policies().empty()) return {};
+  for (const InodeId name : names.names_of(file)) {
+    const InodeId directory = names.nameless_path(name) ? names.directory_of(name) : names.inode(name)->parent;
+    if (Result<> room = check_quota(names, directory, {.bytes = after}, {.bytes = before}); !room) return room;
+  }
+  return {};
+}
+
 KeepRule keep_rule(const Namespace& names, InodeId id) {
   if (names.retention().rules().empty()) return {};
-  for (InodeId at = id; at.value != 0 && at != names.snapshots().directory(); at = names.inode(at)->parent) {
+  for (InodeId at = id; at.value != 0 && at != names.snapshots().directory();
+       at = names.inode(names.main_name(at))->parent) {
     if (const Retention::Rule* rule = names.retention().rule(at)) return {*rule, at};
   }
   return {};
@@ -78,12 +88,12 @@ Result<> set_retention(Namespace& names, InodeId id, std::optional<Retention::Ru
 }
 
 void trim_head(Namespace& names, InodeId file, std::uint64_t begin) {
-  names.announce_change(file);
+  (void)names.change(file);
   const std::uint64_t before = names.retention().begin(file);
   names.retention().set_begin(file, begin);
-  const InodeId parent = names.inode(file)->parent;
-  if (parent.value == 0 && names.nameless_path(file)) return;
-  names.shrink(parent, {.bytes = begin - before});  // may wrap, and so make it more
+  if (names.inode(file)->parent.value == 0 && names.nameless_path(file)) return;
+  for (const InodeId name : names.names_of(file))
+    names.shrink(names.inode(name)->parent, {.bytes = begin - before});  // may wrap, and so make it more
 }
 
 }  // namespace gfs::master

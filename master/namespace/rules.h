@@ -20,6 +20,9 @@ Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& c
 Result<> check_quota(const Namespace& names, InodeId directory, const Usage& more, const Usage& less = {},
                      InodeId from = {});
 
+// The same check for each name of a file that grows from `before` to `after` bytes.
+Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after);
+
 // The retention rule that applies to a file or directory, and the inode on which it was set; {0}: there is no rule.
 struct KeepRule {
   Retention::Rule rule;

@@ -3,11 +3,16 @@
 // Pure: part of the state that the log rebuilds. Owned by Namespace, which has the inodes and entries.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "master/namespace/detached_inodes.h"
 
 namespace gfs::master {
+
+// As the time of removal, this marks an item that has skipped the trash and is only kept because a mount may have it
+// open. Such an item is not listed and cannot be restored.
+inline constexpr WallMs kLingering = INT64_MAX;
 
 struct TrashItem {
   InodeId inode;       // the head of the tree
@@ -25,11 +30,21 @@ class Trash : public DetachedInodes<TrashItem> {
  public:
   static constexpr WallMs kNow = 1;
 
+  void add(TrashItem item);
+  void erase(InodeId item);
+  Result<> check_loaded();
+  const std::set<InodeId>& lingering() const { return lingering_; }
+
+  // Keeps an item at least until then.
+  void extend(TrashItem item, WallMs until);
   // Makes an item impossible to restore, and due for deletion. Returns false if there is no such item.
   bool expire(InodeId item);
   // Postpones the deletion of all items that can still be restored to at least `until`.
   void postpone(WallMs until);
   std::string dump() const;
+
+ private:
+  std::set<InodeId> lingering_;  // derived from the rows
 };
 
 }  // namespace gfs::master

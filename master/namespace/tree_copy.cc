@@ -123,6 +123,7 @@ Usage copied_usage(const Namespace& names, InodeId source) {
 }
 
 InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
+  source = names.resolve(source);
   Inode inode = *names.inode(source);
   inode.parent = parent;
   inode.chunks = 0;
@@ -130,6 +131,8 @@ InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
   const InodeId copy = names.inodes().add(inode);
   if (inode.type == FileType::link) names.links().add(copy, names.links().find(source));
   if (const std::uint64_t begin = names.retention().begin(source); begin > 0) names.retention().set_begin(copy, begin);
+  names.retention().add_expired_gaps(copy, names.retention().expired_gaps(source));
+  if (const std::string xattrs = names.xattrs().find(source); !xattrs.empty()) names.xattrs().add(copy, xattrs);
   return copy;
 }
 
@@ -158,7 +161,7 @@ std::vector<InodeId> files_below(const Namespace& names, InodeId head) {
   for (std::size_t next = 0; next < directories.size(); ++next) {
     const InodeId directory = directories[next];
     names.entries().walk(directory, {}, [&](InodeId, std::string_view, InodeId child) {
-      if (child != names.snapshots().directory()) found(child);
+      if (child != names.snapshots().directory()) found(names.resolve(child));
       return true;
     });
   }

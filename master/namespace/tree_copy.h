@@ -1,7 +1,7 @@
 // Copies of trees. The read-only copies are the snapshots, in a directory of their own.
 //
 // A copy has its own inodes, with all attributes of the source, including the times. The policies and quotas of
-// directories are not copied: they belong to the place.
+// directories are not copied: they belong to the place. Each name of a file becomes a separate file.
 //
 // Pure.
 #pragma once

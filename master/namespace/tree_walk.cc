@@ -57,24 +57,25 @@ bool TreeWalk::step(const Visitor& visitor) {
   return true;
 }
 
-Result<> check_path_lengths(const Namespace& names, InodeId top, std::string_view source, std::string_view target) {
+Result<> check_path_lengths(const Namespace& names, InodeId top, std::string_view source, std::string_view target,
+                            std::size_t limit) {
   std::size_t length = target.size();  // of the latest entry
   // Skips directories whose entries would fit even if all their subdirectories were nested and had the longest names.
   const auto may_exceed = [&](InodeId directory) {
-    return length + (names.usage(directory).directories + 1) * (kComponentMax + 1) > kPathMax;
+    return length + (names.usage(directory).directories + 1) * (kComponentMax + 1) > limit;
   };
   const Inode* inode = names.inode(top);
   const bool longer = target.size() > source.size() || source == "/";
-  if (!longer || length > kPathMax || inode == nullptr || inode->type != FileType::directory || !may_exceed(top))
+  if (!longer || length > limit || inode == nullptr || inode->type != FileType::directory || !may_exceed(top))
     return {};
   const auto fits = [&](const std::string& path, InodeId) {
     length = target.size() + 1 + path.size();
-    return length <= kPathMax;
+    return length <= limit;
   };
   (void)TreeWalk(names).run(top, {}, {fits, may_exceed});
-  if (length <= kPathMax) return {};
+  if (length <= limit) return {};
   return fail(Code::invalid_argument, "an entry below {} would get a path of {} bytes, and the limit is {}", source,
-              length, kPathMax);
+              length, limit);
 }
 
 }  // namespace gfs::master

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "master/namespace/namespace.h"
+#include "master/namespace/path.h"
 
 namespace gfs::master {
 
@@ -51,8 +52,9 @@ class TreeWalk {
   std::string path_;  // of the name visited last
 };
 
-// Checks that no path in the tree at `top` exceeds kPathMax if the tree moves, or is copied, from `source` to `target`. No
+// Checks that no path in the tree at `top` exceeds `limit` if the tree moves, or is copied, from `source` to `target`. No
 // request could name such an entry. Error: invalid_argument.
-Result<> check_path_lengths(const Namespace& names, InodeId top, std::string_view source, std::string_view target);
+Result<> check_path_lengths(const Namespace& names, InodeId top, std::string_view source, std::string_view target,
+                            std::size_t limit = kPathMax);
 
 }  // namespace gfs::master

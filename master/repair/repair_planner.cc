@@ -81,7 +81,7 @@ bool RepairPlanner::copies() const {
 }
 
 bool RepairPlanner::is_removed(InodeId file) const {
-  InodeId at = file;
+  InodeId at = state_.names().main_name(file);
   for (int depth = 0; depth < kDepthMax; ++depth) {
     const Inode* inode = state_.names().inode(at);
     if (inode == nullptr) return true;

@@ -5,6 +5,7 @@
 
 #include "bus/monitoring/health_codes.h"
 #include "master/consensus/follower_service.h"
+#include "master/namespace/removal.h"
 #include "master/servers/program_versions.h"
 
 namespace gfs::master {
@@ -134,9 +135,10 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   reply.chunks_corrupt = chunks.corrupt;
   reply.by_sound.assign(chunks.by_sound.begin(), chunks.by_sound.end());
   const Namespace& names = state_.names();
-  reply.trash_items = names.trash().size();
-  reply.trash_files = names.trashed().files;
-  reply.trash_bytes = names.trashed().bytes;
+  const TrashTotals trash = trash_totals(names);
+  reply.trash_items = trash.items;
+  reply.trash_files = trash.usage.files;
+  reply.trash_bytes = trash.usage.bytes;
   if (group_ != nullptr && !group_->raft().alone()) {
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/keys/path_limit.h"
+#include "master/namespace/path.h"
 #include "master/namespace/rules.h"
 
 namespace gfs::master {
@@ -44,6 +45,10 @@ void OpenPacks::serve() {
 
 Task<bus::OpenPack::Reply> OpenPacks::open(bus::OpenPack ask, bus::Caller caller) {
   co_await journal_.may_write(StoreFileOp{});
+  if (ask.file.value != 0) {
+    ask.path = co_await path_for(ask.file);
+    ask.replicas = state_.names().inode(ask.file)->replicas;
+  }
   if (ask.replicas > kReplicasMax)
     co_await fail(Code::invalid_argument, "{} replicas: at most {} are possible", ask.replicas, kReplicasMax);
   if (const auto failed = packs_.find(ask.failed);
@@ -94,22 +99,51 @@ Task<bus::FileInfo> OpenPacks::store(bus::StoreFile ask, bus::Caller caller) {
     op.pack = MUTANT("file_moves_to_next_pack") && !open_.empty() ? open_.begin()->second : InodeId{};
   }
   Decision stored = co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
-  if (const auto found = packs_.find(ask.pack); found != packs_.end()) {
-    Entry& entry = found->second;
-    entry.end = std::max(entry.end, ask.offset + ask.size);
-    if (++entry.files >= kFilesMax || entry.end >= std::min(kBytesMax, state_.chunk_size() / 2)) close(ask.pack);
-  }
+  note_stored(ask.pack, ask.offset + ask.size);
   stored.info.path = std::move(ask.path);
   co_return std::move(stored.info);
+}
+
+bool OpenPacks::may_store(const bus::MountStep& step, const bus::Caller& caller) const {
+  const Entry* entry = find_usable(step.pack, caller);
+  const Inode* file = state_.names().inode(step.inode);
+  const std::optional<Chunk> chunk = entry != nullptr ? state_.chunks().find(entry->handle) : std::nullopt;
+  if (!chunk || file == nullptr) return false;
+  // A copy-on-write closes the pack before it reads the file's old part. It would not notice a new part in the same pack,
+  // and would replace it by the copy of the old one.
+  const bool may_be_copied = step.base_pack == entry->handle || layout_.copies.is_copying(step.inode, 0);
+  if (may_be_copied && !layout_.activator.is_open_pack(entry->handle, *chunk)) return false;
+  // A file that was removed meanwhile has no policy any more.
+  if (!is_live(state_.names(), state_.names().main_name(step.inode))) return true;
+  return scope_in(state_.names().directory_of(step.inode), file->replicas, caller) == entry->lane.scope;
+}
+
+void OpenPacks::note_stored(InodeId pack, std::uint64_t end) {
+  const auto found = packs_.find(pack);
+  if (found == packs_.end()) return;
+  Entry& entry = found->second;
+  entry.end = std::max(entry.end, end);
+  if (++entry.files >= kFilesMax || entry.end >= std::min(kBytesMax, state_.chunk_size() / 2)) close(pack);
 }
 
 Result<OpenPacks::Scope> OpenPacks::scope_of(std::string_view path, std::uint32_t replicas,
                                              const bus::Caller& caller) const {
   Result<Namespace::Place> place = state_.names().place(path);
   if (!place) return fail(std::move(place));
-  const bus::Policy policy = effective_policy(state_.names(), place->parent);
+  return scope_in(place->parent, replicas, caller);
+}
+
+OpenPacks::Scope OpenPacks::scope_in(InodeId directory, std::uint32_t replicas, const bus::Caller& caller) const {
+  const bus::Policy policy = effective_policy(state_.names(), directory);
   if (replicas == 0) replicas = policy.replicas > 0 ? static_cast<std::uint32_t>(policy.replicas) : defaults_.replicas;
   return Scope{owner_of(caller), replicas, layout_.placer.minimum(policy, replicas), policy.ack};
+}
+
+Result<std::string> OpenPacks::path_for(InodeId file) const {
+  if (Result<> changeable = state_.check_changeable_file(file); !changeable) return fail(std::move(changeable));
+  std::string path = state_.names().path_of(file);
+  if (!path.empty() && path.size() + kOpenPackName.size() <= kPathMax) return path;
+  return fail(Code::refused, "file {} cannot be stored in a pack: it was removed, or its path is too long", file);
 }
 
 bool OpenPacks::accepts_files(InodeId pack, const Entry& entry) const {
@@ -124,13 +158,18 @@ bool OpenPacks::accepts_files(InodeId pack, const Entry& entry) const {
   return layout_.placer.minimum(pack, entry.lane.scope.replicas) == entry.lane.scope.minimum;
 }
 
+const OpenPacks::Entry* OpenPacks::find_usable(InodeId pack, const bus::Caller& caller) const {
+  const auto found = packs_.find(pack);
+  if (found == packs_.end() || found->second.lane.scope.owner != owner_of(caller)) return nullptr;
+  return is_in_backup(state_, pack) ? nullptr : &found->second;
+}
+
 bool OpenPacks::may_store(const bus::StoreFile& ask, const bus::Caller& caller) const {
-  const auto found = packs_.find(ask.pack);
-  if (found == packs_.end() || found->second.lane.scope.owner != owner_of(caller)) return false;
-  if (is_in_backup(state_, ask.pack)) return false;
+  const Entry* entry = find_usable(ask.pack, caller);
+  if (entry == nullptr) return false;
   const Inode* begun = state_.names().inode(ask.inode);
   const Result<Scope> scope = scope_of(ask.path, begun != nullptr ? begun->replicas : 0, caller);
-  return !scope || *scope == found->second.lane.scope;  // without a directory, the op has the better error
+  return !scope || *scope == entry->lane.scope;  // without a directory, the op has the better error
 }
 
 Task<> OpenPacks::begin(Lane lane, std::string path) {

@@ -14,6 +14,7 @@
 
 #include "base/runtime/single_flight.h"
 #include "bus/endpoint.h"
+#include "bus/messages/client/mount.h"
 #include "bus/messages/client/open_pack.h"
 #include "bus/security/keyring.h"
 #include "master/layout/layout.h"
@@ -36,6 +37,11 @@ class OpenPacks {
   void serve();
   Task<bus::OpenPack::Reply> open(bus::OpenPack ask, bus::Caller caller);
   Task<bus::FileInfo> store(bus::StoreFile ask, bus::Caller caller);
+
+  // Whether the caller may give an existing file this part of a pack.
+  bool may_store(const bus::MountStep& step, const bus::Caller& caller) const;
+  // Counts a file whose part ends at `end`, and closes the pack if it is full.
+  void note_stored(InodeId pack, std::uint64_t end);
 
  private:
   // Files share a pack only if they agree in all of this.
@@ -64,7 +70,12 @@ class OpenPacks {
   Instant now() const { return endpoint_.executor().now(); }
   // Fails if the path's directory does not exist. `replicas`: 0 for that of the directory.
   Result<Scope> scope_of(std::string_view path, std::uint32_t replicas, const bus::Caller& caller) const;
+  Scope scope_in(InodeId directory, std::uint32_t replicas, const bus::Caller& caller) const;
+  // The path by which a pack for an existing file is begun. refused: the file has none that a request could contain.
+  Result<std::string> path_for(InodeId file) const;
   bool accepts_files(InodeId pack, const Entry& entry) const;
+  // nullptr: the caller may not refer to bytes of the pack.
+  const Entry* find_usable(InodeId pack, const bus::Caller& caller) const;
   // Whether the caller may refer to bytes of the pack, and the file's policies are those of the pack.
   bool may_store(const bus::StoreFile& ask, const bus::Caller& caller) const;
   Task<> begin(Lane lane, std::string path);

@@ -68,7 +68,7 @@ Task<> TrashService::note_time() {
   const Namespace& names = state_.names();
   const bool ages =
       names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty() ||
-      !state_.alerts().all().empty() || !state_.schedules().all().empty() ||
+      !state_.alerts().all().empty() || !state_.schedules().all().empty() || !state_.mounts().all().empty() ||
       std::ranges::any_of(state_.cursors().all(), [](const auto& one) { return one.second.status.due > 0; });
   if (!ages || journal_.now() - state_.last_time() < kNoteAfter) co_return;
   ExpireOp nothing;
@@ -95,10 +95,10 @@ Task<> TrashService::make_room() {
   std::uint64_t bytes = 0;
   std::size_t looked = 0;
   names.trash().walk(Trash::kNow + 1, {}, [&](const TrashItem& item) {
-    const Inode& inode = *names.inode(item.inode);
+    const Inode& inode = *names.inode(names.resolve(item.inode));
     const bool file = inode.type == FileType::file;
-    const Usage below = file ? Usage{.files = inode.chunks, .bytes = inode.size - names.retention().begin(item.inode)}
-                             : names.usage(item.inode);
+    const Usage below =
+        file ? Usage{.files = inode.chunks, .bytes = names.whole(item.inode).bytes} : names.usage(item.inode);
     if (below.files > 0) {  // the others free nothing
       expire.items.push_back(item.inode);
       bytes += below.bytes > 0 ? below.bytes : kUnknownSize;

@@ -66,6 +66,8 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
 
 Task<> WrittenService::record(InodeId file, News news, std::string route) {
   SetSizeOp op{file, 0, news.changed};
+  if (const Inode* known = state_.names().inode(file); known != nullptr && !state_.mounts().all().empty())
+    op.overtaken_at_ns = known->ctime_ns + 1;
   if (news.last.value != 0) op.size = co_await size_by(file, std::move(news), std::move(route));
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "master/keys/path_limit.h"
+#include "master/namespace/removal.h"
 #include "master/services/answers/name_answers.h"
 #include "master/services/answers/snapshot_answers.h"
 #include "master/services/answers/tree_answers.h"
@@ -227,9 +228,10 @@ Task<bus::ClusterStatus::Reply> ShadowService::status(bus::ClusterStatus, bus::C
   reply.files = there->names().files();
   reply.directories = there->names().directories();
   reply.chunks_total = there->chunks().size();
-  reply.trash_items = there->names().trash().size();
-  reply.trash_files = there->names().trashed().files;
-  reply.trash_bytes = there->names().trashed().bytes;
+  const TrashTotals trash = trash_totals(there->names());
+  reply.trash_items = trash.items;
+  reply.trash_files = trash.usage.files;
+  reply.trash_bytes = trash.usage.bytes;
   reply.codes.emplace_back("GFS_SHADOW");
   if (follower_.behind() > kFarBehind) reply.codes.emplace_back("GFS_SHADOW_BEHIND");
   reply.health = "WARN";

@@ -27,6 +27,8 @@
 
 namespace gfs::master {
 
+struct BatchOutcome;
+
 // The decision of apply(). On failure `code` and `text` are set, else the fields that the request asked for.
 struct Decision {
   Code code = Code::ok;
@@ -36,6 +38,8 @@ struct Decision {
   std::uint64_t directories = 0;
   ChunkHandle handle;       // allocated
   std::uint64_t index = 0;  // of the log entry with this decision; 0: there is none
+  std::shared_ptr<const BatchOutcome> batch =
+      {};  // only of a MountBatchOp, which has no request id and is not recorded here
 
   bool ok() const { return code == Code::ok; }
   Error error() const { return Error{code, text, {}}; }

@@ -1,12 +1,33 @@
 #include "master/state/event_builder.h"
 
 #include <algorithm>
+#include <iterator>
+
+#include "master/namespace/path.h"
 
 namespace gfs::master {
+
+namespace {
+
+constexpr std::size_t kEventBytes = 256;  // without its paths
+
+bool is_of_content(std::string_view kind) {
+  return kind == "file.grown" || kind == "file.changed" || kind == "file.complete" || kind == "file.truncated" ||
+         kind == "file.let_go" || kind == "file.attributes";
+}
+
+bool is_of_name(std::string_view kind) {
+  return (kind.starts_with("file.") || kind.starts_with("dir.")) &&
+         (kind.ends_with(".created") || kind.ends_with(".removed") || kind.ends_with(".renamed") ||
+          kind.ends_with(".restored"));
+}
+
+}  // namespace
 
 void EventBuilder::before(const Op& op) {
   before_ = {};
   by_ = op.header.by;
+  had_snapshots_ = state_.names().snapshots().directory().value != 0;
   std::visit(
       [this](const auto& one) {
         if constexpr (requires { remember(*this, one); }) remember(*this, one);
@@ -24,6 +45,37 @@ void EventBuilder::after(const Op& op, const Decision& decision) {
         if (decision.code == Code::quota_exceeded) report_quota(one, decision);
       },
       op.body);
+  // The steps of a batch complete their own events, each in the state of its moment.
+  if (!std::holds_alternative<MountBatchOp>(op.body)) complete_events(std::holds_alternative<RenameOp>(op.body));
+  for (std::size_t i = first_; i < events_.size(); ++i) {
+    events_[i].sub = static_cast<std::uint32_t>(i - first_);
+    for (std::string* path : {&events_[i].path, &events_[i].target}) {
+      if (path->size() > kPathMax && path->starts_with('/')) *path = shorten_path(*path);
+    }
+  }
+}
+
+void EventBuilder::complete_events(bool of_rename) {
+  const auto first = events_.begin() + static_cast<std::ptrdiff_t>(first_);
+  std::vector<bus::Event> own(std::make_move_iterator(first), std::make_move_iterator(events_.end()));
+  events_.resize(first_);
+  std::size_t budget = kRepeatedBytesMax;
+  for (bus::Event& event : own) {
+    fill_in_parents(event);
+    events_.push_back(std::move(event));
+    if (!of_rename && is_of_content(events_.back().kind)) repeat_for_other_names(state_.names(), events_, budget);
+  }
+}
+
+void EventBuilder::fill_in_parents(bus::Event& event) const {
+  const auto directory = [this](std::string_view path) {
+    return parent_of(path).empty() ? Namespace::kRoot : find(parent_of(path));
+  };
+  if (is_of_name(event.kind) || event.kind == "snapshot.removed") event.parent = directory(event.path);
+  if (event.kind.ends_with(".renamed") || event.kind == "snapshot.created")
+    event.target_parent = directory(event.target);
+  // The first snapshot also adds an entry to the root.
+  if (!had_snapshots_ && state_.names().snapshots().directory().value != 0) event.parent = Namespace::kRoot;
 }
 
 InodeId EventBuilder::find(std::string_view path) const { return state_.names().find(path).value_or(InodeId{}); }
@@ -45,18 +97,24 @@ bus::Event& EventBuilder::add(std::string kind) {
   bus::Event& event = events_.emplace_back();
   event.epoch = state_.epoch();
   event.index = state_.index();
-  event.sub = static_cast<std::uint32_t>(events_.size() - 1 - first_);
   event.kind = std::move(kind);
   event.time_ms = state_.shown_time();
   event.by = by_;
   return event;
 }
 
+void EventBuilder::add_draft(bus::Event draft) {
+  draft.epoch = state_.epoch();
+  draft.index = state_.index();
+  draft.time_ms = state_.shown_time();
+  events_.push_back(std::move(draft));
+}
+
 bus::Event& EventBuilder::add_of_file(std::string kind, InodeId inode) {
   bus::Event& event = add(std::move(kind));
   event.path = state_.names().path_of(inode);
   event.inode = inode;
-  event.size = state_.names().inode(inode)->size;
+  event.size = state_.names().inode(inode)->bytes();
   return event;
 }
 
@@ -134,6 +192,20 @@ void EventBuilder::report_quota(const T& op, const Decision& decision) {
     event.inode = op.inode;
   }
   event.reason = decision.text;
+}
+
+void repeat_for_other_names(const Namespace& names, std::vector<bus::Event>& events, std::size_t& budget) {
+  const std::size_t original = events.size() - 1;
+  if (names.further_names().of(events[original].inode).empty()) return;
+  for (const InodeId name : names.names_of(events[original].inode)) {
+    if (budget == 0) return;
+    std::string path = entry_path(names, name);
+    if (path.empty() || path == events[original].path) continue;
+    budget -= std::min(budget, kEventBytes + path.size());
+    bus::Event repeated = events[original];
+    repeated.path = std::move(path);
+    events.push_back(std::move(repeated));
+  }
 }
 
 }  // namespace gfs::master

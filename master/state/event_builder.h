@@ -47,6 +47,7 @@ class EventBuilder final : public StateObserver {
     std::uint64_t value = 0;                              // size or number of replicas
     bool changes = false;                                 // the op changes something
     std::size_t path_existed = 0;                         // bytes of the path that existed
+    std::vector<InodeId> files;                           // that the op affects
     std::vector<std::pair<InodeId, std::string>> packed;  // as inode and inode_kind, of each file of a pack
   };
 
@@ -60,6 +61,8 @@ class EventBuilder final : public StateObserver {
 
   // Each adds an event, and returns it for further fields.
   bus::Event& add(std::string kind);
+  // Keeps all fields except the position and the time.
+  void add_draft(bus::Event draft);
   bus::Event& add_of_file(std::string kind, InodeId inode);
   bus::Event& add_of_chunk(std::string kind, ChunkHandle handle);
 
@@ -76,14 +79,23 @@ class EventBuilder final : public StateObserver {
   // One op may make many directories: each of the first kMadeMax gets an event, and the last one.
   static constexpr std::size_t kMadeMax = 64;
 
+  // Adds what the op's events have in common: the directories of names, and the other names of changed files.
+  void complete_events(bool of_rename);
+  void fill_in_parents(bus::Event& event) const;
   template <class T>
   void report_quota(const T& op, const Decision& decision);
 
   MasterState& state_;
   Before before_;
-  std::string by_;  // who made the change
+  bool had_snapshots_ = false;  // their directory existed before the op
+  std::string by_;              // who made the change
   std::vector<bus::Event> events_;
   std::size_t first_ = 0;  // the op's first event in events_
 };
+
+// Bounds the events that one op repeats for hard links, because all its events must fit into one block.
+inline constexpr std::size_t kRepeatedBytesMax = 6 << 20;
+// Repeats the last event for the other live names of its file, and deducts their size from `budget`.
+void repeat_for_other_names(const Namespace& names, std::vector<bus::Event>& events, std::size_t& budget);
 
 }  // namespace gfs::master

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "master/consensus/state/member_ops.h"
 #include "master/keys/state/key_ops.h"
+#include "master/mounts/state/mount_ops.h"
 #include "master/queues/state/queue_ops.h"
 #include "master/state/ops/alert_ops.h"
 #include "master/state/ops/chunk_ops.h"
@@ -57,7 +58,8 @@ using OpBody =
                  SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
                  BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
                  TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
-                 SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp>;
+                 SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
+                 OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp>;
 
 struct Op {
   OpHeader header;

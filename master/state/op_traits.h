@@ -31,6 +31,9 @@ class MasterState;
 class StateUpdate;
 struct Decision;
 
+// The log level that has mounts, ctimes and expired gaps.
+inline constexpr std::uint32_t kLevelOfMounts = 6;
+
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics
   std::uint32_t level;    // the first log level that has this op (kLevel in op.h)

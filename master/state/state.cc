@@ -34,6 +34,8 @@ Result<> check_form(const T& op) {
   }
 }
 
+Result<> check_form(const TruncateOp& op) { return op.by_inode() ? Result<>() : check_path(op.path); }
+
 template <class T>
 std::optional<Decision> decide_early(const MasterState& state, const T& op) {
   if constexpr (requires { already_done(state, op); }) {
@@ -69,6 +71,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   StateUpdate update(*this, tables_, dropped_, attached_);
   Decision decision = std::visit([&](const auto& one) { return apply_op(update, one); }, op.body);
   decision.index = index;
+  tables_.names.inodes().compact();
   if (observer_ != nullptr) observer_->after(op, decision);
   // A lost race is not recorded: it decides nothing about the request, and the master tries again under the same id.
   if (decision.code != Code::conflict) tables_.sessions.add(op.header.request, op.header.digest, decision, last_time_);
@@ -106,6 +109,7 @@ Result<> MasterState::check_file(InodeId id) const {
   if (inode == nullptr) return fail(Code::not_found, "file {} no longer exists", id);
   if (inode->type == FileType::link) return fail(Code::invalid_argument, "{} is a symbolic link", id);
   if (inode->type != FileType::file) return fail(Code::is_a_directory, "{} is a directory", id);
+  if (!inode->is_regular()) return fail(Code::invalid_argument, "{} is not a regular file", id);
   return {};
 }
 
@@ -122,6 +126,7 @@ Result<> MasterState::check_kept(InodeId file, std::uint32_t index) const {
 }
 
 bus::FileInfo MasterState::info(InodeId id, std::string path) const {
+  id = tables_.names.resolve(id);
   const Inode* inode = tables_.names.inode(id);
   CHECK(inode != nullptr, "only an existing inode is described");
   bus::FileInfo info;
@@ -140,7 +145,8 @@ bus::FileInfo MasterState::info(InodeId id, std::string path) const {
     info.target = tables_.names.links().find(id);
   }
   if (inode->type == FileType::file) {
-    info.size = inode->size;
+    info.size = inode->bytes();
+    info.special = static_cast<bus::SpecialFile>(inode->special);
     info.replicas = inode->replicas;
     info.chunks = inode->chunks;
     info.packed = inode->chunks == 1 && tables_.chunks.part(id).has_value();
@@ -168,7 +174,7 @@ std::string MasterState::dump() const {
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
   if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
-         tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump();
+         tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump();
 }
 
 }  // namespace gfs::master

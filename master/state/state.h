@@ -70,6 +70,7 @@ class MasterState {
   // Positions of event consumers.
   const Cursors& cursors() const { return tables_.cursors; }
   const ConsumerGroups& groups() const { return tables_.groups; }
+  const MountSessions& mounts() const { return tables_.mounts; }
   // The masters of the group, by id. None: this master never had another one.
   const std::vector<bus::MasterInfo>& masters() const { return tables_.masters; }
   // How new a program must be to read the log (op.h).
@@ -112,7 +113,7 @@ class MasterState {
   using Attached = std::function<void(InodeId directory, InodeId inode)>;
   void on_attach(Attached attached) { attached_ = std::move(attached); }
 
-  // not_found, is_a_directory; invalid_argument for a link.
+  // not_found, is_a_directory; invalid_argument for a link or a special file.
   Result<> check_file(InodeId inode) const;
   // The same, and refused for a file in a snapshot.
   Result<> check_changeable_file(InodeId inode) const;

@@ -10,6 +10,7 @@
 #include "bus/messages/cluster/masters.h"
 #include "master/chunks/chunk_table.h"
 #include "master/keys/state/key_table.h"
+#include "master/mounts/state/mount_sessions.h"
 #include "master/namespace/namespace.h"
 #include "master/queues/state/consumer_groups.h"
 #include "master/state/alerts.h"
@@ -45,6 +46,7 @@ struct StateTables {
   SnapshotSchedules schedules;
   Cursors cursors;
   ConsumerGroups groups;
+  MountSessions mounts;
   std::vector<bus::MasterInfo> masters;
   KeyTable keys;
 };

@@ -14,18 +14,27 @@ void StateUpdate::before_change(InodeId id) {
 }
 
 Inode StateUpdate::new_file(std::string_view path, std::uint32_t replicas, bool unasked) const {
+  return new_file(policy_directory(path), replicas, unasked);
+}
+
+Inode StateUpdate::new_file(InodeId directory, std::uint32_t replicas, bool unasked) const {
   Inode file{.type = FileType::file, .replicas = static_cast<std::uint8_t>(replicas)};
-  const bus::Policy policy = rules_above(path);
+  const bus::Policy policy = effective_policy(names, directory);
   if (unasked && policy.replicas > 0) file.replicas = static_cast<std::uint8_t>(policy.replicas);
   if (policy.ack > 0) file.ack = static_cast<bus::AckMode>(policy.ack);
   return file;
 }
 
 TrashPeriod StateUpdate::trash_period(std::string_view path, WallMs keep) const {
+  return trash_period(policy_directory(path), keep);
+}
+
+TrashPeriod StateUpdate::trash_period(InodeId directory, WallMs keep) const {
   if (keep > 0) {
-    const std::int64_t rule = rules_above(path).trash_ms;
+    const std::int64_t rule = effective_policy(names, directory).trash_ms;
     if (rule != bus::Policy::kInherit) keep = rule;
   }
+  if (keep <= 0 && !tables.mounts.all().empty()) return {kLingering, now + MountSessions::kLingerMs};
   return {now, keep > 0 ? now + std::min(keep, MasterState::kKeptMax) : 0};
 }
 
@@ -72,14 +81,14 @@ void StateUpdate::abandon_copy() {
 
 void StateUpdate::before_attach(InodeId directory, InodeId id) {
   StepwiseCopy(names, chunks).note_attach(directory, id);
-  if (attached_) attached_(directory, id);
+  if (attached_) attached_(directory, names.resolve(id));
 }
 
-bus::Policy StateUpdate::rules_above(std::string_view path) const {
+InodeId StateUpdate::policy_directory(std::string_view path) const {
   if (names.policies().empty()) return {};
   const std::size_t slash = path.rfind('/');
   Result<InodeId> directory = names.find(slash == 0 || slash == path.npos ? "/" : path.substr(0, slash));
-  return directory ? effective_policy(names, *directory) : bus::Policy();
+  return directory ? names.main_name(*directory) : InodeId{};
 }
 
 Result<> check_attributes(const bus::Attributes& given) {

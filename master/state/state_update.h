@@ -26,8 +26,12 @@ class StateUpdate : private NamespaceObserver {
         dropped_(dropped),
         attached_(attached) {
     names.observe(this);
+    if (tables.level >= kLevelOfMounts) names.set_clock(shown_ns());
   }
-  ~StateUpdate() override { names.observe(nullptr); }
+  ~StateUpdate() override {
+    names.observe(nullptr);
+    names.set_clock(0);
+  }
   StateUpdate(const StateUpdate&) = delete;
   StateUpdate& operator=(const StateUpdate&) = delete;
 
@@ -36,8 +40,12 @@ class StateUpdate : private NamespaceObserver {
 
   // A new file, with the policy of the directory that it will be in. `unasked`: `replicas` is only the cluster's default.
   Inode new_file(std::string_view path, std::uint32_t replicas, bool unasked) const;
-  // How long the trash keeps the inode that loses this name. `keep`: as in RemoveOp.
+  Inode new_file(InodeId directory, std::uint32_t replicas, bool unasked) const;
+  // How long the trash keeps the inode that loses this name. `keep`: as in RemoveOp. While mounts exist, a file that skips
+  // the trash lingers there, so that they can ask to keep it.
   TrashPeriod trash_period(std::string_view path, WallMs keep) const;
+  TrashPeriod trash_period(InodeId directory, WallMs keep) const;
+  std::int64_t shown_ns() const { return std::clamp<WallMs>(shown, 1, MasterState::kShownMax) * kNsPerMs; }
   // Completes an op that gives a name: drops the chunks of replaced files, and sets the attributes.
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
   // Drops a file's chunks [first, end), and returns how many there were.
@@ -58,8 +66,8 @@ class StateUpdate : private NamespaceObserver {
 
  private:
   void before_attach(InodeId directory, InodeId id) override;
-  // The policy of the directory that holds the path's last name.
-  bus::Policy rules_above(std::string_view path) const;
+  // The directory whose policy applies to the path's last name; {0} if there is none.
+  InodeId policy_directory(std::string_view path) const;
 
   std::vector<DroppedChunk>& dropped_;
   const MasterState::Attached& attached_;

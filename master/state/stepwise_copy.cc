@@ -1,5 +1,6 @@
 #include "master/state/stepwise_copy.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,7 +62,7 @@ void StepwiseCopy::step(std::uint64_t limit) {
     PendingCopy::OpenDirectory& open = copy.open.at(directory);
     std::string name;
     InodeId next;
-    names_.list(directory, open.after, [&](std::string_view first, InodeId id) {
+    names_.entries().walk(directory, open.after, [&](InodeId, std::string_view first, InodeId id) {
       name = first;
       next = id;
       return false;
@@ -79,11 +80,13 @@ void StepwiseCopy::step(std::uint64_t limit) {
 
 void StepwiseCopy::preserve(InodeId id) {
   if (MUTANT("copy_misses_changes")) return;
-  const std::vector<InodeId> missing = missing_inodes(names_, id);
-  for (auto at = missing.rbegin(); at != missing.rend(); ++at) {
-    PROBE("an inode was copied for a snapshot just before it changed");
-    const std::string name(name_in_parent(names_, *at));
-    (void)copy_entry(*at, name, pending().open.at(names_.inode(*at)->parent).copy);
+  for (const InodeId one : names_.names_of(id)) {
+    const std::vector<InodeId> missing = missing_inodes(names_, one);
+    for (auto at = missing.rbegin(); at != missing.rend(); ++at) {
+      PROBE("an inode was copied for a snapshot just before it changed");
+      const std::string name(name_in_parent(names_, *at));
+      (void)copy_entry(*at, name, pending().open.at(names_.inode(*at)->parent).copy);
+    }
   }
 }
 
@@ -106,6 +109,7 @@ std::uint64_t StepwiseCopy::copy_entry(InodeId source, std::string_view name, In
 }
 
 std::uint64_t StepwiseCopy::copy_content(InodeId source, InodeId copy) {
+  source = names_.resolve(source);
   const Inode inode = *names_.inode(source);
   if (inode.type == FileType::directory) {
     if (inode.size == 0) return 0;
@@ -125,6 +129,9 @@ std::uint64_t StepwiseCopy::copy_content(InodeId source, InodeId copy) {
   return shared;
 }
 
-bool awaits_copy(const Namespace& names, InodeId id) { return !missing_inodes(names, id).empty(); }
+bool awaits_copy(const Namespace& names, InodeId id) {
+  return names.pending_copy() &&
+         std::ranges::any_of(names.names_of(id), [&](InodeId name) { return !missing_inodes(names, name).empty(); });
+}
 
 }  // namespace gfs::master

@@ -46,7 +46,7 @@ class StepwiseCopy {
   ChunkTable& chunks_;
 };
 
-// True if the inode belongs to the source of the pending copy, and is not copied yet.
+// True if one of the inode's names belongs to the source of the pending copy, and is not copied yet.
 bool awaits_copy(const Namespace& names, InodeId id);
 
 }  // namespace gfs::master

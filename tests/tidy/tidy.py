@@ -32,9 +32,10 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # The same inside a folder: a part includes only parts to its left. "." are the files that stand in the folder itself.
 # Folders that are joined by "|" form one part.
 PARTS = {
-    "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|consensus/state"
+    "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
+    "|consensus/state"
     " < journal < events servers < keys queues checkpoint < layout < repair recovery < backup < consensus < services"
-    " < health < alerts shadow < web < .",
+    " < health mounts < alerts shadow < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
     " < operations transfer < mirror",
@@ -50,6 +51,7 @@ PURE = (
     "master/consensus/raft",
     "master/consensus/state",
     "master/keys/state",
+    "master/mounts/state",
     "master/queues/state",
     "master/state",
     "chunkserver/format",

@@ -11,7 +11,8 @@ Json event_json(const bus::Event& event) {
       {"epoch", event.epoch}, {"index", event.index}, {"sub", event.sub}, {"kind", event.kind}, {"path", event.path}};
   event.fields([&json](std::string_view name, const auto& value) {
     using Value = std::remove_cvref_t<decltype(value)>;
-    if (value == Value{} || json.contains(name)) return;
+    const bool for_mounts = name == "parent" || name == "target_parent" || name == "mount";
+    if (value == Value{} || for_mounts || json.contains(name)) return;
     Json& field = json[std::string(name)];
     if constexpr (std::is_same_v<Value, std::vector<ServerId>>) {
       for (ServerId server : value) field.push_back(server.text());

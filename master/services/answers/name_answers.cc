@@ -60,15 +60,16 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
   const Namespace& names = state.names();
   std::size_t bytes = 0;
   names.trash().walk(ask.after_ms, ask.after, [&](const TrashItem& item) {
+    if (item.removed == kLingering) return true;
     if (reply.items.size() == limit || bytes > kPageBytesMax) {
       reply.more = true;
       return false;
     }
-    const Inode& inode = *names.inode(item.inode);
+    const Inode& inode = *names.inode(names.resolve(item.inode));
     bus::ListTrash::Item shown{
         .item = item.inode, .path = item.path, .type = inode.type, .removed_ms = item.removed, .until_ms = item.until};
     const bool file = inode.type != FileType::directory;
-    const Usage below = file ? Usage{.files = 1, .bytes = inode.size} : names.usage(item.inode);
+    const Usage below = file ? Usage{.files = 1, .bytes = inode.bytes()} : names.usage(item.inode);
     shown.files = below.files;
     shown.directories = below.directories + !file;
     shown.bytes = below.bytes;

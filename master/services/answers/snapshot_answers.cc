@@ -111,6 +111,7 @@ class Comparison {
   bool same(InodeId left, InodeId right) {
     if (left == right) return true;
     if (inode(left).type != inode(right).type || inode(left).size != inode(right).size) return false;
+    if (inode(left).special != inode(right).special) return false;
     if (inode(left).type == FileType::link)
       return state_.names().links().find(left) == state_.names().links().find(right);
     if (state_.chunks().part(left) != state_.chunks().part(right)) return false;
@@ -144,11 +145,11 @@ class Comparison {
                                            : CompareTrees::Change::changed;
     if (left.value != 0) {
       difference.left = inode(left).type;
-      if (!is_directory(left)) difference.left_size = inode(left).size;
+      if (!is_directory(left)) difference.left_size = inode(left).bytes();
     }
     if (right.value != 0) {
       difference.right = inode(right).type;
-      if (!is_directory(right)) difference.right_size = inode(right).size;
+      if (!is_directory(right)) difference.right_size = inode(right).bytes();
     }
     reply_.differences.push_back(std::move(difference));
   }
@@ -181,7 +182,7 @@ bus::ListSnapshots::Reply answer(const MasterState& state, const bus::ListSnapsh
     one.time_ms = origin.time;
     one.type = inode.type;
     const bool file = inode.type != FileType::directory;
-    const Usage below = file ? Usage{.files = 1, .bytes = inode.size} : names.usage(head);
+    const Usage below = file ? Usage{.files = 1, .bytes = inode.bytes()} : names.usage(head);
     one.files = below.files;
     one.directories = below.directories + (file ? 0 : 1);
     one.bytes = below.bytes;

@@ -23,8 +23,7 @@ Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
   Inode* inode = update.names.change(op.inode);
   // The file will get at least this long, though the master learns the size only later.
   const std::uint64_t size = std::max(inode->size, op.index * update.state.chunk_size() + 1);
-  Result<> room = check_quota(update.names, update.names.directory_of(op.inode),
-                              {.bytes = std::max(size, inode->size + 1)}, {.bytes = inode->size});
+  Result<> room = check_growth(update.names, op.inode, inode->size, std::max(size, inode->size + 1));
   if (!room) return refusal(std::move(room).error());
   update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
   const std::uint32_t end = update.chunks.end(op.inode);

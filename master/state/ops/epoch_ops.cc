@@ -31,6 +31,8 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   update.release_held_packs(update.now + 1);
   // The files that it has not copied yet may have been written to in the lost time.
   update.abandon_copy();
+  // Their batch numbers and locks are out of date.
+  update.tables.mounts = {};
   return {};
 }
 

@@ -16,8 +16,12 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
   update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
+  const Inode& known = *update.names.inode(op.inode);
+  const bool overtaken =
+      op.overtaken_at_ns != 0 && known.timed && known.ctime_ns >= op.overtaken_at_ns && known.size >= op.size;
+  if (overtaken && !op.changed) return {};
   Inode* inode = update.names.change(op.inode);
-  inode->touch(update.shown);
+  if (!overtaken) inode->touch(update.shown);
   update.names.resize(op.inode, std::max(inode->size, std::min(op.size, update.state.size_max())));
   return {};
 }
@@ -34,18 +38,24 @@ void report(EventBuilder& events, const SetSizeOp& op, const Decision&) {
   if (op.complete) events.add_of_file("file.complete", op.inode);
 }
 
-Result<> precheck(const MasterState& state, const TruncateOp& op) { return state.names().check_exists(op.path); }
+Result<> precheck(const MasterState& state, const TruncateOp& op) {
+  if (!op.by_inode()) return state.names().check_exists(op.path);
+  if (state.names().nameless_path(op.inode))
+    return fail(Code::refused, "file {} is a pack or an unfinished upload", op.inode);
+  return state.check_file(op.inode);
+}
 
 Decision apply_op(StateUpdate& update, const TruncateOp& op) {
-  Result<InodeId> file = update.names.find(op.path);
-  if (!file) return refusal(std::move(file).error());
+  if (Result<> possible = precheck(update.state, op); !possible) return refusal(std::move(possible).error());
+  const Result<InodeId> file = op.by_inode() ? op.inode : update.names.find(op.path);
+  const std::string name = op.by_inode() ? update.names.name_of(op.inode) : op.path;
   Result<> there = update.state.check_changeable_file(*file);
   if (!there) return refusal(std::move(there).error());
   const std::uint64_t begin = update.names.retention().begin(*file);
   if (op.size > 0 && op.size < begin)
     return refusal(
         Code::not_kept,
-        fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", op.path, begin));
+        fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", name, begin));
   if (*file != op.inode)
     return refusal(Code::conflict, fmt::format("{} was replaced by another file meanwhile", op.path));
   update.before_change(op.inode);
@@ -54,7 +64,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   const ChunkHandle cut = rest == 0 ? ChunkHandle{} : update.chunks.at(op.inode, whole);
   const std::optional<Chunk> last = cut.value != 0 ? update.chunks.find(cut) : std::nullopt;
   if (cut != op.cut || (last && (last->configuration.version != op.version || last->shared()))) {
-    return refusal(Code::conflict, fmt::format("{}: the chunk at its new end changed meanwhile", op.path));
+    return refusal(Code::conflict, fmt::format("{}: the chunk at its new end changed meanwhile", name));
   }
   const std::uint32_t first = rest == 0 ? whole : whole + 1;
   std::map<ChunkHandle, Version> ended;
@@ -64,12 +74,11 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
     if (chunk.shared()) continue;  // frozen: it takes no writes
     auto found = ended.find(dropped);
     if (found == ended.end() || found->second != chunk.configuration.version)
-      return refusal(Code::conflict,
-                     fmt::format("{}: chunk {} after its new end has not been ended", op.path, dropped));
+      return refusal(Code::conflict, fmt::format("{}: chunk {} after its new end has not been ended", name, dropped));
   }
   Inode* inode = update.names.change(op.inode);
   const std::uint64_t length = op.partly ? std::min(inode->size, op.size) : op.size;
-  Result<> room = check_quota(update.names, inode->parent, {.bytes = length}, {.bytes = inode->size});
+  Result<> room = check_growth(update.names, op.inode, inode->size, length);
   if (!room) return refusal(std::move(room).error());
   update.chunks.cut(cut, rest);
   (void)update.drop_chunks(op.inode, first);
@@ -86,7 +95,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
 
 void report(EventBuilder& events, const TruncateOp& op, const Decision& decision) {
   bus::Event& event = events.add("file.truncated");
-  event.path = op.path;
+  event.path = op.by_inode() ? events.state().names().path_of(op.inode) : op.path;
   event.inode = op.inode;
   event.size = decision.info.size;
 }

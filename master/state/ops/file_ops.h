@@ -11,19 +11,32 @@ struct SetSizeOp {
   std::uint64_t size = 0;
   bool changed = false;   // bytes that the file had before have changed
   bool complete = false;  // its writer has closed it
+  // For a report of a chunkserver: a writer that has set the size and the mtime at this ctime or later has overtaken the
+  // report, and its mtime stays. 0: the mtime always changes.
+  std::int64_t overtaken_at_ns = 0;
 
-  // Without the two fields that came later if they are false: a request that an older master has logged keeps its
+  // Without the fields that came later if they are not set: a request that an older master has logged keeps its
   // digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (overtaken_at_ns != 0) {
+      return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete,
+                                       "overtaken_at_ns", overtaken_at_ns)
+          .pack(packer);
+    }
     if (!changed && !complete) return bus::named_fields<Packer>("inode", inode, "size", size).pack(packer);
     bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete).pack(packer);
   }
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete).unpack(in);
+    return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete,
+                                    "overtaken_at_ns", overtaken_at_ns)
+        .unpack(in);
   }
 };
+inline std::uint32_t needed_level(const SetSizeOp& op) {
+  return op.overtaken_at_ns != 0 ? kLevelOfMounts : SetSizeOp::traits.level;
+}
 Result<> precheck(const MasterState& state, const SetSizeOp& op);
 Decision apply_op(StateUpdate& update, const SetSizeOp& op);
 void remember(EventBuilder& events, const SetSizeOp& op);
@@ -49,7 +62,12 @@ struct TruncateOp {
   std::vector<EndedChunk> ended;
   bool partly = false;  // one step of a long truncation: the file gets no longer, and its end lies between two chunks
   GFS_FIELDS(path, inode, size, cut, version, ended, partly);
+  // Without a path, the file may be in the trash.
+  bool by_inode() const { return path.empty() && inode.value != 0; }
 };
+inline std::uint32_t needed_level(const TruncateOp& op) {
+  return op.by_inode() ? kLevelOfMounts : TruncateOp::traits.level;
+}
 Result<> precheck(const MasterState& state, const TruncateOp& op);
 Decision apply_op(StateUpdate& update, const TruncateOp& op);
 void report(EventBuilder& events, const TruncateOp& op, const Decision& decision);

@@ -74,7 +74,8 @@ void report(EventBuilder& events, const RenameOp& op, const Decision& decision) 
   event.path = op.source;
   event.target = op.target;
   event.inode = decision.info.inode;
-  if (op.replace && decision.info.type == FileType::file) events.add_of_file("file.complete", decision.info.inode);
+  if (op.replace && decision.info.type == FileType::file)
+    events.add_of_file("file.complete", decision.info.inode).path = op.target;
 }
 
 Result<> precheck(const MasterState& state, const RemoveOp& op) { return state.names().check_exists(op.path); }
@@ -151,7 +152,9 @@ void remember(EventBuilder& events, const SetAttributesOp& op) {
   const auto differs = [](std::int64_t wanted, std::int64_t is) {
     return wanted != bus::Attributes::kKeep && wanted != is;
   };
-  events.earlier().changes = differs(op.attributes.mode, was.mode) || differs(op.attributes.uid, was.uid) ||
+  const bool retimed = op.attributes.mtime_ms != bus::Attributes::kKeepTime &&
+                       (op.attributes.mtime_ms != was.mtime_ms || op.attributes.mtime_ns != was.mtime_ns);
+  events.earlier().changes = retimed || differs(op.attributes.mode, was.mode) || differs(op.attributes.uid, was.uid) ||
                              differs(op.attributes.gid, was.gid);
 }
 

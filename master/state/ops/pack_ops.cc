@@ -17,13 +17,6 @@ bool fits_in_pack(const MasterState& state, std::uint64_t offset, std::uint64_t 
   return size <= std::min(bus::FinishPack::kFileMax, state.chunk_size()) && offset <= state.chunk_size() - size;
 }
 
-void give_part(StateUpdate& update, InodeId file, ChunkHandle pack, ChunkPart part) {
-  Inode* inode = update.names.change(file);
-  inode->chunks = 1;
-  update.chunks.share(pack, file, part);
-  if (update.chunks.find(pack)->goal < inode->replicas) update.chunks.set_goal(pack, inode->replicas);
-}
-
 Result<> name_packed(StateUpdate& update, const FinishPackOp& op, const bus::FinishPack::File& file) {
   Result<> sense = check_attributes(file.attributes);
   if (!sense) return sense;
@@ -101,16 +94,12 @@ void report(EventBuilder& events, const FinishPackOp& op, const Decision& decisi
 
 Decision apply_op(StateUpdate& update, const StoreFileOp& op) {
   if (Result<> sense = check_attributes(op.attributes); !sense) return refusal(std::move(sense).error());
-  if (op.size == 0 || !fits_in_pack(update.state, op.offset, op.size))
-    return refusal(Code::invalid_argument, fmt::format("{}: {} bytes at {} of a pack", op.path, op.size, op.offset));
-  const ChunkHandle handle = update.chunks.at(op.pack, 0);
-  const bool is_pack = update.names.packs().contains(op.pack) || update.names.is_unfinished(op.pack);
-  if (handle.value == 0 || !is_pack || update.names.inode(op.pack)->chunks != 1)
-    return refusal(Code::sealed, fmt::format("{}: its pack no longer accepts it", op.path));
+  Result<ChunkHandle> handle = find_open_pack(update.state, op.pack, {op.offset, op.size}, op.path);
+  if (!handle) return refusal(std::move(handle).error());
   Result<NamedInode> named = name_stored(update, op);
   if (named) {
     // The file that it replaces may be the last one in this pack, so that file is dropped afterwards.
-    give_part(update, named->inode, handle, {op.offset, op.size});
+    give_part(update, named->inode, *handle, {op.offset, op.size});
     note_packed(update.names, op.pack, 1);
   }
   return update.finish_naming(std::move(named), op.attributes);
@@ -119,6 +108,23 @@ Decision apply_op(StateUpdate& update, const StoreFileOp& op) {
 void remember(EventBuilder& events, const StoreFileOp& op) { events.remember_replaced(op.path); }
 
 void report(EventBuilder& events, const StoreFileOp& op, const Decision&) { events.report_whole(op.path); }
+
+Result<ChunkHandle> find_open_pack(const MasterState& state, InodeId pack, ChunkPart part, std::string_view path) {
+  if (part.size == 0 || !fits_in_pack(state, part.offset, part.size))
+    return fail(Code::invalid_argument, "{}: {} bytes at {} of a pack", path, part.size, part.offset);
+  const ChunkHandle handle = state.chunks().at(pack, 0);
+  const bool is_pack = state.names().packs().contains(pack) || state.names().is_unfinished(pack);
+  if (handle.value == 0 || !is_pack || state.names().inode(pack)->chunks != 1)
+    return fail(Code::sealed, "{}: its pack no longer accepts it", path);
+  return handle;
+}
+
+void give_part(StateUpdate& update, InodeId file, ChunkHandle pack, ChunkPart part) {
+  Inode* inode = update.names.change(file);
+  inode->chunks = 1;
+  update.chunks.share(pack, file, part);
+  if (update.chunks.find(pack)->goal < inode->replicas) update.chunks.set_goal(pack, inode->replicas);
+}
 
 Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
   const std::optional<ChunkPart> part = update.chunks.part(op.first.inode);

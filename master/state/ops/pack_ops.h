@@ -2,6 +2,7 @@
 #pragma once
 
 #include "bus/messages/client/pack.h"
+#include "master/chunks/chunk.h"
 #include "master/state/op_traits.h"
 #include "master/state/ops/snapshot_ops.h"
 
@@ -40,6 +41,11 @@ struct StoreFileOp {
 Decision apply_op(StateUpdate& update, const StoreFileOp& op);
 void remember(EventBuilder& events, const StoreFileOp& op);
 void report(EventBuilder& events, const StoreFileOp& op, const Decision& decision);
+
+// The chunk of a pack in which a file may get this part. `path` is for the error: invalid_argument, sealed.
+Result<ChunkHandle> find_open_pack(const MasterState& state, InodeId pack, ChunkPart part, std::string_view path);
+// Gives a file without chunks a part of a pack.
+void give_part(StateUpdate& update, InodeId file, ChunkHandle pack, ChunkPart part);
 
 // Moves a file out of its pack, as ReplaceChunkOp does, together with its copies in snapshots. They share the new chunk,
 // so they still compare as equal. A sharer that no longer has the same part of the pack is ignored.

@@ -43,14 +43,19 @@ Decision apply_op(StateUpdate& update, const TrimHeadOp& op) {
   if (op.first > begin) {
     const ChunkHandle last = update.chunks.sealed_before(op.inode, end);
     bool sealed = MUTANT("records_let_go") || (last.value != 0 && update.chunks.find(last)->index >= op.first);
-    for (ChunkHandle handle : update.chunks.range(op.inode, begin, op.first - begin))
-      sealed = sealed && update.chunks.find(handle)->sealed;
+    std::uint64_t gaps = 0;
+    for (ChunkHandle handle : update.chunks.range(op.inode, begin, op.first - begin)) {
+      const Chunk chunk = *update.chunks.find(handle);
+      sealed = sealed && chunk.sealed;
+      gaps += update.state.chunk_size() - chunk.sealed_length;
+    }
     if (!sealed) {
       return refusal(Code::conflict, fmt::format("{} cannot expire {} chunks: they and their successor must be sealed",
                                                  update.names.name_of(op.inode), op.first));
     }
     (void)update.drop_chunks(op.inode, begin, op.first);
     trim_head(update.names, op.inode, op.first * update.state.chunk_size());
+    if (update.tables.level >= kLevelOfMounts) update.names.retention().add_expired_gaps(op.inode, gaps);
   }
   if (op.sealed > 0) {
     const ChunkHandle last = update.chunks.at(op.inode, op.sealed - 1);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "master/namespace/hard_links.h"
 #include "master/namespace/removal.h"
 #include "master/namespace/uploads.h"
 #include "master/state/event_builder.h"
@@ -52,6 +53,12 @@ Decision apply_op(StateUpdate& update, const PurgeOp& op) {
     InodeId at = item->inode;
     for (bool whole = false; !whole && done < op.limit;) {
       const InodeId leaf = leaf_of(update.names, at);
+      // A file that has another name moves there. The items of the trash may have other heads afterwards.
+      if (vacate_name(update.names, leaf) != leaf) {
+        ++done;
+        if (leaf == item->inode) break;
+        continue;
+      }
       const Inode found = *update.names.inode(leaf);
       const bool is_file = found.type == FileType::file;
       if (is_file) {

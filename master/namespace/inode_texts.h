@@ -1,6 +1,6 @@
-// LinkTargets: where symbolic links point. Text that is never looked up here.
+// InodeTexts: one text of up to 63 KiB for each of some inodes, such as the target of a symbolic link.
 //
-// Rows of an EntryMap, which packs them and can be frozen: {link, number of the piece and up to 254 bytes} -> link.
+// Rows of an EntryMap, which packs them and can be frozen: {inode, number of the piece and up to 254 bytes} -> inode.
 //
 // Pure: part of the state that the log rebuilds. Owned by Namespace.
 #pragma once
@@ -16,22 +16,22 @@
 
 namespace gfs::master {
 
-class LinkTargets {
+class InodeTexts {
  public:
-  void add(InodeId link, std::string_view target);
-  // Empty: it is no link.
-  std::string find(InodeId link) const;
-  void erase(InodeId link);
+  void add(InodeId inode, std::string_view text);
+  // Empty: it has none.
+  std::string find(InodeId inode) const;
+  void erase(InodeId inode);
 
   std::size_t size() const { return rows_.size(); }  // 0: there are none
   EntryMap::Frozen freeze() const { return rows_.freeze(); }
   Result<> load(std::string_view piece) { return rows_.load(piece); }
-  // Calls `visit` with each link; it returns false to end the walk.
+  // Calls `visit` with each inode; it returns false to end the walk.
   template <class Visit>
   void walk(const Visit& visit) const {
     InodeId last;
     rows_.walk_all(
-        [&](InodeId link, std::string_view, InodeId) { return link == std::exchange(last, link) || visit(link); });
+        [&](InodeId inode, std::string_view, InodeId) { return inode == std::exchange(last, inode) || visit(inode); });
   }
 
  private:

@@ -1,0 +1,126 @@
+#include "master/mounts/lookup_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "master/mounts/mount_caller.h"
+#include "master/mounts/mount_space.h"
+#include "master/mounts/state/inode_records.h"
+#include "master/namespace/hard_links.h"
+#include "master/namespace/path.h"
+#include "master/namespace/xattrs.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr std::uint32_t kListedMax = 1000;
+constexpr std::uint32_t kFirstChunks = 16;
+
+}  // namespace
+
+void LookupService::serve(bus::Endpoint& endpoint) {
+  endpoint.serve<&LookupService::look>(*this);
+  endpoint.serve<&LookupService::list>(*this);
+}
+
+Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller caller) {
+  const std::string limit = limit_of(caller);
+  const InodeId found = co_await find(ask, limit);
+  bus::MountLook::Reply reply;
+  reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
+  reply.moved = co_await moved_names(ask.path.empty() ? ask.inode : found, ask.names, limit);
+  reply.wall_ms = executor_.wall_now();
+  reply.writable = (caller.role & bus::kWriters) != 0 && state_.has_level(kLevelOfMounts);
+  if (found.value == 0) co_return reply;
+  reply.record = record_of(state_, found);
+  co_await add_details(reply, ask.wants, limit);
+  if ((ask.wants & bus::MountLook::kLayout) == 0 || reply.record.chunks == 0 ||
+      reply.record.ctime_ns == ask.known_ctime_ns)
+    co_return reply;
+  bus::LocateForRead locate;
+  locate.inode = found;
+  locate.count = kFirstChunks;
+  locate.packs = true;
+  // The mount asks again when it reads, and learns of an error then.
+  Result<bus::LocateForRead::Reply> located = co_await layouts_.locate_for_read(locate, std::move(caller)).outcome();
+  if (located) reply.layout = std::move(located->layout);
+  co_return reply;
+}
+
+Task<bus::MountList::Reply> LookupService::list(bus::MountList ask, bus::Caller caller) {
+  const std::string limit = limit_of(caller);
+  co_await check_directory(ask.directory, limit);
+  bus::MountList::Reply reply;
+  reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
+  reply.record = record_of(state_, ask.directory);
+  reply.moved = co_await moved_names(ask.directory, ask.names, limit);
+  const std::uint32_t count = std::clamp<std::uint32_t>(ask.limit, 1, kListedMax);
+  state_.names().list(ask.directory, ask.after, [&](std::string_view name, InodeId inode) {
+    reply.more = reply.entries.size() == count;
+    if (!reply.more) reply.entries.push_back({std::string(name), record_of(state_, inode)});
+    return !reply.more;
+  });
+  co_return reply;
+}
+
+Result<InodeId> LookupService::find(const bus::MountLook& ask, std::string_view limit) const {
+  const Namespace& names = state_.names();
+  if (!ask.path.empty()) {
+    if (limit.empty() || is_in(limit, ask.path)) return names.find(ask.path);
+    return fail(Code::not_allowed, "{} is outside {}, to which this key is limited", ask.path.substr(0, kPathMax),
+                limit);
+  }
+  Result<> valid = ask.name.empty() ? check_visible(names, ask.inode, limit) : check_directory(ask.inode, limit);
+  if (valid && !ask.name.empty()) valid = check_component(ask.name);
+  if (!valid) return fail(std::move(valid));
+  return ask.name.empty() ? ask.inode : names.child(ask.inode, ask.name);
+}
+
+Result<> LookupService::check_directory(InodeId id, std::string_view limit) const {
+  const Namespace& names = state_.names();
+  if (Result<> visible = check_visible(names, id, limit); !visible) return visible;
+  if (names.inode(id)->type != FileType::directory)
+    return fail(Code::not_a_directory, "inode {} is not a directory", id);
+  if (!is_live(names, id)) return fail(Code::not_found, "directory {} was removed", id);
+  return {};
+}
+
+Result<std::uint32_t> LookupService::moved_names(InodeId id, const std::vector<bus::DirectoryEntry>& known,
+                                                 std::string_view limit) const {
+  if (known.size() > bus::MountLook::kNamesMax)
+    return fail(Code::too_large, "{} names to check: the limit is {}", known.size(), bus::MountLook::kNamesMax);
+  std::uint32_t moved = 0;
+  for (std::size_t i = 0; i < known.size(); ++i) {
+    const auto& [directory, name] = known[i];
+    if (!check_directory(directory, limit) || state_.names().child(directory, name) != id) moved |= 1u << i;
+  }
+  return moved;
+}
+
+Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t wants, std::string_view limit) const {
+  const Namespace& names = state_.names();
+  const InodeId id = reply.record.inode;
+  if ((wants & bus::MountLook::kPath) != 0 && reply.record.links > 0)
+    reply.path = limit.empty() ? names.path_of(id) : path_inside(names, id, limit);
+  if ((wants & bus::MountLook::kTarget) != 0) reply.target = names.links().find(id);
+  if ((wants & bus::MountLook::kXattrs) != 0) {
+    Result<Xattrs> xattrs = read_xattrs(names, id);
+    if (!xattrs) return fail(std::move(xattrs));
+    for (auto& [name, value] : *xattrs) reply.xattrs.push_back({name, std::move(value)});
+  }
+  if ((wants & bus::MountLook::kGaps) != 0) {
+    Result<std::vector<std::uint64_t>> gaps = list_gaps(state_, id);
+    if (!gaps) return fail(std::move(gaps));
+    reply.gaps = *std::move(gaps);
+    reply.begin = names.retention().begin(id);
+    reply.expired_gaps = names.retention().expired_gaps(id);
+  }
+  if ((wants & bus::MountLook::kSpace) != 0) {
+    const InodeId directory = reply.record.type == FileType::directory ? id : reply.record.parent;
+    reply.space = space_for(state_, servers_, directory, replicas_, executor_.now());
+  }
+  return {};
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,42 @@
+// LookupService: answers the questions of mounts about inodes and directories. They need no session.
+//
+// Owned by Mounts; lives on its loop.
+#pragma once
+
+#include "bus/endpoint.h"
+#include "bus/messages/client/mount.h"
+#include "master/layout/layout_service.h"
+
+namespace gfs::master {
+
+class LookupService {
+ public:
+  // `replicas`: the cluster's default.
+  LookupService(const MasterState& state, const ServerTable& servers, LayoutService& layouts, Executor& executor,
+                std::uint32_t replicas)
+      : state_(state), servers_(servers), layouts_(layouts), executor_(executor), replicas_(replicas) {}
+
+  void serve(bus::Endpoint& endpoint);
+
+  Task<bus::MountLook::Reply> look(bus::MountLook ask, bus::Caller caller);
+  Task<bus::MountList::Reply> list(bus::MountList ask, bus::Caller caller);
+
+ private:
+  // {0}: the directory has no such name. `limit` is the directory to which the caller's key is limited, or empty.
+  Result<InodeId> find(const bus::MountLook& ask, std::string_view limit) const;
+  // not_found also for a directory in the trash, because its entries were removed with it.
+  Result<> check_directory(InodeId id, std::string_view limit) const;
+  // See bus::MountLook::Reply::moved.
+  Result<std::uint32_t> moved_names(InodeId id, const std::vector<bus::DirectoryEntry>& known,
+                                    std::string_view limit) const;
+  // Adds what `wants` asks for, except the layout.
+  Result<> add_details(bus::MountLook::Reply& reply, std::uint32_t wants, std::string_view limit) const;
+
+  const MasterState& state_;
+  const ServerTable& servers_;
+  LayoutService& layouts_;
+  Executor& executor_;
+  const std::uint32_t replicas_;
+};
+
+}  // namespace gfs::master

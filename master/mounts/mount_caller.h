@@ -1,0 +1,17 @@
+// What the services for mounts need to know of a caller's key. Both are empty in a cluster without keys.
+#pragma once
+
+#include <string>
+
+#include "bus/handler.h"
+#include "bus/security/identity.h"
+
+namespace gfs::master {
+
+inline std::string key_name_of(const bus::Caller& caller) {
+  return caller.sender ? caller.sender->name : std::string();
+}
+// The directory to which the key is limited; empty: it has no limit.
+inline std::string limit_of(const bus::Caller& caller) { return caller.sender ? caller.sender->path : std::string(); }
+
+}  // namespace gfs::master

@@ -1,0 +1,73 @@
+#include "master/mounts/mount_leases.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/runtime/task_group.h"
+
+namespace gfs::master {
+
+namespace {
+
+// A request that changes something may be cancelled before it wakes those who wait, so they also look by themselves.
+constexpr Duration kLookAgainAfter = 1s;
+
+Task<> wait_for_future(Future<void> future) { co_await std::move(future); }
+
+}  // namespace
+
+std::optional<Instant> MountLeases::heard(std::uint64_t mount) const {
+  const auto found = leases_.find(mount);
+  return found == leases_.end() ? std::nullopt : found->second.heard;
+}
+
+bus::MountCounters MountLeases::counters(std::uint64_t mount) const {
+  const auto found = leases_.find(mount);
+  return found == leases_.end() ? bus::MountCounters() : found->second.counters;
+}
+
+void MountLeases::recall(std::uint64_t mount, InodeId file, Instant until) {
+  Instant& end = leases_[mount].recalls[file];
+  const bool fresh = end <= executor_.now();
+  end = std::max(end, until);
+  if (fresh) tell_news(mount);
+}
+
+std::vector<InodeId> MountLeases::recalled(std::uint64_t mount) {
+  std::map<InodeId, Instant>& recalls = leases_[mount].recalls;
+  std::erase_if(recalls, [&](const auto& one) {
+    return one.second <= executor_.now() || !state_.mounts().has_token(mount, one.first);
+  });
+  std::vector<InodeId> files;
+  files.reserve(recalls.size());
+  for (const auto& [file, until] : recalls) files.push_back(file);
+  return files;
+}
+
+Task<> MountLeases::wait_for_news(std::uint64_t mount, Instant until) {
+  return wait_until(leases_[mount].news.wait(), until);
+}
+
+Task<> MountLeases::wait_for_locks(Instant until) { return wait_until(locks_changed_.wait(), until); }
+
+void MountLeases::tell_news(std::uint64_t mount) {
+  if (const auto found = leases_.find(mount); found != leases_.end()) found->second.news.tell();
+}
+
+void MountLeases::forget_ended() {
+  // Destroying a lease wakes its waiters, which use this table.
+  std::vector<decltype(leases_)::node_type> ended;
+  for (auto lease = leases_.begin(); lease != leases_.end();) {
+    const auto current = lease++;
+    if (state_.mounts().find(current->first) == nullptr) ended.push_back(leases_.extract(current));
+  }
+}
+
+Task<> MountLeases::wait_until(Future<void> told, Instant until) {
+  Task<> woken = wait_for_future(std::move(told));
+  (void)co_await with_deadline(executor_, std::min(until, executor_.now() + kLookAgainAfter), "waiting",
+                               std::move(woken))
+      .outcome();
+}
+
+}  // namespace gfs::master

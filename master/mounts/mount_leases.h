@@ -1,0 +1,71 @@
+// MountLeases: when this leader has last heard from each session, and which tokens it recalls from it.
+//
+// Soft state. A session that this leader has not heard from counts as heard when it began to lead, so every session gets
+// a full lease after a failover.
+//
+// Owned by Mounts; lives on its loop.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "base/runtime/executor.h"
+#include "base/runtime/wait_list.h"
+#include "master/state/state.h"
+
+namespace gfs::master {
+
+class MountLeases {
+ public:
+  static constexpr Duration kLease = std::chrono::milliseconds(bus::MountOpen::kLeaseMs);
+
+  MountLeases(const MasterState& state, Executor& executor)
+      : state_(state), executor_(executor), began_(executor.now()) {}
+
+  // Called when this master begins to serve.
+  void start() { began_ = executor_.now(); }
+  void renew(std::uint64_t mount) { leases_[mount].heard = executor_.now(); }
+  // nullopt: the session has sent nothing to this leader.
+  std::optional<Instant> heard(std::uint64_t mount) const;
+  Duration silence(std::uint64_t mount) const { return executor_.now() - heard(mount).value_or(began_); }
+  bool expired(std::uint64_t mount) const { return silence(mount) > kLease; }
+
+  void set_counters(std::uint64_t mount, const bus::MountCounters& counters) { leases_[mount].counters = counters; }
+  bus::MountCounters counters(std::uint64_t mount) const;
+
+  // Asks the session for the file's token, for as long as it has it, but at most until `until`.
+  void recall(std::uint64_t mount, InodeId file, Instant until);
+  // Also forgets the recalls that are over.
+  std::vector<InodeId> recalled(std::uint64_t mount);
+
+  // Both return at `until` at the latest.
+  Task<> wait_for_news(std::uint64_t mount, Instant until);
+  Task<> wait_for_locks(Instant until);
+  // The session has a recall, has another term, or has ended.
+  void tell_news(std::uint64_t mount);
+  // Locks or tokens may have been released.
+  void tell_locks() { locks_changed_.tell(); }
+
+  // Drops the records of sessions that have ended.
+  void forget_ended();
+
+ private:
+  struct Lease {
+    std::optional<Instant> heard;
+    bus::MountCounters counters;
+    std::map<InodeId, Instant> recalls;
+    WaitList<> news;
+  };
+
+  Task<> wait_until(Future<void> told, Instant until);
+
+  const MasterState& state_;
+  Executor& executor_;
+  Instant began_;
+  std::map<std::uint64_t, Lease> leases_;
+  WaitList<> locks_changed_;
+};
+
+}  // namespace gfs::master

@@ -1,0 +1,51 @@
+// SessionService: opens, lists and ends the sessions of mounts, and commits their batches.
+//
+// Owned by Mounts; lives on its loop.
+#pragma once
+
+#include "base/monitoring/sheet.h"
+#include "bus/endpoint.h"
+#include "master/mounts/lock_fence.h"
+#include "master/services/open_packs.h"
+
+namespace gfs::master {
+
+class SessionService {
+ public:
+  SessionService(const MasterState& state, Journal& journal, OpenPacks& packs, MountLeases& leases, LockFence& fence,
+                 Executor& executor, PackService::Defaults defaults)
+      : state_(state),
+        journal_(journal),
+        packs_(packs),
+        leases_(leases),
+        fence_(fence),
+        executor_(executor),
+        defaults_(defaults) {}
+
+  void serve(bus::Endpoint& endpoint);
+  // Completes fences, and ends the sessions that have been silent for a day. Runs until it is cancelled.
+  Task<> run();
+  void observe(Sheet& sheet) const;
+
+  Task<bus::Done> open(bus::MountOpen ask, bus::Caller caller);
+  Task<bus::Done> close(bus::MountClose ask, bus::Caller caller);
+  Task<bus::MountApply::Reply> apply(bus::MountApply ask, bus::Caller caller);
+  Task<bus::ListMounts::Reply> list(bus::ListMounts ask, bus::Caller caller);
+
+ private:
+  // Ends the session that has been silent longest among those with an expired lease and no locks, if there is one.
+  Task<> make_room();
+  Task<> maintain();
+  std::vector<bus::InodeRecord> records_of(const std::vector<bus::MountStep>& steps, const StepResults& results,
+                                           std::string_view limit) const;
+
+  const MasterState& state_;
+  Journal& journal_;
+  OpenPacks& packs_;
+  MountLeases& leases_;
+  LockFence& fence_;
+  Executor& executor_;
+  const PackService::Defaults defaults_;
+};
+
+}  // namespace gfs::master

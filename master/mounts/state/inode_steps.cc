@@ -1,0 +1,117 @@
+// The steps of a MountBatch that concern an inode, under whichever names it has.
+#include <algorithm>
+#include <utility>
+
+#include "master/mounts/state/inode_records.h"
+#include "master/mounts/state/mount_batch.h"
+#include "master/namespace/path.h"
+#include "master/namespace/removal.h"
+#include "master/namespace/rules.h"
+#include "master/namespace/uploads.h"
+#include "master/namespace/xattrs.h"
+
+namespace gfs::master {
+
+MountBatch::Applied MountBatch::set(const Step& step) {
+  if (Result<> writable = check_writable(step.inode); !writable) return fail(std::move(writable));
+  if ((step.flags & Step::kWritten) != 0) {
+    Result<const Inode*> file = names_.file(step.inode);
+    if (!file) return fail(std::move(file));
+    if (step.size > update_.state.size_max())
+      return fail(Code::too_large, "{} bytes: a file has at most {}", step.size, update_.state.size_max());
+    const std::uint64_t before = (*file)->size;
+    touch(step.inode);
+    names_.resize(step.inode, std::max(before, step.size));
+    if (step.offset < before) draft_change(step.inode, "changed");
+    if (step.size > before) draft_change(step.inode, "grown");
+  }
+  set_given_attributes(step.inode, step);
+  draft_change(step.inode, "attributes");
+  if ((step.flags & Step::kComplete) != 0 && names_.inode(step.inode)->is_regular())
+    draft_change(step.inode, "complete");
+  return bus::MountApply::StepResult{.inode = step.inode};
+}
+
+MountBatch::Applied MountBatch::store(const Step& step) {
+  const InodeId file = step.inode;
+  if (Result<> writable = check_writable(file); !writable) return fail(std::move(writable));
+  if (Result<> unchanged = check_base(step); !unchanged) return fail(std::move(unchanged));
+  Result<ChunkHandle> pack;
+  if (step.size > 0) pack = find_open_pack(update_.state, step.pack, {step.offset, step.size}, names_.name_of(file));
+  if (!pack) return fail(std::move(pack));
+  if (Result<> room = check_growth(names_, file, step.base_size, step.size); !room) return fail(std::move(room));
+
+  touch(file);
+  names_.change(file)->chunks = 0;
+  // The old pack is released last, because the new part may be in it.
+  (void)update_.chunks.drop(file, 0);
+  if (step.size > 0) {
+    give_part(update_, file, *pack, {step.offset, step.size});
+    note_packed(names_, step.pack, 1);
+  }
+  if (step.base_pack.value != 0 && step.base_pack != *pack) {
+    if (const std::optional<Pack> old = names_.packs().find(update_.chunks.find(step.base_pack)->inode))
+      update_.tables.pack_holds.note_move(old->inode, old->begun, update_.now);
+    update_.release_pack(step.base_pack);
+  }
+  names_.resize(file, step.size);
+  if (step.size < step.base_size) update_.tables.groups.cut(file, step.size, update_.state.index());
+  set_given_attributes(file, step);
+
+  if (step.base_size > 0) draft_change(file, "changed");
+  if (step.size > step.base_size) draft_change(file, "grown");
+  if (step.base_size == 0 && step.size == 0) draft_change(file, "attributes");
+  if ((step.flags & Step::kComplete) != 0) draft_change(file, "complete");
+  return bus::MountApply::StepResult{.inode = file};
+}
+
+Result<> MountBatch::check_base(const Step& step) const {
+  Result<const Inode*> file = names_.file(step.inode);
+  if (!file) return fail(std::move(file));
+  const std::optional<ChunkPart> part = packed_content(update_.state, step.inode);
+  const bool same_place = part ? update_.chunks.at(step.inode, 0) == step.base_pack && part->offset == step.base_offset
+                               : step.base_pack.value == 0 && update_.chunks.end(step.inode) == 0;
+  if (same_place && (*file)->size == step.base_size && !(*file)->appends) return {};
+  return fail(Code::conflict, "{} has changed since it was read", names_.name_of(step.inode));
+}
+
+MountBatch::Applied MountBatch::keep(const Step& step) {
+  Result<> kept = check_reachable(step.inode);
+  if (kept) kept = keep_removed(names_, step.inode, update_.now, update_.now + Step::kKeepMs);
+  if (!kept) return fail(std::move(kept));
+  return bus::MountApply::StepResult{.inode = step.inode};
+}
+
+MountBatch::Applied MountBatch::lock(const Step& step) {
+  const bool wants_token = (step.flags & Step::kToken) != 0;
+  // A session can always return a token or give up its locks, even if the file is gone or out of its reach by now.
+  const bool gives_back =
+      !wants_token && (step.locks.empty() || update_.tables.mounts.has_token(op_.mount, step.inode));
+  Result<> allowed = check_locks(step.locks);
+  if (allowed && !gives_back) allowed = check_reachable(step.inode);
+  if (!allowed) return fail(std::move(allowed));
+  Result<bool> token = update_.tables.mounts.lock(op_.mount, step.inode, step.locks, wants_token);
+  if (!token) return fail(std::move(token));
+  return bus::MountApply::StepResult{.inode = step.inode, .token = *token};
+}
+
+MountBatch::Applied MountBatch::set_xattr(const Step& step) {
+  if (Result<> writable = check_writable(step.inode); !writable) return fail(std::move(writable));
+  const std::string& name = step.entry.name;
+  if (name.empty() || name.size() > kComponentMax || name.contains('\0'))
+    return fail(Code::invalid_argument, "the name of an extended attribute has 1 to {} bytes, and no NUL",
+                kComponentMax);
+  Result<Xattrs> xattrs = read_xattrs(names_, step.inode);
+  if (!xattrs) return fail(std::move(xattrs));
+  const bool exists = xattrs->erase(name) > 0;
+  if (exists && (step.flags & Step::kNoReplace) != 0)
+    return fail(Code::already_exists, "{} already has the attribute {}", names_.name_of(step.inode), name);
+  if (!exists && (step.flags & (Step::kMustExist | Step::kRemove)) != 0)
+    return fail(Code::missing_data, "{} has no attribute {}", names_.name_of(step.inode), name);
+  if ((step.flags & Step::kRemove) == 0) xattrs->emplace(name, step.target);
+  if (Result<> written = write_xattrs(names_, step.inode, *xattrs); !written) return fail(std::move(written));
+  draft_change(step.inode, "attributes");
+  return bus::MountApply::StepResult{.inode = step.inode};
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,129 @@
+// The steps of a MountBatch that add, move and remove entries of directories.
+#include <utility>
+
+#include "bus/messages/client/master.h"
+#include "master/mounts/state/mount_batch.h"
+#include "master/namespace/hard_links.h"
+#include "master/namespace/removal.h"
+#include "master/namespace/tree_walk.h"
+
+namespace gfs::master {
+
+MountBatch::Applied MountBatch::create(const Step& step) {
+  Result<Entry> entry = find_entry(step.entry);
+  if (!entry) return fail(std::move(entry));
+  Result<InodeId> made = create_inode_of(step, *entry);
+  if (!made) return fail(std::move(made));
+  touch(*made);
+  set_given_attributes(*made, step);
+  draft_created(*entry, *made);
+  return bus::MountApply::StepResult{.inode = *made};
+}
+
+Result<InodeId> MountBatch::create_inode_of(const Step& step, const Entry& entry) {
+  const bool special = step.special != bus::SpecialFile::none;
+  if (step.type == FileType::file && step.special <= bus::SpecialFile::block_device) {
+    Inode file = special ? Inode{.special = static_cast<Special>(step.special), .size = step.device}
+                         : update_.new_file(entry.directory, op_.replicas, true);
+    return create_inode(names_, entry.place(), file, time_ms_);
+  }
+  if (step.type == FileType::directory && !special)
+    return create_inode(names_, entry.place(), Inode{.type = FileType::directory}, time_ms_);
+  if (step.type != FileType::link || special)
+    return fail(Code::invalid_argument, "{}: the file type is unknown", entry.path);
+  if (step.target.empty() || step.target.size() > bus::MakeLink::kTargetMax || step.target.contains('\0'))
+    return fail(Code::invalid_argument, "a link's target has 1 to {} bytes, and no NUL", bus::MakeLink::kTargetMax);
+  Result<NamedInode> made = make_link(names_, entry.place(), step.target, {}, time_ms_);
+  if (!made) return fail(std::move(made));
+  return made->inode;
+}
+
+MountBatch::Applied MountBatch::link(const Step& step) {
+  Result<Entry> entry = find_entry(step.entry);
+  if (!entry) return fail(std::move(entry));
+  if (Result<> writable = check_writable(step.inode); !writable) return fail(std::move(writable));
+  if (Result<> linked = link_entry(names_, step.inode, entry->place(), time_ms_); !linked)
+    return fail(std::move(linked));
+  draft_created(*entry, step.inode);
+  if (const Inode& file = *names_.inode(step.inode); file.is_regular()) {
+    if (file.size > 0) draft("file.grown", entry->path, step.inode).size = file.size;
+    draft("file.complete", entry->path, step.inode).size = file.size;
+  }
+  return bus::MountApply::StepResult{.inode = step.inode};
+}
+
+MountBatch::Applied MountBatch::remove(const Step& step) {
+  Result<Entry> entry = find_entry(step.entry);
+  if (!entry) return fail(std::move(entry));
+  if (entry->inode.value == 0) return fail(Code::not_found, "{} does not exist", entry->path);
+  const Inode& old = *names_.inode(entry->inode);
+  const bool is_directory = old.type == FileType::directory;
+  if (is_directory && step.type != FileType::directory)
+    return fail(Code::is_a_directory, "{} is a directory", entry->path);
+  if (!is_directory && step.type == FileType::directory)
+    return fail(Code::not_a_directory, "{} is not a directory", entry->path);
+  if (is_directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", entry->path);
+  draft_of_entry(kind_of(entry->inode, "removed"), *entry, entry->inode);
+  const TrashPeriod kept = is_directory ? TrashPeriod() : trash_period(step, *entry);
+  for (const InodeId gone : discard_entry(names_, entry->place(), kept, time_ms_).files)
+    (void)update_.drop_chunks(gone, 0);
+  return bus::MountApply::StepResult{.inode = entry->inode};
+}
+
+MountBatch::Applied MountBatch::rename(const Step& step) {
+  Result<Entry> from = find_entry(step.entry);
+  if (!from) return fail(std::move(from));
+  Result<Entry> to = find_entry(step.to);
+  if (!to) return fail(std::move(to));
+  if (from->inode.value == 0) return fail(Code::not_found, "{} does not exist", from->path);
+  const bool replaces = to->inode.value != 0;
+  if (replaces && (step.flags & Step::kNoReplace) != 0)
+    return fail(Code::already_exists, "{} exists already", to->path);
+  if (from->inode == to->inode) return bus::MountApply::StepResult{.inode = from->inode, .replaced = to->inode};
+  if (Result<> possible = check_move(*from, *to); !possible) return fail(std::move(possible));
+  if ((step.flags & Step::kExchange) != 0) return exchange(*from, *to);
+
+  std::string removal = replaces ? kind_of(to->inode, "removed") : std::string();
+  Result<NamedInode> renamed =
+      rename_entry(names_, from->place(), to->place(), {true, trash_period(step, *to)}, time_ms_);
+  if (!renamed) return fail(std::move(renamed));
+  for (const InodeId gone : renamed->dropped) (void)update_.drop_chunks(gone, 0);
+  if (replaces) draft_of_entry(std::move(removal), *to, to->inode).reason = "replaced";
+  bus::Event& event = draft_of_entry(kind_of(from->inode, "renamed"), *from, from->inode);
+  event.target = to->path;
+  event.target_parent = to->directory;
+  if (const Inode& file = *names_.inode(from->inode); file.is_regular() && (step.flags & Step::kNoReplace) == 0)
+    draft("file.complete", to->path, from->inode).size = file.size;
+  return bus::MountApply::StepResult{.inode = from->inode, .replaced = to->inode};
+}
+
+// Two rename events would each claim that the other inode was replaced. A removal and a restore make a subscriber look at
+// both names again, with everything below them.
+MountBatch::Applied MountBatch::exchange(const Entry& one, const Entry& other) {
+  if (other.inode.value == 0) return fail(Code::not_found, "{} does not exist", other.path);
+  if (Result<> possible = check_move(other, one); !possible) return fail(std::move(possible));
+  if (Result<> done = exchange_entries(names_, one.place(), other.place(), time_ms_); !done)
+    return fail(std::move(done));
+  for (const Entry* entry : {&one, &other})
+    draft_of_entry(kind_of(entry->inode, "removed"), *entry, entry->inode).reason = "exchanged";
+  draft_of_entry(kind_of(one.inode, "restored"), other, one.inode).reason = "exchanged";
+  draft_of_entry(kind_of(other.inode, "restored"), one, other.inode).reason = "exchanged";
+  return bus::MountApply::StepResult{.inode = one.inode, .replaced = other.inode};
+}
+
+Result<> MountBatch::check_move(const Entry& from, const Entry& to) const {
+  if (names_.is_within(to.directory, from.inode))
+    return fail(Code::invalid_argument, "{} cannot be moved into itself ({})", from.path, to.path);
+  Result<> fits = check_path_lengths(names_, from.inode, from.path, to.path, kDeepPathMax);
+  if (!fits) fits.error().code = Code::too_large;
+  return fits;
+}
+
+TrashPeriod MountBatch::trash_period(const Step& step, const Entry& entry) const {
+  const std::uint32_t flags = entry.inode == step.inode ? step.flags : 0;
+  const TrashPeriod period = update_.trash_period(entry.directory, (flags & Step::kTemporary) != 0 ? 0 : op_.keep);
+  const bool open_nowhere = (flags & Step::kNotOpen) != 0 && update_.tables.mounts.all().size() == 1;
+  return period.since == kLingering && open_nowhere ? TrashPeriod() : period;
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,23 @@
+// The extended attributes of inodes. Those of one inode are one text in Namespace::xattrs():
+//
+//   text := (size varint  name  size varint  value)...      ordered by name
+//
+// Pure.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "master/namespace/namespace.h"
+
+namespace gfs::master {
+
+using Xattrs = std::map<std::string, std::string, std::less<>>;
+
+// malformed: only for a text from a damaged checkpoint.
+Result<Xattrs> read_xattrs(const Namespace& names, InodeId id);
+// Replaces all attributes of the inode. no_space: they are too large.
+Result<> write_xattrs(Namespace& names, InodeId id, const Xattrs& xattrs);
+
+}  // namespace gfs::master
