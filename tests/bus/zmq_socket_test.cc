@@ -6,7 +6,6 @@
 #include <array>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "bus/zmq/zmq_receiver.h"
