@@ -157,7 +157,10 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
   Parts& parts = *parts_;
   const DirectoryEntry entry = co_await parts.name_in(directory, std::move(name));
   bus::MountLook ask{.inode = entry.directory, .name = entry.name};
-  const bus::MountLook::Reply reply = co_await parts.connection.ask(std::move(ask));
+  Result<bus::MountLook::Reply> answer = co_await parts.connection.ask(std::move(ask)).outcome();
+  // The directory itself is gone. If the kernel came to it by a name, that name may lead to another one by now.
+  if (!answer && !parts.nodes.find(directory)->names.empty()) answer = fail(as_stale(std::move(answer).error()));
+  const bus::MountLook::Reply reply = co_await std::move(answer);
   const bool overtaken = parts.nodes.is_overtaken(entry.directory, reply.stamp);
   if (reply.record.inode.value == 0) {
     if (!overtaken) parts.nodes.remove_name(entry);

@@ -25,8 +25,13 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     if (step.offset < before) draft_change(step.inode, "changed");
     if (step.size > before) draft_change(step.inode, "grown");
   }
-  set_given_attributes(step.inode, step);
-  draft_change(step.inode, "attributes");
+  // An announcement alone must not change the ctime: programs take that for a change of the file.
+  const bool only_announces = step.flags == Step::kComplete && step.attributes == bus::Attributes() &&
+                              step.atime_ns == bus::InodeRecord::kNoTime;
+  if (!only_announces) {
+    set_given_attributes(step.inode, step);
+    draft_change(step.inode, "attributes");
+  }
   if ((step.flags & Step::kComplete) != 0 && names_.inode(step.inode)->is_regular())
     draft_change(step.inode, "complete");
   return bus::MountApply::StepResult{.inode = step.inode};
