@@ -51,7 +51,7 @@ Task<bool> Invalidator::root_found() {
 Task<> Invalidator::find_root() {
   Connection& connection = services_.connection;
   NodeTable& nodes = services_.nodes;
-  Result<bus::MountLook::Reply> found = fail(Code::not_found, "not asked yet");
+  Result<bus::MountLook::Reply> found = fail(Code::not_found, "the root is not known yet");
   if (nodes.root().value != 0) {
     bus::MountLook by_inode{.inode = nodes.root(), .wants = bus::MountLook::kPath};
     found = co_await connection.ask(std::move(by_inode)).outcome();
@@ -75,9 +75,9 @@ Task<> Invalidator::find_root() {
 Task<> Invalidator::follow() {
   Connection& connection = services_.connection;
   while (true) {
-    // The kernel would keep the pages of open files for ever.
+    // The kernel would keep the pages of open files forever.
     const ScopedTimer cut_off(connection.executor(), connection.now() + kCacheTime, [this] { invalidate_all(0); });
-    const bus::ReadEvents::Reply reply = co_await connection.ask(question(position_, kEventsWait), kEventsWait);
+    const bus::ReadEvents::Reply reply = co_await connection.ask(request(position_, kEventsWait), kEventsWait);
     for (const bus::Event& event : co_await client::events_of(reply)) {
       if (!apply(event)) co_return;
     }
@@ -89,7 +89,7 @@ Task<> Invalidator::follow() {
 Task<> Invalidator::catch_up() {
   bus::EventPosition at = position_;
   for (std::optional<bus::EventPosition> last; !last || at < *last;) {
-    const Result<bus::ReadEvents::Reply> reply = co_await services_.connection.ask(question(at, {})).outcome();
+    const Result<bus::ReadEvents::Reply> reply = co_await services_.connection.ask(request(at, {})).outcome();
     if (!reply) {
       invalidate_all(0);
       co_return;
@@ -102,7 +102,7 @@ Task<> Invalidator::catch_up() {
   }
 }
 
-bus::ReadEvents Invalidator::question(bus::EventPosition after, Duration wait) const {
+bus::ReadEvents Invalidator::request(bus::EventPosition after, Duration wait) const {
   bus::ReadEvents ask;
   ask.after = after;
   ask.filter.path = path_;
@@ -142,12 +142,12 @@ void Invalidator::invalidate_name(InodeId directory, std::string_view path, Stam
   if (parent == nullptr) return;
   services_.kernel.invalidate_attributes(parent->id);
   const DirectoryEntry name{directory, std::string(path.substr(path.rfind('/') + 1))};
-  nodes.remove_name(name);
   if (is_directory) {
     services_.kernel.expire_name(parent->id, name.name);
   } else {
     services_.kernel.drop_name(parent->id, name.name);
   }
+  nodes.retire_name(name);
 }
 
 // The pages of a file that is not open are checked when it is opened.

@@ -21,7 +21,7 @@ class Invalidator {
   Invalidator(Services& services, OpenFiles& files, std::string path)
       : services_(services), files_(files), path_(std::move(path)) {}
 
-  // Finds the directory, and follows its events for ever.
+  // Finds the directory, and follows its events forever.
   Task<> run();
   // Waits until the directory has been found; fails while that is impossible. Returns whether the key and the log level
   // allow changes.
@@ -36,7 +36,7 @@ class Invalidator {
   Task<> find_root();
   // Ends when the events no longer continue those before.
   Task<> follow();
-  bus::ReadEvents question(bus::EventPosition after, Duration wait) const;
+  bus::ReadEvents request(bus::EventPosition after, Duration wait) const;
   // Returns false if the mounted directory itself may be affected.
   bool apply(const bus::Event& event);
   void invalidate_name(InodeId directory, std::string_view path, Stamp stamp, bool is_directory);

@@ -1,7 +1,7 @@
 // Kernel: the caches above a Volume, which it must invalidate. Real: fuse/notifier.h. Simulated: tests/sim/mount.
 //
 // A real kernel blocks an invalidation while it waits for the reply to a request about the same directory or page. The
-// calls therefore only queue their work, which is done in order. All are made on the Volume's thread.
+// calls therefore only queue their work, in one queue for names and one for pages. All are made on the Volume's thread.
 #pragma once
 
 #include <cstdint>
@@ -27,8 +27,9 @@ class Kernel {
   virtual void expire_name(NodeId directory, const std::string& name) = 0;
   // Drops the name, so that the kernel can forget its inode.
   virtual void drop_name(NodeId directory, const std::string& name) = 0;
-  // Becomes ready when everything that was queued before has been done.
-  virtual Future<void> drained() = 0;
+  // Each becomes ready when everything that was in its queue before has been done.
+  virtual Future<void> names_drained() = 0;
+  virtual Future<void> pages_drained() = 0;
 };
 
 }  // namespace gfs::mount

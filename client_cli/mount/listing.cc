@@ -15,7 +15,7 @@ constexpr Duration kPageAgeMax = 1s;       // for the statuses in a page
 
 }  // namespace
 
-bus::MountList Listing::first_question(InodeId directory) { return {.directory = directory, .limit = kFirstPage}; }
+bus::MountList Listing::first_request(InodeId directory) { return {.directory = directory, .limit = kFirstPage}; }
 
 Listing::Listing(Services& services, Node& directory, bus::MountList::Reply first)
     : services_(services),
@@ -41,7 +41,7 @@ Task<> Listing::list(std::uint64_t position, std::function<Status(const Node&)> 
 }
 
 Task<> Listing::load(std::uint64_t position) {
-  bus::MountList ask = position == kDots ? first_question(directory_) : bus::MountList{.directory = directory_};
+  bus::MountList ask = position == kDots ? first_request(directory_) : bus::MountList{.directory = directory_};
   ask.after = pages_.at(position);
   page_ = co_await services_.connection.ask(std::move(ask));
   page_begin_ = position;

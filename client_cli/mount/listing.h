@@ -15,8 +15,8 @@ namespace gfs::mount {
 
 class Listing {
  public:
-  // The question for the first page.
-  static bus::MountList first_question(InodeId directory);
+  // The request for the first page.
+  static bus::MountList first_request(InodeId directory);
   Listing(Services& services, Node& directory, bus::MountList::Reply first);
 
   // As Volume::list(). `describe` returns the status of a node, with what this mount has not sent yet.

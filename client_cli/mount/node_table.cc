@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kChangesMax = 4096;  // in each of the two tables
 constexpr int kEvictionsAtOnce = 2, kEvictionCandidates = 16;
 constexpr std::size_t kDescribedMax = 4096;
+constexpr Duration kRequestTravels = 100ms;  // from the kernel's use of a name to the arrival of the request
 
 }  // namespace
 
@@ -88,6 +89,7 @@ void NodeTable::store(Node& node, const InodeRecord& record, Stamp stamp) {
 }
 
 void NodeTable::set_name(const DirectoryEntry& name, Node& node) {
+  retiring_.erase(name);
   if (!node.names.empty() && node.names.back()->first == name) return;
   remove_name(name);
   node.names.push_back(names_.emplace(name, node.id).first);
@@ -98,6 +100,20 @@ void NodeTable::remove_name(const DirectoryEntry& name) {
   if (found == names_.end()) return;
   std::erase(nodes_.at(found->second).names, found);
   names_.erase(found);
+}
+
+void NodeTable::retire_name(const DirectoryEntry& name) {
+  const std::uint64_t ticket = group_.next_id();
+  if (names_.contains(name) && retiring_.emplace(name, ticket).second) group_.spawn(remove_when_invalid(name, ticket));
+}
+
+Task<> NodeTable::remove_when_invalid(DirectoryEntry name, std::uint64_t ticket) {
+  co_await kernel_.names_drained();
+  co_await executor_.sleep(kRequestTravels);
+  const auto found = retiring_.find(name);
+  if (found == retiring_.end() || found->second != ticket) co_return;
+  retiring_.erase(found);
+  remove_name(name);
 }
 
 std::vector<DirectoryEntry> NodeTable::names_of(const Node& node) {
@@ -173,7 +189,8 @@ void NodeTable::evict() {
     by_age_.pop_front();
     if (node == nullptr) continue;
     by_age_.push_back(node->id);
-    if (node->names.empty() || (node->record.type == bus::FileType::directory && !directories_too)) continue;
+    if (node->names.empty() || node->users > 0 || (node->record.type == bus::FileType::directory && !directories_too))
+      continue;
     PROBE("a mount asked the kernel to forget an inode");
     drop_names(*node);
     ++evicted;

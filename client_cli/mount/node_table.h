@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/runtime/executor.h"
+#include "base/runtime/task_group.h"
 #include "client_cli/mount/requests.h"
 
 namespace gfs::mount {
@@ -42,6 +42,7 @@ struct Node {
   Stamp stamp = 0;    // of the record
   Instant expires{};  // the record is fresh until then
   std::uint64_t lookups = 0;
+  std::uint32_t users = 0;              // open files; the node is not evicted while it has any
   std::vector<Names::iterator> names;   // the latest one last
   std::optional<ContentVersion> pages;  // that the kernel has cached
   std::optional<Instant> created;       // by this mount
@@ -70,6 +71,9 @@ class NodeTable {
   void update(const InodeRecord& record, Stamp stamp);
   void set_name(const DirectoryEntry& name, Node& node);
   void remove_name(const DirectoryEntry& name);
+  // Removes a name once the kernel has invalidated it, unless it is set again first. Until then, an open may still come
+  // through that name, and must be able to check it.
+  void retire_name(const DirectoryEntry& name);
   // The latest names of a node, for the master to check.
   static std::vector<DirectoryEntry> names_of(const Node& node);
 
@@ -93,6 +97,7 @@ class NodeTable {
 
   void store(Node& node, const InodeRecord& record, Stamp stamp);
   void drop_names(Node& node);
+  Task<> remove_when_invalid(DirectoryEntry name, std::uint64_t ticket);
   // Asks the kernel to forget old nodes, if there are too many.
   void evict();
 
@@ -109,6 +114,8 @@ class NodeTable {
   Change latest_, older_latest_;                                       // of these two tables
   Change forgotten_;                                                   // changes up to here are not in them
   Stamp last_event_ = 0;
+  std::map<DirectoryEntry, std::uint64_t> retiring_;  // with the id of the task that removes the name
+  TaskGroup group_;
 };
 
 }  // namespace gfs::mount

@@ -13,6 +13,7 @@
 namespace gfs::mount {
 
 using HandleId = std::uint64_t;  // of an open file or directory; never 0
+using ThreadId = std::int32_t;   // of the caller
 
 // What stat() shows.
 struct Status {

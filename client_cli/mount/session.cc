@@ -24,7 +24,7 @@ std::size_t encoded_size(const MountStep& step) {
 }
 
 Error lost_locks_error() {
-  return {Code::refused, "this mount has lost its locks, because the master did not hear from it in time", {}};
+  return {Code::refused, "this mount has lost its locks because its lease expired; repeat the operation", {}};
 }
 
 }  // namespace

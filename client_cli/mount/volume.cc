@@ -94,8 +94,6 @@ void Volume::Parts::describe_victim(const DirectoryEntry& name, MountStep& step)
   if (victim == nullptr) return;
   step.inode = victim->record.inode;
   if (victim->created && connection.now() - *victim->created < kTemporaryAge) step.flags |= MountStep::kTemporary;
-  const std::shared_ptr<OpenFiles::Shared> shared = files.find(step.inode);
-  if (!shared || (shared->handles == 0 && shared->file.clean())) step.flags |= MountStep::kNotOpen;
 }
 
 Task<> Volume::Parts::glance_at_root() {
@@ -163,7 +161,8 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
   const bus::MountLook::Reply reply = co_await std::move(answer);
   const bool overtaken = parts.nodes.is_overtaken(entry.directory, reply.stamp);
   if (reply.record.inode.value == 0) {
-    if (!overtaken) parts.nodes.remove_name(entry);
+    if (!overtaken) parts.nodes.retire_name(entry);
+    std::erase_if(parts.retries, [&entry](const auto& one) { return one.second.name == entry; });
     co_await fail(Code::not_found, "no such name");
   }
   const Node& found = parts.nodes.add(entry, reply.record, reply.stamp);

@@ -1,6 +1,6 @@
 // Volume: one mounted directory of a cluster. It has one method for each request of the kernel.
 //
-// A call waits for as long as the cluster is away. The caller may cancel it at any time, by destroying its task; a change
+// A call waits for as long as the cluster is unreachable. The caller may cancel it at any time, by destroying its task; a change
 // may then have happened. errors.h maps errors to errno. The caller must hold a lookup of each node, and must not
 // release a handle, while a call uses them; it must not suspend between the end of a call and its reply.
 //
@@ -66,9 +66,9 @@ class Volume {
 
   // These three fail with ESTALE once if the name refers to another inode by now; the kernel then looks it up again.
   // create() also does so if another mount has just created the name, unless `exclusive` is set.
-  Task<Opened> open(NodeId node, bool writes);
+  Task<Opened> open(NodeId node, bool writes, ThreadId thread);
   Task<Created> create(NodeId directory, std::string name, NewInode inode, bool exclusive);
-  Task<HandleId> open_directory(NodeId node);
+  Task<HandleId> open_directory(NodeId node, ThreadId thread);
 
   // Returns fewer bytes only at the end of the file.
   Task<Bytes> read(HandleId handle, std::uint64_t offset, std::uint64_t size);

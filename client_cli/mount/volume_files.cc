@@ -10,8 +10,7 @@ namespace gfs::mount {
 
 namespace {
 
-constexpr Duration kRetryTime = 1s;  // in which the kernel repeats a call that failed with ESTALE
-constexpr std::size_t kAnsweredMax = 1024;
+constexpr Duration kRetryTime = 10s;  // in which the kernel repeats a call that failed with ESTALE
 
 // Keeps a file in use during a call that has no handle.
 class TemporaryHandle {
@@ -29,23 +28,29 @@ class TemporaryHandle {
   const OpenFiles::Handle& handle_;
 };
 
+// The locks must go even if the caller does not wait, or the commit fails: a child may keep the descriptor open.
+Task<> commit_and_unlock(std::shared_ptr<OpenFiles::Shared> shared, HandleId handle, std::uint64_t owner) {
+  (void)co_await shared->file.commit(File::Commit::closing).outcome();
+  const LockRequest unlock{.owner = owner, .unlock = true};
+  co_await shared->locks.set(handle, unlock);
+}
+
 }  // namespace
 
 // The kernel repeats the call only once, right after a lookup. That one must succeed even if the name has moved again.
-Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved) {
-  bool stale = false;
+Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread) {
+  const auto retry = retries.extract(thread);
+  const DirectoryEntry* stale = nullptr;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const auto answered = answered_stale.extract(names[i]);
     if ((moved >> i & 1) == 0) continue;
-    nodes.remove_name(names[i]);
     kernel.expire_name(nodes.id_of(names[i].directory), names[i].name);
-    if (answered && connection.now() - answered.mapped() < kRetryTime) continue;
-    if (answered_stale.size() >= kAnsweredMax) answered_stale.clear();
-    answered_stale[names[i]] = connection.now();
-    stale = true;
+    nodes.retire_name(names[i]);
+    if (stale == nullptr) stale = &names[i];
   }
-  if (!stale) return {};
+  if (stale == nullptr || (retry && connection.now() < retry.mapped().until)) return {};
   PROBE("a name had moved when a mount opened it");
+  std::erase_if(retries, [this](const auto& one) { return one.second.until <= connection.now(); });
+  retries[thread] = {*stale, connection.now() + kRetryTime};
   return fail(Code::stale_version, "the name refers to another file by now");
 }
 
@@ -60,7 +65,8 @@ Task<Status> Volume::change(NodeId node, StatusChange change) {
     (void)co_await parts.session.submit(attributes.step(found->record.inode));
     co_return parts.status_of(*found);
   }
-  if (file_type_of(found->record) != S_IFREG) co_await fail(Code::invalid_argument, "it is not a regular file");
+  if (file_type_of(found->record) != S_IFREG)
+    co_await fail(Code::invalid_argument, "only a regular file can be truncated");
   for (const DirectoryEntry& name : NodeTable::names_of(*found)) co_await parts.files.check_not_fenced(name);
   if (change.size) co_await parts.files.check_not_abandoned(*found);
   const bool is_open = parts.files.find(found->record.inode) != nullptr;
@@ -76,7 +82,7 @@ Task<Status> Volume::change(NodeId node, StatusChange change) {
   co_return parts.status_of(*found);
 }
 
-Task<Opened> Volume::open(NodeId node, bool writes) {
+Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   Parts& parts = *parts_;
   if (writes) co_await parts.check_writable();
   Node* found = co_await parts.node(node);
@@ -87,7 +93,7 @@ Task<Opened> Volume::open(NodeId node, bool writes) {
   const ContentVersion shown = ContentVersion::of(found->record);
   Result<bus::MountLook::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
-  co_await parts.check_names(names, reply->moved);
+  co_await parts.check_names(names, reply->moved, thread);
   if (writes && reply->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
   if (writes) {
     if (!parts.session.is_open()) co_await parts.session.open();
@@ -100,6 +106,7 @@ Task<Opened> Volume::open(NodeId node, bool writes) {
   // The event about a change may still be on its way. The kernel's attributes may be older than the record, too.
   if (version != shown || found->pages != version) parts.kernel.invalidate_attributes(node);
   if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
+  shared.has_pages = true;
   co_return Opened{id, std::exchange(found->pages, version) == version};
 }
 
@@ -115,15 +122,15 @@ Task<Created> Volume::create(NodeId directory, std::string name, NewInode inode,
   co_return Created{entry, id};
 }
 
-Task<HandleId> Volume::open_directory(NodeId node) {
+Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   Parts& parts = *parts_;
   Node* found = co_await parts.node(node);
-  bus::MountList ask = Listing::first_question(found->record.inode);
+  bus::MountList ask = Listing::first_request(found->record.inode);
   const std::vector<DirectoryEntry> names = ask.names = NodeTable::names_of(*found);
   Result<bus::MountList::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
   if (!reply && reply.error().code == Code::not_found && names.empty()) co_await fail(std::move(reply));
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
-  co_await parts.check_names(names, reply->moved);
+  co_await parts.check_names(names, reply->moved, thread);
   if (reply->record.ctime_ns != found->record.ctime_ns) parts.kernel.invalidate_attributes(node);
   parts.nodes.update(reply->record, reply->stamp);
   parts.listings[++parts.last_handle] = std::make_unique<Listing>(parts.services, *found, std::move(*reply));
@@ -132,8 +139,10 @@ Task<HandleId> Volume::open_directory(NodeId node) {
 
 Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  open->shared->has_pages = true;
   Bytes bytes = co_await open->shared->file.read(offset, size, open->prefetch);
   parts_->connection.counters.bytes_read += bytes.size();
+  open->shared->has_pages = true;
   co_return bytes;
 }
 
@@ -141,6 +150,7 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   co_await open->check();
   parts_->connection.counters.bytes_written += bytes.size();
+  open->shared->has_pages = true;
   co_await open->shared->file.write(offset, std::move(bytes));
   co_await open->check();
 }
@@ -152,17 +162,19 @@ Task<> Volume::append(HandleId handle, std::string bytes) {
   OpenFiles::Shared& shared = *open->shared;
   const std::uint64_t size = shared.file.size();
   co_await shared.file.append(std::move(bytes));
-  // Appends bypass the kernel's pages, and the last one of these is filled up with zeros.
-  if (shared.handles > 1) parts_->kernel.invalidate_pages(shared.node.id, size);
+  // Appends bypass the kernel's pages. The last one is padded with zeros, which a reader would see once the size grows.
+  if (shared.handles > 1 && std::exchange(shared.has_pages, false)) {
+    parts_->kernel.invalidate_pages(shared.node.id, size);
+    co_await parts_->kernel.pages_drained();
+  }
   co_await open->check();
 }
 
 Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   File& file = open->shared->file;
-  if (size > file.size()) co_await file.view().refresh();
   if (size <= file.size()) co_return;
-  co_await file.resize(size);
+  co_await file.extend(size);
   file.change({.mtime = timespec{.tv_nsec = UTIME_NOW}});
 }
 
@@ -176,14 +188,11 @@ Task<> Volume::sync(HandleId handle, bool data_only) {
 
 Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
-  OpenFiles::Shared& shared = *open->shared;
-  Result<> done;
-  if (open->writes) done = co_await shared.file.commit(File::Commit::closing).outcome();
-  if (shared.locks.held().has_owner(owner)) {
-    const LockRequest unlock{.owner = owner, .unlock = true};
-    co_await shared.locks.set(handle, unlock);
+  if (open->shared->locks.held().has_owner(owner)) {
+    co_await detached(parts_->group, commit_and_unlock(open->shared, handle, owner));
+  } else if (open->writes) {
+    co_await open->shared->file.commit(File::Commit::closing);
   }
-  co_await std::move(done);
   if (open->writes) co_await open->check();
 }
 

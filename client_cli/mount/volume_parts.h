@@ -26,10 +26,10 @@ struct Volume::Parts final : Session::Observer {
   Result<> check_writable() const;
   // Applies a step that gives a name, and counts a lookup.
   Task<Entry> add_name(MountStep step);
-  // Tells the master what it may assume about the file that loses this name.
+  // Marks the file that loses this name as temporary, if this mount has just created it.
   void describe_victim(const DirectoryEntry& name, MountStep& step);
   // Fails with stale_version if a name by which the kernel may have found the node has moved.
-  Result<> check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved);
+  Result<> check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread);
   // Refreshes the root's record and the space in the background, and waits for that for a moment at most.
   Task<> glance_at_root();
   Task<> refresh_root();
@@ -51,7 +51,12 @@ struct Volume::Parts final : Session::Observer {
   Invalidator invalidator;
   std::map<HandleId, std::unique_ptr<Listing>> listings;
   HandleId last_handle = 0;
-  std::map<DirectoryEntry, Instant> answered_stale;  // names for which the kernel has just been told to look again
+  // The threads that have just got ESTALE, and for which name.
+  struct Retry {
+    DirectoryEntry name;
+    Instant until;
+  };
+  std::map<ThreadId, Retry> retries;
   bus::MountLook::Space space;
   std::optional<Instant> root_asked;  // refresh_root() has been running since then
   WaitList<> root_refreshed;

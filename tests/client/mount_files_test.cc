@@ -64,6 +64,14 @@ TEST(MountDirtyRanges, HoldTheLatestBytes) {
   }
 }
 
+TEST(MountDirtyRanges, ACursorFindsARangeThatHasGrownBackwards) {
+  DirtyRanges dirty;
+  dirty.write(100, std::string(100, 'a'));
+  dirty.write(5, std::string(95, 'b'));
+  EXPECT_EQ(dirty.next(10).value_or(DirtyRanges::Range()).offset, 5U);
+  EXPECT_FALSE(dirty.next(200));
+}
+
 TEST(MountLockTable, SplitsAndMergesTheRangesOfOneOwner) {
   LockTable table;
   table.apply(1, {.owner = 7, .lock = {0, 10}});

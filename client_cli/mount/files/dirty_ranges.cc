@@ -56,7 +56,8 @@ void DirtyRanges::collect(Range range, std::vector<Patch>& patches) const {
 }
 
 std::optional<DirtyRanges::Range> DirtyRanges::next(std::uint64_t offset) const {
-  const auto found = ranges_.lower_bound(offset);
+  auto found = ranges_.upper_bound(offset);
+  if (found != ranges_.begin() && std::prev(found)->first + std::prev(found)->second.size() > offset) --found;
   if (found == ranges_.end()) return std::nullopt;
   return Range{found->first, found->second.size()};
 }

@@ -33,7 +33,7 @@ class DirtyRanges {
   void write(std::uint64_t offset, std::string bytes);
   // Adds copies of the dirty bytes in a range.
   void collect(Range range, std::vector<Patch>& patches) const;
-  // The first range that begins at or after `offset`.
+  // The first range that ends after `offset`.
   std::optional<Range> next(std::uint64_t offset) const;
   // Removes and returns the range that begins there.
   Patch take(std::uint64_t offset);

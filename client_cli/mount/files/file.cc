@@ -46,7 +46,7 @@ Result<> File::check_failures(std::uint64_t since) const {
 }
 
 Task<> File::wait_for_lease() {
-  if (services_.connection.context.lock_holders.contains(view_.inode())) co_await services_.session.wait_for_lease();
+  if (!services_.connection.context.lock_holders.empty()) co_await services_.session.wait_for_lease();
   co_await check_failures(failures_);
 }
 
@@ -113,6 +113,8 @@ void File::change(const StatusChange& change) {
 }
 
 Task<> File::resize(std::uint64_t size) { return in_turn(truncate(size)); }
+
+Task<> File::extend(std::uint64_t size) { return in_turn(grow(size)); }
 
 Task<> File::commit(Commit what) {
   if (!clean()) co_await in_turn(save(what));
@@ -231,7 +233,10 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     const Bytes bytes = Bytes::of(std::move(content));
     if (!new_size) since_store_.emplace();
     MountStep step = pending_.step(view_.inode());
-    const auto added = co_await services_.connection.packs.add_content({base.inode, base.parent, base.replicas}, bytes);
+    const auto add = [&] {
+      return services_.connection.packs.add_content({base.inode, base.parent, base.replicas}, bytes);
+    };
+    const auto added = co_await services_.connection.persist<std::optional<client::PackWriter::Added>>(add);
     if (!added) break;
     step.kind = MountStep::Kind::store;
     step.flags = closing ? MountStep::kComplete : 0;
@@ -287,7 +292,7 @@ Task<> File::report(bool closing) {
   note_reported(time_ns, closing);
 }
 
-// The mtime must be sent again after unsynced writes, because the master changes it when it hears of them.
+// The mtime must be sent again after unsynced writes, because the master changes it when a chunkserver reports them.
 void File::note_reported(std::int64_t time_ns, bool closing) {
   account();
   if (pending_.time_ns != time_ns || chunks_.unsynced() > 0 || appends_.unsynced() || !dirty_.empty()) return;
@@ -307,7 +312,8 @@ Task<> File::truncate(std::uint64_t size) {
   node_.pages.reset();
   if (record.pack.value != 0 && co_await store_in_pack(false, size)) co_return;
   client::Context& context = services_.connection.context;
-  const bus::TruncateInode ask{view_.inode(), view_.map().stored_size(size), true, context.lock_holder(view_.inode())};
+  const bus::LockHolder holder = context.lock_holders.empty() ? bus::LockHolder() : services_.session.holder();
+  const bus::TruncateInode ask{view_.inode(), view_.map().stored_size(size), true, holder};
   const RequestId request = context.master.next_request();
   const std::string what = "truncate " + view_.info().path;
   const auto attempt = [&] { return context.master.change_again(ask, what, context.deadline(), request, {}); };
@@ -318,6 +324,21 @@ Task<> File::truncate(std::uint64_t size) {
   if (!done) co_await fail(as_stale(done.error()));
   co_await view_.refresh();
   if (size == 0) has_chunks_ = false;
+}
+
+// Only a step is sure not to cut what another mount has just written. Packs and logs need more than a new size.
+Task<> File::grow(std::uint64_t size) {
+  co_await save(Commit::all);
+  co_await view_.refresh();
+  const InodeRecord& record = view_.record();
+  if (size <= record.size) co_return;
+  if (record.appends || record.pack.value != 0) co_return co_await truncate(size);
+  MountStep step = AttributeChange().step(view_.inode());
+  step.flags = MountStep::kWritten;
+  step.offset = bus::SetSize::kNowhere;
+  step.size = size;
+  (void)co_await services_.session.submit(std::move(step));
+  incomplete_ = true;
 }
 
 void File::note_result(const Result<>& result) {
@@ -343,7 +364,7 @@ void File::abandon() {
   group_.cancel();
   chunks_.abandon();
   appends_.abandon();
-  note_result(fail(Code::refused, "this mount has lost its lock, because the master did not hear from it in time"));
+  note_result(fail(Code::refused, "this mount has lost its lock because its lease expired; close and reopen the file"));
   abandoned_ = true;
 }
 

@@ -4,7 +4,7 @@
 //                           └──► ChunkWrites ──► sync ──► `set` step
 //   append ──► AppendStream ──► sync
 //
-// Writes are accepted at once, and are sent within a second. commit() makes them durable: a step is sent only after its
+// Writes are accepted immediately, and are sent within a second. commit() makes them durable: a step is sent only after its
 // data is synced. Sending, committing and truncating take turns, and continue if their caller goes away. A failure drops
 // the unsent data, and is counted, so that every handle that is open then can report it.
 //
@@ -35,24 +35,26 @@ class File {
   // The change is sent with the next commit. Its size is ignored.
   void change(const StatusChange& change);
   Task<> resize(std::uint64_t size);
+  // Makes the file at least this long.
+  Task<> extend(std::uint64_t size);
 
   enum class Commit : std::uint8_t {
     all,
     data,     // the mtime may follow a moment later
-    closing,  // subscribers hear that the file is complete, if it has changed since they last did
+    closing,  // also causes a file.complete event, if the file has changed since the last one
   };
   Task<> commit(Commit what);
   // Whether commit() has nothing to do.
   bool clean() const;
   // Sends what is unsent after this time at the latest, without syncing it.
   void flush_within(Duration delay);
-  // The file has been created or changed since subscribers last heard that it is complete.
+  // The file has been created or changed since its last file.complete event.
   bool incomplete() const { return incomplete_; }
   void note_created() { incomplete_ = true; }
-  // Tells them; this does not wait for unsent data.
+  // Causes that event. It does not wait for unsent data.
   Task<> announce_complete();
 
-  // Drops everything that is unsent, for good: the locks that protected it are lost.
+  // Drops everything that is unsent, permanently: the locks that protected it are lost.
   void abandon();
   bool abandoned() const { return abandoned_; }
   // The latest failure, if there has been one since failures() had this value.
@@ -60,7 +62,8 @@ class File {
   Result<> check_failures(std::uint64_t since) const;
 
  private:
-  // Waits until the file may be read or written: under a lock, that needs the lease.
+  // Waits until the file may be read or written: while the mount has locks, that needs the lease. A lock may
+  // protect other files than its own.
   Task<> wait_for_lease();
   Task<> wait_for_room();
   // Runs `work` in its turn, even if the caller goes away.
@@ -77,6 +80,7 @@ class File {
   Task<std::string> packed_content(InodeRecord base);
   Task<> report(bool closing);
   Task<> truncate(std::uint64_t size);
+  Task<> grow(std::uint64_t size);
 
   bool fits_in_pack(std::uint64_t size) const;
   // The master has applied a step that was made when `pending_` had this time.

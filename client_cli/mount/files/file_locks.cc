@@ -21,7 +21,7 @@ Task<> FileLocks::set(HandleId handle, LockRequest request) {
   for (int races = 0; !held;) {
     const Attempt outcome = co_await attempt_for(handle, request);
     if (outcome == Attempt::done) co_return;
-    // flock() gives up a lock that it cannot convert. Otherwise two readers that want to write would deadlock.
+    // flock() releases a lock that it cannot convert. Otherwise two readers that want to write would deadlock.
     if (converts()) {
       const LockRequest unlock{.owner = request.owner, .lock = request.lock, .unlock = true};
       (void)co_await attempt_for(handle, unlock);
@@ -117,7 +117,8 @@ Task<> FileLocks::drop_caches() {
   file_.view().forget_layouts();
   co_await file_.view().update();
   services_.kernel.invalidate_pages(node_, 0);
-  co_await services_.kernel.drained();
+  co_await services_.kernel.pages_drained();
+  co_await services_.kernel.names_drained();
 }
 
 Task<std::optional<LockConflict>> FileLocks::await_others(LockRequest request) {

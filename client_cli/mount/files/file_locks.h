@@ -1,7 +1,7 @@
 // FileLocks: the locks on one open file.
 //
 // With the file's token the mount decides alone. Without it, the master has an exact copy of the table, so every change
-// is a step. Writes are committed before the master hears of a release, and caches are dropped after it has granted
+// is a step. Writes are committed before a release is sent to the master, and caches are dropped after it has granted
 // anything. So each holder sees the writes of the one before.
 //
 // Owned by OpenFiles; one thread. The file outlives it.
@@ -22,7 +22,7 @@ class FileLocks {
   Task<> set(HandleId handle, LockRequest request);
   Task<std::optional<LockConflict>> test(LockRequest request);
   Task<> release(HandleId handle);
-  // Gives up the token. The locks that processes hold remain.
+  // Returns the token. The locks that processes hold remain.
   Task<> give_back();
   // The master has taken everything away.
   void note_lost();

@@ -28,7 +28,7 @@ class FileView {
   // Asks the master if the record or the map is stale.
   Task<> update();
   Task<> refresh();
-  // Takes the reply to a question with kGaps and kLayout.
+  // Takes the reply to a request with kGaps and kLayout.
   void adopt(const bus::MountLook::Reply& reply);
   // The file may have other chunks now.
   void forget_layouts();

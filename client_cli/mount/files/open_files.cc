@@ -11,7 +11,7 @@ namespace gfs::mount {
 namespace {
 
 constexpr Duration kKeepAgain = std::chrono::milliseconds(MountStep::kKeepMs / 4);
-// A journal or a lock file is removed right after it is closed, and then nobody needs to hear that it is complete.
+// A journal or a lock file is removed right after it is closed, so no subscriber needs a file.complete event for it.
 constexpr Duration kCompleteDelay = 20ms;
 
 bool is_companion(const DirectoryEntry& name, const DirectoryEntry& of) {
@@ -23,9 +23,13 @@ bool is_companion(const DirectoryEntry& name, const DirectoryEntry& of) {
 OpenFiles::Shared::Shared(Services& services, Node& its_node)
     : nodes(services.nodes), node(its_node), file(services, its_node), locks(services, file, its_node.id) {
   ++node.lookups;
+  ++node.users;
 }
 
-OpenFiles::Shared::~Shared() { nodes.forget(node.id, 1); }
+OpenFiles::Shared::~Shared() {
+  --node.users;
+  nodes.forget(node.id, 1);
+}
 
 OpenFiles::Handle& OpenFiles::open(HandleId id, Node& node, bool writes) {
   std::shared_ptr<Shared>& shared = files_[node.record.inode];

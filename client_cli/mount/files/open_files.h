@@ -27,6 +27,7 @@ class OpenFiles {
     FileLocks locks;
     std::size_t handles = 0, writers = 0;
     bool keeping = false;
+    bool has_pages = false;  // the kernel may have cached some since the last append
     TaskGroup group;
   };
   struct Handle {

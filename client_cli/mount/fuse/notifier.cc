@@ -1,83 +1,21 @@
 #include "client_cli/mount/fuse/notifier.h"
 
-#include <linux/fuse.h>
-#include <sys/eventfd.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <csignal>
 
-#include "base/check.h"
-#include "base/log.h"
 #include "client_cli/mount/fuse/libfuse.h"
 
 namespace gfs::mount::fuse {
 
-namespace {
-
-// A name that does not fit is left to the kernel's own timeout. Pages have no timeout, so they are always queued; there
-// is at most one such notice for each inode that the kernel knows.
-constexpr std::size_t kQueuedNamesMax = 250'000;
-
-// If the process is killed while this thread is blocked in the kernel, the thread keeps the process's descriptors open.
-// The request that blocks it would then never be aborted, and neither could end. So the thread gets a descriptor table
-// of its own, with a clone of the device: the original is closed when the other threads end, which aborts the requests
-// that were read from it.
-void isolate_descriptors(int device, int kept) {
-  const int highest = std::max(device, kept);
-  if (::close_range(highest + 1, ~0U, CLOSE_RANGE_UNSHARE) != 0) return;
-  for (int descriptor = 0; descriptor < highest; ++descriptor) {
-    if (descriptor != device && descriptor != kept) ::close(descriptor);
-  }
-  const int clone = ::open("/dev/fuse", O_RDWR | O_CLOEXEC);
-  if (clone < 0) return;
-  auto original = static_cast<std::uint32_t>(device);
-  if (::ioctl(clone, FUSE_DEV_IOC_CLONE, &original) == 0) ::dup3(clone, device, O_CLOEXEC);
-  ::close(clone);
-}
-
-int expire_entry(fuse_session* session, NodeId directory, const std::string& name) {
-#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 16)
-  return fuse_lowlevel_notify_expire_entry(session, directory, name.c_str(), name.size());
-#else
-  return fuse_lowlevel_notify_expire_entry(session, directory, name.c_str(), name.size(), FUSE_LL_EXPIRE_ONLY);
-#endif
-}
-
-}  // namespace
-
-Notifier::Notifier(EventLoop& loop)
-    : loop_(loop),
-      progress_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      watch_(loop.watch(progress_, true, [this] { on_progress(); })) {}
-
-Notifier::~Notifier() {
-  CHECK(!thread_.joinable(), "a notifier is stopped before it is destroyed");
-  loop_.unwatch(watch_);
-  ::close(progress_);
-}
-
 void Notifier::start(fuse_session* session) {
   session_ = session;
-  // A signal handler would not find the loop's descriptors on that thread.
-  sigset_t all, before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  thread_ = std::thread([this, session] { work(session); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  names_.start(session);
+  pages_.start(session);
 }
 
 Task<> Notifier::stop() {
   session_ = nullptr;
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.notify_one();
-  co_await drained();
-  if (thread_.joinable()) thread_.join();
+  co_await names_.stop();
+  co_await pages_.stop();
 }
 
 void Notifier::invalidate_attributes(NodeId node) {
@@ -85,81 +23,15 @@ void Notifier::invalidate_attributes(NodeId node) {
 }
 
 void Notifier::invalidate_pages(NodeId node, std::uint64_t offset) {
-  enqueue({Notice::Kind::pages, node, {}}, std::min<std::uint64_t>(offset, INT64_MAX));
+  pages_.enqueue({NoticeQueue::Notice::Kind::pages, node, {}}, std::min<std::uint64_t>(offset, INT64_MAX));
 }
 
 void Notifier::expire_name(NodeId directory, const std::string& name) {
-  enqueue({Notice::Kind::expire, directory, name}, 0);
+  names_.enqueue({NoticeQueue::Notice::Kind::expire, directory, name});
 }
 
 void Notifier::drop_name(NodeId directory, const std::string& name) {
-  enqueue({Notice::Kind::drop, directory, name}, 0);
-}
-
-Future<void> Notifier::drained() {
-  Promise<void> promise;
-  Future<void> future = promise.future();
-  const std::lock_guard lock(mutex_);
-  if (done_ == queued_) {
-    promise.set({});
-  } else {
-    awaited_ = std::min(awaited_, queued_);
-    waiters_.emplace_back(queued_, std::move(promise));
-  }
-  return future;
-}
-
-void Notifier::enqueue(Notice notice, std::uint64_t offset) {
-  if (session_ == nullptr) return;
-  std::unique_lock lock(mutex_);
-  if (notice.kind != Notice::Kind::pages && order_.size() >= kQueuedNamesMax) {
-    log::write_limited(log::Level::warn, "mount_invalidation_dropped", {{"name", notice.name}});
-    return;
-  }
-  const auto [position, added] = notices_.try_emplace(std::move(notice), offset);
-  position->second = std::min(position->second, offset);
-  if (!added) return;
-  order_.push_back(position);
-  ++queued_;
-  lock.unlock();
-  changed_.notify_one();
-}
-
-void Notifier::on_progress() {
-  std::vector<Promise<void>> ready;
-  {
-    const std::lock_guard lock(mutex_);
-    for (; !waiters_.empty() && waiters_.front().first <= done_; waiters_.pop_front())
-      ready.push_back(std::move(waiters_.front().second));
-    awaited_ = waiters_.empty() ? kNobodyWaits : waiters_.front().first;
-  }
-  for (Promise<void>& promise : ready) promise.set({});
-}
-
-void Notifier::work(fuse_session* session) {
-  isolate_descriptors(fuse_session_fd(session), progress_);
-  std::unique_lock lock(mutex_);
-  while (true) {
-    changed_.wait(lock, [this] { return stopping_ || !order_.empty(); });
-    if (order_.empty()) return;
-    const Notices::node_type next = notices_.extract(order_.front());
-    order_.pop_front();
-    if (!stopping_) {
-      lock.unlock();
-      send(session, next.key(), next.mapped());
-      lock.lock();
-    }
-    if (++done_ == awaited_) ::eventfd_write(progress_, 1);
-  }
-}
-
-// An error means that the kernel has already forgotten the inode or the name, or that the mount is gone.
-void Notifier::send(fuse_session* session, const Notice& notice, std::uint64_t offset) {
-  if (notice.kind == Notice::Kind::pages) {
-    fuse_lowlevel_notify_inval_inode(session, notice.node, static_cast<off_t>(offset), 0);
-  } else if (notice.kind == Notice::Kind::drop || expire_entry(session, notice.node, notice.name) == -ENOSYS) {
-    fuse_lowlevel_notify_inval_entry(session, notice.node, notice.name.c_str(), notice.name.size());
-  }
+  names_.enqueue({NoticeQueue::Notice::Kind::drop, directory, name});
 }
 
 }  // namespace gfs::mount::fuse

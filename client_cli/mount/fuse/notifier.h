@@ -1,73 +1,33 @@
-// Notifier: the real Kernel. It sends invalidations from a thread of its own, because the kernel blocks one while a
-// request about the same directory or page waits for the loop's reply.
+// Notifier: the real Kernel.
 //
-// An invalidation that is already queued is not queued again. Before start() and after stop() the kernel caches nothing,
-// and the calls have no effect. All methods are for the loop's thread.
+// Names and pages have separate queues. A write may wait for its pages to be dropped, while the invalidation of a name
+// waits for a process that in turn waits for that write.
+//
+// All methods are for the loop's thread.
 #pragma once
 
-#include <compare>
-#include <condition_variable>
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <mutex>
-#include <string>
-#include <thread>
-
-#include "base/runtime/event_loop.h"
-#include "client_cli/mount/kernel.h"
-
-struct fuse_session;
+#include "client_cli/mount/fuse/notice_queue.h"
 
 namespace gfs::mount::fuse {
 
 class Notifier final : public Kernel {
  public:
-  explicit Notifier(EventLoop& loop);
-  ~Notifier() override;
+  explicit Notifier(EventLoop& loop) : names_(loop), pages_(loop) {}
 
+  // As in NoticeQueue.
   void start(fuse_session* session);
-  // Drops the queue and ends the thread. The loop must answer the kernel's requests meanwhile. Required after start().
   Task<> stop();
 
   void invalidate_attributes(NodeId node) override;
   void invalidate_pages(NodeId node, std::uint64_t offset) override;
   void expire_name(NodeId directory, const std::string& name) override;
   void drop_name(NodeId directory, const std::string& name) override;
-  Future<void> drained() override;
+  Future<void> names_drained() override { return names_.drained(); }
+  Future<void> pages_drained() override { return pages_.drained(); }
 
  private:
-  struct Notice {
-    enum class Kind : std::uint8_t { pages, expire, drop };
-    Kind kind = Kind::pages;
-    NodeId node = 0;
-    std::string name;
-    auto operator<=>(const Notice&) const = default;
-  };
-  using Notices = std::map<Notice, std::uint64_t>;  // with the offset of the first page
-  static constexpr std::uint64_t kNobodyWaits = UINT64_MAX;
-
-  void enqueue(Notice notice, std::uint64_t offset);
-  void on_progress();
-  // On the thread:
-  void work(fuse_session* session);
-  static void send(fuse_session* session, const Notice& notice, std::uint64_t offset);
-
-  EventLoop& loop_;
-  const int progress_;  // an eventfd, which the thread writes to
-  const EventLoop::WatchId watch_;
-
   fuse_session* session_ = nullptr;
-  std::deque<std::pair<std::uint64_t, Promise<void>>> waiters_;  // each for a value of `done_`
-  std::thread thread_;
-
-  std::mutex mutex_;  // guards the rest
-  std::condition_variable changed_;
-  Notices notices_;
-  std::deque<Notices::iterator> order_;
-  std::uint64_t queued_ = 0, done_ = 0;
-  std::uint64_t awaited_ = kNobodyWaits;  // the thread reports when `done_` reaches it
-  bool stopping_ = false;
+  NoticeQueue names_, pages_;
 };
 
 }  // namespace gfs::mount::fuse

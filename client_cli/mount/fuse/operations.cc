@@ -195,7 +195,7 @@ void reply_opened(fuse_req_t req, const fuse_file_info& file) {
 }
 
 void on_open(fuse_req_t req, fuse_ino_t node, fuse_file_info* file) {
-  answer({req, "open", node}, volume_of(req).open(node, opens_for_writing(file->flags)),
+  answer({req, "open", node}, volume_of(req).open(node, opens_for_writing(file->flags), fuse_req_ctx(req)->pid),
          [flags = file->flags](fuse_req_t done, const Opened& opened) { reply_opened(done, file_of(opened, flags)); });
 }
 
@@ -293,7 +293,7 @@ class DirectoryReply {
 };
 
 void on_opendir(fuse_req_t req, fuse_ino_t node, fuse_file_info* /*file*/) {
-  answer({req, "opendir", node}, volume_of(req).open_directory(node),
+  answer({req, "opendir", node}, volume_of(req).open_directory(node, fuse_req_ctx(req)->pid),
          [](fuse_req_t done, HandleId handle) { reply_opened(done, file_of({.handle = handle}, O_RDONLY)); });
 }
 

@@ -1,6 +1,6 @@
 // PendingRequests: runs the Volume's call for each request of the kernel, and sees to it that each gets one reply.
 //
-// A call waits for as long as the cluster is away. Signals do not end the wait, because few programs expect EINTR from a
+// A call waits for as long as the cluster is unreachable. Signals do not end the wait, because few programs expect EINTR from a
 // file. The exceptions are a wait for a lock, a caller that is dying, and the mount's timeout. One ticker checks for the
 // last two, so a request needs no timer.
 //

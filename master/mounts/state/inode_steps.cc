@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "bus/messages/client/master.h"
 #include "master/mounts/state/inode_records.h"
 #include "master/mounts/state/mount_batch.h"
 #include "master/namespace/path.h"
@@ -20,6 +21,10 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     if (step.size > update_.state.size_max())
       return fail(Code::too_large, "{} bytes: a file has at most {}", step.size, update_.state.size_max());
     const std::uint64_t before = (*file)->size;
+    // Bytes that were written were checked when their chunk was allocated.
+    const bool reserves = step.offset == bus::SetSize::kNowhere;
+    if (Result<> room = reserves ? check_growth(names_, step.inode, before, step.size) : Result<>(); !room)
+      return fail(std::move(room));
     touch(step.inode);
     names_.resize(step.inode, std::max(before, step.size));
     if (step.offset < before) draft_change(step.inode, "changed");

@@ -121,9 +121,7 @@ Result<> MountBatch::check_move(const Entry& from, const Entry& to) const {
 
 TrashPeriod MountBatch::trash_period(const Step& step, const Entry& entry) const {
   const std::uint32_t flags = entry.inode == step.inode ? step.flags : 0;
-  const TrashPeriod period = update_.trash_period(entry.directory, (flags & Step::kTemporary) != 0 ? 0 : op_.keep);
-  const bool open_nowhere = (flags & Step::kNotOpen) != 0 && update_.tables.mounts.all().size() == 1;
-  return period.since == kLingering && open_nowhere ? TrashPeriod() : period;
+  return update_.trash_period(entry.directory, (flags & Step::kTemporary) != 0 ? 0 : op_.keep);
 }
 
 }  // namespace gfs::master

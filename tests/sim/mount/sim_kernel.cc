@@ -25,21 +25,21 @@ void SimKernel::invalidate_attributes(mount::NodeId node) {
 }
 
 void SimKernel::invalidate_pages(mount::NodeId node, std::uint64_t offset) {
-  enqueue({.kind = Notice::Kind::pages, .node = node, .offset = offset});
+  enqueue(page_notices_, {.kind = Notice::Kind::pages, .node = node, .offset = offset});
 }
 
 void SimKernel::expire_name(mount::NodeId directory, const std::string& name) {
-  enqueue({.kind = Notice::Kind::expire, .node = directory, .name = name});
+  enqueue(name_notices_, {.kind = Notice::Kind::expire, .node = directory, .name = name});
 }
 
 void SimKernel::drop_name(mount::NodeId directory, const std::string& name) {
-  enqueue({.kind = Notice::Kind::drop, .node = directory, .name = name});
+  enqueue(name_notices_, {.kind = Notice::Kind::drop, .node = directory, .name = name});
 }
 
-Future<void> SimKernel::drained() {
+Future<void> SimKernel::drained(std::deque<Notice>& queue) {
   Notice marker;
   Future<void> done = marker.done.future();
-  enqueue(std::move(marker));
+  enqueue(queue, std::move(marker));
   return done;
 }
 
@@ -103,17 +103,17 @@ InodeRef SimKernel::find(mount::NodeId node) const {
   return found == inodes_.end() ? nullptr : found->second;
 }
 
-void SimKernel::enqueue(Notice notice) {
-  notices_.push_back(std::move(notice));
-  if (notices_.size() == 1) tasks_.spawn(deliver_all());
+void SimKernel::enqueue(std::deque<Notice>& queue, Notice notice) {
+  queue.push_back(std::move(notice));
+  if (queue.size() == 1) tasks_.spawn(deliver_all(&queue));
 }
 
-Task<> SimKernel::deliver_all() {
+Task<> SimKernel::deliver_all(std::deque<Notice>* queue) {
   co_await executor_.sleep(random_.jitter(random_.chance(0.1) ? 30ms : 200us));
-  while (!notices_.empty()) {
-    co_await deliver(notices_.front());
-    notices_.front().done.set({});
-    notices_.pop_front();
+  while (!queue->empty()) {
+    co_await deliver(queue->front());
+    queue->front().done.set({});
+    queue->pop_front();
   }
 }
 

@@ -56,7 +56,8 @@ class SimKernel final : public mount::Kernel {
   void invalidate_pages(mount::NodeId node, std::uint64_t offset) override;
   void expire_name(mount::NodeId directory, const std::string& name) override;
   void drop_name(mount::NodeId directory, const std::string& name) override;
-  Future<void> drained() override;
+  Future<void> names_drained() override { return drained(name_notices_); }
+  Future<void> pages_drained() override { return drained(page_notices_); }
 
   InodeRef root() const { return inodes_.at(mount::kRootNode); }
   bool is_valid(Instant until) const { return executor_.now() < until; }
@@ -81,15 +82,16 @@ class SimKernel final : public mount::Kernel {
   };
 
   InodeRef find(mount::NodeId node) const;
-  void enqueue(Notice notice);
-  Task<> deliver_all();
+  Future<void> drained(std::deque<Notice>& queue);
+  void enqueue(std::deque<Notice>& queue, Notice notice);
+  Task<> deliver_all(std::deque<Notice>* queue);
   Task<> deliver(const Notice& notice);
 
   Executor& executor_;
   Random random_;
   std::uint64_t version_ = 0;
   std::map<mount::NodeId, InodeRef> inodes_;
-  std::deque<Notice> notices_;  // the first one is being delivered
+  std::deque<Notice> name_notices_, page_notices_;  // the first one of each is being delivered
   TaskGroup tasks_;
 };
 

@@ -142,10 +142,11 @@ Task<> SystemCalls::set_xattr(std::string path, bus::ExtendedAttribute attribute
 }
 
 Task<OpenFile> SystemCalls::open(std::string path, Access access) {
-  return retrying([this, path, access](bool fresh) { return try_open(path, access, fresh); });
+  return retrying(
+      [this, path, access, thread = ++last_thread_](bool fresh) { return try_open(path, access, fresh, thread); });
 }
 
-Task<OpenFile> SystemCalls::try_open(std::string path, Access access, bool fresh) {
+Task<OpenFile> SystemCalls::try_open(std::string path, Access access, bool fresh, mount::ThreadId thread) {
   InodeRef inode;
   if (access == Access::read || access == Access::write) {
     inode = co_await walk(path, fresh);
@@ -165,16 +166,16 @@ Task<OpenFile> SystemCalls::try_open(std::string path, Access access, bool fresh
   }
   if (!S_ISREG(inode->status.mode)) co_await fail(Code::invalid_argument, "{} is no file", path);
   (void)co_await refresh(inode);  // to check permissions
-  const mount::Opened opened = co_await volume_.open(inode->node(), access != Access::read);
+  const mount::Opened opened = co_await volume_.open(inode->node(), access != Access::read, thread);
   if (!opened.keep_pages) inode->drop_pages();
   co_return std::make_unique<Descriptor>(*this, inode, opened.handle);
 }
 
 Task<OpenFile> SystemCalls::open_directory(std::string path) {
-  return retrying([this, path](bool fresh) -> Task<OpenFile> {
+  return retrying([this, path, thread = ++last_thread_](bool fresh) -> Task<OpenFile> {
     const InodeRef inode = co_await walk(path, fresh);
     if (!S_ISDIR(inode->status.mode)) co_await fail(Code::not_a_directory, "{} is no directory", path);
-    const mount::HandleId handle = co_await volume_.open_directory(inode->node());
+    const mount::HandleId handle = co_await volume_.open_directory(inode->node(), thread);
     co_return std::make_unique<Descriptor>(*this, inode, handle);
   });
 }

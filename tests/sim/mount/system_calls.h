@@ -93,13 +93,14 @@ class SystemCalls {
   Task<mount::Status> refresh(InodeRef inode);
   Task<> change_inode(InodeRef inode, mount::StatusChange change);
   Task<> try_rename(std::string from, std::string to, mount::RenameMode mode, bool fresh);
-  Task<OpenFile> try_open(std::string path, Access access, bool fresh);
+  Task<OpenFile> try_open(std::string path, Access access, bool fresh, mount::ThreadId thread);
   Task<OpenFile> open_directory(std::string path);
   Task<> close_abandoned(InodeRef inode, mount::HandleId handle);
 
   Executor& executor_;
   SimKernel& kernel_;
   mount::Volume& volume_;
+  mount::ThreadId last_thread_ = 0;  // each call that opens something has its own
   Semaphore rename_lock_{1};
   TaskGroup closing_;
 };
