@@ -72,6 +72,12 @@ Task<> Descriptor::write(std::uint64_t offset, std::string bytes) {
   inode_->until = {};
 }
 
+Task<OpenFile> Descriptor::reopen() {
+  const mount::Opened opened = co_await calls_.volume_.open(inode_->node(), true, ++calls_.last_thread_);
+  if (!opened.keep_pages) inode_->drop_pages();
+  co_return std::make_unique<Descriptor>(calls_, inode_, opened.handle);
+}
+
 Task<> Descriptor::append(std::string bytes) {
   const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
   const std::uint64_t end = inode_->status.size + bytes.size();

@@ -28,7 +28,9 @@ class Descriptor {
   Task<std::string> read(std::uint64_t offset, std::uint64_t size);
   Task<std::string> read_all();
   Task<> write(std::uint64_t offset, std::string bytes);
-  // A write with O_APPEND, which bypasses the pages.
+  // Opens the file again for writing, as through /proc/self/fd.
+  Task<std::unique_ptr<Descriptor>> reopen();
+  // A write with O_APPEND, which bypasses the pages. A descriptor that appends is not used for reading.
   Task<> append(std::string bytes);
   Task<> truncate(std::uint64_t size);
   Task<> allocate(std::uint64_t size);

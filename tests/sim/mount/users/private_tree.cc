@@ -232,14 +232,16 @@ Task<> PrivateTree::change_content(MountProcess& process, Descriptor& file, Inod
     inode.content.replace(offset, size, bytes);
     co_await file.write(offset, bytes);
   } else if (choice < 80) {
+    const OpenFile appending = co_await file.reopen();
     unsettle(inode, end);
     for (std::uint64_t left = size; left > 0;) {
       const std::string bytes = random_bytes(std::min<std::uint64_t>(left, 50'000));
       process.note(fmt::format("append {} at {}", bytes.size(), inode.content.size()));
       left -= bytes.size();
       inode.content += bytes;
-      co_await file.append(bytes);
+      co_await appending->append(bytes);
     }
+    if (random_.chance(0.5)) co_await appending->close();
   } else {
     const bool allocates = choice >= 95;
     const std::uint64_t length = allocates ? offset + size : random_.chance(0.3) ? 0 : offset;
