@@ -62,7 +62,7 @@ class MountTest(unittest.TestCase):
     """`a` and `b` are the test's directory in the two mounts, and `remote` is its path in the cluster."""
 
     def setUp(self):
-        watchdog = threading.Timer(90 * SLOW, kill_mounts)
+        watchdog = threading.Timer(60 * SLOW, kill_mounts)
         watchdog.start()
         self.addCleanup(watchdog.cancel)
         self.remote = "/" + self.id().rsplit(".", 1)[1]
@@ -400,9 +400,8 @@ class Trouble(MountTest):
     def test_without_masters_calls_wait_and_can_be_killed(self):
         impatient = self.new_mount(options="timeout=1s")
         unsent = os.open(f"{impatient.path}/unsent", os.O_WRONLY | os.O_CREAT)
-        writer = self.spawn("sh", "-c", f"exec 3>{self.a}/f; echo; read _; echo text >&3; kill $$",
-                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        writer.stdout.readline()
+        with open(self.a / "f", "w") as file:
+            writer = self.spawn("sh", "-c", "read _; echo text; kill $$", stdin=subprocess.PIPE, stdout=file)
         for master in cluster.masters:
             master.process.send_signal(signal.SIGSTOP)
             self.addCleanup(master.process.send_signal, signal.SIGCONT)
@@ -411,7 +410,7 @@ class Trouble(MountTest):
         victim.terminate()
         writer.communicate(b"\n")  # it dies, and closes its file
         self.assertEqual((victim.wait(), writer.returncode), (-signal.SIGTERM, -signal.SIGTERM))
-        self.assertTrue(os.statvfs(self.a))
+        self.assertTrue(os.statvfs(mounts[0].path))
 
         os.write(unsent, b"lost")
         self.assert_fails(errno.EIO, os.close, unsent)

@@ -164,8 +164,9 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
     if (mounted) {
       [[maybe_unused]] const int moved = ::chdir("/");  // so that no other file system stays busy
       if (background) background->detach();
-      if (options.local.empty()) log::set_level(log::Level::info);  // embedded servers would log too much
+      log::set_level(log::Level::info);
       log::info("mounted", {{"source", options.source}, {"mountpoint", options.mountpoint}});
+      if (!options.local.empty()) log::set_level(log::Level::warn);  // embedded servers would log too much
       notify_service_manager("READY=1");
       TaskGroup chores;
       if (!*connected) chores.spawn(log_connection(volume));
