@@ -106,7 +106,7 @@ bus::ReadEvents Invalidator::request(bus::EventPosition after, Duration wait) co
   bus::ReadEvents ask;
   ask.after = after;
   ask.filter.path = path_;
-  ask.filter.kinds = {"file.", "dir.", "snapshot.", "chunk.sealed"};
+  ask.filter.kinds = {"file.", "dir.", "snapshot.", "chunk.created", "chunk.sealed"};
   ask.filter.except_mount = services_.session.holder().mount;
   ask.wait_ms = static_cast<std::uint32_t>(to_ms(wait));
   return ask;
@@ -165,6 +165,7 @@ void Invalidator::invalidate_inode(const bus::Event& event, Stamp stamp) {
     // The kernel itself drops all pages when it learns of another size.
     services_.kernel.invalidate_pages(node->id, changed ? 0 : std::min(node->record.size, event.size));
   }
+  if (changed) shared->file.view().forget_size();
   if (event.kind == "file.removed") files_.keep_if_removed(*shared);
 }
 
@@ -172,6 +173,7 @@ void Invalidator::invalidate_all(Stamp stamp) {
   services_.nodes.invalidate_all(stamp);
   files_.each([this](OpenFiles::Shared& shared) {
     shared.file.view().forget_layouts();
+    shared.file.view().forget_size();
     services_.kernel.invalidate_pages(shared.node.id, 0);
     files_.keep_if_removed(shared);
   });

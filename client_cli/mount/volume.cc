@@ -66,8 +66,12 @@ Task<bus::MountLook::Reply> Volume::Parts::look(Node* node, std::uint32_t wants)
 
 Status Volume::Parts::status_of(const Node& node) const {
   InodeRecord record = node.record;
-  if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) shared->file.show_in(record);
-  return mount::status_of(node.id, record, settings.owner, nodes.fresh_for(node));
+  Duration valid = nodes.fresh_for(node);
+  if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) {
+    shared->file.show_in(record);
+    if (shared->needs_measuring()) valid = std::min(valid, shared->file.view().measured_for());
+  }
+  return mount::status_of(node.id, record, settings.owner, valid);
 }
 
 Result<> Volume::Parts::check_writable() const {
@@ -174,11 +178,14 @@ void Volume::forget(NodeId node, std::uint64_t lookups) { parts_->nodes.forget(n
 Task<Status> Volume::status(NodeId node) {
   Parts& parts = *parts_;
   Node* found = node == kRootNode ? parts.nodes.find(node) : co_await parts.node(node);
-  if (parts.nodes.is_fresh(*found)) co_return parts.status_of(*found);
-  if (node == kRootNode) {
-    co_await parts.glance_at_root();
-  } else {
-    (void)co_await parts.look(found, 0);
+  if (!parts.nodes.is_fresh(*found)) {
+    if (node == kRootNode) co_await parts.glance_at_root();
+    if (node != kRootNode) (void)co_await parts.look(found, 0);
+  }
+  if (const std::shared_ptr<OpenFiles::Shared> shared = parts.files.find(found->record.inode);
+      shared && shared->needs_measuring()) {
+    co_await shared->file.view().update();
+    co_await shared->file.view().measure();
   }
   co_return parts.status_of(*found);
 }

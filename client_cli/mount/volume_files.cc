@@ -104,7 +104,7 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   shared.file.view().adopt(*reply);
   const ContentVersion version = ContentVersion::of(found->record);
   // The event about a change may still be on its way. The kernel's attributes may be older than the record, too.
-  if (version != shown || found->pages != version) parts.kernel.invalidate_attributes(node);
+  if (version != shown || found->pages != version || shared.needs_measuring()) parts.kernel.invalidate_attributes(node);
   if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
   shared.has_pages = true;
   co_return Opened{id, std::exchange(found->pages, version) == version};

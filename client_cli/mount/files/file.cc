@@ -28,7 +28,7 @@ File::File(Services& services, Node& node)
       chunks_(services, view_, [this](const Result<>& written) { note_result(written); }),
       appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }) {}
 
-std::uint64_t File::size() const { return std::max({view_.record().size, dirty_.end(), sent_end_, appends_.end()}); }
+std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), sent_end_, appends_.end()}); }
 
 void File::show_in(InodeRecord& record) const {
   record.size = size();
@@ -71,7 +71,7 @@ Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, Prefetch& prefe
   dirty_.collect({offset, size}, patches);
   if (!patches.empty() && patches.back().offset <= offset && patches.back().end() >= offset + size)
     co_return patches.back().bytes.slice(offset - patches.back().offset, size);
-  const std::uint64_t stored_end = std::max({view_.record().size, sent_end_, appends_.end(), offset});
+  const std::uint64_t stored_end = std::max({view_.size(), sent_end_, appends_.end(), offset});
   std::string bytes = (co_await view_.read(offset, std::min(size, stored_end - offset))).str();
   bytes.resize(size);
   apply_patches(patches, offset, bytes);
@@ -83,6 +83,7 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
   if (appends_.unsynced()) co_await commit(Commit::data);
   co_await wait_for_room();
   const bool ends_block = (offset + bytes.size()) / DirtyRanges::kBlock > offset / DirtyRanges::kBlock;
+  if (!has_grown()) growth_due_ = services_.connection.now() + kFlushTime / 2;
   if (since_store_) since_store_->write(offset, bytes);
   dirty_.write(offset, std::move(bytes));
   note_written();
@@ -103,7 +104,7 @@ void File::note_written() {
   node_.pages.reset();
   view_.note_write();
   account();
-  if (!dirty_.empty()) flush_within(kFlushTime);
+  flush_within(kFlushTime);
 }
 
 void File::change(const StatusChange& change) {
@@ -156,6 +157,13 @@ Task<> File::flush(bool partial_blocks) {
   const bool small = !dirty_.empty() && fits_in_pack(size());
   if (partial_blocks && (small || changed_by_user_)) co_return co_await save(Commit::all);
   if (small) co_return;
+  if (const Instant now = services_.connection.now(); partial_blocks && has_grown()) {
+    if (now >= growth_due_) {
+      growth_due_ = now + kFlushTime;
+      co_return co_await save(Commit::data);
+    }
+    flush_within(growth_due_ - now);
+  }
   Result<> sent = co_await send_dirty(partial_blocks).outcome();
   if (sent && partial_blocks && unreported_) sent = co_await report(false).outcome();
   note_result(sent);
@@ -207,6 +215,8 @@ Task<> File::send_dirty(bool partial_blocks) {
     chunks_.start(dirty_.take(range->offset));
   }
 }
+
+bool File::has_grown() const { return appends_.unsynced() || std::max(dirty_.end(), sent_end_) > view_.record().size; }
 
 bool File::fits_in_pack(std::uint64_t size) const {
   const InodeRecord& record = view_.record();
@@ -310,6 +320,7 @@ Task<> File::truncate(std::uint64_t size) {
   if (size == record.size && (record.chunks == 0 || record.pack.value != 0)) co_return;
   incomplete_ = true;
   node_.pages.reset();
+  view_.forget_size();
   if (record.pack.value != 0 && co_await store_in_pack(false, size)) co_return;
   client::Context& context = services_.connection.context;
   const bus::LockHolder holder = context.lock_holders.empty() ? bus::LockHolder() : services_.session.holder();
@@ -319,6 +330,7 @@ Task<> File::truncate(std::uint64_t size) {
   const auto attempt = [&] { return context.master.change_again(ask, what, context.deadline(), request, {}); };
   const Result<bus::FileInfo> done = co_await services_.connection.persist<bus::FileInfo>(attempt).outcome();
   view_.forget_layouts();
+  view_.forget_size();
   // Later truncations and writes must not rely on the old size or gaps.
   node_.expires = {};
   if (!done) co_await fail(as_stale(done.error()));

@@ -4,9 +4,10 @@
 //                           └──► ChunkWrites ──► sync ──► `set` step
 //   append ──► AppendStream ──► sync
 //
-// Writes are accepted immediately, and are sent within a second. commit() makes them durable: a step is sent only after its
-// data is synced. Sending, committing and truncating take turns, and continue if their caller goes away. A failure drops
-// the unsent data, and is counted, so that every handle that is open then can report it.
+// Writes are accepted immediately, and are sent within a second. A file that grows is also committed once a second, so
+// that others see its size. commit() makes writes durable: a step is sent only after its data is synced. Sending,
+// committing and truncating take turns, and continue if their caller goes away. A failure drops the unsent data, and is
+// counted, so that every handle that is open then can report it.
 //
 // Owned by OpenFiles; one thread.
 #pragma once
@@ -82,6 +83,7 @@ class File {
   Task<> truncate(std::uint64_t size);
   Task<> grow(std::uint64_t size);
 
+  bool has_grown() const;
   bool fits_in_pack(std::uint64_t size) const;
   // The master has applied a step that was made when `pending_` had this time.
   void note_reported(std::int64_t time_ns, bool closing);
@@ -120,6 +122,7 @@ class File {
   Semaphore turn_{1};
   bool streaming_ = false, flushing_ = false;  // such a task waits for its turn
   Instant flush_due_ = Instant::max();
+  Instant growth_due_{};  // the earliest time for the next commit that only shows others the new size
   std::optional<ScopedTimer> flush_timer_;
   TaskGroup group_;
 };

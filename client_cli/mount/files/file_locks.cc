@@ -115,6 +115,7 @@ Task<> FileLocks::publish(std::vector<bus::FileLock> locks, bool wants_token) {
 Task<> FileLocks::drop_caches() {
   co_await services_.catch_up();
   file_.view().forget_layouts();
+  file_.view().forget_size();
   co_await file_.view().update();
   services_.kernel.invalidate_pages(node_, 0);
   co_await services_.kernel.pages_drained();

@@ -6,6 +6,12 @@
 
 namespace gfs::mount {
 
+namespace {
+
+constexpr Duration kMeasuredTime = 1s;
+
+}  // namespace
+
 bus::FileInfo FileView::info() const {
   bus::FileInfo info;
   info.path = services_.nodes.describe(node_.id);
@@ -56,6 +62,31 @@ void FileView::forget_layouts() {
   placement_ = placement();
   landed_.clear();
   ++generation_;
+}
+
+Task<> FileView::measure() {
+  Connection& connection = services_.connection;
+  if (!may_grow_unseen() || connection.now() < measure_due_) co_return;
+  const std::uint64_t truncations = truncations_;
+  const Instant due = connection.now() + kMeasuredTime;
+  const auto attempt = [&] {
+    return connection.reader.current_size(inode_, info().path, record().chunks, client::ChunkReader::For::stat,
+                                          connection.context.deadline());
+  };
+  const Result<std::uint64_t> stored = co_await connection.persist<std::uint64_t>(attempt).outcome();
+  if (!stored) co_await fail(as_stale(stored.error()));
+  if (*stored > record().chunks * connection.chunk_size()) co_await refresh();  // there may be a new gap
+  if (truncations != truncations_) co_return;
+  measure_due_ = due;
+  if (map_.shown_size(*stored) <= size()) co_return;
+  measured_size_ = map_.shown_size(*stored);
+  forget_layouts();
+}
+
+void FileView::forget_size() {
+  measured_size_ = 0;
+  measure_due_ = {};
+  ++truncations_;
 }
 
 Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {

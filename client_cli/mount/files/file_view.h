@@ -3,6 +3,7 @@
 // Owned by File; one thread.
 #pragma once
 
+#include <algorithm>
 #include <set>
 
 #include "client_cli/mount/files/file_map.h"
@@ -17,6 +18,7 @@ class FileView {
   InodeId inode() const { return inode_; }
   const InodeRecord& record() const { return node_.record; }
   const FileMap& map() const { return map_; }
+  std::uint64_t size() const { return std::max(record().size, measured_size_); }
   // For the client library, which uses the path in error texts.
   bus::FileInfo info() const;
   // Rises whenever bytes that were read before may be outdated.
@@ -32,6 +34,14 @@ class FileView {
   void adopt(const bus::MountLook::Reply& reply);
   // The file may have other chunks now.
   void forget_layouts();
+
+  // The master learns of another client's unsynced bytes only after up to a minute. measure() asks the last chunk, if
+  // the file may have such bytes and the previous answer is older than a second.
+  bool may_grow_unseen() const { return record().chunks > 0 && record().pack.value == 0 && !record().read_only; }
+  Task<> measure();
+  Duration measured_for() const { return std::max(measure_due_ - services_.connection.now(), Duration::zero()); }
+  // The file may have been truncated.
+  void forget_size();
 
   // Exactly `size` bytes; holes and expired bytes are zeros.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
@@ -60,6 +70,9 @@ class FileView {
   Placement placement_;
   std::set<std::uint64_t> landed_;  // chunks that the layout cache may still list as holes
   std::uint64_t generation_ = 0;
+  std::uint64_t measured_size_ = 0;
+  std::uint64_t truncations_ = 0;  // calls of forget_size()
+  Instant measure_due_{};
 };
 
 }  // namespace gfs::mount

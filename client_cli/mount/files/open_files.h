@@ -20,6 +20,8 @@ class OpenFiles {
     Shared(const Shared&) = delete;
     Shared& operator=(const Shared&) = delete;
     ~Shared();
+    // Whether the size must be asked of the chunkservers. A mount that writes to the file has no use for that.
+    bool needs_measuring() { return writers == 0 && handles > 0 && file.view().may_grow_unseen(); }
 
     NodeTable& nodes;
     Node& node;
