@@ -212,7 +212,7 @@ int mount_main(int count, char** arguments) {
   bus::tune_memory();
   bus::raise_descriptor_limit();
   std::signal(SIGHUP, SIG_IGN);
-  log::set_level(log::Level::warn);
+  log::set_level(log::Level::error);  // a start that fails prints its own reason
   Result<Options> options = parse_options({arguments, arguments + count});
   if (!options)
     return complain(kMountProgram, "cannot start with these options", options.error(), "see `gfs-mount --help`");
