@@ -26,7 +26,7 @@ class WrittenChunks {
   struct Written {
     Instant first{}, last{};
     std::int64_t overwritten_ms = 0;  // the master's time when bytes that were there last changed; 0: none did
-    bool synced = false;              // all of it
+    bool synced = false;              // a writer has synced since then
   };
 
   // `overwritten_ms`: 0 if only new bytes were written.
@@ -35,7 +35,7 @@ class WrittenChunks {
     Written& written = at->second.written;
     if (first) due_.emplace(at->second.due, handle);
     written.last = now;
-    written.synced = false;
+    if (overwritten_ms != 0) written.synced = false;
     written.overwritten_ms = std::max(written.overwritten_ms, overwritten_ms);
   }
   void note_synced(ChunkHandle handle) {
@@ -64,7 +64,8 @@ class WrittenChunks {
   }
   // A chunk that was taken could not be reported: it is due again after kQuiet.
   void put_back(ChunkHandle handle, const Written& written, Instant now) {
-    const bool synced = written.synced && !chunks_.contains(handle);
+    const auto later = chunks_.find(handle);
+    const bool synced = written.synced && (later == chunks_.end() || later->second.written.overwritten_ms == 0);
     note(handle, now, written.overwritten_ms);
     chunks_.at(handle).written.synced = synced;
   }

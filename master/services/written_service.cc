@@ -57,7 +57,7 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
   if (!longer && !changed) return;
   News& news = files[chunk->inode];
   news.chunks.push_back(written.handle);
-  news.changed = news.changed || changed;
+  if (changed) news.changed_ms = std::max(news.changed_ms, written.overwritten_ms + journal_.ahead());
   if (longer && (news.last.value == 0 || chunk->index > news.index)) {
     news.last = written.handle;
     news.index = chunk->index;
@@ -65,9 +65,12 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
 }
 
 Task<> WrittenService::record(InodeId file, News news, std::string route) {
-  SetSizeOp op{file, 0, news.changed};
+  SetSizeOp op{file, 0, news.changed_ms != 0};
   if (const Inode* known = state_.names().inode(file); known != nullptr && !state_.mounts().all().empty())
     op.overtaken_at_ns = known->ctime_ns + 1;
+  if (op.changed && op.overtaken_at_ns != 0)
+    op.overtaken_at_ns =
+        std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(news.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
   if (news.last.value != 0) op.size = co_await size_by(file, std::move(news), std::move(route));
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;

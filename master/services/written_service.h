@@ -29,8 +29,8 @@ class WrittenService {
  private:
   struct News {
     std::vector<ChunkHandle> chunks;  // that brought them
-    bool changed = false;
-    ChunkHandle last;  // the last chunk beyond the known size; {0}: the file is not longer
+    std::int64_t changed_ms = 0;  // the wall time of the last overwrite that no writer has reported; 0: there is none
+    ChunkHandle last;             // the last chunk beyond the known size; {0}: the file is not longer
     std::uint32_t index = 0;
   };
 

@@ -61,8 +61,15 @@ TEST(WrittenChunks, RememberOverwritingAndWhetherItWasSynced) {
   EXPECT_EQ(taken[0].second.overwritten_ms, 70);
   EXPECT_TRUE(taken[0].second.synced);
 
-  // Meanwhile more was written, and not synced.
+  // New bytes, or a new version, do not make the synced overwrite count again. It would change the file's mtime.
+  chunks.put_back(kOne, taken[0].second, now);
   chunks.note(kOne, now, 0);
+  taken = chunks.take(now += 1min, kMany);
+  ASSERT_EQ(taken.size(), 1u);
+  EXPECT_TRUE(taken[0].second.synced);
+
+  // Meanwhile more was overwritten, and not synced.
+  chunks.note(kOne, now, 70);
   chunks.put_back(kOne, taken[0].second, now);
   taken = chunks.take(now += 1min, kMany);
   ASSERT_EQ(taken.size(), 1u);

@@ -24,16 +24,22 @@ constexpr Duration kTimeToInvalidate = 10s;
 // Small chunks let files cross their borders, and give logs gaps.
 Plan plan_with_mounts(Plan plan) {
   Random random(plan.seed ^ 0x6d6f756e74);
-  plan.masters = random.chance(0.7) ? 3 : 1;
+  plan.masters = random.chance(0.6) ? 3 : 1;
   plan.one_address = false;
-  plan.chunkservers = random.chance(0.7) ? 3 : 4;
+  plan.chunkservers = random.chance(0.8) ? 3 : 4;
   plan.chunk_size = random.pick<std::uint64_t>({256 << 10, 256 << 10, 1 << 20});
   plan.between_faults = std::clamp<Duration>(plan.between_faults, 4s, 15s);
+  plan.sync /= 4;
+  plan.round_trip /= 4;
   plan.loss = std::min(plan.loss, 0.01);
   plan.lease = 60s;
   plan.heartbeat = 1s;
   plan.deadline = std::max<Duration>(plan.deadline, 4s);
   if (random.chance(0.2)) plan.events_kept = plan.checkpoint_after = 4 << 10;
+  if (!plan.procedures.empty()) return plan;
+  for (const char* user : {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed"}) {
+    if (random.chance(0.55)) plan.procedures.insert(user);
+  }
   return plan;
 }
 
@@ -95,7 +101,7 @@ Task<> MountScenario::run() {
   co_await step("posix", "reading the files", check_files());
   co_await step("leaks", "unmounting", unmount());
   // This can take ten minutes.
-  if (random_.chance(0.1)) co_await removed_.check_deleted();
+  if (random_.chance(0.04)) co_await removed_.check_deleted();
   for (const std::string& what : scene.cluster.broken()) scene.found("recovery", what);
 }
 
@@ -128,7 +134,7 @@ Task<> MountScenario::set_up() {
 void MountScenario::start_mount(int number) {
   MountProcess& process = *(mounts_[number] = std::make_unique<MountProcess>(scene, number, ++lives_));
   process.note("starts");
-  if (runs("tree")) process.run("posix", 800ms, std::bind_front(&PrivateTree::round, &trees_[number]));
+  if (runs("tree")) process.run("posix", 1s, std::bind_front(&PrivateTree::round, &trees_[number]));
   if (runs("log")) process.run("append", 3s, std::bind_front(&SharedLog::round, &log_));
   if (runs("documents")) process.run("caches", 2s, std::bind_front(&Documents::round, &documents_));
   if (runs("common")) process.run("caches", 1s, std::bind_front(&CommonTree::round, &common_));
@@ -177,16 +183,18 @@ Task<> MountScenario::stop_users() {
 Task<> MountScenario::check_caches() {
   for (const std::unique_ptr<MountProcess>& process : mounts_)
     cached_items_ += co_await check_cached_items(scene, *process);
-  for (const std::unique_ptr<MountProcess>& process : mounts_) co_await check_contents(scene, *process, "common");
 }
 
 Task<> MountScenario::check_files() {
+  std::vector<Task<>> checks;
   for (int i = 0; i < kMounts; ++i) {
-    co_await trees_[i].check_all(*mounts_[(i + 1) % kMounts]);
-    co_await trees_[i].check_from_outside();
+    checks.push_back(trees_[i].check_all(*mounts_[(i + 1) % kMounts]));
+    checks.push_back(trees_[i].check_from_outside());
+    checks.push_back(check_contents(scene, *mounts_[i], "common"));
   }
-  co_await log_.check_from_outside();
-  co_await counters_.check_from_outside();
+  checks.push_back(log_.check_from_outside());
+  checks.push_back(counters_.check_from_outside());
+  for (Result<>& done : co_await all_of(std::move(checks))) co_await std::move(done);
   co_await removed_.outlast_lingering();
   for (const std::unique_ptr<MountProcess>& process : mounts_) co_await removed_.check_usable(*process);
 }

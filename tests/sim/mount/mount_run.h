@@ -6,7 +6,7 @@
 namespace gfs::sim {
 
 // `plan.procedures` selects the users, from "tree", "log", "counters", "documents", "common", "races", "snapshots" and
-// "removed". If it is empty, all of them run.
+// "removed". If it is empty, the seed chooses.
 RunResult run_mount(const Plan& plan);
 
 }  // namespace gfs::sim

@@ -24,6 +24,9 @@ Task<> CommonTree::create() {
 Task<> CommonTree::round(MountProcess& process) {
   Result<> done = co_await call(process).outcome();
   const std::set<int> collisions = {ENOENT, EEXIST, ENOTEMPTY, ESTALE, EINVAL};
+  // A writer whose chunk gets a new version reads its unsynced bytes back. If another client has overwritten or truncated
+  // them without a lock, the writer cannot tell that from a loss, and reports one.
+  if (!done && done.error().message.contains("before it was synced")) co_return;
   if (!done && !collisions.contains(errno_of(done.error()))) co_await std::move(done);
 }
 

@@ -1,5 +1,5 @@
-// CommonTree: a directory in which all clients change the same few names. It has no model. Its calls must not fail with
-// EIO, and they fill the kernels' caches with items that others change, for the checks at the end (checker `caches`).
+// CommonTree: a directory in which all clients change the same few names. It has no model. Its calls may fail only by
+// colliding, and they fill the kernels' caches with items that others change, for the checks at the end (checker `caches`).
 #pragma once
 
 #include "tests/sim/mount/mount_process.h"
