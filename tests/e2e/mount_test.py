@@ -217,6 +217,17 @@ class SeveralClients(MountTest):
         cluster.cli("mv", f"{self.remote}/f", f"{self.remote}/g")
         wait_for("the old name to go", lambda: not (self.b / "f").exists())
 
+    def test_a_file_is_seen_to_grow_before_it_is_synced(self):
+        os.write(self.open(self.a / "large"), bytes(MIB + 1))
+        os.write(self.open(self.a / "log", os.O_WRONLY | os.O_CREAT | os.O_APPEND), b"line\n")
+        (self.a / "theirs").touch()
+        held = self.open(self.b / "theirs", os.O_RDONLY)
+        appender = self.spawn(*cluster.command("rappend", f"{self.remote}/theirs"), stdin=subprocess.PIPE, bufsize=0)
+        self.addCleanup(appender.stdin.close)
+        appender.stdin.write(b"line\n")
+        wait_for("the sizes", lambda: [(self.b / name).stat().st_size for name in ("large", "log")] == [MIB + 1, 5])
+        wait_for("the line", lambda: b"line" in os.pread(held, 99, 0))
+
     def test_gfs_cli_and_a_mount_see_each_other(self):
         for data in (b"small", os.urandom(2 * MIB)):
             cluster.cli("put", "-f", "-", f"{self.remote}/put", stdin=data)

@@ -23,7 +23,8 @@ class GfsCluster:
                  client: Machine = Machine()) -> None:
         self.daemons, self.programs, self.client = daemons, programs, client
         masters = [f"tcp://{servers[i].address}:{7500 + 10 * i}" for i in range(3 if keys else 1)]
-        self.options = ["--master", ",".join(masters)]
+        self.masters = ",".join(masters)
+        self.options = ["--master", self.masters]
         insecure = ["--insecure"] if servers[0].enter and has_keys(programs) else []
         self.start("gfs-master", 0, servers[0], masters[0], "--format", *(["--keys"] if keys else insecure))
         self.key = f"{daemons.directory}/gfs-master-0/admin.key"

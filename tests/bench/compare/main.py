@@ -62,7 +62,8 @@ def compare(options: argparse.Namespace) -> int:
         del os.environ[name]
     versions = gfs_systems(GFS, options.programs.resolve()) | gfs_systems(options.name, options.earlier.resolve())
     if os.path.exists("/dev/fuse"):
-        versions[GFS + KEYS].append(partial(mount_jobs.gfs, options.programs.resolve()))
+        for system, keys in ((GFS, False), (GFS + KEYS, True)):
+            versions[system].append(partial(mount_jobs.gfs, options.programs.resolve(), keys))
     elif "mount" in options.only:
         print("The mount is not measured: it needs /dev/fuse", file=sys.stderr)
     systems = versions | other_systems(options)

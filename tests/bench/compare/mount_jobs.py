@@ -42,14 +42,15 @@ def workloads(work: Workload, servers: Path, point: Path, mount: Sequence[object
         yield measure.MOUNT_JOBS[line[:NAME_WIDTH].strip()], float(line.split()[-2])
 
 
-def gfs(programs: Path, work: Workload, directory: Path) -> Samples:
+def gfs(programs: Path, keys: bool, work: Workload, directory: Path) -> Samples:
     if "mount" not in work.jobs:
         return
     servers, point = directory / "servers", directory / "mount"
     servers.mkdir()
     with Daemons(servers) as daemons:
-        cluster = GfsCluster(daemons, programs, keys=True)
-        yield from workloads(work, servers, point, [programs / "gfs-mount", "-o", f"key={cluster.key}", "/", point])
+        cluster = GfsCluster(daemons, programs, keys)
+        source = ["-o", f"key={cluster.key}", "/"] if keys else [f"{cluster.masters}/"]
+        yield from workloads(work, servers, point, [programs / "gfs-mount", *source, point])
         os.sync()
         yield measure.MOUNT_PUT, work.size / MIB / seconds_of(lambda: cluster.cli("put", work.large, "/large"))
 

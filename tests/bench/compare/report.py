@@ -66,17 +66,19 @@ class Report:
 
     def goals_table(self) -> str:
         rows = []
-        for job, goal in MOUNT_GOALS.items():
-            metric = measure.MOUNT_JOBS[job]
-            if ratios := self.ratios(metric, GFS + KEYS, "MooseFS"):
+        for system in (GFS, GFS + KEYS):
+            for job, goal in MOUNT_GOALS.items():
+                metric = measure.MOUNT_JOBS[job]
+                if ratios := self.ratios(metric, system, "MooseFS"):
+                    ratio = statistics.median(ratios)
+                    rows.append([f"{metric.name}: {system} / MooseFS", f"{ratio:.2f}", f"at least {goal}",
+                                 met(ratio >= goal)])
+            puts = self.samples[measure.MOUNT_PUT, system]
+            writes = self.samples[measure.MOUNT_JOBS["write-fsync"], system]
+            if ratios := [puts[run] / writes[run] for run in puts if writes.get(run)]:
                 ratio = statistics.median(ratios)
-                rows.append([f"{metric.name} / MooseFS", f"{ratio:.2f}", f"at least {goal}", met(ratio >= goal)])
-        puts = self.samples[measure.MOUNT_PUT, GFS + KEYS]
-        writes = self.samples[measure.MOUNT_JOBS["write-fsync"], GFS + KEYS]
-        if ratios := [puts[run] / writes[run] for run in puts if writes.get(run)]:
-            ratio = statistics.median(ratios)
-            rows.append(["mount: time of a large write / put", f"{ratio:.2f}", f"at most {MOUNT_WRITE_GOAL}",
-                         met(ratio <= MOUNT_WRITE_GOAL)])
+                rows.append([f"mount: time of a large write / put: {system}", f"{ratio:.2f}",
+                             f"at most {MOUNT_WRITE_GOAL}", met(ratio <= MOUNT_WRITE_GOAL)])
         return table(["goal", "median ratio", "wanted", "met"], rows)
 
     def version_pairs(self) -> list[tuple[str, str]]:
