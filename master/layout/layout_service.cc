@@ -35,8 +35,7 @@ void LayoutService::serve() {
 Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRead ask, bus::Caller caller) {
   const std::uint32_t count = std::min(ask.count, kPageMax);
   // An older client takes a special file for an empty one.
-  if (const Inode* found = state_.names().inode(ask.inode);
-      found != nullptr && found->type == FileType::file && !found->is_regular())
+  if (const Inode* found = state_.names().inode(ask.inode); found != nullptr && found->special != Special::none)
     co_return bus::LocateForRead::Reply{};
   // An older client would read from the beginning of the pack.
   if (!ask.packs && state_.chunks().part(ask.inode)) (void)co_await layout_.copies.own_chunk(ask.inode, 0);

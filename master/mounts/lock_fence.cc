@@ -45,6 +45,7 @@ Task<> LockFence::fence(std::uint64_t mount, bool close) {
   const MountSession* session = state_.mounts().find(mount);
   if (session == nullptr) co_await fail(Code::not_found, "mount {:016x} has no session", mount);
   if (!session->revoked) {
+    if (!close && !leases_.expired(mount)) co_return;  // it has renewed its lease meanwhile
     revoking_.insert(mount);
     const RevokeLocksOp revoke{mount};
     Result<Decision> revoked = co_await journal_.commit(revoke).outcome();

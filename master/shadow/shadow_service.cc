@@ -135,6 +135,9 @@ Task<bus::LocateForRead::Reply> ShadowService::locate_for_read(bus::LocateForRea
   const MasterState* there = co_await state();
   if (caller.sender && !caller.sender->path.empty())
     co_await fail(Code::unavailable, "a shadow gives no tickets: ask the master");
+  // An older client takes a special file for an empty one.
+  if (const Inode* found = there->names().inode(ask.inode); found != nullptr && found->special != Special::none)
+    co_return bus::LocateForRead::Reply{};
   const Inode* inode = co_await there->names().file(ask.inode);
   const std::optional<ChunkPart> part = there->chunks().part(ask.inode);
   if (part && !ask.packs) co_await fail(Code::unavailable, "file {} is in a pack: ask the master", ask.inode);

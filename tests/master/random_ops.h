@@ -1,6 +1,8 @@
 // Random ops for a master's state: most of them are possible, some are not, some are repeats.
 #pragma once
 
+#include <array>
+
 #include "base/random.h"
 #include "master/state/op.h"
 #include "master/state/state.h"
@@ -13,10 +15,17 @@ class RandomOps {
   // `width`: the different names that a directory can have. With few of them, more ops find their paths.
   explicit RandomOps(std::uint64_t seed, std::uint64_t width = 12) : random_(seed), width_(width) {}
 
+  // Adds the ops of mounts.
+  RandomOps& with_mounts() {
+    mounts_ = true;
+    return *this;
+  }
+
   // The caller gives the op its index in the log.
   Op next(const MasterState& state) {
     time_ += random_.below(2000);
     Op op{{request(), 0, time_}, body(state)};
+    if (std::holds_alternative<MountBatchOp>(op.body)) op.header.request = {};
     (void)encode_op(op);
     return op;
   }
@@ -112,7 +121,56 @@ class RandomOps {
                        .every = 1000};
   }
 
+  bus::DirectoryEntry entry(const MasterState& state) {
+    const std::string whole = path();
+    const Result<Namespace::Place> place = state.names().place(whole);
+    return {place ? place->parent : Namespace::kRoot, whole.substr(whole.rfind('/') + 1)};
+  }
+  bus::MountStep step(const MasterState& state) {
+    using enum bus::MountStep::Kind;
+    constexpr std::array kKinds{create, create, link,  link,  link, remove, rename,
+                                rename, set,    store, store, keep, lock,   xattr};
+    bus::MountStep one{.kind = kKinds[random_.below(kKinds.size())]};
+    one.flags = static_cast<std::uint32_t>(random_.below(512) & random_.below(512));
+    one.inode = random_.chance(0.2) ? file(state) : state.names().find(path()).value_or(file(state));
+    one.entry = entry(state);
+    one.to = entry(state);
+    one.type = static_cast<FileType>(random_.chance(0.6) ? 1 : random_.between(1, 3));
+    one.special = static_cast<bus::SpecialFile>(random_.chance(0.8) ? 0 : random_.below(6));
+    one.device = 7;
+    one.target = std::string(random_.below(600), 't');
+    one.attributes = attributes();
+    if (random_.chance(0.2)) one.atime_ns = time_;
+    one.pack = state.names().packs().first().value_or(Pack{.inode = unfinished(state)}).inode;
+    one.offset = random_.below(1 << 20);
+    one.size = random_.chance(0.1) ? 0 : random_.below(1 << 10);
+    if (const std::optional<ChunkPart> part = state.chunks().part(one.inode)) {
+      one.base_pack = state.chunks().at(one.inode, 0);
+      one.base_offset = part->offset;
+    }
+    one.base_size = state.names().inode(one.inode)->size;
+    if (random_.chance(0.7)) one.locks.push_back({random_.below(4), 4 + random_.below(2), random_.chance(0.5)});
+    // The leader only offers packs whose chunk has been written.
+    const std::optional<Chunk> chunk = state.chunks().find(state.chunks().at(one.pack, 0));
+    if (chunk && chunk->configuration.unwritten) one.pack = {};
+    return one;
+  }
+  OpBody mounting(const MasterState& state) {
+    const std::uint64_t mount = random_.between(1, 2);
+    const MountSession* session = state.mounts().find(mount);
+    if (session == nullptr) return OpenMountOp{mount, "key", "host", "/mnt", "/"};
+    if (random_.chance(0.02)) return CloseMountOp{mount};
+    if (random_.chance(0.02)) return RenewMountsOp{{mount}};
+    if (random_.chance(0.02)) return RevokeLocksOp{mount};
+    if (session->revoked && random_.chance(0.5)) return ReleaseLocksOp{mount, session->term, random_.chance(0.5)};
+    MountBatchOp op{
+        mount, session->term, session->number + 1, {}, "key", {}, 3, static_cast<WallMs>(random_.below(3) * 5000)};
+    for (std::uint64_t i = random_.between(1, 4); i > 0; --i) op.steps.push_back(step(state));
+    return op;
+  }
+
   OpBody body(const MasterState& state) {
+    if (mounts_ && random_.chance(0.3)) return mounting(state);
     if (random_.chance(0.08)) return copying(state);
     switch (random_.below(53)) {
       case 0:
@@ -324,6 +382,7 @@ class RandomOps {
 
   Random random_;
   std::uint64_t width_;
+  bool mounts_ = false;
   WallMs time_ = 1000;
   std::uint64_t last_sequence_ = 0;
 };

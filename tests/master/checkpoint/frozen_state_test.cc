@@ -55,6 +55,7 @@ TEST(FrozenState, DoesNotChangeWithTheState) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     MasterState state;
     RandomOps ops(seed);
+    if (seed % 2 == 0) ops.with_mounts();
     for (int i = 0; i < 600; ++i) state.apply(ops.next(state));
     const std::string before = state.dump();
     const std::uint64_t index = state.index();
@@ -74,6 +75,7 @@ TEST(FrozenState, DoesNotChangeWithTheState) {
     // The loaded state behaves like the original from here on.
     MasterState& one = *loaded;
     RandomOps more(seed + 1000);
+    more.with_mounts();
     Result<MasterState> other = load(pieces);
     for (int i = 0; i < 300; ++i) {
       const Op op = more.next(one);
@@ -86,6 +88,7 @@ TEST(FrozenState, DoesNotChangeWithTheState) {
 TEST(FrozenState, M14InvalidPiecesAreRefusedOrLoadToAState) {
   MasterState state;
   RandomOps ops(7);
+  ops.with_mounts();
   for (int i = 0; i < 400; ++i) state.apply(ops.next(state));
   const Pieces pieces = pieces_of(FrozenState(state));
   Random random(1);

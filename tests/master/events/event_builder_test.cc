@@ -59,6 +59,28 @@ class EventBuilderTest : public testing::Test {
   std::vector<bus::Event> events;
 };
 
+TEST_F(EventBuilderTest, ReportsAChangeOfTheMtimeAlone) {
+  make("/f");
+  EXPECT_THAT(events_of(SetAttributesOp{"/f", {.mtime_ms = 5}}), ElementsAre("file.attributes /f"));
+  EXPECT_THAT(events_of(SetAttributesOp{"/f", {.mtime_ms = 5}}), IsEmpty());
+}
+
+TEST_F(EventBuilderTest, NamesTheDirectoriesWhoseEntriesChange) {
+  events_of(MakeDirectoryOp{"/a"});
+  const InodeId directory = last.info.inode;
+  make("/f");
+  events_of(RenameOp{"/f", "/a/g"});
+  bus::Event renamed = events.at(0);
+  EXPECT_EQ(renamed.parent, Namespace::kRoot);
+  EXPECT_EQ(renamed.target_parent, directory);
+  hide_outside("/a", renamed);
+  EXPECT_EQ(renamed.parent, InodeId{});
+  EXPECT_EQ(renamed.target_parent, directory);
+  events_of(SnapshotOp{"/a", "first", true});
+  EXPECT_EQ(events.at(0).parent, Namespace::kRoot) << "it has got /.snapshots";
+  EXPECT_EQ(events.at(0).target_parent, state.names().snapshots().directory());
+}
+
 TEST_F(EventBuilderTest, ReportsCreationRenamingAndRemoval) {
   EXPECT_THAT(events_of(MakeDirectoryOp{"/a/b/c", true}),
               ElementsAre("dir.created /a", "dir.created /a/b", "dir.created /a/b/c"));

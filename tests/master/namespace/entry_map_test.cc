@@ -116,5 +116,19 @@ TEST(InodeTable, NumbersAreNeverGivenTwice) {
   EXPECT_EQ(table.find({99999999}), nullptr);
 }
 
+TEST(InodeTable, AFileAmongTemporaryOnesKeepsNoPage) {
+  InodeTable table;
+  for (std::uint64_t i = 1; i <= 25600; ++i) {
+    const InodeId id = table.add(Inode{.size = i});
+    if (i % 100 != 0) table.erase(id);
+    table.compact();
+  }
+  EXPECT_LE(table.capacity(), 256u + 256u) << "the inodes, and the page that is being filled";
+  for (std::uint64_t i = 1; i <= 25600; ++i) {
+    ASSERT_EQ(table.find({i}) != nullptr, i % 100 == 0) << i;
+    if (i % 100 == 0) ASSERT_EQ(table.change({i})->size, i);
+  }
+}
+
 }  // namespace
 }  // namespace gfs::master

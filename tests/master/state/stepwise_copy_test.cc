@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "master/checkpoint/frozen_state.h"
 #include "tests/master/random_ops.h"
+#include "tests/master/through_checkpoint.h"
 
 namespace gfs::master {
 namespace {
@@ -16,6 +16,7 @@ std::string describe_tree(const MasterState& state, InodeId id, const std::strin
   std::string text = fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {}", path, static_cast<int>(info.type), info.size,
                                  info.replicas, info.mtime_ms, info.mtime_ns, info.mode, info.uid, info.gid,
                                  info.target, info.begin, static_cast<int>(info.ack), names.inode(id)->appends);
+  text += fmt::format(" {} {} {}", static_cast<int>(info.special), names.inode(id)->atime_ns, names.xattrs().find(id));
   state.chunks().walk_file(id, 0, [&](std::uint32_t index, ChunkHandle handle) {
     if (state.chunks().find(handle)->configuration.unwritten) return true;
     const ChunkPart part = state.chunks().part(id).value_or(ChunkPart{});
@@ -28,16 +29,6 @@ std::string describe_tree(const MasterState& state, InodeId id, const std::strin
     return true;
   });
   return text;
-}
-
-Result<MasterState> through_checkpoint(const MasterState& state) {
-  StateLoader loader(kChunkSize);
-  FrozenState frozen(state);
-  PieceKind kind{};
-  for (std::string piece; frozen.next(kind, piece);) {
-    if (Result<> added = loader.add(kind, piece); !added) return fail(std::move(added));
-  }
-  return loader.finish();
 }
 
 // Only a restore, which ends the copy, changes whether a chunk is written without activating it. And the leader packs
@@ -54,6 +45,7 @@ TEST(StepwiseCopy, RandomOpsBetweenTheStepsChangeNothingInIt) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     MasterState state;
     RandomOps ops(seed, 3);
+    if (seed % 2 == 0) ops.with_mounts();
     std::string expected;
     InodeId source;
     for (int i = 0; i < 2500 && state.names().inodes().size() < 1000; ++i) {
