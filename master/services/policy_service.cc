@@ -54,7 +54,7 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
   bus::GetPolicy::Reply reply;
   reply.type = inode.type;
   const bool file = inode.type != FileType::directory;
-  reply.effective = effective_policy(names, file ? inode.parent : id);
+  reply.effective = effective_policy(names, file ? names.directory_of(id) : id);
   const KeepRule keep = keep_rule(names, id);
   reply.keep_ms = keep.rule.age;
   reply.keep_bytes = keep.rule.bytes;

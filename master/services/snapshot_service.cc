@@ -24,13 +24,17 @@ BeginCopyOp begin_op(const CopyRequest& request, InodeId inode) {
           request.id.client, request.id.sequence, request.digest, request.every};
 }
 
-// No request could name an entry whose path is longer than kPathMax.
-Result<> check_longest_path(const CopyRequest& request, std::size_t below) {
+// No request could name an entry whose path is longer than kPathMax. A mount can create such paths, though, and they must
+// not prevent the snapshots of all directories above them.
+Result<> check_longest_path(const MasterState& state, const CopyRequest& request, std::size_t below) {
+  if (request.named && state.has_level(kLevelOfMounts)) return {};
   const std::size_t target = path_of_copy(request.target, request.named).size();
   const bool longer = target > request.source.size() || request.source == "/";
-  if (!longer || below == 0 || target + below <= kPathMax) return {};
+  const std::size_t limit =
+      (request.source == "/" ? 0 : request.source.size()) + below > kPathMax ? kDeepPathMax : kPathMax;
+  if (!longer || below == 0 || target + below <= limit) return {};
   return fail(Code::invalid_argument, "an entry below {} would get a path of {} bytes, and the limit is {}",
-              request.source, target + below, kPathMax);
+              request.source, target + below, limit);
 }
 
 Result<> check_size_for_one_entry(const MasterState& state, const CopyRequest& request, InodeId head) {
@@ -181,7 +185,7 @@ Task<Decision> SnapshotService::capture(CopyRequest request, bool in_steps, Inod
   const Journal::Condition is_frozen = [&]() -> Result<> {
     if (!still_possible()) return fail(Code::conflict, "{} was replaced meanwhile", request.source);
     if (Result<> frozen = freeze.check(); !frozen) return frozen;
-    return check_longest_path(request, freeze.longest_path());
+    return check_longest_path(state_, request, freeze.longest_path());
   };
   const Instant until = executor_.now() + kFreezeTime;
   while (true) {

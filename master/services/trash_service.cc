@@ -11,6 +11,7 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kPurgedAtOnce = 1000;
+constexpr std::uint64_t kLingeringMin = 100'000;  // items that may linger, however small the trash is
 constexpr WallMs kNoteAfter = 10ll * 60 * 1000;
 constexpr std::size_t kLookedAtOnce = 10'000;
 constexpr Duration kFreedAfter = 12s;            // from the end of an item to free space on a full server
@@ -118,12 +119,15 @@ Task<> TrashService::delete_due() {
     const std::optional<TrashItem> next = trash.first();
     if (!next) co_return;
     if (next->until > journal_.now()) {
-      if (trash.size() <= settings_.items_max) co_return;
-      log::write_limited(log::Level::warn, "trash_full", {{"items", trash.size()}, {"path", next->path}});
+      // Lingering items may be open, so they have a limit of their own and never make way for the others.
+      const bool lingering = trash.lingering().size() > std::max(settings_.items_max, kLingeringMin);
+      const std::size_t items = lingering ? trash.lingering().size() : trash.size() - trash.lingering().size();
+      if (items <= settings_.items_max) co_return;
+      log::write_limited(log::Level::warn, "trash_full", {{"items", items}, {"path", next->path}});
       ExpireOp expire;
-      const std::size_t many = std::min<std::size_t>(trash.size() - settings_.items_max, kPurgedAtOnce);
+      const std::size_t many = std::min<std::size_t>(items - settings_.items_max, kPurgedAtOnce);
       trash.walk(0, {}, [&](const TrashItem& item) {
-        expire.items.push_back(item.inode);
+        if ((item.removed == kLingering) == lingering) expire.items.push_back(item.inode);
         return expire.items.size() < many;
       });
       (void)co_await journal_.commit(std::move(expire));

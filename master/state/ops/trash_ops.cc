@@ -48,17 +48,14 @@ Decision apply_op(StateUpdate& update, const PurgeOp& op) {
       done += update.drop_chunks(gone, 0);
   }
   while (done < op.limit) {
-    const std::optional<TrashItem> item = update.names.trash().first();
+    std::optional<TrashItem> item = update.names.trash().first();
     if (!item || item->until > std::max(update.now, Trash::kNow)) break;
     InodeId at = item->inode;
     for (bool whole = false; !whole && done < op.limit;) {
-      const InodeId leaf = leaf_of(update.names, at);
-      // A file that has another name moves there. The items of the trash may have other heads afterwards.
-      if (vacate_name(update.names, leaf) != leaf) {
-        ++done;
-        if (leaf == item->inode) break;
-        continue;
-      }
+      const InodeId first_leaf = leaf_of(update.names, at);
+      // A file that has another name moves there, and that name is deleted in its place.
+      const InodeId leaf = vacate_name(update.names, first_leaf);
+      if (first_leaf == item->inode) at = item->inode = leaf;
       const Inode found = *update.names.inode(leaf);
       const bool is_file = found.type == FileType::file;
       if (is_file) {
