@@ -117,6 +117,15 @@ bool may_list_snapshot(const bus::Caller& caller, std::string_view name, std::st
   return name.starts_with(kOwnSnapshotPrefix) && is_in(caller.sender->path, source);
 }
 
+std::string path_for_caller(const Namespace& names, InodeId inode, const bus::Caller& caller) {
+  if (!caller.sender || caller.sender->path.empty() || names.further_names().of(inode).empty())
+    return names.path_of(inode);
+  for (const InodeId name : names.names_of(inode)) {
+    if (std::string path = entry_path(names, name); is_in(caller.sender->path, path)) return path;
+  }
+  return {};
+}
+
 void limit_keys(bus::Endpoint& endpoint, std::function<Result<const Namespace*>()> names) {
   endpoint.set_limit([names = std::move(names)](const bus::Caller& caller, const bus::Places& places) -> Result<> {
     Result<const Namespace*> there = names();

@@ -48,7 +48,7 @@ class CopyOnWrite {
   bool is_copying(ChunkHandle handle) const;
   // Whether any copy is in progress.
   bool is_busy() const { return copies_.size() > 0; }
-  // Whether a copy of this chunk of the file is in progress, or may be continued by another try.
+  // Whether a copy of this chunk of the file is in progress, or may be continued by a retry.
   bool is_copying(InodeId file, std::uint32_t index) const {
     return copies_.flies({file, index}) || reserved_.contains({file, index});
   }

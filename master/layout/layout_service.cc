@@ -224,7 +224,8 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
   bus::Truncate cut{{}, ask.size};
   co_await state_.mounts().check_holder(ask.holder);
   const Truncation::Target target{ask.inode, ask.nameless && state_.has_level(kLevelOfMounts), ask.holder};
-  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), std::move(caller), target);
+  bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), caller, target);
+  info.path = path_for_caller(state_.names(), ask.inode, caller);
   info = co_await after_truncation(std::move(info));
   if (Result<> holds = state_.mounts().check_holder(ask.holder); !holds)
     co_await fail(after_effects(std::move(holds).error(), "the file was truncated before that"));

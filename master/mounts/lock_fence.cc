@@ -12,7 +12,8 @@ namespace gfs::master {
 
 namespace {
 
-constexpr std::size_t kFencedAtOnce = 64;  // files
+constexpr std::size_t kFencedAtOnce = 64;   // files
+constexpr std::size_t kUnfencedMax = 4096;  // files that one op lists
 constexpr Duration kFenceFreezeTime = 10s;
 constexpr Duration kFenceRetryAfter = 500ms;
 
@@ -54,37 +55,49 @@ Task<> LockFence::fence(std::uint64_t mount, bool close) {
     (void)co_await std::move(revoked);
   }
   const std::vector<InodeId> files = files_to_fence(state_, mount);
-  for (auto first = files.begin(); first != files.end() && !MUTANT("mount_skips_fence");) {
-    const auto end = first + std::min<std::ptrdiff_t>(kFencedAtOnce, files.end() - first);
-    std::vector<InodeId> some(std::exchange(first, end), end);
-    co_await freeze(std::move(some));
+  std::vector<InodeId> remaining;
+  Result<> frozen;
+  for (std::size_t first = 0; first < files.size() && !MUTANT("mount_skips_fence"); first += kFencedAtOnce) {
+    std::vector<Task<>> tasks;
+    for (std::size_t i = first; i < std::min(first + kFencedAtOnce, files.size()); ++i)
+      tasks.push_back(freeze(files[i]));
+    const std::vector<Result<>> results = co_await all_of(std::move(tasks));
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      if (results[i]) continue;
+      remaining.push_back(files[first + i]);
+      frozen = fail(Code::unavailable, "{} stays locked: {}", state_.names().name_of(remaining.back()),
+                    results[i].error().text());
+    }
+    if (remaining.size() > kUnfencedMax) co_await fail(Error(frozen.error()));
   }
   session = state_.mounts().find(mount);
   if (session == nullptr) co_return;
   const std::string host = session->host;
-  const ReleaseLocksOp release{mount, session->term, close};
-  (void)co_await journal_.commit(release);
+  if (remaining.empty() || remaining.size() < session->files.size()) {
+    ReleaseLocksOp release{mount, session->term, close, std::move(remaining)};
+    (void)co_await journal_.commit(std::move(release));
+    leases_.tell_news(mount);
+    leases_.tell_locks();
+  }
+  co_await std::move(frozen);
   PROBE("a mount was fenced");
   ++counted.mounts_fenced;
   log::warn("mount_fenced", {{"mount", fmt::format("{:016x}", mount)}, {"host", host}, {"files", files.size()}});
-  leases_.tell_news(mount);
-  leases_.tell_locks();
 }
 
-// A version that was frozen never takes writes again, so the files need not stay closed until the release.
-Task<> LockFence::freeze(std::vector<InodeId> files) {
+// A version that was frozen never takes writes again, so the file need not stay closed until the release.
+Task<> LockFence::freeze(InodeId file) {
   const Instant until = executor_.now() + kFenceFreezeTime;
+  const std::vector<InodeId> files{file};
   co_await layout_.truncation.wait_for_cuts(files, until);
   FileFreezer::Freeze still(layout_.freezer, files);
-  std::vector<ChunkHandle> chunks;
-  for (const InodeId file : files) {
-    for (const ChunkHandle handle : state_.chunks().range(file, 0, kChunksMax)) {
-      const Chunk chunk = *state_.chunks().find(handle);
-      if (!chunk.shared() && !chunk.configuration.unwritten) chunks.push_back(handle);
-    }
-  }
+  std::vector<ChunkHandle> chunks = state_.chunks().range(file, 0, kChunksMax);
+  std::erase_if(chunks, [this](ChunkHandle handle) {
+    const Chunk chunk = *state_.chunks().find(handle);
+    return chunk.shared() || chunk.configuration.unwritten;
+  });
   co_await layout_.freezer.freeze(still, std::move(chunks), until);
-  for (const InodeId file : files) co_await save_size(file);
+  co_await save_size(file);
 }
 
 Task<> LockFence::save_size(InodeId file) {

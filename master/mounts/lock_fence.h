@@ -2,8 +2,8 @@
 //
 //   revoke    in the log: the session's term rises. Its batches, and its requests for places to write, are refused from
 //             then on. Its locks still keep other sessions waiting
-//   freeze    the chunks of the files that it could write to take no more writes in their present versions
-//   release   in the log: other sessions can have the locks
+//   freeze    the chunks of the files that it could write to reject writes in their present versions
+//   release   in the log: other sessions can have the locks. A file that could not be frozen keeps them until a retry
 //
 // Each step can be repeated, so a new leader completes a fence that it finds.
 //
@@ -35,7 +35,7 @@ class LockFence {
  private:
   Task<> fence(std::uint64_t mount, bool close);
   Task<> fence_in_background(std::uint64_t mount);
-  Task<> freeze(std::vector<InodeId> files);
+  Task<> freeze(InodeId file);
   // Logs the size of a frozen file if the mount has written past the known end.
   Task<> save_size(InodeId file);
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/keys/path_limit.h"
 #include "master/mounts/mount_caller.h"
 #include "master/mounts/mount_space.h"
 #include "master/mounts/state/inode_records.h"
-#include "master/namespace/hard_links.h"
 #include "master/namespace/path.h"
 #include "master/namespace/xattrs.h"
 
@@ -34,7 +34,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.writable = (caller.role & bus::kWriters) != 0 && state_.has_level(kLevelOfMounts);
   if (found.value == 0) co_return reply;
   reply.record = record_of(state_, found);
-  co_await add_details(reply, ask.wants, limit);
+  co_await add_details(reply, ask.wants, caller);
   if ((ask.wants & bus::MountLook::kLayout) == 0 || reply.record.chunks == 0 ||
       reply.record.ctime_ns == ask.known_ctime_ns)
     co_return reply;
@@ -98,11 +98,11 @@ Result<std::uint32_t> LookupService::moved_names(InodeId id, const std::vector<b
   return moved;
 }
 
-Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t wants, std::string_view limit) const {
+Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t wants,
+                                    const bus::Caller& caller) const {
   const Namespace& names = state_.names();
   const InodeId id = reply.record.inode;
-  if ((wants & bus::MountLook::kPath) != 0 && reply.record.links > 0)
-    reply.path = limit.empty() ? names.path_of(id) : path_inside(names, id, limit);
+  if ((wants & bus::MountLook::kPath) != 0) reply.path = path_for_caller(names, id, caller);
   if ((wants & bus::MountLook::kTarget) != 0) reply.target = names.links().find(id);
   if ((wants & bus::MountLook::kXattrs) != 0) {
     Result<Xattrs> xattrs = read_xattrs(names, id);

@@ -30,7 +30,7 @@ class LookupService {
   Result<std::uint32_t> moved_names(InodeId id, const std::vector<bus::DirectoryEntry>& known,
                                     std::string_view limit) const;
   // Adds what `wants` asks for, except the layout.
-  Result<> add_details(bus::MountLook::Reply& reply, std::uint32_t wants, std::string_view limit) const;
+  Result<> add_details(bus::MountLook::Reply& reply, std::uint32_t wants, const bus::Caller& caller) const;
 
   const MasterState& state_;
   const ServerTable& servers_;

@@ -9,7 +9,7 @@ namespace gfs::master {
 
 namespace {
 
-// A request that changes something may be cancelled before it wakes those who wait, so they also look by themselves.
+// A request that changes something may be cancelled before it wakes the waiters, so they also poll.
 constexpr Duration kLookAgainAfter = 1s;
 
 Task<> wait_for_future(Future<void> future) { co_await std::move(future); }

@@ -12,7 +12,7 @@
 
 namespace gfs::master {
 
-// The bytes of files that fit into these amounts of room, if each byte needs `replicas` different servers. With fewer
+// The bytes of files that fit into these amounts of free space, if each byte needs `replicas` different servers. With fewer
 // servers than that, each byte goes to all of them.
 std::uint64_t replicated_room(const std::vector<std::uint64_t>& rooms, std::uint64_t replicas);
 

@@ -64,9 +64,12 @@ void SessionService::observe(Sheet& sheet) const {
 }
 
 Task<bus::Done> SessionService::open(bus::MountOpen ask, bus::Caller caller) {
-  if (state_.mounts().all().size() >= MountSessions::kMax && state_.mounts().find(ask.mount) == nullptr)
-    co_await make_room();
-  OpenMountOp op{ask.mount, key_name_of(caller), std::move(ask.host), std::move(ask.mountpoint), std::move(ask.path)};
+  const bool limited = !limit_of(caller).empty();
+  OpenMountOp op{ask.mount, key_name_of(caller), std::move(ask.host), std::move(ask.mountpoint), std::move(ask.path),
+                 limited};
+  const bool key_full = limited && state_.mounts().share_of(op.key).sessions >= MountSessions::kLimitedShare.sessions;
+  if ((key_full || state_.mounts().all().size() >= MountSessions::kMax) && state_.mounts().find(ask.mount) == nullptr)
+    co_await make_room(key_full ? op.key : std::string());
   (void)co_await journal_.commit(std::move(op), {}, 0, caller.index);
   leases_.renew(ask.mount);
   co_return bus::Done{};
@@ -132,7 +135,7 @@ Task<bus::ListMounts::Reply> SessionService::list(bus::ListMounts ask, bus::Call
   co_return reply;
 }
 
-Task<> SessionService::make_room() {
+Task<> SessionService::make_room(std::string key) {
   const auto may_end = [this](std::uint64_t mount) {
     const MountSession* session = state_.mounts().find(mount);
     return session != nullptr && session->files.empty() && leases_.expired(mount);
@@ -141,7 +144,7 @@ Task<> SessionService::make_room() {
   std::pair<Duration, WallMs> longest{};
   for (const auto& [mount, session] : state_.mounts().all()) {
     const std::pair<Duration, WallMs> silence{leases_.silence(mount), journal_.now() - session.noted};
-    if (!may_end(mount) || silence <= longest) continue;
+    if ((!key.empty() && session.key != key) || !may_end(mount) || silence <= longest) continue;
     longest = silence;
     op.mount = mount;
   }

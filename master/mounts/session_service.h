@@ -33,8 +33,9 @@ class SessionService {
   Task<bus::ListMounts::Reply> list(bus::ListMounts ask, bus::Caller caller);
 
  private:
-  // Ends the session that has been silent longest among those with an expired lease and no locks, if there is one.
-  Task<> make_room();
+  // Ends the session that has been silent longest among those with an expired lease and no locks, if there is one. With a
+  // key, only its sessions are considered.
+  Task<> make_room(std::string key);
   Task<> maintain();
   std::vector<bus::InodeRecord> records_of(const std::vector<bus::MountStep>& steps, const StepResults& results,
                                            std::string_view limit) const;

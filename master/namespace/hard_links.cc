@@ -83,14 +83,10 @@ std::size_t count_live_names(const Namespace& names, InodeId id) {
 }
 
 std::string path_inside(const Namespace& names, InodeId id, std::string_view directory) {
-  std::string found;
   for (const InodeId name : names.names_of(id)) {
-    std::string path = last_entry_path(names, name);
-    if (!is_in(directory, path)) continue;
-    if (is_live(names, name)) return path;
-    found = std::move(path);
+    if (std::string path = last_entry_path(names, name); is_in(directory, path)) return path;
   }
-  return found;
+  return {};
 }
 
 }  // namespace gfs::master

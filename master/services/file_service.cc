@@ -1,6 +1,7 @@
 #include "master/services/file_service.h"
 
 #include "base/mutant.h"
+#include "master/keys/path_limit.h"
 #include "master/namespace/tree_walk.h"
 #include "master/services/answers/name_answers.h"
 #include "master/state/epoch.h"
@@ -110,9 +111,9 @@ Task<bus::FileInfo> FileService::make_directory(bus::MakeDirectory ask, bus::Cal
 
 Task<bus::FileInfo> FileService::stat(bus::Stat ask, bus::Caller) { co_return answer(state_, std::move(ask)); }
 
-Task<bus::FileInfo> FileService::stat_inode(bus::StatInode ask, bus::Caller) {
+Task<bus::FileInfo> FileService::stat_inode(bus::StatInode ask, bus::Caller caller) {
   if (state_.names().inode(ask.inode) == nullptr) co_await fail(Code::not_found, "inode {} does not exist", ask.inode);
-  co_return state_.info(ask.inode, state_.names().path_of(ask.inode));
+  co_return state_.info(ask.inode, path_for_caller(state_.names(), ask.inode, caller));
 }
 
 Task<bus::Exists::Reply> FileService::exists(bus::Exists ask, bus::Caller) { co_return answer(state_, ask); }

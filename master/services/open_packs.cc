@@ -46,7 +46,7 @@ void OpenPacks::serve() {
 Task<bus::OpenPack::Reply> OpenPacks::open(bus::OpenPack ask, bus::Caller caller) {
   co_await journal_.may_write(StoreFileOp{});
   if (ask.file.value != 0) {
-    ask.path = co_await path_for(ask.file);
+    ask.path = co_await path_for(ask.file, caller);
     ask.replicas = state_.names().inode(ask.file)->replicas;
   }
   if (ask.replicas > kReplicasMax)
@@ -114,8 +114,8 @@ bool OpenPacks::may_store(const bus::MountStep& step, const bus::Caller& caller)
   const bool may_be_copied = step.base_pack == entry->handle || layout_.copies.is_copying(step.inode, 0);
   if (may_be_copied && !layout_.activator.is_open_pack(entry->handle, *chunk)) return false;
   // A file that was removed meanwhile has no policy any more.
-  if (!is_live(state_.names(), state_.names().main_name(step.inode))) return true;
-  return scope_in(state_.names().directory_of(step.inode), file->replicas, caller) == entry->lane.scope;
+  const Result<Scope> scope = scope_of(path_for_caller(state_.names(), step.inode, caller), file->replicas, caller);
+  return !scope || *scope == entry->lane.scope;
 }
 
 void OpenPacks::note_stored(InodeId pack, std::uint64_t end) {
@@ -130,18 +130,14 @@ Result<OpenPacks::Scope> OpenPacks::scope_of(std::string_view path, std::uint32_
                                              const bus::Caller& caller) const {
   Result<Namespace::Place> place = state_.names().place(path);
   if (!place) return fail(std::move(place));
-  return scope_in(place->parent, replicas, caller);
-}
-
-OpenPacks::Scope OpenPacks::scope_in(InodeId directory, std::uint32_t replicas, const bus::Caller& caller) const {
-  const bus::Policy policy = effective_policy(state_.names(), directory);
+  const bus::Policy policy = effective_policy(state_.names(), place->parent);
   if (replicas == 0) replicas = policy.replicas > 0 ? static_cast<std::uint32_t>(policy.replicas) : defaults_.replicas;
   return Scope{owner_of(caller), replicas, layout_.placer.minimum(policy, replicas), policy.ack};
 }
 
-Result<std::string> OpenPacks::path_for(InodeId file) const {
+Result<std::string> OpenPacks::path_for(InodeId file, const bus::Caller& caller) const {
   if (Result<> changeable = state_.check_changeable_file(file); !changeable) return fail(std::move(changeable));
-  std::string path = state_.names().path_of(file);
+  std::string path = path_for_caller(state_.names(), file, caller);
   if (!path.empty() && path.size() + kOpenPackName.size() <= kPathMax) return path;
   return fail(Code::refused, "file {} cannot be stored in a pack: it was removed, or its path is too long", file);
 }

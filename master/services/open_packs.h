@@ -70,9 +70,8 @@ class OpenPacks {
   Instant now() const { return endpoint_.executor().now(); }
   // Fails if the path's directory does not exist. `replicas`: 0 for that of the directory.
   Result<Scope> scope_of(std::string_view path, std::uint32_t replicas, const bus::Caller& caller) const;
-  Scope scope_in(InodeId directory, std::uint32_t replicas, const bus::Caller& caller) const;
-  // The path by which a pack for an existing file is begun. refused: the file has none that a request could contain.
-  Result<std::string> path_for(InodeId file) const;
+  // The path by which a pack for an existing file is begun. refused: the file was removed, or its path is too long.
+  Result<std::string> path_for(InodeId file, const bus::Caller& caller) const;
   bool accepts_files(InodeId pack, const Entry& entry) const;
   // nullptr: the caller may not refer to bytes of the pack.
   const Entry* find_usable(InodeId pack, const bus::Caller& caller) const;

@@ -100,7 +100,7 @@ MountBatch::Applied MountBatch::lock(const Step& step) {
   Result<> allowed = check_locks(step.locks);
   if (allowed && !gives_back) allowed = check_reachable(step.inode);
   if (!allowed) return fail(std::move(allowed));
-  Result<bool> token = update_.tables.mounts.lock(op_.mount, step.inode, step.locks, wants_token);
+  Result<bool> token = update_.tables.mounts.lock(op_.mount, step.inode, step.locks, wants_token, !op_.limit.empty());
   if (!token) return fail(std::move(token));
   return bus::MountApply::StepResult{.inode = step.inode, .token = *token};
 }

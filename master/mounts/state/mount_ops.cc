@@ -1,5 +1,6 @@
 #include "master/mounts/state/mount_ops.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "base/mutant.h"
@@ -18,6 +19,12 @@ Decision no_session(std::uint64_t mount) {
   return refusal(Code::not_found, fmt::format("mount {:016x} has no session", mount));
 }
 
+std::vector<InodeId> fenced_files(const MasterState& state, const ReleaseLocksOp& op) {
+  std::vector<InodeId> files = files_to_fence(state, op.mount);
+  std::erase_if(files, [&op](InodeId file) { return std::ranges::binary_search(op.remaining, file); });
+  return files;
+}
+
 }  // namespace
 
 std::optional<Decision> already_done(const MasterState& state, const OpenMountOp& op) {
@@ -32,6 +39,10 @@ Result<> precheck(const MasterState& state, const OpenMountOp& op) {
   }
   if (state.mounts().find(op.mount) != nullptr)
     return fail(Code::not_allowed, "the session of mount {:016x} belongs to another key", op.mount);
+  if (op.limited && state.mounts().share_of(op.key).sessions >= MountSessions::kLimitedShare.sessions) {
+    return fail(Code::too_large, "the key {} already has {} writable mounts, which is the limit", op.key,
+                MountSessions::kLimitedShare.sessions);
+  }
   if (state.mounts().all().size() < MountSessions::kMax) return {};
   return fail(Code::too_large, "there are already {} writable mounts, which is the limit", MountSessions::kMax);
 }
@@ -108,17 +119,14 @@ Decision apply_op(StateUpdate& update, const ReleaseLocksOp& op) {
   if (session == nullptr) return no_session(op.mount);
   if (!session->revoked || session->term != op.term)
     return refusal(Code::conflict, fmt::format("mount {:016x} has no revoked locks in term {}", op.mount, op.term));
-  for (const InodeId file : files_to_fence(update.state, op.mount)) (void)update.names.change(file);
-  if (op.close) {
-    update.tables.mounts.close(op.mount);
-  } else {
-    update.tables.mounts.release(op.mount);
-  }
+  for (const InodeId file : fenced_files(update.state, op)) (void)update.names.change(file);
+  update.tables.mounts.release(op.mount, op.remaining);
+  if (op.close && op.remaining.empty()) update.tables.mounts.close(op.mount);
   return {};
 }
 
 void remember(EventBuilder& events, const ReleaseLocksOp& op) {
-  events.earlier().files = files_to_fence(events.state(), op.mount);
+  events.earlier().files = fenced_files(events.state(), op);
 }
 
 void report(EventBuilder& events, const ReleaseLocksOp&, const Decision&) {

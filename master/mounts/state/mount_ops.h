@@ -12,7 +12,8 @@ struct OpenMountOp {
   static constexpr OpTraits traits{"open_mount", kLevelOfMounts};
   std::uint64_t mount = 0;
   std::string key, host, mountpoint, directory;
-  GFS_FIELDS(mount, key, host, mountpoint, directory);
+  bool limited = false;  // the key is limited to a directory
+  GFS_FIELDS(mount, key, host, mountpoint, directory, limited);
 };
 std::optional<Decision> already_done(const MasterState& state, const OpenMountOp& op);
 Result<> precheck(const MasterState& state, const OpenMountOp& op);
@@ -66,8 +67,9 @@ Decision apply_op(StateUpdate& update, const RevokeLocksOp& op);
 struct ReleaseLocksOp {
   static constexpr OpTraits traits{"release_locks", kLevelOfMounts};
   std::uint64_t mount = 0, term = 0;
-  bool close = false;  // the session ends, too
-  GFS_FIELDS(mount, term, close);
+  bool close = false;                   // the session ends, too, unless locks remain
+  std::vector<InodeId> remaining = {};  // in order: the files that could not be frozen, and whose locks stay revoked
+  GFS_FIELDS(mount, term, close, remaining);
 };
 Decision apply_op(StateUpdate& update, const ReleaseLocksOp& op);
 void remember(EventBuilder& events, const ReleaseLocksOp& op);

@@ -120,6 +120,16 @@ bool MountSessions::has_token(std::uint64_t mount, InodeId file) const {
   return found != holders(file).end() && found->second.token;
 }
 
+MountSessions::Share MountSessions::share_of(std::string_view key) const {
+  Share share{0, 0};
+  for (const auto& [mount, session] : sessions_) {
+    if (session.key != key) continue;
+    ++share.sessions;
+    share.locks += session.locks;
+  }
+  return share;
+}
+
 void MountSessions::open(std::uint64_t mount, MountSession session) { sessions_.emplace(mount, std::move(session)); }
 
 void MountSessions::close(std::uint64_t mount) {
@@ -133,8 +143,8 @@ void MountSessions::record_batch(std::uint64_t mount, std::uint64_t number, Step
   session.results = std::move(results);
 }
 
-Result<bool> MountSessions::lock(std::uint64_t mount, InodeId file, std::vector<bus::FileLock> locks,
-                                 bool wants_token) {
+Result<bool> MountSessions::lock(std::uint64_t mount, InodeId file, std::vector<bus::FileLock> locks, bool wants_token,
+                                 bool limited_key) {
   const bool wants_any = wants_token || !locks.empty();
   if (sessions_.at(mount).revoked) {
     if (!wants_any) return false;
@@ -156,9 +166,12 @@ Result<bool> MountSessions::lock(std::uint64_t mount, InodeId file, std::vector<
   HeldLocks next{.token = wants_token && alone, .locks = {}};
   if (!next.token) next.locks = std::move(locks);
   // A recalled token must always be exchangeable for its locks, so it may exceed the limit by a bounded amount.
-  const std::size_t limit = has_token(mount, file) ? 2 * kLocksMax : kLocksMax;
-  if (weight_of(next) > own && locks_ - own + weight_of(next) > limit)
-    return fail(Code::too_large, "the mounts already hold {} locks, which is the limit", locks_);
+  const std::size_t slack = has_token(mount, file) ? 2 : 1;
+  const std::size_t more = weight_of(next) - std::min(own, weight_of(next));
+  if (more > 0 && locks_ + more > slack * kLocksMax)
+    return fail(Code::too_large, "the mounts have reached the limit of {} locks", kLocksMax);
+  if (more > 0 && limited_key && share_of(sessions_.at(mount).key).locks + more > slack * kLimitedShare.locks)
+    return fail(Code::too_large, "the mounts of this key have reached the limit of {} locks", kLimitedShare.locks);
   const bool token = next.token;
   set(mount, file, std::move(next));
   return token;
@@ -170,15 +183,19 @@ void MountSessions::revoke(std::uint64_t mount) {
   session.revoked = true;
 }
 
-void MountSessions::release(std::uint64_t mount) {
+void MountSessions::release(std::uint64_t mount, const std::vector<InodeId>& remaining) {
   MountSession& session = sessions_.at(mount);
-  while (!session.files.empty()) set(mount, *session.files.begin(), {});
-  session.revoked = false;
+  for (auto next = session.files.begin(); next != session.files.end();) {
+    const InodeId file = *next++;
+    if (!std::ranges::binary_search(remaining, file)) set(mount, file, {});
+  }
+  session.revoked = !session.files.empty();
 }
 
 void MountSessions::set(std::uint64_t mount, InodeId file, HeldLocks held) {
   Holders& all = holders_[file];
-  locks_ = locks_ - weight_of(all[mount]) + weight_of(held);
+  for (std::size_t* count : {&locks_, &sessions_.at(mount).locks})
+    *count = *count - weight_of(all[mount]) + weight_of(held);
   if (weight_of(held) > 0) {
     all[mount] = std::move(held);
     sessions_.at(mount).files.insert(file);

@@ -32,6 +32,7 @@ struct MountSession {
   std::uint64_t number = 0;  // of the latest batch
   StepResults results = {};
   std::set<InodeId> files = {};  // on which it has locks or the token
+  std::size_t locks = 0;         // on all these files; a token counts as one
 };
 
 // What one session has on one file.
@@ -49,6 +50,11 @@ class MountSessions {
   static constexpr std::size_t kMax = 1024;
   static constexpr std::size_t kLocksMax = 250'000;  // of all sessions; a token counts as one
   static constexpr WallMs kLingerMs = 60'000;        // for a mount to learn that a file was removed, and to keep it
+  // What the sessions of one key have together. A key that is limited to a directory cannot use up the whole table.
+  struct Share {
+    std::size_t sessions, locks;
+  };
+  static constexpr Share kLimitedShare{kMax / 8, kLocksMax / 8};
   using Holders = std::map<std::uint64_t, HeldLocks>;
 
   const std::map<std::uint64_t, MountSession>& all() const { return sessions_; }
@@ -60,6 +66,7 @@ class MountSessions {
   Result<> check_holder(const bus::LockHolder& holder) const;
   const Holders& holders(InodeId file) const;
   bool has_token(std::uint64_t mount, InodeId file) const;
+  Share share_of(std::string_view key) const;
   std::size_t locked_files() const { return holders_.size(); }
 
   // The functions below need a new session (open) or an existing one (all others).
@@ -68,10 +75,12 @@ class MountSessions {
   void renew(std::uint64_t mount, WallMs now) { sessions_.at(mount).noted = now; }
   void record_batch(std::uint64_t mount, std::uint64_t number, StepResults results);
   // Replaces the session's locks on a file, and returns whether it got the token instead. conflict, too_large.
-  Result<bool> lock(std::uint64_t mount, InodeId file, std::vector<bus::FileLock> locks, bool wants_token);
+  Result<bool> lock(std::uint64_t mount, InodeId file, std::vector<bus::FileLock> locks, bool wants_token,
+                    bool limited_key);
   // Begins the session's next term. Its locks still conflict with others until release().
   void revoke(std::uint64_t mount);
-  void release(std::uint64_t mount);
+  // Releases all locks except those on `remaining`, which is ordered.
+  void release(std::uint64_t mount, const std::vector<InodeId>& remaining = {});
 
   // Each session has one piece, followed by those with its locks.
   std::vector<std::string> freeze() const;

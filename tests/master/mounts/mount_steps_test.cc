@@ -211,6 +211,30 @@ TEST_F(MountStepsTest, ANameInTheTrashStillHasTheFile) {
   EXPECT_EQ(state.chunks().at(find("/d/g"), 0), chunk);
 }
 
+TEST_F(MountStepsTest, TwoNamesThatAreDueTogetherArePurged) {
+  const InodeId directory = make_directory(kTop, "d"), file = make(kTop, "f");
+  link(file, directory, "g");
+  run(RemoveOp{"/d", true, kTrashMs});
+  run(RemoveOp{"/f", false, kTrashMs});
+  run(RestoreOp{directory, "/d"});
+  run(ExpireOp{{file, run(RemoveOp{"/d/g", false, kTrashMs}).info.inode}});
+  for (int i = 0; i < 2; ++i) run(PurgeOp{1});
+  EXPECT_EQ(state.names().trash().size(), 0u);
+}
+
+TEST_F(MountStepsTest, ALimitedKeyCannotUseUpSessionsOrLocks) {
+  const auto open = [&](std::uint64_t mount) { return run(OpenMountOp{.mount = mount, .limited = true}).code; };
+  for (std::uint64_t mount = 2; mount <= MountSessions::kLimitedShare.sessions; ++mount)
+    ASSERT_EQ(open(mount), Code::ok);
+  EXPECT_EQ(open(5000), Code::too_large);
+  const InodeId directory = make_directory(kTop, "d");
+  limit = "/d";
+  const std::vector<bus::FileLock> many(Step::kLocksMax);
+  for (std::size_t i = 0; i < MountSessions::kLimitedShare.locks / many.size(); ++i)
+    ASSERT_EQ(lock(1, make(directory, std::to_string(i)), many), Code::ok);
+  EXPECT_EQ(lock(2, directory, many), Code::too_large);
+}
+
 TEST_F(MountStepsTest, EachNameCountsForQuotasAndBecomesAFileInASnapshot) {
   const InodeId directory = make_directory(kTop, "d"), file = make(kTop, "f"), pack = make_pack();
   ASSERT_EQ(store(file, pack, 0, 10), Code::ok);

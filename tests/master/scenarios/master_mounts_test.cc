@@ -125,6 +125,42 @@ TEST_F(MasterMountsTest, ANewLeaderCompletesAFence) {
   EXPECT_GT(locate_as(2, 1).value().version, before.version);
 }
 
+TEST_F(MasterMountsTest, AFileThatCannotBeFrozenKeepsOnlyItsOwnLock) {
+  const InodeId unreachable = file;
+  ASSERT_EQ(lock(1), Code::ok);
+  ASSERT_TRUE(locate_as(1, 1));
+  file = make_file("/empty");
+  ASSERT_EQ(lock(1), Code::ok);
+  for (auto& one : servers) one->die();
+  EXPECT_EQ(call(bus::MountClose{1, true}).error().code, Code::unavailable);
+  EXPECT_EQ(lock(2), Code::ok);
+  file = unreachable;
+  EXPECT_EQ(lock(2), Code::conflict);
+}
+
+TEST_F(MasterMountsTest, AFullTrashSparesLingeringFiles) {
+  settings.trash_items = 1;
+  restart_master();
+  for (const std::string path : {"/a", "/b"}) {
+    make_file(path);
+    ASSERT_TRUE(call(bus::Remove{path}));
+  }
+  ASSERT_TRUE(call(bus::Remove{.path = "/f", .now = true}));
+  world.clock.run_for(30s);
+  EXPECT_EQ(call(bus::ListTrash{}).value().items.size(), 1u);
+  EXPECT_TRUE(call(bus::MountLook{file}));
+}
+
+TEST_F(MasterMountsTest, ADeepPathDoesNotPreventSnapshots) {
+  InodeId directory = Namespace::kRoot;
+  for (int depth = 0; depth < 20; ++depth) {
+    const Step step{
+        .kind = Step::Kind::create, .entry = {directory, std::string(255, 'd')}, .type = FileType::directory};
+    directory = call(bus::MountApply{1, 1, ++number, {step}}).value().results.at(0).inode;
+  }
+  EXPECT_TRUE(call(bus::CreateSnapshot{"/", "s"}, request(1)));
+}
+
 TEST_F(MasterMountsTest, AnEvictionFencesAndEndsTheSession) {
   ASSERT_EQ(lock(1, Step::kToken), Code::ok);
   const bus::ChunkLayout before = locate_as(1, 1).value();
