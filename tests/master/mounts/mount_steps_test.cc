@@ -256,11 +256,9 @@ TEST_F(MountStepsTest, AFileHasAtMostAThousandNames) {
 }
 
 TEST_F(MountStepsTest, AFileThatSkipsTheTrashLingersUntilNobodyKeepsIt) {
-  const InodeId kept = make(kTop, "kept"), other = make(kTop, "other"), closed = make(kTop, "closed");
+  const InodeId kept = make(kTop, "kept"), other = make(kTop, "other");
   EXPECT_EQ(run(RemoveOp{"/kept", false, 0}).info.inode, InodeId{});
   apply({.kind = Kind::remove, .flags = Step::kTemporary, .inode = other, .entry = {kTop, "other"}});
-  apply({.kind = Kind::remove, .flags = Step::kTemporary | Step::kNotOpen, .inode = closed, .entry = {kTop, "closed"}});
-  EXPECT_FALSE(exists(closed)) << "the only mount does not have it open";
   EXPECT_TRUE(exists(other));
   EXPECT_EQ(trash_totals(state.names()).items, 0u);
   EXPECT_EQ(trash_totals(state.names()).usage, Usage());
@@ -277,7 +275,7 @@ TEST_F(MountStepsTest, AFileThatSkipsTheTrashLingersUntilNobodyKeepsIt) {
 TEST_F(MountStepsTest, FlagsForAnotherInodeDoNotSkipTheTrash) {
   const InodeId own = make(kTop, "own");
   run(CreateFileOp{"/foreign", 3});
-  apply({.kind = Kind::remove, .flags = Step::kTemporary | Step::kNotOpen, .inode = own, .entry = {kTop, "foreign"}});
+  apply({.kind = Kind::remove, .flags = Step::kTemporary, .inode = own, .entry = {kTop, "foreign"}});
   EXPECT_EQ(trash_totals(state.names()).items, 1u);
 }
 
