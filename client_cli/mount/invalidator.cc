@@ -10,7 +10,8 @@ namespace gfs::mount {
 
 namespace {
 
-constexpr Duration kEventsWait = 20s;
+// If a reply is lost, the caches are stale until its request times out, so the wait is short.
+constexpr Duration kEventsWait = 3s;
 constexpr Duration kFindAgain = 2s, kFollowAgain = 20ms;
 constexpr int kEpochShift = 48;
 
