@@ -146,7 +146,7 @@ Task<> MountFaults::evict_dead() {
 std::string MountFaults::counts() const {
   std::string text;
   for (const auto& [kind, count] : struck_) text += fmt::format(" {} {}", count, kind);
-  return text.empty() ? " no faults" : text;
+  return text.empty() ? " no outages" : text;
 }
 
 int MountFaults::any_master() {

@@ -100,9 +100,9 @@ Task<> CommonTree::race(const Mounts& mounts) {
   co_await scene_.client().create(path);
   scene_.note("client", "race for " + name);
   for (const std::unique_ptr<MountProcess>& process : mounts) {
-    const Duration delay = random_.jitter(allow_for(scene_.plan, 2ms, 1)) - random_.jitter(1ms);
-    if (process) process->run_once(look_up_later(*process, name, delay));
+    if (process) process->run_once(look_up_later(*process, name, random_.jitter(1ms)));
   }
+  co_await scene_.world.sleep(random_.jitter(allow_for(scene_.plan, 3ms, 2)));
   const std::uint64_t choice = random_.below(3);
   if (choice == 0) (void)co_await scene_.client().set_attributes(path, {.mode = 0600});
   if (choice == 1) (void)co_await scene_.client().rename(path, path + ".moved");
