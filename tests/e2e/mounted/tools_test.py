@@ -110,7 +110,8 @@ class Stress(Mounted):
 
     def test_dbench(self):
         output = self.tool("dbench", "--directory", self.top, "--timelimit", SECONDS * 6, "--xattr", 4)
-        self.assertNotRegex(output, r"(?i)error|failed")
+        # dbench mistakes the semaphore id 0 for a failure.
+        self.assertNotRegex(output, r"(?i)error|failed(?! to create barrier semaphore)")
         print("\ndbench:", re.search(r"(?m)^Throughput.*", output)[0])
 
 
