@@ -190,7 +190,7 @@ TEST(Completion, VerbsAndPaths) {
       {"server info 0", "a1b ", {}},
       {"trash restore @1", "f ", {}},
       {"trash purge /l", "ogs/old", {"/logs/old", "/logs/older"}},
-      {"find / -type ", "", {"d", "f", "l"}},
+      {"find / -type ", "", {"b", "c", "d", "f", "l", "p", "s"}},
       {"setpolicy /logs --ack=p", "rimary ", {}},
       {"find -name x /logs/o", "ne ", {}},
       {"ls /logs | wc lo", "cal.txt ", {}},
