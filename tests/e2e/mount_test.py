@@ -241,6 +241,15 @@ class SeveralClients(MountTest):
         cluster.cli("trash", "restore", f"{self.remote}/put")
         self.assertTrue((self.a / "put").read_bytes() == data)
 
+    def test_a_file_that_comes_and_goes_can_always_be_opened(self):
+        def use(directory):
+            for _ in range(50):
+                (directory / "lock").write_text("")
+                (directory / "lock").unlink(missing_ok=True)
+
+        in_parallel(lambda: use(self.a), lambda: use(self.b))
+        self.assertEqual(os.listdir(self.a), [])
+
     def test_appends_land_whole_and_in_order(self):
         lines = {name: [f"{name} {i} {'x' * (i * 37 % 5000)}\n" for i in range(200)] for name in "ab"}
 

@@ -10,6 +10,8 @@
 #include <memory>
 #include <span>
 
+#include "client_cli/mount/fuse/open_or_create.h"
+
 namespace gfs::mount::fuse {
 
 namespace {
@@ -208,8 +210,9 @@ void on_create(fuse_req_t req, fuse_ino_t directory, const char* name, mode_t mo
     volume.release(created.handle);
     volume.forget(entry.ino, 1);
   };
-  const bool exclusive = (file->flags & O_EXCL) != 0;
-  answer({req, "create", directory}, volume_of(req).create(directory, name, new_inode(req, mode), exclusive), reply);
+  answer({req, "create", directory},
+         open_or_create(&volume_of(req), directory, name, new_inode(req, mode), file->flags, fuse_req_ctx(req)->pid),
+         reply);
 }
 
 void on_read(fuse_req_t req, fuse_ino_t node, std::size_t size, off_t offset, fuse_file_info* file) {
