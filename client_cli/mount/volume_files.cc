@@ -128,8 +128,8 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   bus::MountList ask = Listing::first_request(found->record.inode);
   const std::vector<DirectoryEntry> names = ask.names = NodeTable::names_of(*found);
   Result<bus::MountList::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
-  if (!reply && reply.error().code == Code::not_found && names.empty()) co_await fail(std::move(reply));
-  if (!reply) co_await fail(as_stale(std::move(reply).error()));
+  if (!reply && reply.error().code == Code::not_found) co_await parts.check_names(names, UINT32_MAX, thread);
+  if (!reply) co_await fail(std::move(reply));
   co_await parts.check_names(names, reply->moved, thread);
   if (reply->record.ctime_ns != found->record.ctime_ns) parts.kernel.invalidate_attributes(node);
   parts.nodes.update(reply->record, reply->stamp);

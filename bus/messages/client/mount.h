@@ -164,12 +164,12 @@ struct MountStep {
     create = 1,
     // Gives `inode` the further name `entry`. too_large: it has kLinksMax names.
     link = 2,
-    // entry, and `type`: directory for rmdir, file for anything else. inode and flags describe the expected file.
+    // entry, and `type`: directory for rmdir, file for anything else. Also inode and kTemporary.
     remove = 3,
-    // entry, to; flags kNoReplace or kExchange. inode and the other flags describe the file that it may replace.
+    // entry, to; flags kNoReplace or kExchange. Also inode and kTemporary, for the file that it replaces.
     rename = 4,
     // inode, attributes, atime_ns. With kWritten the file has been written to from `offset` on, and grows to `size` if
-    // it is smaller. Both count the gaps.
+    // it is smaller. Both count the gaps. An offset of SetSize::kNowhere only extends the file, within its quotas.
     set = 5,
     // Replaces the content of `inode` by `size` bytes at `offset` of `pack`; also attributes and atime_ns.
     //   conflict: the file's pack, offset and size are no longer base_pack, base_offset and base_size
@@ -184,9 +184,8 @@ struct MountStep {
     //   missing_data: there is no such attribute · no_space: ExtendedAttribute::kBytesMax
     xattr = 9,
   };
-  // Bits of `flags`. These two apply only if the name that is removed or replaced refers to `inode`:
-  static constexpr std::uint32_t kTemporary = 1;  // the file skips the trash
-  static constexpr std::uint32_t kNotOpen = 2;    // this mount does not have the file open
+  // Bits of `flags`.
+  static constexpr std::uint32_t kTemporary = 1;  // the removed or replaced file skips the trash, if it is `inode`
   static constexpr std::uint32_t kNoReplace = 4, kExchange = 8, kMustExist = 16, kRemove = 32, kToken = 64;
   static constexpr std::uint32_t kWritten = 128;
   static constexpr std::uint32_t kComplete = 256;  // set, store: the writer has closed the file
