@@ -51,12 +51,12 @@ class Commands(ClusterTest):
         self.run_line(f"trash restore {top} {long}/short")
         self.run_line("ls -R /")
 
-    def test_a_change_of_mode_or_owner_is_an_event(self):
+    def test_a_change_of_mode_time_or_owner_is_an_event(self):
         for line in ("mkdir /d", "touch /d/f", "chmod 600 /d/f", "chmod 600 /d/f", "touch /d/f", "chown 1:2 /d"):
             self.run_line(line)
         events = self.cluster.json("events", "tail", "-n", "100")
         self.assertEqual([(event["kind"], event["path"]) for event in events if event["kind"].endswith("attributes")],
-                         [("file.attributes", "/d/f"), ("dir.attributes", "/d")])
+                         [("file.attributes", "/d/f"), ("file.attributes", "/d/f"), ("dir.attributes", "/d")])
 
     def test_one_command_undoes_a_mirror_run(self):
         tree, empty = Path(self.work, "tree"), Path(self.work, "empty")
