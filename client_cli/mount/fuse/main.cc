@@ -1,5 +1,6 @@
 // gfs-mount: mounts a directory of a cluster with FUSE.
 #include <fmt/ranges.h>
+#include <malloc.h>
 #include <unistd.h>
 
 #include <array>
@@ -193,6 +194,8 @@ int start_mount(Options options) {
   if (!chosen) return refuse_mount(options, chosen.error());
   settings.read_only = options.read_only;
 
+  // ZeroMQ's thread allocates what the mount reads, and glibc can return all free memory only from its first arena.
+  if (options.local.empty()) ::mallopt(M_ARENA_MAX, 1);
   std::optional<Background> background;
   if (!options.foreground) {
     const Result<Background> entered = Background::enter();
