@@ -187,7 +187,15 @@ void Invalidator::step_applied(const MountStep& step, const Session::Applied& ap
   const bus::MountApply::StepResult& result = applied.result;
   for (const InodeId inode : {step.entry.directory, step.to.directory, result.inode, result.replaced})
     nodes.note_change(inode, applied.stamp, true);
-  if (!awaited) step_unknown(step);
+  // The kernel moves the inodes that it knows under the names of a rename, and another client may have replaced them.
+  const auto is_known = [&nodes](const DirectoryEntry& name, InodeId inode) {
+    const Node* node = nodes.find(name);
+    return node != nullptr && node->record.inode == inode;
+  };
+  const bool exchanges = (step.flags & MountStep::kExchange) != 0;
+  const bool surprises = step.kind == rename &&
+                         (!is_known(step.entry, result.inode) || (exchanges && !is_known(step.to, result.replaced)));
+  if (!awaited || surprises) step_unknown(step);
   if (step.kind == remove) {
     nodes.remove_name(step.entry);
     note_removed(result.inode, applied.stamp);
@@ -196,7 +204,7 @@ void Invalidator::step_applied(const MountStep& step, const Session::Applied& ap
     nodes.remove_name(step.to);
     if (Node* moved = nodes.find(result.inode)) nodes.set_name(step.to, *moved);
     Node* other = nodes.find(result.replaced);
-    if (other != nullptr && (step.flags & MountStep::kExchange) != 0) nodes.set_name(step.entry, *other);
+    if (other != nullptr && exchanges) nodes.set_name(step.entry, *other);
     note_removed(result.replaced, applied.stamp);
   } else if ((step.kind == set || step.kind == store) && applied.record.ctime_ns != step.time_ns) {
     services_.kernel.invalidate_attributes(nodes.id_of(step.inode));
