@@ -22,9 +22,6 @@ Json event_json(const bus::Event& event) {
       field = value.value;
     } else if constexpr (std::is_same_v<Value, ChunkHandle> || std::is_same_v<Value, InodeId>) {
       field = hex(value);
-    } else if constexpr (std::is_same_v<Value, std::uint64_t>) {
-      // The id of a mount is random, so a JSON number would lose digits in many parsers.
-      field = name == "mount" ? Json(fmt::format("{:016x}", value)) : Json(value);
     } else {
       field = value;
     }
