@@ -137,6 +137,7 @@ int run(const Options& options, Settings settings) {
   if (!http) return complain("cannot serve HTTP", http.error());
 
   reporter.follow([&server] { return server.is_ready(); });
+  if (stop_signals() > 0) loop.stop();  // a signal at the very end of the start has not stopped anything yet
   Result<Error> fatal = loop.run(serve(server));
   reporter.stop();
   const bool died = fatal.has_value();

@@ -372,6 +372,7 @@ int run(const Options& options, Settings settings) {
   notify_service_manager("READY=1");
 
   auto wait = [](Promise<Error>& promise) -> Task<Error> { co_return co_await promise.future(); };
+  if (stop_signals() > 0) loop.stop();  // a signal at the very end of the start has not stopped anything yet
   Result<Error> fatal = loop.run(wait(died));
   if (fatal) return complain("cannot continue in " + options.data, *fatal);
   reporter.stop();

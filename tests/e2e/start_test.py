@@ -80,6 +80,23 @@ class Start(ClusterTest):
         self.assertRegex(server.log(), r"^\d{4}-")
         self.assertEqual(server.kill(signal.SIGTERM), 0)
 
+    def test_a_signal_at_the_end_of_the_start_is_not_lost(self) -> None:
+        """The daemon has a low priority on the test's core, so the test usually interrupts it at the log line."""
+        cores = os.sched_getaffinity(0)
+        self.addCleanup(os.sched_setaffinity, 0, cores)
+        os.sched_setaffinity(0, {min(cores)})
+        master = self.cluster.masters[0]
+        master.kill(signal.SIGTERM)
+        for _ in range(10):
+            with subprocess.Popen(["nice", "-n", "5", *master.arguments], stderr=subprocess.PIPE) as process:
+                assert process.stderr is not None
+                self.assertTrue(any(b"event=ready" in line for line in process.stderr))
+                process.terminate()
+                try:
+                    self.assertEqual(process.wait(60), 0)
+                finally:
+                    process.kill()
+
 
 if __name__ == "__main__":
     main()

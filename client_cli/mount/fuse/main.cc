@@ -172,7 +172,7 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
       TaskGroup chores;
       if (!*connected) chores.spawn(log_connection(volume));
       chores.spawn(release_memory_when_idle(loop, volume));
-      loop.run();
+      if (stop_signals() == 0) loop.run();
     }
   }
   const int status = close_volume(loop, volume, options);
