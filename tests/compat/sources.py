@@ -4,6 +4,7 @@ A reader of declarations, not a compiler: it knows as much C++ as this project's
 """
 
 import os
+import os
 import pathlib
 import re
 from dataclasses import dataclass, field
@@ -106,11 +107,17 @@ class Sources:
     def __init__(self, root: pathlib.Path):
         self.files = [Source(path, without_comments(path.read_text(encoding="utf-8"))) for path in source_paths(root)]
         self.structs: list[Struct] = []
-        self.aliases: dict[str, list[str]] = {}
+        self.aliases: dict[tuple[str, ...], list[str]] = {}  # by qualified name
         self.enums: set[str] = set()
         for source in self.files:
             code = re.sub(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", "", source.text, flags=re.M)
             self._scope(TOKEN.findall(code), (), None)
+
+    def alias(self, name: str, scope: tuple[str, ...]) -> list[str] | None:
+        """Of the aliases with this name, the one whose namespace is nearest to `scope`."""
+        named = [qualified for qualified in self.aliases if qualified[-1] == name]
+        nearest = max(named, key=lambda one: len(os.path.commonprefix([one, scope])), default=None)
+        return self.aliases[nearest] if nearest else None
 
     def _scope(self, tokens: list[str], scope: tuple[str, ...], inside: Struct | None) -> None:
         """Walks over the declarations of a namespace or struct."""
@@ -125,7 +132,7 @@ class Sources:
             if head[:1] == ["template"]:
                 head = head[after_template(head):]
             if end >= len(tokens) or tokens[end] == ";":
-                self._statement(head, inside)
+                self._statement(head, scope, inside)
                 at = end + 1
                 continue
             stop = closing(tokens, end)
@@ -145,16 +152,19 @@ class Sources:
             elif "=" in head or ("(" not in head and head and head[-1].isidentifier() and "operator" not in head):
                 while at < len(tokens) and tokens[at] != ";":  # a value in braces
                     at = closing(tokens, at) + 1 if tokens[at] in OPEN else at + 1
-                self._statement(head + tokens[end:at], inside)
+                self._statement(head + tokens[end:at], scope, inside)
                 at += 1
             elif inside is not None:
                 self._function(body, inside)
 
-    def _statement(self, tokens: list[str], inside: Struct | None) -> None:
+    def _statement(self, tokens: list[str], scope: tuple[str, ...], inside: Struct | None) -> None:
         if not tokens or tokens[0] in ("template", "friend", "static_assert", "typedef"):
             return
         if tokens[0] == "using" and "=" in tokens:
-            (self.aliases if inside is None else inside.aliases)[tokens[1]] = tokens[3:]
+            if inside is None:
+                self.aliases[(*scope, tokens[1])] = tokens[3:]
+            else:
+                inside.aliases[tokens[1]] = tokens[3:]
             return
         if inside is None:
             return

@@ -75,7 +75,7 @@ def wire_type(sources: Sources, owner: Struct, type_: list[str]) -> str:
         return {"string": "text", "Bytes": "bytes", "bool": "truth"}[name]
     if re.fullmatch(r"u?int\d+_t|double", name) or name in sources.enums:
         return "number"
-    alias = owner.aliases.get(name) or sources.aliases.get(name)
+    alias = owner.aliases.get(name) or sources.alias(name, owner.scope)
     if alias is None:
         return "id" if name == "RequestId" else "value"
     return {"Uuid": "id", "Number": "number"}.get(alias[0]) or wire_type(sources, owner, alias)
