@@ -4,7 +4,6 @@ A reader of declarations, not a compiler: it knows as much C++ as this project's
 """
 
 import os
-import os
 import pathlib
 import re
 from dataclasses import dataclass, field
