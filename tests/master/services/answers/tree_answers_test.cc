@@ -81,7 +81,7 @@ TEST_F(TreeAnswersTest, OnlyDirectoriesHaveATree) {
   EXPECT_EQ(answer(state, bus::ListTree{"/f"}).error().code, Code::not_a_directory);
   EXPECT_EQ(answer(state, bus::ListUsage{"/f"}).error().code, Code::not_a_directory);
   EXPECT_EQ(answer(state, bus::ListTree{"/g"}).error().code, Code::not_found);
-  EXPECT_EQ(answer(state, bus::ListTree{"/", std::string(9000, 'x')}).error().code, Code::invalid_argument);
+  EXPECT_EQ(answer(state, bus::ListTree{"/", std::string(40'000, 'x')}).error().code, Code::invalid_argument);
 }
 
 TEST_F(TreeAnswersTest, UsageComesForEachDirectoryInPages) {
