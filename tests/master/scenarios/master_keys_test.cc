@@ -94,13 +94,15 @@ TEST_F(KeysTest, AKeyWithAPathReachesNothingElse) {
       "hello",      "master.status",     "master.close_client",  "key.renew",
       "key.watch",  "master.list_mutes", "node.spans",           "master.diagnose",
       "cursor.set", "cursor.list",       "master.list_snapshots"};
+  // These use the key's own mount session. mount_steps_test.cc checks that the steps of a batch stay in the directory.
+  const std::set<std::string_view> of_own_session{"mount.open", "mount.apply", "mount.wait"};
   ASSERT_TRUE(call(bus::MakeDirectory{"/elsewhere"}, request(1)));
   int kept_out = 0;
   for (bus::Role role : {bus::kClient, bus::kReader}) {
     client_bus->use_key(
         std::make_shared<const bus::Identity>(bus::Identity{pair(99).key, "one", role, {}, "/elsewhere"}));
     ask_everything([&]<class M>(const std::string& name, const Result<typename M::Reply>& reply) {
-      if (harmless.contains(M::kind)) return;
+      if (harmless.contains(M::kind) || of_own_session.contains(M::kind)) return;
       ASSERT_FALSE(reply) << name;
       EXPECT_TRUE(reply.error().code == Code::not_allowed || reply.error().code == Code::not_found) << name;
       ++kept_out;
