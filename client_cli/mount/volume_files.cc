@@ -38,9 +38,11 @@ Task<> commit_and_unlock(std::shared_ptr<OpenFiles::Shared> shared, HandleId han
 }  // namespace
 
 // The kernel repeats the call only once, right after a lookup. That one must succeed even if the name has moved again.
+// A node without names may have lost its last one after the kernel had used it for this call.
 Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread) {
   const auto retry = retries.extract(thread);
-  const DirectoryEntry* stale = nullptr;
+  const DirectoryEntry unknown;
+  const DirectoryEntry* stale = names.empty() ? &unknown : nullptr;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if ((moved >> i & 1) == 0) continue;
     kernel.expire_name(nodes.id_of(names[i].directory), names[i].name);
@@ -128,9 +130,9 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   bus::MountList ask = Listing::first_request(found->record.inode);
   const std::vector<DirectoryEntry> names = ask.names = NodeTable::names_of(*found);
   Result<bus::MountList::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
-  if (!reply && reply.error().code == Code::not_found) co_await parts.check_names(names, UINT32_MAX, thread);
+  if (node != kRootNode && (reply || reply.error().code == Code::not_found))
+    co_await parts.check_names(names, reply ? reply->moved : UINT32_MAX, thread);
   if (!reply) co_await fail(std::move(reply));
-  co_await parts.check_names(names, reply->moved, thread);
   if (reply->record.ctime_ns != found->record.ctime_ns) parts.kernel.invalidate_attributes(node);
   parts.nodes.update(reply->record, reply->stamp);
   parts.listings[++parts.last_handle] = std::make_unique<Listing>(parts.services, *found, std::move(*reply));

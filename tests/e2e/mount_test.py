@@ -180,6 +180,8 @@ class OneMount(MountTest):
         os.fsync(here)
         os.posix_fadvise(here, 0, 0, os.POSIX_FADV_DONTNEED)
         self.assertEqual((os.pread(here, 10, 0), os.fstat(here).st_nlink), (b"older", 0))
+        with open(f"/proc/self/fd/{here}", "rb") as reopened:  # the mount answers ESTALE once, and the kernel retries
+            self.assertEqual(reopened.read(), b"older")
 
     def test_git(self):
         def git(directory, *words):

@@ -35,7 +35,8 @@ add_test(NAME sim_mirror COMMAND gfs-sim --mirror --seed 1 --seeds 8 --minutes 1
 set_tests_properties(sim_mirror PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
-set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)
+add_test(NAME sim_mount_name_is_replaced_during_open COMMAND gfs-sim --mount --seed 453 --minutes 1)
+set_tests_properties(sim_mount sim_mount_name_is_replaced_during_open PROPERTIES TIMEOUT 600)
 
 foreach(scenario rack newcomer drain gray)
   add_test(NAME sim_scenario_${scenario} COMMAND gfs-sim --scenario ${scenario} --seed 1)

@@ -73,7 +73,11 @@ Task<> Descriptor::write(std::uint64_t offset, std::string bytes) {
 }
 
 Task<OpenFile> Descriptor::reopen() {
-  const mount::Opened opened = co_await calls_.volume_.open(inode_->node(), true, ++calls_.last_thread_);
+  const mount::ThreadId thread = ++calls_.last_thread_;
+  Result<mount::Opened> tried = co_await calls_.volume_.open(inode_->node(), true, thread).outcome();
+  if (!tried && tried.error().code == Code::stale_version)
+    tried = co_await calls_.volume_.open(inode_->node(), true, thread).outcome();
+  const mount::Opened opened = co_await std::move(tried);
   if (!opened.keep_pages) inode_->drop_pages();
   co_return std::make_unique<Descriptor>(calls_, inode_, opened.handle);
 }
