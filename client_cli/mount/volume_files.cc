@@ -49,7 +49,7 @@ Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, st
     nodes.retire_name(names[i]);
     if (stale == nullptr) stale = &names[i];
   }
-  if (stale == nullptr || (retry && connection.now() < retry.mapped().until)) return {};
+  if (stale == nullptr || (retry && (names.empty() || connection.now() < retry.mapped().until))) return {};
   PROBE("a name had moved when a mount opened it");
   std::erase_if(retries, [this](const auto& one) { return one.second.until <= connection.now(); });
   retries[thread] = {*stale, connection.now() + kRetryTime};
@@ -89,13 +89,14 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   if (writes) co_await parts.check_writable();
   Node* found = co_await parts.node(node);
   const std::vector<DirectoryEntry> names = NodeTable::names_of(*found);
+  if (names.empty()) co_await parts.check_names(names, 0, thread);  // this needs no answer from the master
   bus::MountLook ask{.inode = found->record.inode, .names = names};
   ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
   if (found->pages) ask.known_ctime_ns = found->pages->ctime_ns;
   const ContentVersion shown = ContentVersion::of(found->record);
   Result<bus::MountLook::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
-  co_await parts.check_names(names, reply->moved, thread);
+  if (!names.empty()) co_await parts.check_names(names, reply->moved, thread);
   if (writes && reply->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
   if (writes) {
     if (!parts.session.is_open()) co_await parts.session.open();
