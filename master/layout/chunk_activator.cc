@@ -68,16 +68,17 @@ void ChunkActivator::forget_if(const std::function<bool(ChunkHandle)>& gone) {
 Task<> ChunkActivator::make_ready(ChunkHandle handle, Version failed, bool frozen) {
   for (int round = 0; round < kReadyRoundsMax; ++round) {
     std::optional<Chunk> chunk = state_.chunks().find(handle);
-    if (!chunk) co_await fail(Code::not_found, "chunk {} no longer exists", handle);
-    if (must_be_frozen(handle, *chunk) != frozen) co_return;
+    if (!chunk || must_be_frozen(handle, *chunk) != frozen) co_return;
     const bool failing = failed.value != 0 && failed == chunk->configuration.version;
     const bool is_frozen = active_.is_frozen(handle, *chunk);
     const bool ready = frozen ? is_frozen : is_active(handle, *chunk) && !is_frozen;
     if (!failing && ready) co_return;
-    co_await activate(handle, failing ? failed : Version{});
-    // Nobody may write before the log says that the version was active. It may have a successor by now.
+    Result<> activated = co_await activate(handle, failing ? failed : Version{}).outcome();
     chunk = state_.chunks().find(handle);
-    if (!chunk || chunk->configuration.settled != chunk->configuration.version) continue;
+    if (!chunk) co_return;
+    co_await std::move(activated);
+    // Nobody may write before the log says that the version was active. It may have a successor by now.
+    if (chunk->configuration.settled != chunk->configuration.version) continue;
     if (active_.is_frozen(handle, *chunk) == frozen) co_return;
   }
   co_await fail(Code::unavailable, "chunk {}: its configuration keeps changing", handle);

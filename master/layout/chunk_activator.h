@@ -53,8 +53,8 @@ class ChunkActivator {
   // Adds a member, which joins, and makes that configuration active.
   Task<> add_member(ChunkHandle handle, ServerId learner);
 
-  // Active and open for writes; or active and frozen. Returns early when the other one is needed by now: the caller
-  // looks again. not_found: the chunk was removed meanwhile.
+  // Active and open for writes; or active and frozen. Returns early if the other one is needed by now, or the chunk
+  // is gone, so the caller must look again. The file may have another chunk in its place.
   Task<> make_writable(ChunkHandle handle, Version failed = {});
   // This closes an open pack.
   Task<> make_frozen(ChunkHandle handle) {

@@ -53,8 +53,9 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
       (void)co_await journal_.commit(std::move(op));
       continue;
     }
-    Task<> copied = copies_.join(place, copy(place, handle)).landing;
-    co_await std::move(copied);
+    Task<> copying = copies_.join(place, copy(place, handle)).landing;
+    Result<> copied = co_await std::move(copying).outcome();
+    if (state_.chunks().at(file, index) == handle) co_await std::move(copied);
   }
   co_await fail(Code::unavailable, "chunk {} of file {}: snapshots of it keep being created", index, file);
   co_return ChunkHandle{};

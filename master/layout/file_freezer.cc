@@ -88,7 +88,6 @@ Task<> FileFreezer::wait_until_writable(InodeId file) {
 
 Task<> FileFreezer::freeze_one(ChunkHandle handle, Instant until) {
   while (true) {
-    if (!state_.chunks().has(handle)) co_return;
     Result<> frozen = co_await with_deadline(executor_, until, fmt::format("freezing chunk {}", handle),
                                              activator_.make_frozen(handle))
                           .outcome();

@@ -81,10 +81,9 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, ask.failed);
     co_await layout_.activator.make_writable(handle, handle == before ? ask.failed : Version{});
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
-    if (!chunk) co_await fail(Code::not_found, "file {} no longer exists", ask.inode);
     co_await state_.mounts().check_holder(ask.holder);
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
-    const bool still_its = state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
+    const bool still_its = chunk && state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
     if (still_its && !layout_.activator.must_be_frozen(handle, *chunk)) {
       bus::ChunkLayout there = describe(*chunk, handle, false);
       add_ticket(there, caller, true);
@@ -249,7 +248,8 @@ Task<bus::Done> LayoutService::make_readable(bus::MakeReadable ask, bus::Caller)
     if (handle.value == 0) co_await fail(Code::not_found, "file {} has no chunk {}", ask.inode, ask.index);
     const Chunk chunk = *state_.chunks().find(handle);
     if (layout_.activator.is_active(handle, chunk)) co_return bus::Done{};
-    co_await layout_.activator.activate(handle);
+    Result<> activated = co_await layout_.activator.activate(handle).outcome();
+    if (state_.chunks().has(handle)) co_await std::move(activated);
   }
   co_await fail(Code::unavailable, "chunk {} of file {}: its configuration keeps changing", ask.index, ask.inode);
   co_return bus::Done{};

@@ -199,6 +199,23 @@ TEST_F(SnapshotServiceTest, ARepeatedRequestMakesNoSecondSnapshot) {
   EXPECT_THAT(call(bus::ListSnapshots{}).value().snapshots, IsEmpty());
 }
 
+TEST_F(SnapshotServiceTest, AWriterGetsANewChunkIfTheSharedOneIsDeletedDuringItsCopy) {
+  add_servers(3);
+  const InodeId file = make_file("/f");
+  const bus::ChunkLayout before = written(file);
+  ASSERT_TRUE(create("/f", "s"));
+  for (const auto& one : servers) one->configure_takes = 1s;
+  auto writer = begin(bus::LocateForWrite{file, 0, {}});
+  world.clock.run_for(500ms);
+  ASSERT_TRUE(call(bus::Truncate{"/f", 0}));
+  ASSERT_TRUE(call(bus::RemoveSnapshot{"s"}));
+  ASSERT_TRUE(wait([&] { return !call(bus::FindChunk{before.handle}); }));
+  ASSERT_FALSE(*writer);
+  ASSERT_TRUE(wait([&] { return writer->has_value(); }));
+  ASSERT_TRUE(**writer) << (**writer).error().text();
+  EXPECT_NE((**writer)->handle, before.handle);
+}
+
 TEST_F(SnapshotServiceTest, ReadersWaitWhileAChunkIsReplaced) {
   add_servers(3);
   const InodeId file = make_file("/f");
