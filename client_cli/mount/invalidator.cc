@@ -125,8 +125,10 @@ bool Invalidator::apply(const bus::Event& event) {
   invalidate_name(event.parent, event.path, stamp, !of_file);
   invalidate_name(event.target_parent, event.target, stamp, !of_file);
   invalidate_inode(event, stamp);
-  // Only clients other than mounts remove a directory with its content.
+  // Only clients other than mounts remove or restore a directory with its content, which gets no events of its own.
+  if (kind == "dir.restored" && event.mount == 0) invalidate_all(stamp);  // it may have names of any file
   if (kind == "dir.removed" && event.mount == 0) {
+    services_.nodes.invalidate_hard_links(stamp);
     files_.each([&](OpenFiles::Shared& shared) {
       services_.nodes.note_change(shared.file.view().inode(), stamp, false);
       services_.kernel.invalidate_attributes(shared.node.id);

@@ -172,6 +172,16 @@ void NodeTable::invalidate_all(Stamp stamp) {
   for (const auto& [name, id] : names_) kernel_.expire_name(id_of(name.directory), name.name);
 }
 
+void NodeTable::invalidate_hard_links(Stamp stamp) {
+  forgotten_.any = std::max(forgotten_.any, stamp);
+  for (const NodeId id : by_age_) {
+    Node* node = find(id);
+    if (node == nullptr || node->record.type == bus::FileType::directory || node->record.links < 2) continue;
+    node->expires = {};
+    kernel_.invalidate_attributes(id);
+  }
+}
+
 void NodeTable::drop_names(Node& node) {
   for (const Node::Names::iterator name : std::exchange(node.names, {})) {
     kernel_.drop_name(id_of(name->first.directory), name->first.name);

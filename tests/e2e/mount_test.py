@@ -219,6 +219,16 @@ class SeveralClients(MountTest):
         cluster.cli("mv", f"{self.remote}/f", f"{self.remote}/g")
         wait_for("the old name to go", lambda: not (self.b / "f").exists())
 
+    def test_a_link_count_follows_a_tree_into_the_trash_and_back(self):
+        (self.a / "d").mkdir()
+        (self.a / "f").write_text("one")
+        os.link(self.a / "f", self.a / "d/g")
+        self.assertEqual((self.a / "f").stat().st_nlink, 2)
+        cluster.cli("rm", "-r", f"{self.remote}/d")
+        wait_for("one name", lambda: (self.a / "f").stat().st_nlink == 1)
+        cluster.cli("trash", "restore", f"{self.remote}/d")
+        wait_for("two names", lambda: (self.a / "f").stat().st_nlink == 2)
+
     def test_a_file_is_seen_to_grow_before_it_is_synced(self):
         os.write(self.open(self.a / "large"), bytes(MIB + 1))
         os.write(self.open(self.a / "log", os.O_WRONLY | os.O_CREAT | os.O_APPEND), b"line\n")

@@ -80,7 +80,9 @@ Task<> AppendStream::send(Bytes record) {
   const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
   Task<> updated = known ? view_.update() : view_.refresh();
   co_await std::move(updated);
-  end_ = view_.map().shown_size(landed.offset + record.size()) + bytes() - record.size();
+  const std::uint64_t end = view_.map().shown_size(landed.offset + record.size()) + bytes() - record.size();
+  // Another client's records came first, so the size that the kernel has may lie inside this one.
+  if (std::exchange(end_, end) != end) services_.kernel.invalidate_attributes(services_.nodes.id_of(view_.inode()));
   view_.note_write();
 }
 

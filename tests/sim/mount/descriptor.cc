@@ -34,7 +34,14 @@ Task<std::string> Descriptor::read(std::uint64_t offset, std::uint64_t size) {
   }
 }
 
-Task<std::string> Descriptor::read_all() { return read(0, 1 << 30); }
+Task<std::string> Descriptor::read_all() {
+  std::string bytes;
+  while (true) {
+    const std::string more = co_await read(bytes.size(), 1 << 30);
+    if (more.empty()) co_return bytes;
+    bytes += more;
+  }
+}
 
 Task<> Descriptor::read_pages(std::uint64_t offset) {
   const Semaphore::Held busy = co_await inode_->page_lock.take(kShared);
