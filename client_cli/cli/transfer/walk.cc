@@ -21,12 +21,12 @@ Result<std::vector<FileInfo>> list(Session& session, const std::string& path) {
   return session.run<std::vector<FileInfo>>([path](Filesystem& filesystem) { return filesystem.list(path); });
 }
 
-bool can_name(Session& session, std::string_view verb, const std::string& path, int& exit) {
+bool skip_if_too_long(Session& session, std::string_view verb, const std::string& path, int& exit) {
   const Result<> fits = transfer::check_length(path);
-  if (fits) return true;
+  if (fits) return false;
   if (transfer::check_length(transfer::parent_of(path))) session.report(verb, fits.error());
   exit = kPartly;
-  return false;
+  return true;
 }
 
 Result<> walk(Session& session, FileInfo root, const std::function<Result<>(const Visit&)>& visitor) {

@@ -18,9 +18,9 @@ struct Visit {
 // the walk.
 Result<> walk(Session& session, FileInfo root, const std::function<Result<>(const Visit&)>& visitor);
 
-// Whether a path from a listing is short enough for a request. If it is not, `exit` becomes kPartly, and the entry is
+// Returns true if a path from a listing is too long for a request. Then `exit` becomes kPartly, and the entry is
 // reported unless its directory is too long as well.
-bool can_name(Session& session, std::string_view verb, const std::string& path, int& exit);
+bool skip_if_too_long(Session& session, std::string_view verb, const std::string& path, int& exit);
 
 Result<FileInfo> stat(Session& session, const std::string& path);
 // For callers that will change the file: only the master answers, never a shadow.

@@ -23,7 +23,7 @@ Result<> change_tree(Session& session, std::string_view verb, const FileInfo& to
   int exit = kOk;
   Result<> walked = walk(session, top, [&](const Visit& visit) -> Result<> {
     if (visit.info.type == FileType::link && !with_links) return {};
-    if (!can_name(session, verb, visit.info.path, exit)) return {};
+    if (skip_if_too_long(session, verb, visit.info.path, exit)) return {};
     Result<bus::Attributes> wanted = change(visit.info);
     if (!wanted) return fail(std::move(wanted));
     auto set = [path = visit.info.path, attributes = *wanted](Filesystem& filesystem) {

@@ -117,7 +117,7 @@ Result<> list_directory(Listing& listing, const std::string& path, const std::st
   print(listing, *entries);
   if (!listing.arguments.has("recursive")) return {};
   for (const FileInfo& info : *entries) {
-    if (info.type != FileType::directory || !can_name(listing.session, "ls", info.path, listing.exit)) continue;
+    if (info.type != FileType::directory || skip_if_too_long(listing.session, "ls", info.path, listing.exit)) continue;
     if (for_people) out.line("");
     Result<> below = list_directory(listing, info.path, info.path);
     if (!below) return below;

@@ -15,7 +15,7 @@ namespace {
 
 Result<> set_all(Session& session, FileInfo root, std::uint32_t replicas, std::uint64_t& files, int& exit) {
   return walk(session, std::move(root), [&](const Visit& visit) -> Result<> {
-    if (!can_name(session, "setrep", visit.info.path, exit)) return {};
+    if (skip_if_too_long(session, "setrep", visit.info.path, exit)) return {};
     if (visit.info.type != FileType::file || visit.info.special != bus::SpecialFile::none) return {};
     auto set = [path = visit.info.path, replicas](Filesystem& filesystem) {
       return filesystem.set_replicas(path, replicas);
