@@ -167,8 +167,8 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     mutation.checksums = placed_checksums(chunk->end, batch->bytes, batch->wire);
     const bool with_bytes = !ask.payload.empty();
     mutation.bytes = std::move(batch->bytes);
-    Result<std::shared_ptr<OrderedWrite>> ordered =
-        order_.order(chunk, std::move(mutation), std::move(batch->wire), with_bytes);
+    Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), std::move(batch->wire),
+                                                                 with_bytes ? Delivery::attached : Delivery::pushed);
     co_await std::move(ordered);
     break;
   }
@@ -217,7 +217,7 @@ Task<> AppendService::import_now(PrimaryOrder::Chunk chunk) {
       mutation.bytes = there->payload;
       mutation.digest = crc32c(there->payload.span());
       mutation.time_ms = master_.master_now();
-      Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {}, true);
+      Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {}, Delivery::attached);
       std::shared_ptr<OrderedWrite> write = co_await std::move(ordered);
       co_await order_.done(chunk, write);
     }
@@ -264,7 +264,7 @@ Task<> AppendService::seal_now(PrimaryOrder::Chunk chunk) {
     if (chunk->ended) co_await fail(Code::stale_version, "chunk {}: the version ended", chunk->handle);
     Mutation mutation;
     mutation.what = MutationKind::seal;
-    Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {}, false);
+    Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {});
     std::shared_ptr<OrderedWrite> write = co_await std::move(ordered);
     co_await order_.done(chunk, write);
   }

@@ -25,12 +25,16 @@
 
 namespace gfs::chunkserver {
 
+// How the other members get the bytes of a mutation: from the client's push, or in the primary's order.
+enum class Delivery : std::uint8_t { pushed, attached, attached_and_synced };
+
 struct OrderedWrite {
   Mutation mutation;
   std::vector<std::uint32_t> wire;  // checksums of its bytes as sent, to forward them
-  bool with_bytes = false;          // the bytes came with the request and were not pushed to the other members
+  Delivery delivery = Delivery::pushed;
   struct Confirmation {
     bool confirmed = false;
+    bool synced = false;
     bool under_way = false;
     std::optional<Error> refused;
   };

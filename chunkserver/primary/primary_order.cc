@@ -80,7 +80,7 @@ Result<> PrimaryOrder::room(const PrimaryChunk& chunk) const {
 }
 
 Result<std::shared_ptr<OrderedWrite>> PrimaryOrder::order(Chunk chunk, Mutation mutation,
-                                                          std::vector<std::uint32_t> wire, bool with_bytes) {
+                                                          std::vector<std::uint32_t> wire, Delivery delivery) {
   Result<> open = unfrozen(*chunk);
   if (!open) return fail(std::move(open));
   auto write = std::make_shared<OrderedWrite>();
@@ -101,7 +101,7 @@ Result<std::shared_ptr<OrderedWrite>> PrimaryOrder::order(Chunk chunk, Mutation 
   }
   write->mutation = std::move(mutation);
   write->wire = std::move(wire);
-  write->with_bytes = with_bytes;
+  write->delivery = delivery;
   write->since = endpoint_.executor().now();
   write->members.resize(chunk->others.size() + 1);
   if (named) chunk->pending_ids[write->mutation.id] = write->mutation.serial;
@@ -200,6 +200,7 @@ bus::ApplyWrite PrimaryOrder::order_for(const PrimaryChunk& chunk, const Ordered
   ask.count = mutation.count;
   ask.index = mutation.index;
   ask.time_ms = mutation.time_ms;
+  ask.sync = write.delivery == Delivery::attached_and_synced;
   if (with_bytes) {
     ask.crcs = write.wire;
     ask.payload = mutation.bytes;
@@ -209,7 +210,7 @@ bus::ApplyWrite PrimaryOrder::order_for(const PrimaryChunk& chunk, const Ordered
 
 Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member) {
   const bus::Member other = chunk->others[member];
-  bool with_bytes = write->with_bytes;
+  bool with_bytes = write->delivery != Delivery::pushed;
   std::optional<Error> error;
   for (int attempt = 0; attempt < settings_.tries; ++attempt) {
     bus::ApplyWrite ask = order_for(*chunk, *write, with_bytes);
@@ -220,6 +221,7 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
     counted.hops.add(endpoint_.executor().now() - ordered);
     if (reply || reply.error().code == Code::deadline) note_latency(timer);
     if (reply) {
+      write->members[member].synced = reply->synced;
       confirmed(chunk, write, member);
       co_return;
     }

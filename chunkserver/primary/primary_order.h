@@ -109,7 +109,7 @@ class PrimaryOrder {
   // Takes the next serial, unless the version is frozen (not_primary). The caller has just checked everything else and
   // has not awaited anything since.
   Result<std::shared_ptr<OrderedWrite>> order(Chunk chunk, Mutation mutation, std::vector<std::uint32_t> wire,
-                                              bool with_bytes);
+                                              Delivery delivery = Delivery::pushed);
   // Waits until the mutation may be acknowledged. Retries earlier mutations that are stuck. replica_failed.
   Task<> done(Chunk chunk, std::shared_ptr<OrderedWrite> write);
   // Waits until everything ordered so far is on all members. replica_failed, stale_version.

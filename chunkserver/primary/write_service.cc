@@ -13,6 +13,8 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr Duration kSettleAgain = 100ms;
+// An order has a short deadline. The journal carries this many bytes, so their sync adds little to it.
+constexpr std::uint64_t kSyncedWithOrderMax = 64 << 10;
 
 Result<> same(ChunkHandle handle, const bus::WriteChunk& ask, std::uint64_t offset, std::uint64_t size,
               std::uint32_t digest) {
@@ -131,7 +133,7 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
       mutation.bytes = std::move(staged.bytes);
       mutation.checksums = staged.checksums;
       Result<std::shared_ptr<OrderedWrite>> ordered =
-          order_.order(chunk, std::move(mutation), std::move(staged.checksums), false);
+          order_.order(chunk, std::move(mutation), std::move(staged.checksums));
       co_await std::move(ordered);
     }
   }
@@ -199,10 +201,18 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
   std::vector<std::uint32_t> wire = wire_checksums(offset, mutation.bytes);
   mutation.checksums = wire;
   mutation.digest = digest_of(wire);
-  const std::shared_ptr<OrderedWrite> write = co_await order_.order(chunk, std::move(mutation), std::move(wire), true);
+  const Delivery delivery =
+      size <= kSyncedWithOrderMax && chunk->pending.empty() ? Delivery::attached_and_synced : Delivery::attached;
+  const std::shared_ptr<OrderedWrite> write =
+      co_await order_.order(chunk, std::move(mutation), std::move(wire), delivery);
   co_await order_.done(chunk, write);
-  const bus::SyncChunk all{ask.handle, chunk->version};
-  (void)co_await sync(all, std::move(caller));
+  if (std::ranges::all_of(write->members.begin(), write->members.end() - 1, &OrderedWrite::Confirmation::synced)) {
+    (void)co_await disks_.store_of(ask.handle).syncs().sync(ask.handle);
+    order_.note_synced(*chunk, write->mutation.serial);
+  } else {
+    const bus::SyncChunk all{ask.handle, chunk->version};
+    (void)co_await sync(all, std::move(caller));
+  }
   co_return bus::AddToPack::Reply{offset};
 }
 
@@ -240,7 +250,7 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
   Mutation mutation;
   mutation.what = MutationKind::truncate;
   mutation.offset = ask.length;
-  Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {}, false);
+  Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {});
   if (ordered) chunk->last_cut = ask.number;
   std::shared_ptr<OrderedWrite> write = co_await std::move(ordered);
   co_await order_.done(chunk, write);
@@ -268,7 +278,8 @@ Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller) {
   std::vector<std::uint32_t> wire = wire_checksums(mutation.offset, mutation.bytes);
   mutation.checksums = wire;
   mutation.digest = digest_of(wire);
-  const std::shared_ptr<OrderedWrite> write = co_await order_.order(chunk, std::move(mutation), std::move(wire), true);
+  const std::shared_ptr<OrderedWrite> write =
+      co_await order_.order(chunk, std::move(mutation), std::move(wire), Delivery::attached);
   co_await order_.done(chunk, write);
   co_return bus::Done{};
 }

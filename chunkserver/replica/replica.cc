@@ -151,6 +151,8 @@ Task<bus::ApplyWrite::Reply> Replica::apply_write(bus::ApplyWrite ask, bus::Call
   // Answered in time, the primary knows which order is missing here, and does not take this server for dead.
   const Instant until = executor_.now() + std::min(settings_.order_wait, (caller.deadline - executor_.now()) * 3 / 4);
   reply.length = co_await apply(std::move(mutation), until, StagedFor::secondary);
+  // After a failure the primary sends SyncReplica, which reports it.
+  if (ask.sync) reply.synced = (co_await disks_.store_of(ask.handle).syncs().sync(ask.handle).outcome()).has_value();
   co_return reply;
 }
 

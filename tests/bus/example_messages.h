@@ -232,8 +232,9 @@ void each_example_message(Visit&& visit) {
                                     1,
                                     1767225600123,
                                     crcs,
-                                    {}});
-  visit("replica.apply.reply", ApplyWrite::Reply{serial, 165536});
+                                    {},
+                                    true});
+  visit("replica.apply.reply", ApplyWrite::Reply{serial, 165536, true});
   visit("replica.sync", SyncReplica{handle, version, serial});
   visit("replica.sync.reply", SyncReplica::Reply{5000});
 

@@ -39,18 +39,18 @@ struct OpenPacksTest : ClusterTest {
       EXPECT_EQ(text ? *text : text.error().text(), path);
     }
   }
-  // Counts the client's requests by kind, and loses all requests of kind `lost`.
+  // Counts requests by kind, and loses all requests of kind `lost`.
   void watch_requests() {
     network.set_message_faults([this](const std::string& from, const std::string&, const bus::Frames& frames) {
       const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
       const bool request = envelope && envelope->type != bus::MessageType::reply;
-      if (request && from.contains("client0")) ++requests[envelope->kind];
+      if (request) ++(from.contains("client0") ? requests : servers_requests)[envelope->kind];
       return bus::SimNetwork::Odds{.loss = request && envelope->kind == lost ? 1.0 : 0.0};
     });
   }
 
   using Requests = std::map<std::string, int>;
-  Requests requests;
+  Requests requests, servers_requests;
   std::string lost;
 };
 
@@ -63,6 +63,17 @@ TEST_F(OpenPacksTest, AFileCostsTwoRequestsAndOneLogEntry) {
   EXPECT_EQ(requests, (Requests{{"chunk.add_to_pack", 1}, {"master.store_file", 1}}));
   EXPECT_EQ(filesystem->last_index(), index + 1);
   expect_intact({"/a", "/b"});
+}
+
+TEST_F(OpenPacksTest, OnlyALargeWriteNeedsASecondRoundToBeSynced) {
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  watch_requests();
+  ASSERT_TRUE(store("/b"));
+  EXPECT_EQ(servers_requests["replica.apply"], 2);
+  EXPECT_EQ(servers_requests["replica.sync"], 0);
+  ASSERT_TRUE(run(store_in(*filesystem, "/c", std::string(100'000, 'c'))));
+  EXPECT_EQ(servers_requests["replica.sync"], 2);
 }
 
 TEST_F(OpenPacksTest, ConcurrentFilesShareAWrite) {

@@ -124,7 +124,8 @@ struct ApplyWrite {
   struct Reply {
     Serial serial;
     std::uint64_t length = 0;
-    GFS_FIELDS(serial, length);
+    bool synced = false;  // everything up to `serial` is on the member's disk
+    GFS_FIELDS(serial, length, synced);
   };
   ChunkHandle handle;
   Version version;
@@ -141,7 +142,9 @@ struct ApplyWrite {
   std::int64_t time_ms = 0;         // append, import: the master's time; append records expire by it
   std::vector<std::uint32_t> crcs;  // only with payload; for an append: of its pieces from its start
   Bytes payload;                    // the bytes, if they are in the message
-  GFS_FIELDS(handle, version, primary, serial, committed, id, what, offset, size, digest, count, index, time_ms, crcs);
+  bool sync = false;                // saves a SyncReplica if the reply says `synced`; older servers ignore it
+  GFS_FIELDS(handle, version, primary, serial, committed, id, what, offset, size, digest, count, index, time_ms, crcs,
+             sync);
 };
 
 // Several orders to one member, for any chunks: a primary sends the orders of one turn of its loop in one message. Each
