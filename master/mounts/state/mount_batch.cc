@@ -14,6 +14,11 @@ namespace {
 constexpr std::int64_t kStepAheadMaxNs = 60'000 * kNsPerMs;
 constexpr std::size_t kResultTextMax = 300;  // the session stores the results
 
+std::int64_t ctime_of(const Namespace& names, InodeId id) {
+  const Inode* inode = names.inode(id);
+  return inode != nullptr ? inode->ctime_ns : 0;
+}
+
 }  // namespace
 
 BatchOutcome MountBatch::apply() && {
@@ -22,7 +27,11 @@ BatchOutcome MountBatch::apply() && {
     time_ns_ = step.time_ns > 0 ? std::min(step.time_ns, latest) : update_.shown_ns();
     time_ms_ = time_ns_ / kNsPerMs;
     names_.set_clock(time_ns_);
+    const std::int64_t ctime_before = ctime_of(names_, step.inode);
     Applied applied = apply_step(step);
+    // A step counts as one change, so the ctime stays the one that the mount has already shown.
+    if (ctime_of(names_, step.inode) > std::max(ctime_before, time_ns_))
+      names_.inodes().change(step.inode)->ctime_ns = std::max(ctime_before + 1, time_ns_);
     if (applied) {
       outcome_.results.push_back(*std::move(applied));
       continue;
