@@ -83,6 +83,7 @@ void NodeTable::update(const InodeRecord& record, Stamp stamp) {
 }
 
 void NodeTable::store(Node& node, const InodeRecord& record, Stamp stamp) {
+  if (node.record.pack != record.pack || node.record.offset != record.offset) node.placed = executor_.now();
   node.record = record;
   node.stamp = stamp;
   node.expires = is_overtaken(record.inode, stamp) ? Instant{} : executor_.now() + kCacheTime;

@@ -41,6 +41,7 @@ struct Node {
   InodeRecord record;
   Stamp stamp = 0;    // of the record
   Instant expires{};  // the record is fresh until then
+  Instant placed{};   // the record has had its position in a pack since then
   std::uint64_t lookups = 0;
   std::uint32_t users = 0;              // open files; the node is not evicted while it has any
   std::vector<Names::iterator> names;   // the latest one last

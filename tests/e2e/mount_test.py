@@ -123,6 +123,16 @@ class OneMount(MountTest):
         os.truncate(self.a / "f", 2)
         self.assertGreater((self.a / "f").stat().st_mtime, 3)
 
+    def test_a_sync_does_not_change_the_times(self):
+        file = self.open(self.a / "f")
+        for _ in range(2):
+            os.write(file, b"text")
+            before = os.fstat(file)
+            os.fsync(file)
+            wait_for("the size", lambda: (self.b / "f").stat().st_size == before.st_size)
+            after = (self.b / "f").stat()
+            self.assertEqual((after.st_ctime_ns, after.st_mtime_ns), (before.st_ctime_ns, before.st_mtime_ns))
+
     def test_writes_truncation_and_holes(self):
         chance, model, file = random.Random(1), bytearray(), self.open(self.a / "f")
         for scale in (1000, 100_000, 3 * MIB):  # in a pack at first, then in a chunk of its own
@@ -218,6 +228,18 @@ class SeveralClients(MountTest):
         wait_for("the content", lambda: os.pread(held, 3, 0) == b"two")
         cluster.cli("mv", f"{self.remote}/f", f"{self.remote}/g")
         wait_for("the old name to go", lambda: not (self.b / "f").exists())
+
+    def test_small_files_that_are_read_together_keep_their_own_content(self):
+        def check():
+            for entry in sorted(os.scandir(self.b), key=lambda one: one.name):
+                self.assertTrue(Path(entry).read_bytes() == files[entry.name], entry.name)
+
+        files = {}
+        for names in (range(40), range(30, 50)):  # some cross the blocks that a mount reads from their pack
+            for name in map(str, names):
+                files[name] = os.urandom(9000)
+                (self.a / name).write_bytes(files[name])
+            check()
 
     def test_a_link_count_follows_a_tree_into_the_trash_and_back(self):
         (self.a / "d").mkdir()

@@ -45,6 +45,9 @@ class ChunkReader {
   Task<Committed> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
     return context_.meter.measure(Meter::Op::read, try_read(std::move(at), offset, size, deadline));
   }
+  // Reads any range of the pack that holds a file, in a single attempt. Returns fewer bytes where the pack ends, and none
+  // if the attempt fails, the file has left the pack, or the key may read only the file's part.
+  Task<Bytes> read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size);
   // Waits until more than `known` bytes of the chunk are committed, or it is sealed, or its version has changed: then
   // true. False after `wait`. Asks the primary or, if it is down, another member, which learns of commits a moment
   // later.

@@ -109,6 +109,9 @@ Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
   client::LayoutCache& layouts = connection.context.layouts;
   if (landed_.erase(at.index) > 0 && !layouts.find(inode_, at.index, client::LayoutCache::Use::write, connection.now()))
     layouts.drop_file(inode_);
+  if (!written_here_) {
+    if (Bytes cached = co_await services_.packed.read(&node_, at, offset, size); !cached.empty()) co_return cached;
+  }
   const auto attempt = [&] { return connection.reader.read(at, in_chunk, size, connection.context.deadline()); };
   Result<Bytes> bytes = co_await connection.persist<Bytes>(attempt).outcome();
   if (bytes) co_return std::move(*bytes);

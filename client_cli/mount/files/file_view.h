@@ -25,7 +25,10 @@ class FileView {
   std::uint64_t generation() const { return generation_; }
   void note_write() { ++generation_; }
   // This mount's bytes have arrived at this offset of the cluster.
-  void note_landed(std::uint64_t stored) { landed_.insert(stored / services_.connection.chunk_size()); }
+  void note_landed(std::uint64_t stored) {
+    landed_.insert(stored / services_.connection.chunk_size());
+    written_here_ = true;
+  }
 
   // Asks the master if the record or the map is stale.
   Task<> update();
@@ -69,6 +72,7 @@ class FileView {
   std::optional<ContentVersion> mapped_;  // the version that the map belongs to
   Placement placement_;
   std::set<std::uint64_t> landed_;  // chunks that the layout cache may still list as holes
+  bool written_here_ = false;       // so the record may still show a pack that the file has left
   std::uint64_t generation_ = 0;
   std::uint64_t measured_size_ = 0;
   std::uint64_t truncations_ = 0;  // calls of forget_size()

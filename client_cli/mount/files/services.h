@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/runtime/wait_list.h"
+#include "client_cli/mount/files/pack_cache.h"
 #include "client_cli/mount/node_table.h"
 #include "client_cli/mount/session.h"
 
@@ -56,6 +57,7 @@ struct Services {
   const ClientId writer = ClientId::random(connection.context.random);
   std::uint64_t last_sequence = 0;
   std::size_t prefetched = 0;  // pieces of all files
+  PackCache packed{connection};
 };
 
 // The kernel refers to inodes that it has looked up, so one that is missing is stale.
