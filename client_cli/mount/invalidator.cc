@@ -79,9 +79,11 @@ Task<> Invalidator::follow() {
     // The kernel would keep the pages of open files forever.
     const ScopedTimer cut_off(connection.executor(), connection.now() + kCacheTime, [this] { invalidate_all(0); });
     const bus::ReadEvents::Reply reply = co_await connection.ask(request(position_, kEventsWait), kEventsWait);
-    for (const bus::Event& event : co_await client::events_of(reply)) {
+    const std::vector<bus::Event> events = co_await client::events_of(reply);
+    for (const bus::Event& event : events) {
       if (!apply(event)) co_return;
     }
+    invalidate_link_counts(events);
     position_ = reply.next;
   }
 }
@@ -125,10 +127,8 @@ bool Invalidator::apply(const bus::Event& event) {
   invalidate_name(event.parent, event.path, stamp, !of_file);
   invalidate_name(event.target_parent, event.target, stamp, !of_file);
   invalidate_inode(event, stamp);
-  // Only clients other than mounts remove or restore a directory with its content, which gets no events of its own.
-  if (kind == "dir.restored" && event.mount == 0) invalidate_all(stamp);  // it may have names of any file
+  // Only clients other than mounts remove a directory with its content.
   if (kind == "dir.removed" && event.mount == 0) {
-    services_.nodes.invalidate_hard_links(stamp);
     files_.each([&](OpenFiles::Shared& shared) {
       services_.nodes.note_change(shared.file.view().inode(), stamp, false);
       services_.kernel.invalidate_attributes(shared.node.id);
@@ -136,6 +136,18 @@ bool Invalidator::apply(const bus::Event& event) {
     });
   }
   return true;
+}
+
+// The names in a removed or restored tree get no events of their own. This walks all nodes, so it runs once for a reply.
+void Invalidator::invalidate_link_counts(const std::vector<bus::Event>& events) {
+  Stamp stamp = 0;
+  bool restored = false;
+  for (const bus::Event& event : events) {
+    if (event.mount != 0 || (event.kind != "dir.removed" && event.kind != "dir.restored")) continue;
+    stamp = stamp_of(event.position());
+    restored = restored || event.kind == "dir.restored";
+  }
+  if (stamp != 0) services_.nodes.invalidate_files(stamp, restored ? 0 : 2);
 }
 
 void Invalidator::invalidate_name(InodeId directory, std::string_view path, Stamp stamp, bool is_directory) {

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/runtime/scoped_timer.h"
 #include "bus/messages/events.h"
@@ -39,6 +40,7 @@ class Invalidator {
   bus::ReadEvents request(bus::EventPosition after, Duration wait) const;
   // Returns false if the mounted directory itself may be affected.
   bool apply(const bus::Event& event);
+  void invalidate_link_counts(const std::vector<bus::Event>& events);
   void invalidate_name(InodeId directory, std::string_view path, Stamp stamp, bool is_directory);
   void invalidate_inode(const bus::Event& event, Stamp stamp);
   void invalidate_all(Stamp stamp);

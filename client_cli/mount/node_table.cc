@@ -173,11 +173,12 @@ void NodeTable::invalidate_all(Stamp stamp) {
   for (const auto& [name, id] : names_) kernel_.expire_name(id_of(name.directory), name.name);
 }
 
-void NodeTable::invalidate_hard_links(Stamp stamp) {
+void NodeTable::invalidate_files(Stamp stamp, std::uint32_t links_min) {
   forgotten_.any = std::max(forgotten_.any, stamp);
   for (const NodeId id : by_age_) {
     Node* node = find(id);
-    if (node == nullptr || node->record.type == bus::FileType::directory || node->record.links < 2) continue;
+    if (node == nullptr || !is_fresh(*node) || node->stamp >= stamp) continue;
+    if (node->record.type == bus::FileType::directory || node->record.links < links_min) continue;
     node->expires = {};
     kernel_.invalidate_attributes(id);
   }

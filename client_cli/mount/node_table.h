@@ -90,8 +90,8 @@ class NodeTable {
   bool had_event(InodeId inode, Stamp since) const;
   // Everything before this stamp may have changed. Invalidates the kernel's caches, too.
   void invalidate_all(Stamp stamp);
-  // Any file with several names may have lost some of them before this stamp.
-  void invalidate_hard_links(Stamp stamp);
+  // The same for the attributes of files with at least this many names.
+  void invalidate_files(Stamp stamp, std::uint32_t links_min);
 
  private:
   struct Change {

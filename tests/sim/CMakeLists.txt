@@ -36,7 +36,8 @@ set_tests_properties(sim_mirror PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
 add_test(NAME sim_mount_name_is_replaced_during_open COMMAND gfs-sim --mount --seed 453 --minutes 1)
-set_tests_properties(sim_mount sim_mount_name_is_replaced_during_open PROPERTIES TIMEOUT 600)
+add_test(NAME sim_mount_lock_is_lost_during_read COMMAND gfs-sim --mount --seed 166 --minutes 1)
+set_tests_properties(sim_mount sim_mount_name_is_replaced_during_open sim_mount_lock_is_lost_during_read PROPERTIES TIMEOUT 600)
 
 foreach(scenario rack newcomer drain gray)
   add_test(NAME sim_scenario_${scenario} COMMAND gfs-sim --scenario ${scenario} --seed 1)

@@ -58,11 +58,17 @@ Task<> File::wait_for_room() {
   co_await wait_for_lease();
 }
 
-// The unsent bytes are collected first: they may arrive, and be forgotten here, while the cluster is being read.
 Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch) {
   if (!appends_.idle()) co_await appends_.drain();
   co_await view_.update();
   co_await wait_for_lease();
+  Bytes bytes = co_await read_with_unsent(offset, size, prefetch);
+  co_await wait_for_lease();  // a slow read may have seen the writes of the lock's next holder
+  co_return bytes;
+}
+
+// The unsent bytes are collected first: they may arrive, and be forgotten here, while the cluster is being read.
+Task<Bytes> File::read_with_unsent(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch) {
   if (offset >= this->size() || size == 0) co_return Bytes();
   size = std::min(size, this->size() - offset);
   if (dirty_.empty() && chunks_.idle()) co_return co_await prefetch.read(offset, size, this->size());

@@ -67,6 +67,7 @@ class File {
   // protect other files than its own.
   Task<> wait_for_lease();
   Task<> wait_for_room();
+  Task<Bytes> read_with_unsent(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch);
   // Runs `work` in its turn, even if the caller goes away.
   Task<> in_turn(Task<> work);
   Task<> take_turn(Task<> work);
