@@ -3,7 +3,7 @@
 // A chunk is due when nothing was written to it for kQuiet, or after kLongest of writing. Writers usually report their
 // files themselves before that, and the master then has nothing to record.
 //
-// One entry per chunk that this server leads, at most. Pure.
+// At most one entry for each chunk that this server holds. Pure.
 #pragma once
 
 #include <algorithm>
@@ -41,6 +41,11 @@ class WrittenChunks {
   void note_synced(ChunkHandle handle) {
     auto found = chunks_.find(handle);
     if (found != chunks_.end()) found->second.written.synced = true;
+  }
+  // The fork replaces the source in a file, and the master can then no longer tell whose bytes the source's were.
+  void note_fork(ChunkHandle source, ChunkHandle fork, Instant now) {
+    const auto found = chunks_.find(source);
+    if (found != chunks_.end() && found->second.written.overwritten_ms != 0) put_back(fork, found->second.written, now);
   }
 
   // Takes out the chunks that are due, at most `most`, the oldest first.

@@ -28,6 +28,8 @@ class WrittenReports {
     chunks_.note(handle, executor_.now(), over ? std::max<std::int64_t>(master_.master_now(), 1) : 0);
   }
   void note_synced(ChunkHandle handle) { chunks_.note_synced(handle); }
+  // As ForkService::on_forked.
+  void note_fork(ChunkHandle source, ChunkHandle fork) { chunks_.note_fork(source, fork, executor_.now()); }
 
   // Reports from time to time. Runs until it is cancelled.
   Task<> run();

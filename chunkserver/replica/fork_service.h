@@ -4,6 +4,8 @@
 // Owned by ChunkServer; lives on its executor's thread. The fork goes on if the connection is lost.
 #pragma once
 
+#include <functional>
+
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/disks/disk_set.h"
@@ -15,6 +17,9 @@ class ForkService {
   explicit ForkService(DiskSet& disks) : disks_(disks) {}
 
   Task<bus::CopyChunk::Reply> copy(bus::CopyChunk ask, bus::Caller caller);
+
+  // Called when a chunk has been forked. May be empty.
+  std::function<void(ChunkHandle source, ChunkHandle fork)> on_forked;
 
  private:
   DiskSet& disks_;

@@ -44,12 +44,13 @@ Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, b
 void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId from,
                             std::map<InodeId, News>& files) const {
   const std::optional<Chunk> chunk = state_.chunks().find(written.handle);
-  if (!chunk || chunk->shared()) return;  // its file is gone, or a snapshot has saved the size
+  if (!chunk) return;
   const Inode* file = state_.names().inode(chunk->inode);
   if (file == nullptr || !state_.names().check_changeable(chunk->inode)) return;
   const bool leads = chunk->configuration.primary == from;
   const std::uint64_t end = chunk->index * state_.chunk_size() + std::min(written.length, state_.chunk_size());
-  const bool longer = leads && written.length > 0 && end > file->size;
+  // A snapshot records the size of a chunk that it shares, but not that bytes were overwritten before.
+  const bool longer = leads && !chunk->shared() && written.length > 0 && end > file->size;
   // A writer that has synced reports at once. If the file was not touched since the bytes changed, it did not. A time
   // that a user has set came after the last report, and stays.
   const bool told = written.synced && (file->timed || written.overwritten_ms + journal_.ahead() <= file->mtime);
