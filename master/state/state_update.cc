@@ -34,7 +34,8 @@ TrashPeriod StateUpdate::trash_period(InodeId directory, WallMs keep) const {
     const std::int64_t rule = effective_policy(names, directory).trash_ms;
     if (rule != bus::Policy::kInherit) keep = rule;
   }
-  if (keep <= 0 && !tables.mounts.all().empty()) return {kLingering, now + MountSessions::kLingerMs};
+  if (!tables.mounts.all().empty() && keep < MountSessions::kLingerMs)
+    return {keep > 0 ? now : kLingering, now + MountSessions::kLingerMs};
   return {now, keep > 0 ? now + std::min(keep, MasterState::kKeptMax) : 0};
 }
 

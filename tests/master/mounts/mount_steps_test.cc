@@ -255,6 +255,13 @@ TEST_F(MountStepsTest, AFileHasAtMostAThousandNames) {
   EXPECT_EQ(link(file, kTop, "more"), Code::too_large);
 }
 
+TEST_F(MountStepsTest, AShortTrashPeriodLeavesMountsTimeToKeepAFile) {
+  const InodeId file = make(kTop, "f");
+  ASSERT_TRUE(run(RemoveOp{"/f", false, 1000}).ok());
+  purge_after(MountSessions::kLingerMs / 2);
+  EXPECT_EQ(apply({.kind = Kind::keep, .inode = file}), Code::ok);
+}
+
 TEST_F(MountStepsTest, AFileThatSkipsTheTrashLingersUntilNobodyKeepsIt) {
   const InodeId kept = make(kTop, "kept"), other = make(kTop, "other");
   EXPECT_EQ(run(RemoveOp{"/kept", false, 0}).info.inode, InodeId{});
