@@ -220,9 +220,10 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
         co_await batcher_.apply({other.control, other.server}, std::move(ask)).outcome();
     counted.hops.add(endpoint_.executor().now() - ordered);
     if (reply || reply.error().code == Code::deadline) note_latency(timer);
+    if (write->members[member].confirmed) co_return;
     if (reply) {
       write->members[member].synced = reply->synced;
-      confirmed(chunk, write, member);
+      confirmed_through(chunk, write->mutation.serial, member);
       co_return;
     }
     error = std::move(reply).error();
@@ -244,7 +245,7 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
       with_bytes = true;  // over a long link, the answer missing_data arrives only after the deadline
     }
   }
-  refused(chunk, *write, member, std::move(*error));
+  if (!write->members[member].confirmed) refused(chunk, *write, member, std::move(*error));
 }
 
 // Pushes a large append again, in parts.
@@ -264,6 +265,16 @@ Task<> PrimaryOrder::push_again(bus::Member member, std::shared_ptr<OrderedWrite
       co_await endpoint_.executor().sleep(5ms);  // the queue is full; it drains
     }
   }
+}
+
+// A member applies serials in order, so its reply also stands for earlier ones that were lost. Otherwise a mutation would
+// be acknowledged before it is committed, and its writer could not read it.
+void PrimaryOrder::confirmed_through(const Chunk& chunk, Serial serial, std::size_t member) {
+  std::vector<std::shared_ptr<OrderedWrite>> writes;
+  for (auto at = std::reverse_iterator(chunk->pending.upper_bound(serial));
+       at != chunk->pending.rend() && !at->second->members[member].confirmed; ++at)
+    writes.push_back(at->second);
+  for (; !writes.empty(); writes.pop_back()) confirmed(chunk, writes.back(), member);
 }
 
 void PrimaryOrder::confirmed(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member) {

@@ -142,6 +142,7 @@ class PrimaryOrder {
   Task<> apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member);
   Task<> push_again(bus::Member member, std::shared_ptr<OrderedWrite> write);
   bus::ApplyWrite order_for(const PrimaryChunk& chunk, const OrderedWrite& write, bool with_bytes) const;
+  void confirmed_through(const Chunk& chunk, Serial serial, std::size_t member);
   void confirmed(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member);
   void commit(Chunk chunk, const OrderedWrite& write);
   void refused(Chunk chunk, OrderedWrite& write, std::size_t member, Error error);

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "base/mutant.h"
+#include "bus/codec/codec.h"
+#include "bus/envelope.h"
 #include "tests/chunkserver/server_fixture.h"
 
 namespace gfs::chunkserver {
@@ -48,6 +50,21 @@ TEST_F(WrittenScenario, I20RestartedSecondaryFindsOutWhatIsCommitted) {
   master.members[chunk] = {id_of(0), id_of(1)};
   restart(1);
   EXPECT_EQ(read(1, 1), "four");
+}
+
+TEST_F(WrittenScenario, AnAcknowledgedAppendIsReadableAlthoughTheReplyToAnEarlierOneWasLost) {
+  start(2);
+  ASSERT_TRUE(configure(1, {0, 1}, true));
+  network.set_message_faults([](const std::string&, const std::string&, const bus::Frames& frames) {
+    const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
+    return bus::SimNetwork::Odds{.loss = envelope && envelope->type == bus::MessageType::reply ? 1.0 : 0.0};
+  });
+  TaskGroup group;
+  group.spawn(append_as({ClientId::random(random), 1}, 0, 1, "one"), [](const Result<bus::AppendChunk::Reply>&) {});
+  world.run_for(100ms);
+  network.set_message_faults({});
+  ASSERT_TRUE(append(0, 1, "two"));
+  for (int server : {0, 1}) EXPECT_EQ(read(server, 1), "onetwo") << "server " << server;
 }
 
 TEST_F(WrittenScenario, I19ForgottenCommitIsNotGuessed) {
