@@ -85,15 +85,16 @@ LogRecords KeptLog::present() const {
 }
 
 // After a checkpoint the first segment goes, and all of it was committed. If another master's log takes the place of this
-// one, or of its end, there may be entries that never were.
+// one, or of its end, there may be entries that never were. Then the last segment goes first, and only it knows that
+// the end of the one before is committed.
 void KeptLog::note_removal(const std::string& path) {
   if (!path.starts_with(kFolder)) return;
   std::vector<std::string> segments = disk_.files();
   std::erase_if(segments, [](const std::string& one) { return !one.starts_with(kFolder); });
   const bool first = segments.size() > 1 && segments.front() == path;
-  const std::uint64_t committed = first ? ~std::uint64_t{0} : committed_in(present());
-  LogRecords gone;
-  (void)read_into(gone, path, disk_.read_now(path).value_or(""));
+  LogRecords gone = first ? LogRecords() : present();
+  const std::uint64_t committed = first ? ~std::uint64_t{0} : committed_in(gone);
+  if (first) (void)read_into(gone, path, disk_.read_now(path).value_or(""));
   std::erase_if(gone, [&](const master::LogRecord& one) { return one.header.index > committed; });
   removed_.insert(removed_.end(), gone.begin(), gone.end());
 }
