@@ -95,16 +95,17 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
   question.digest = ask.digest;
   question.previous = ask.previous;
   question.asked_ms = ask.asked_ms;
-  if (ask.asked_ms > master_.master_now() + kSkewMaxMs) {
-    co_await fail(Code::invalid_argument, "chunk {}: an append dated {} ms, but the master's time is {} ms", ask.handle,
-                  ask.asked_ms, master_.master_now());
-  }
   Executor& executor = endpoint_.executor();
   const Instant until = std::min(executor.now() + order_.settings().data_wait, caller.deadline);
   std::optional<Batch> batch;
   PrimaryOrder::Chunk chunk;
   while (true) {
     chunk = co_await order_.primary_of(ask.handle, ask.version);
+    // Only now is the master's time known: a server that has not registered yet is not a primary.
+    if (ask.asked_ms > master_.master_now() + kSkewMaxMs) {
+      co_await fail(Code::invalid_argument, "chunk {}: an append dated {} ms, but the master's time is {} ms",
+                    ask.handle, ask.asked_ms, master_.master_now());
+    }
     co_await order_.check_current(chunk);
     co_await import(chunk);
     if (chunk->pending_ids.contains(id)) break;

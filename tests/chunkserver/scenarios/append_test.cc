@@ -352,6 +352,19 @@ TEST_F(AppendScenario, E13_RecordsExpireByTheMastersTime) {
   EXPECT_EQ(*read(0, 1), "oldnew");
 }
 
+TEST_F(AppendScenario, AServerThatDoesNotKnowTheMastersTimeDoesNotRejectTheDateOfAnAppend) {
+  start(1);
+  ASSERT_TRUE(configure(1, {0}, true));
+  master.now_ms += 3600 * 1000;
+  EXPECT_EQ(append(0, 1, "from the future").error().code, Code::invalid_argument);
+
+  network.block("cs0", "master");
+  ASSERT_TRUE(nodes[0]->start());
+  const Result<bus::AppendChunk::Reply> early = append(0, 1, "early");
+  ASSERT_FALSE(early);
+  EXPECT_EQ(early.error().code, Code::lease_lost) << early.error().text();
+}
+
 // A client that has given up a write raises its floor with the next one. The first write arrives late and is not begun.
 TEST_F(AppendScenario, I13_WriteBelowTheClientsFloorIsNeverBegun) {
   start(2);
