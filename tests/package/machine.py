@@ -96,10 +96,10 @@ class Machine:
         self.run("apt-get", "install", "--yes", "--reinstall", "--allow-downgrades",
                  *(f"/root/{package.name}" for package in packages))
 
-    def boot(self) -> None:
+    def boot(self, *devices: str) -> None:
         with open(self.log, "wb") as log:
             self.booted = subprocess.Popen([*own_cgroup(self.folder.name), *NSPAWN, "--directory", self.root, "--boot",
-                                            "--private-network"],
+                                            "--private-network", *(f"--bind={device}" for device in devices)],
                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         deadline = time.monotonic() + 60
         while self.run("systemctl", "is-system-running", check=False).strip() not in ("running", "degraded"):

@@ -122,7 +122,7 @@ class Package(unittest.TestCase):
         self.assertEqual(machine.warnings(MIRROR), "")
 
     def mount_finds_its_helper(self, machine: Machine) -> None:
-        """The machine has no /dev/fuse; tests/e2e/mount_test.py makes real mounts."""
+        """The machine has no /dev/fuse; fstab_test.py makes real mounts."""
         self.assertIn("gfs-mount: cannot mount /a", machine.failure("mount -t fuse.gfs -o key=/missing /a /mnt"))
         self.assertIn("gfs-mount", machine.run("gfs-mount", "--version"))
         self.assertNotIn("libfuse", machine.run("ldd", "/usr/bin/gfs-mount"))
