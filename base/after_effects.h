@@ -14,7 +14,7 @@ namespace gfs {
 inline Error after_effects(Error error, std::string_view effects) {
   if (error.outcome() == Outcome::may_have_happened) return error;
   error.message += fmt::format("; {} at the end, but {}", name_of(error.code), effects);
-  error.code = Code::replica_failed;
+  error.last_step = std::exchange(error.code, Code::replica_failed);
   return error;
 }
 

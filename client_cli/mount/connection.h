@@ -26,6 +26,8 @@ class Connection {
     while (true) {
       Result<T> result = co_await attempt().outcome();
       if (result) trouble_.clear();
+      // An errno cannot say "partly done", and a step that has failed for good must not be repeated.
+      if (!result && result.error().last_step != Code::ok) result.error().code = result.error().last_step;
       if (!result && client::is_temporary(result.error().code)) {
         co_await pause_after(result.error());
       } else if constexpr (std::is_void_v<T>) {
