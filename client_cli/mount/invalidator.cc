@@ -48,7 +48,7 @@ Task<bool> Invalidator::root_found() {
   co_return writable_;
 }
 
-// The mount stays with its directory when that is renamed. If the directory is gone, it takes the one that has its path.
+// The mount stays with its directory when that is renamed. If the directory is gone, it takes the one at the source.
 Task<> Invalidator::find_root() {
   Connection& connection = services_.connection;
   NodeTable& nodes = services_.nodes;
@@ -59,13 +59,15 @@ Task<> Invalidator::find_root() {
   }
   const Instant asked = connection.now();
   if (!found || found->path.empty()) {
-    bus::MountLook by_path{.path = path_, .wants = bus::MountLook::kPath};
+    bus::MountLook by_path{.path = source_, .wants = bus::MountLook::kPath};
     found = co_await connection.ask(std::move(by_path)).outcome();
     if (found) connection.note_clock(found->wall_ms, asked);
   }
+  if (!found && found.error().code == Code::unknown_kind)
+    co_await fail(Code::unknown_kind, "the master is too old for mounts; upgrade it to 0.4.0 or later");
   const bus::MountLook::Reply reply = co_await std::move(found);
   if (reply.record.type != bus::FileType::directory)
-    co_await fail(Code::not_a_directory, "{} is not a directory", path_);
+    co_await fail(Code::not_a_directory, "{} is not a directory", source_);
   if (!reply.path.empty()) path_ = reply.path;
   writable_ = reply.writable;
   position_ = position_after(reply.stamp);

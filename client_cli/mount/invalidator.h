@@ -20,7 +20,7 @@ class Invalidator {
  public:
   // `path`: of the mounted directory.
   Invalidator(Services& services, OpenFiles& files, std::string path)
-      : services_(services), files_(files), path_(std::move(path)) {}
+      : services_(services), files_(files), source_(path), path_(std::move(path)) {}
 
   // Finds the directory, and follows its events forever.
   Task<> run();
@@ -49,6 +49,7 @@ class Invalidator {
   // Set once.
   Services& services_;
   OpenFiles& files_;
+  const std::string source_;  // the path that was mounted
 
   // State.
   std::string path_;  // follows the directory when it is renamed

@@ -353,6 +353,11 @@ class Limits(MountTest):
         self.assertEqual(Path(mount.path, "f").read_text(), "one")
         self.assert_fails(errno.EROFS, os.mkdir, f"{mount.path}/d")
 
+    def test_a_read_only_mount_takes_part_in_locks_if_its_key_can_write(self):
+        writer = self.open(self.a / "f")
+        fcntl.flock(self.open(f"{self.new_mount(options='ro').path}/f", os.O_RDONLY), fcntl.LOCK_SH)
+        self.assert_fails(errno.EAGAIN, fcntl.flock, writer, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
     def test_a_quota_is_reported_and_shown_by_df(self):
         cluster.cli("setpolicy", self.remote, "--quota-bytes", "1MiB", "--quota-files", "3")
         mount = self.new_mount()
@@ -436,6 +441,29 @@ class Program(MountTest):
 
 
 class Trouble(MountTest):
+    def test_a_sync_of_a_purged_file_does_not_wait(self):
+        for flags in (os.O_APPEND, 0):
+            with self.subTest(flags=flags):
+                file = os.open(self.a / "f", os.O_WRONLY | os.O_CREAT | flags)
+                os.write(file, b"a" * 2 * MIB)
+                wait_for("the bytes to arrive", lambda: cluster.cli("cat", f"{self.remote}/f").stdout)
+                cluster.cli("rm", f"{self.remote}/f")
+                cluster.cli("trash", "purge", f"{self.remote}/f")
+                self.assert_fails(errno.ESTALE, wait_for, "a write to fail", lambda: not os.write(file, b"b"))
+                self.assert_fails(errno.ESTALE, os.fsync, file)
+                self.assert_fails(errno.ESTALE, os.close, file)
+
+    def test_a_mount_returns_to_its_source_when_the_renamed_directory_is_removed(self):
+        (self.a / "f").write_text("good")
+        cluster.cli("snapshot", "create", self.remote, "good")
+        (self.a / "f").write_text("bad")
+        file = Path(self.new_mount().path, "f")
+        cluster.cli("mv", self.remote, "/broken")
+        cluster.cli("snapshot", "restore", "good", self.remote)
+        self.assertEqual(file.read_text(), "bad")
+        cluster.cli("rm", "-r", "/broken")
+        wait_for("the restored file", lambda: subprocess.run(["cat", file], capture_output=True).stdout == b"good")
+
     def test_a_lost_machine_is_invisible(self):
         other = self.open(self.b / "f")
         with open(self.a / "f", "wb", buffering=0) as file:
