@@ -278,6 +278,8 @@ void ChunkServer::Parts::serve(ServerId self) {
       settings.on_applied(self, handle, version, serial, id);
     };
   }
+  // A restored master may not know the chunks that clients are writing to, so they must ask it again.
+  to.heartbeats.on_new_epoch = [&to] { to.order.freeze_all(); };
   to.heartbeats.on_registered = [this, &to] {
     if (members) members->set_host(to.heartbeats.host());
     if (ready) return;

@@ -91,6 +91,7 @@ template <class Reply>
 Task<> HeartbeatLoop::follow(Reply reply) {
   const bus::LogPosition said{reply.epoch, reply.term, reply.index, reply.check};
   co_await memory_.check(identity_.server, said);
+  if (said.epoch > memory_.seen().epoch && on_new_epoch) on_new_epoch();
   // A restored master's time may be behind what this server has seen.
   co_await memory_.note(identity_.cluster, said, std::max(reply.now_ms, master_now()));
 }

@@ -82,6 +82,8 @@ class PrimaryOrder {
   // on all members. replica_failed: names the members that did not confirm in time. stale_version: it is not active, or
   // has ended.
   Task<> freeze(ChunkHandle handle, Version version);
+  // Takes no more serials of any version that is active now.
+  void freeze_all();
   bool frozen(ChunkHandle handle, Version version) const;
   // Ends the pending mutations of older versions.
   void end_below(ChunkHandle handle, Version version);

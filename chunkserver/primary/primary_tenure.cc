@@ -214,6 +214,13 @@ Task<> PrimaryOrder::freeze(ChunkHandle handle, Version version) {
   if (!chunk->pending.empty()) co_await fail(unconfirmed(*chunk));
 }
 
+void PrimaryOrder::freeze_all() {
+  for (auto& [handle, chunk] : chunks_) {
+    chunk->frozen = true;
+    chunk->arrivals.tell();
+  }
+}
+
 Error PrimaryOrder::unconfirmed(const PrimaryChunk& chunk) const {
   Error error{Code::replica_failed, {}, {}};
   for (std::size_t member = 0; member <= chunk.others.size(); ++member) {

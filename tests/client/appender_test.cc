@@ -365,6 +365,18 @@ TEST_F(Appending, ContinuesInTheCopyOfASharedChunk) {
   EXPECT_EQ(master.copied, 1u);
 }
 
+TEST_F(Appending, ReturnsToTheChunkThatARestoredMasterKnows) {
+  auto log = appender();
+  ASSERT_TRUE(run(log->append(Bytes::of("one"))));
+  master.freeze();
+  for (const char* record : {"copies the chunk", "locates the copy"}) ASSERT_TRUE(run(log->append(Bytes::of(record))));
+  master.states.frozen.clear();
+  master.states.copies.clear();
+  world.run_for(2min);  // the location expires
+  ASSERT_TRUE(run(log->append(Bytes::of("three"))));
+  EXPECT_EQ(chunk(0), "onethree");
+}
+
 // The answer of the first try was lost. The copy has the shared chunk's records of appends, too.
 TEST_F(Appending, ARepeatIsAnsweredByTheCopy) {
   struct Row {

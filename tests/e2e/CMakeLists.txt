@@ -70,8 +70,10 @@ gfs_e2e(files_copies files/copies)
 gfs_e2e(files_packs files/packs)
 
 gfs_e2e(mount mount)
+gfs_e2e(mounted_recovery mounted/recovery)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
-set_tests_properties(e2e_mount e2e_mounted_commands PROPERTIES SKIP_RETURN_CODE 77)  # where nothing can be mounted
+set_tests_properties(e2e_mount e2e_mounted_commands e2e_mounted_recovery
+  PROPERTIES SKIP_RETURN_CODE 77)  # where nothing can be mounted
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)

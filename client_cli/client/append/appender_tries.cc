@@ -180,6 +180,7 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
     if (fresh && version_of(target_->layout) > failed) co_return target_;
     const std::string what = "locating the end of " + info_.path + " for appending";
     bus::LocateForAppend ask{info_.inode, failed.version, unreachable, 0, context_.lock_holder(info_.inode)};
+    const std::shared_ptr<const Target> known = target_;
     Task<bus::LocateForAppend::Reply> asking = context_.master.change_aside(std::move(ask), what, deadline);
     auto flight = context_.locating_to_append.join({info_.inode, failed}, std::move(asking));
     std::string waiting = what;
@@ -197,7 +198,8 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
     bool older =
         target_ && (target_->layout.index > layout.index ||
                     (target_->layout.index == layout.index && version_of(target_->layout) > version_of(layout)));
-    if (!older) {
+    // An older chunk is right if no other answer can have overtaken this one: the master was restored.
+    if (!older || (flight.own && target_ == known)) {
       target_ = std::make_shared<Target>(Target{std::move(reply->layout), reply->now_ms, context_.executor.now()});
     }
     co_return target_;

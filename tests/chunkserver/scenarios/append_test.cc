@@ -365,6 +365,21 @@ TEST_F(AppendScenario, AServerThatDoesNotKnowTheMastersTimeDoesNotRejectTheDateO
   EXPECT_EQ(early.error().code, Code::lease_lost) << early.error().text();
 }
 
+// The restored master may not know the chunk, which then belongs to no file.
+TEST_F(AppendScenario, AVersionTakesNoAppendsInTheNextEpochOfTheLog) {
+  start(1);
+  ASSERT_TRUE(configure(1, {0}, true));
+  ASSERT_TRUE(append(0, 1, "a"));
+  ++master.position.epoch;
+  world.run_for(3s);
+  const Result<bus::AppendChunk::Reply> late = append(0, 1, "b");
+  ASSERT_FALSE(late);
+  EXPECT_EQ(late.error().code, Code::not_primary);
+  ASSERT_TRUE(configure(2, {0}, false));
+  ASSERT_TRUE(append(0, 2, "c"));
+  EXPECT_EQ(*read(0, 2), "ac");
+}
+
 // A client that has given up a write raises its floor with the next one. The first write arrives late and is not begun.
 TEST_F(AppendScenario, I13_WriteBelowTheClientsFloorIsNeverBegun) {
   start(2);
