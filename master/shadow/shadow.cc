@@ -63,11 +63,13 @@ Shadow::~Shadow() { stop(); }
 
 Task<> Shadow::start() {
   Parts& parts = *parts_;
-  parts.watch_keys();
   parts.service.serve(parts.endpoint);
   parts.node.serve();
   parts.endpoint.serve<&Parts::promote>(parts);
   co_await parts.follower.open();
+  // If the master is lost, only the copy knows the key of the admin who promotes this shadow.
+  if (parts.follower.state() != nullptr) parts.learn_keys();
+  parts.watch_keys();
   parts.endpoint.set_index([&parts] { return parts.follower.index(); });
   parts.endpoint.set_behind([&parts] { return to_ms(parts.follower.behind()); });
   bus::ListenAt at;

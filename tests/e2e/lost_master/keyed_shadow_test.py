@@ -45,6 +45,8 @@ class KeyedShadow(unittest.TestCase):
         self.assertEqual(cluster.cli(*promote, check=False).returncode, REFUSED, "the master lives")
         expect_to_follow(moved, "/refused")
         master.kill()
+        self.assertEqual(shadow.kill(signal.SIGTERM), 0)
+        shadow.start(["--follow", moved]).wait_ready()  # no master can tell it the keys
         cluster.cli(*promote)
         cluster.cli("--master", second, "mkdir", "/on")
         cluster.cli("--master", second, "ls", "/refused")
