@@ -20,6 +20,8 @@ class Connection {
   Connection(Executor& executor, Random& random, bus::Bus& bus, client::Settings settings)
       : context(executor, random, bus, std::move(settings)) {}
 
+  // read_only comes from a standby master that has not been promoted yet, or from disks that await their repair.
+  static bool is_temporary(Code code) { return client::is_temporary(code) || code == Code::read_only; }
   // Repeats an attempt for as long as it fails with a temporary error. It must be safe to repeat.
   template <class T>
   Task<T> persist(std::function<Task<T>()> attempt) {
@@ -28,7 +30,7 @@ class Connection {
       if (result) trouble_.clear();
       // An errno cannot say "partly done", and a step that has failed for good must not be repeated.
       if (!result && result.error().last_step != Code::ok) result.error().code = result.error().last_step;
-      if (!result && client::is_temporary(result.error().code)) {
+      if (!result && is_temporary(result.error().code)) {
         co_await pause_after(result.error());
       } else if constexpr (std::is_void_v<T>) {
         co_return co_await std::move(result);

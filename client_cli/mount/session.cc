@@ -105,7 +105,7 @@ Task<> Session::send(std::vector<Waiting>* batch) {
   const auto is_same_term = [this, &ask] { return ask.mount == description_.mount && ask.term == term_; };
   const Instant asked = connection_.now();  // not of a repeat, which is answered even after the locks are lost
   Result<bus::MountApply::Reply> reply = co_await connection_.ask_once(ask).outcome();
-  while (!reply && reply.error().code != Code::lease_lost && client::is_temporary(reply.error().code)) {
+  while (!reply && reply.error().code != Code::lease_lost && Connection::is_temporary(reply.error().code)) {
     co_await connection_.pause_after(reply.error());
     reply = co_await connection_.ask_once(ask).outcome();
   }
