@@ -13,12 +13,12 @@ namespace {
 // If a reply is lost, the caches are stale until its request times out, so the wait is short.
 constexpr Duration kEventsWait = 3s;
 constexpr Duration kFindAgain = 2s, kFollowAgain = 20ms;
-constexpr int kEpochShift = 48;
 
 Stamp stamp_of(const bus::EventPosition& position) { return bus::stamp_of(position.epoch, position.index); }
 
 bus::EventPosition position_after(Stamp stamp) {
-  return {stamp >> kEpochShift, stamp & ((Stamp{1} << kEpochShift) - 1), bus::EventPosition::kWhole};
+  const std::uint64_t epoch = bus::epoch_of(stamp);
+  return {epoch, stamp - bus::stamp_of(epoch, 0), bus::EventPosition::kWhole};
 }
 
 bool is_at_or_below(std::string_view path, std::string_view top) {

@@ -14,6 +14,7 @@ namespace gfs::bus {
 // A log epoch and index as one ordered number.
 using Stamp = std::uint64_t;
 constexpr Stamp stamp_of(std::uint64_t epoch, std::uint64_t index) { return epoch << 48 | index; }
+constexpr std::uint64_t epoch_of(Stamp stamp) { return stamp >> 48; }
 
 // An inode as a mount sees it.
 struct InodeRecord {

@@ -76,6 +76,7 @@ Task<> AppendStream::send(Bytes record) {
   };
   const client::Appended landed = co_await connection.persist<client::Appended>(attempt);
   view_.note_landed(landed.offset);
+  targets_.note(static_cast<std::uint32_t>(landed.offset / connection.chunk_size()), landed.handle);
   // The record may have sealed a chunk, or moved the file out of its pack.
   const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
   Task<> updated = known ? view_.update() : view_.refresh();

@@ -14,14 +14,15 @@
 #include "base/runtime/scoped_timer.h"
 #include "client_cli/client/append/appender.h"
 #include "client_cli/mount/files/file_view.h"
+#include "client_cli/mount/files/unsynced_chunks.h"
 
 namespace gfs::mount {
 
 class AppendStream {
  public:
   // `ended` is called with the result of each record.
-  AppendStream(Services& services, FileView& view, std::function<void(Result<>)> ended)
-      : services_(services), view_(view), ended_(std::move(ended)) {}
+  AppendStream(Services& services, FileView& view, UnsyncedChunks& targets, std::function<void(Result<>)> ended)
+      : services_(services), view_(view), targets_(targets), ended_(std::move(ended)) {}
 
   void add(std::string bytes);
   // Waits until the writes that were added before have landed or failed.
@@ -45,6 +46,7 @@ class AppendStream {
   // Set once.
   Services& services_;
   FileView& view_;
+  UnsyncedChunks& targets_;
   const std::function<void(Result<>)> ended_;
 
   // State.

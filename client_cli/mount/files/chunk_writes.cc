@@ -81,6 +81,7 @@ Task<ChunkWrites::Synced> ChunkWrites::sync() {
     file_.reset();  // it would fail in the same way again
     co_await fail(std::move(forced));
   }
+  for (const auto& [index, writes] : forced->chunks) targets_.note(index, writes.handle);
   file_->reported(*forced);
   synced.size = forced->size;
   co_return synced;

@@ -14,14 +14,15 @@
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/mount/files/dirty_ranges.h"
 #include "client_cli/mount/files/file_view.h"
+#include "client_cli/mount/files/unsynced_chunks.h"
 
 namespace gfs::mount {
 
 class ChunkWrites {
  public:
   // `ended` is called with the result of each write.
-  ChunkWrites(Services& services, FileView& view, std::function<void(Result<>)> ended)
-      : services_(services), view_(view), ended_(std::move(ended)) {}
+  ChunkWrites(Services& services, FileView& view, UnsyncedChunks& targets, std::function<void(Result<>)> ended)
+      : services_(services), view_(view), targets_(targets), ended_(std::move(ended)) {}
 
   bool has_room(DirtyRanges::Range range) const;
   // Becomes ready when a write has ended.
@@ -53,6 +54,7 @@ class ChunkWrites {
   // Set once.
   Services& services_;
   FileView& view_;
+  UnsyncedChunks& targets_;
   const std::function<void(Result<>)> ended_;
 
   // State.

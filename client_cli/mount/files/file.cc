@@ -25,8 +25,9 @@ File::File(Services& services, Node& node)
       node_(node),
       view_(services, node),
       share_(services.budget),
-      chunks_(services, view_, [this](const Result<>& written) { note_result(written); }),
-      appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }) {}
+      targets_(services, node),
+      chunks_(services, view_, targets_, [this](const Result<>& written) { note_result(written); }),
+      appends_(services, view_, targets_, [this](const Result<>& appended) { note_result(appended); }) {}
 
 std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), sent_end_, appends_.end()}); }
 
@@ -177,7 +178,9 @@ Task<> File::flush(bool partial_blocks) {
 }
 
 Task<> File::save(Commit what) {
-  const Result<> saved = co_await try_save(what).outcome();
+  Result<> saved = co_await try_save(what).outcome();
+  if (saved) saved = co_await targets_.check().outcome();
+  if (!appends_.unsynced() && !unreported_) targets_.clear();
   note_result(saved);
   co_await Result<>(saved);
 }

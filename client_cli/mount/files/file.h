@@ -118,6 +118,7 @@ class File {
   std::uint64_t failures_ = 0;
   Error failure_;
   WriteBudget::Share share_;
+  UnsyncedChunks targets_;
   ChunkWrites chunks_;
   AppendStream appends_;
   Semaphore turn_{1};

@@ -7,8 +7,9 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1]))
 import mounts  # noqa: E402
-from harness import ClusterTest, main, wait_for  # noqa: E402
+from harness import ClusterTest, main  # noqa: E402
 
+MIB = 1 << 20
 APPEND = os.O_WRONLY | os.O_CREAT | os.O_APPEND
 
 
@@ -17,33 +18,47 @@ def append(descriptor, text):
     os.fsync(descriptor)
 
 
+def errno_of_close(descriptor):
+    try:
+        os.close(descriptor)
+    except OSError as error:
+        return error.errno
+    return 0
+
+
 class Recovery(ClusterTest):
-    def test_appends_reach_the_file_that_the_recovered_master_knows(self):
+    def test_a_sync_succeeds_only_if_the_recovered_file_has_the_data(self):
         cluster = self.cluster
         cluster.wait_voters(3)
         mount = self.enterContext(mounts.Mount(cluster, options="timeout=60s"))
         old = os.open(f"{mount.path}/old", APPEND)
+        files = {"log": os.open(f"{mount.path}/log", APPEND),
+                 "image": os.open(f"{mount.path}/image", os.O_WRONLY | os.O_CREAT)}
         cluster.make_leader(cluster.master)
         append(old, b"kept\n")
         cluster.master.kill()
 
         cluster.cli("snapshot", "create", "/old", "s")  # so the next appends go to a new chunk
-        new = os.open(f"{mount.path}/new", APPEND)
-        for descriptor in (old, old, new):
-            append(descriptor, b"forgotten\n")
+        files["new"] = os.open(f"{mount.path}/new", APPEND)
+        for descriptor in 2 * [old, *files.values()]:
+            append(descriptor, bytes(MIB))
         for master in cluster.other_masters:
             master.kill()
-        cluster.master.start(["--recover-alone"]).wait_ready()
+        cluster.master.start(["--recover-alone"])
+
+        # These writes usually overtake the recovery. A child process would sync them when it closes its descriptors.
+        for descriptor in files.values():
+            os.write(descriptor, b"u" * MIB)
+        errnos = {name: errno_of_close(descriptor) for name, descriptor in files.items()}
+        self.assertIn(errnos.pop("new"), (errno.ESTALE, errno.EIO))
         cluster.wait_up(3)
-        wait_for("a new session", lambda: cluster.json("mounts"))
+        for name, number in errnos.items():
+            stored = cluster.cli("cat", f"/{name}").stdout.endswith(b"u" * MIB)
+            self.assertIn(number, (0, errno.EIO) if stored else (errno.EIO,), name)
 
         append(old, b"recovered\n")
         os.close(old)
         self.assertEqual(cluster.cli("cat", "/old").stdout, b"kept\nrecovered\n")
-        for call in (lambda: append(new, b"nowhere\n"), lambda: os.close(new)):
-            with self.assertRaises(OSError) as raised:
-                call()
-            self.assertEqual(raised.exception.errno, errno.ESTALE)
 
 
 if __name__ == "__main__":
