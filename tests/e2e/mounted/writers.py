@@ -39,9 +39,24 @@ def append(path, name, numbers):
     yield from written
 
 
+@contextlib.contextmanager
+def read_errors_told_from_damage(path):
+    """SQLite calls a database malformed if a read gives EIO, as it does on a fenced mount. This raises that EIO."""
+    try:
+        yield
+    except sqlite3.DatabaseError as error:
+        if "malformed" in str(error):
+            for descriptor in os.listdir("/proc/self/fd"):
+                with contextlib.suppress(FileNotFoundError):
+                    if os.readlink(f"/proc/self/fd/{descriptor}") == path:
+                        os.pread(int(descriptor), 1, 0)
+        raise
+
+
 def commit(path, name, numbers):
     """Yields the numbers whose rows were committed. `total` must always be the number of rows."""
-    with contextlib.closing(sqlite3.connect(f"file:{path}?mode=rw", uri=True, isolation_level=None)) as database:
+    database = sqlite3.connect(f"file:{path}?mode=rw", uri=True, isolation_level=None)
+    with contextlib.closing(database), read_errors_told_from_damage(path):
         database.execute("pragma synchronous=full")
         for number in itertools.islice(numbers, 20):
             database.execute("begin immediate")
