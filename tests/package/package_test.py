@@ -50,9 +50,9 @@ class Package(unittest.TestCase):
             self.the_library_has_what_it_needs(machine)
             self.units_are_confined(machine)
             self.a_file_goes_in_and_out(machine)
+            self.idle_daemons_are_small(machine)  # before the mirror, which keeps the master busy
             self.a_mirror_copies_to_a_disk(machine)
             self.mount_finds_its_helper(machine)
-            self.idle_daemons_are_small(machine)
             self.a_hung_daemon_is_restarted(machine)
             self.a_masters_own_token_sets_up_a_master(machine, switch)
             self.data_outlives_the_package(machine)
