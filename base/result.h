@@ -99,8 +99,7 @@ struct Error {
   std::string message;      // one sentence for a person, with the names in it
   std::vector<Reason> why;  // oldest first; may be empty
   Cause cause = Cause::unknown;
-  Code last_step =
-      Code::ok;  // set by after_effects(): the code that `code` has replaced. It is not sent to other nodes
+  Code last_step = Code::ok;  // the code that after_effects() has replaced; not sent to other nodes
 
   Outcome outcome() const { return outcome_of(code); }
   // "stale_version: chunk 7f3a version 4: held is 3 (cs1: timeout; cs2: refused)"
