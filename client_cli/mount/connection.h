@@ -28,7 +28,7 @@ class Connection {
     while (true) {
       Result<T> result = co_await attempt().outcome();
       if (result) trouble_.clear();
-      // An errno cannot say "partly done", and a step that has failed for good must not be repeated.
+      // An errno cannot say "partly done", and a permanent failure must not be retried.
       if (!result && result.error().last_step != Code::ok) result.error().code = result.error().last_step;
       if (!result && is_temporary(result.error().code)) {
         co_await pause_after(result.error());
