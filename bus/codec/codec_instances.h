@@ -46,27 +46,27 @@ class PackBuffer {
   std::size_t size_ = 0;
 };
 
+// Returns this thread's buffer, emptied.
+PackBuffer& empty_pack_buffer();
+Bytes copy_of(const PackBuffer& buffer);
+
+// The error for a message that does not decode, or, if `decoded`, that is followed by more bytes.
+[[gnu::cold]] std::unexpected<Error> decoding_error(std::string_view name, const Unpacker& in, bool decoded);
+
 template <class M>
 Bytes encode(const M& message) {
-  thread_local PackBuffer buffer;
-  buffer.clear();
+  PackBuffer& buffer = empty_pack_buffer();
   msgpack::pack(buffer, message);
-  const std::string_view packed = buffer.view();
-  std::shared_ptr<char[]> memory = std::make_shared_for_overwrite<char[]>(packed.size());
-  std::memcpy(memory.get(), packed.data(), packed.size());
-  const void* data = memory.get();
-  return Bytes(std::move(memory), data, packed.size());
+  return copy_of(buffer);
 }
 
 template <class M>
 Result<M> decode(const Bytes& bytes) {
+  static constexpr std::string_view kName = message_name<M>();
   Unpacker in(bytes.view());
   Result<M> message;
-  if (!unpack(in, *message)) {
-    return fail(Code::malformed, "{}: {} bytes do not decode, from byte {} on", message_name<M>(), bytes.size(),
-                in.offset());
-  }
-  if (in.left() > 0) return fail(Code::malformed, "{}: {} bytes after its end", message_name<M>(), in.left());
+  const bool decoded = unpack(in, *message);
+  if (!decoded || in.left() > 0) return decoding_error(kName, in, decoded);
   return message;
 }
 

@@ -45,11 +45,20 @@ struct AnyField {
 // Reads that many entries of a map into the fields with their names, and skips the others.
 bool unpack_in_any_order(Unpacker& in, std::uint32_t entries, std::span<const AnyField> fields);
 
+// Reads the field if it is the next of the remaining entries.
+template <std::size_t size, class T>
+bool unpack_if_next(Unpacker& in, std::uint32_t& entries, const char (&name)[size], T& field) {
+  if (entries == 0 || !in.pass(name)) return true;
+  --entries;
+  return unpack(in, field);
+}
+
 // Names and fields in turn. A field keeps its value if its name is missing. An unknown name is skipped.
 template <typename... NamesAndFields>
 class NamedFields {
  public:
-  explicit NamedFields(NamesAndFields&... names_and_fields) : all_(names_and_fields...) {}
+  explicit NamedFields(NamesAndFields&... names_and_fields)
+      : all_{const_cast<void*>(static_cast<const void*>(&names_and_fields))...} {}
 
   template <typename Packer>
   void pack(Packer& packer) const {
@@ -60,10 +69,12 @@ class NamedFields {
 
  private:
   static constexpr std::size_t kCount = sizeof...(NamesAndFields) / 2;
+  template <std::size_t I>
+  using Pointer = __type_pack_element<I, NamesAndFields..., void>*;
 
   template <typename Packer, std::size_t... I>
   void pack_each(Packer& packer, std::index_sequence<I...>) const {
-    ((pack_name(packer, std::get<2 * I>(all_)), packer.pack(std::get<2 * I + 1>(all_))), ...);
+    ((pack_name(packer, *Pointer<2 * I>(all_[2 * I])), packer.pack(*Pointer<2 * I + 1>(all_[2 * I + 1]))), ...);
   }
 
   // Senders pack the fields in this order, so the next name is nearly always that of the next field. The names that are
@@ -72,22 +83,19 @@ class NamedFields {
   bool unpack_each(Unpacker& in, std::index_sequence<I...>) const {
     std::uint32_t entries = 0;
     if (!in.begin_map(entries)) return false;
-    const auto next = [&](const auto& name, auto& field) {
-      using bus::unpack;
-      if (entries == 0 || !in.pass(name)) return true;
-      --entries;
-      return unpack(in, field);
-    };
-    if (!(next(std::get<2 * I>(all_), std::get<2 * I + 1>(all_)) && ...)) return false;
+    if (!(unpack_if_next(in, entries, *Pointer<2 * I>(all_[2 * I]), *Pointer<2 * I + 1>(all_[2 * I + 1])) && ...))
+      return false;
     if (entries > 0) {
-      const std::array<AnyField, kCount> fields{AnyField(std::get<2 * I>(all_), std::get<2 * I + 1>(all_))...};
+      const std::array<AnyField, kCount> fields{
+          AnyField(*Pointer<2 * I>(all_[2 * I]), *Pointer<2 * I + 1>(all_[2 * I + 1]))...};
       if (!unpack_in_any_order(in, entries, fields)) return false;
     }
     in.end();
     return true;
   }
 
-  std::tuple<NamesAndFields&...> all_;
+  // A std::tuple of references would double the time that the codecs take to compile. The array must not be empty.
+  void* all_[2 * kCount + 1];
 };
 
 // `Later` only makes the call depend on a template parameter.
