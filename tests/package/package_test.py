@@ -18,7 +18,7 @@ UNITS = ("gfs-master.service", "gfs-chunkserver.service")
 MIRROR = "gfs-mirror@disk.service"
 EXPOSURE_MAX = 2.0  # of 10, as systemd-analyze counts
 SIZE_MAX = 6 << 20
-IDLE_KIB_MAX = 12 << 10
+IDLE_PRIVATE_KIB_MAX = 6 << 10
 
 
 def invite(machine: Machine, name: str) -> str:
@@ -133,9 +133,10 @@ class Package(unittest.TestCase):
         time.sleep(45)  # of being idle
         for unit in UNITS:
             process = machine.unit_property(unit, "MainPID")
-            resident = int(machine.run("grep", "VmRSS", f"/proc/{process}/status").split()[1])
-            print(f"{unit}, idle: {resident / 1024:.1f} MiB resident")
-            self.assertLessEqual(resident, IDLE_KIB_MAX)
+            private, resident = (int(machine.run("grep", field, f"/proc/{process}/status").split()[1])
+                                 for field in ("RssAnon", "VmRSS"))
+            print(f"{unit}, idle: {private / 1024:.1f} MiB private, {resident / 1024:.1f} MiB resident")
+            self.assertLessEqual(private, IDLE_PRIVATE_KIB_MAX)
 
     def a_hung_daemon_is_restarted(self, machine: Machine) -> None:
         for unit in UNITS:
