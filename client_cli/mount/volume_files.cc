@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "client_cli/mount/status.h"
 #include "client_cli/mount/volume_parts.h"
@@ -42,7 +43,7 @@ Task<> commit_and_unlock(std::shared_ptr<OpenFiles::Shared> shared, HandleId han
 Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread) {
   const auto retry = retries.extract(thread);
   const DirectoryEntry unknown;
-  const DirectoryEntry* stale = names.empty() ? &unknown : nullptr;
+  const DirectoryEntry* stale = names.empty() && !MUTANT("mount_opens_replaced_file") ? &unknown : nullptr;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if ((moved >> i & 1) == 0) continue;
     kernel.expire_name(nodes.id_of(names[i].directory), names[i].name);

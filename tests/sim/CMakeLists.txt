@@ -35,9 +35,15 @@ add_test(NAME sim_mirror COMMAND gfs-sim --mirror --seed 1 --seeds 8 --minutes 1
 set_tests_properties(sim_mirror PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
-add_test(NAME sim_mount_name_is_replaced_during_open COMMAND gfs-sim --mount --seed 453 --minutes 1)
-add_test(NAME sim_mount_lock_is_lost_during_read COMMAND gfs-sim --mount --seed 166 --minutes 1)
-set_tests_properties(sim_mount sim_mount_name_is_replaced_during_open sim_mount_lock_is_lost_during_read PROPERTIES TIMEOUT 600)
+set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)
+
+# Races that ordinary seeds rarely reach. The settings of their mutants provoke them.
+foreach(mutant mount_opens_replaced_file mount_read_outlasts_lease)
+  add_test(NAME sim_without_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --minutes 1 --mutant ${mutant} --control)
+  add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --minutes 1 --mutant ${mutant})
+  set_tests_properties(sim_without_${mutant} sim_mutant_${mutant} PROPERTIES TIMEOUT 600)
+  set_tests_properties(sim_mutant_${mutant} PROPERTIES PASS_REGULAR_EXPRESSION "checker (caches|locks): ")
+endforeach()
 
 foreach(scenario rack newcomer drain gray)
   add_test(NAME sim_scenario_${scenario} COMMAND gfs-sim --scenario ${scenario} --seed 1)

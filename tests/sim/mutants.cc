@@ -547,6 +547,22 @@ const std::vector<Mutant>& mutants() {
          mounts_with(plan, {"counters"});
          plan.long_pause = 1;
        }},
+      {"mount_read_outlasts_lease",
+       kClient,
+       "a read returns bytes although the mount has lost its locks meanwhile",
+       "-",
+       {"pause"},
+       [](Plan& plan) {
+         mounts_with(plan, {"counters", "paused_reads"});
+         plan.long_pause = 1;
+         plan.between_faults = 15s;
+       }},
+      {"mount_opens_replaced_file",
+       kClient,
+       "a mount opens a file whose name was replaced after the kernel had resolved it",
+       "-",
+       {"late"},
+       [](Plan& plan) { mounts_with(plan, {"slow_opens"}); }},
       {"mount_forgets_keep",
        kClient,
        "a mount does not keep a removed file that it has open",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/cluster/fragments.h"
@@ -64,7 +65,8 @@ Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, Prefetch& prefe
   co_await view_.update();
   co_await wait_for_lease();
   Bytes bytes = co_await read_with_unsent(offset, size, prefetch);
-  co_await wait_for_lease();  // a slow read may have seen the writes of the lock's next holder
+  // A slow read may have seen the writes of the lock's next holder.
+  if (!MUTANT("mount_read_outlasts_lease")) co_await wait_for_lease();
   co_return bytes;
 }
 

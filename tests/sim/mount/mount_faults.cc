@@ -83,11 +83,15 @@ Task<> MountFaults::crash_mount(int number, Duration time) {
   start_mount(number);
 }
 
+Task<> MountFaults::wait_for(WaitList<>& moment, Duration shortly) {
+  const auto next = [](WaitList<>& list) -> Task<> { co_await list.wait(); };
+  (void)co_await with_deadline(scene_.world, scene_.world.now() + 3s, "the next notification", next(moment)).outcome();
+  co_await scene_.world.sleep(random_.jitter(shortly));
+}
+
 // All machines lose power, if possible while a small file is being stored.
 Task<> MountFaults::black_out() {
-  const auto closing = [](Scene& scene) -> Task<> { co_await scene.closing.wait(); };
-  (void)co_await with_deadline(scene_.world, scene_.world.now() + 3s, "close", closing(scene_)).outcome();
-  co_await scene_.world.sleep(random_.jitter(allow_for(scene_.plan, 8ms, 2)));
+  co_await wait_for(scene_.closing, allow_for(scene_.plan, 8ms, 2));
   scene_.note("fault", "all machines lose power");
   restart_client();
   for (int i = 0; i < kMounts; ++i) faults_.spawn(crash_mount(i, 1s));
@@ -100,7 +104,9 @@ Task<> MountFaults::black_out() {
 // A process resumes in a timer of its own, as it must not run inside this task.
 Task<> MountFaults::pause(Duration time) {
   const bool timers_first = random_.chance(0.5);
-  if (random_.chance(0.6)) {
+  const bool in_read = scene_.plan.procedures.contains("paused_reads");
+  if (in_read) co_await wait_for(scene_.locked, 1ms);
+  if (in_read || random_.chance(0.6)) {
     const int number = any_mount();
     if (!mounts_[number]) co_return;
     mounts_[number]->note("is paused");

@@ -27,6 +27,8 @@ class MountFaults {
   Task<> crash_mount(int number, Duration time);
   Task<> black_out();
   Task<> pause(Duration time);
+  // Waits until shortly after the next notification, so that a fault hits the work that it announces.
+  Task<> wait_for(WaitList<>& moment, Duration shortly);
   Task<> partition(bool isolates_mount, Duration time);
   int any_master();
   int any_mount();

@@ -151,6 +151,8 @@ void MountScenario::start_client() {
   if (runs("snapshots")) client_tasks_.spawn(repeat(20s, [this] { return documents_.snapshot_round(); }));
   if (runs("common")) client_tasks_.spawn(repeat(2s, [this] { return common_.client_round(); }));
   if (runs("races")) client_tasks_.spawn(repeat(3s, [this] { return common_.race(mounts_); }));
+  if (scene.plan.procedures.contains("slow_opens"))
+    client_tasks_.spawn(repeat(2s, [this] { return documents_.race(mounts_); }));
 }
 
 Task<> MountScenario::repeat(Duration pause, std::function<Task<>()> round) {

@@ -44,6 +44,7 @@ struct Scene {
 
   // These let faults strike where they do the most harm.
   int lock_holder = 0;  // the mount that was granted a lock last
+  WaitList<> locked;    // a program has been granted a lock, and is about to read
   WaitList<> closing;   // a mount begins to close a new small file
 };
 

@@ -166,6 +166,7 @@ Task<OpenFile> SystemCalls::try_open(std::string path, Access access, bool fresh
   }
   if (!S_ISREG(inode->status.mode)) co_await fail(Code::invalid_argument, "{} is no file", path);
   (void)co_await refresh(inode);  // to check permissions
+  if (!fresh && open_delay_ > Duration::zero()) co_await executor_.sleep(open_delay_);
   const mount::Opened opened = co_await volume_.open(inode->node(), access != Access::read, thread);
   if (!opened.keep_pages) inode->drop_pages();
   co_return std::make_unique<Descriptor>(*this, inode, opened.handle);

@@ -74,6 +74,8 @@ class SystemCalls {
   Task<std::string> read_file(std::string path);
   // Waits until the files of killed processes are closed.
   Task<> idle() { return closing_.idle(); }
+  // From now on, this time passes between resolving a cached name and opening its file.
+  void delay_opens(Duration delay) { open_delay_ = delay; }
 
  private:
   friend class Descriptor;
@@ -104,6 +106,7 @@ class SystemCalls {
   mount::Volume& volume_;
   mount::ThreadId last_thread_ = 0;  // each call that opens something has its own
   Semaphore rename_lock_{1};
+  Duration open_delay_{};
   TaskGroup closing_;
 };
 

@@ -52,6 +52,7 @@ Task<> Counters::acquire(MountProcess& process, Descriptor& file, bus::FileLock 
     co_await process.node.sleep(random_.jitter(200ms));
   }
   scene_.lock_holder = process.number;
+  scene_.locked.tell();
 }
 
 Task<> Counters::check_from_outside() {

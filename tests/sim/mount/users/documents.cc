@@ -25,7 +25,21 @@ Task<> Documents::round(MountProcess& process) {
       process.kept_open.emplace(before.path, co_await process.calls.open(before.path, Access::read));
     (void)co_await process.kept_open.at(before.path)->read_all();
   } else {
-    check(process.host, before, co_await process.calls.read_file(before.path));
+    co_await read(process, before);
+  }
+}
+
+Task<> Documents::read(MountProcess& process, Document before) {
+  check(process.host, before, co_await process.calls.read_file(before.path));
+}
+
+Task<> Documents::race(const Mounts& mounts) {
+  Document& replaced = documents_.back();
+  co_await put(replaced);
+  for (const std::unique_ptr<MountProcess>& process : mounts) {
+    if (!process) continue;
+    process->calls.delay_opens(random_.jitter(400ms));
+    process->run_once(read(*process, replaced));
   }
 }
 

@@ -17,6 +17,8 @@ class Documents {
   Task<> client_round();
   // Takes a snapshot of the whole mounted directory, which must be as fresh as an open.
   Task<> snapshot_round();
+  // Replaces a file, and has all mounts open it while the event may still be on its way to them.
+  Task<> race(const Mounts& mounts);
   std::uint64_t reads() const { return reads_; }
 
  private:
@@ -28,6 +30,7 @@ class Documents {
   };
 
   Task<> write(MountProcess& process, Document& document);
+  Task<> read(MountProcess& process, Document before);
   Task<> put(Document& document);
   Document& owned_by(int owner) { return documents_[2 * owner + random_.below(2)]; }
   // `document` is a copy from before the open.
