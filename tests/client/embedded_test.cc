@@ -1,6 +1,7 @@
 // The client library with real servers: an embedded cluster with real threads, sockets and disks. Files of all sizes
 // are written, read back, and read again after a restart; invalid settings are refused clearly.
 #include <gtest/gtest.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -97,10 +98,12 @@ TEST_F(Embedded, ADirectoryThatCannotBeWrittenIsNamed) {
   Result<std::unique_ptr<embedded::Cluster>> opened = embedded::Cluster::open({.directory = file});
   ASSERT_FALSE(opened);
   EXPECT_NE(opened.error().message.find(file), std::string::npos) << opened.error().text();
-  if (geteuid() == 0) return;  // root writes everywhere
   std::string locked = directory_ + "/locked";
   ASSERT_EQ(mkdir(locked.c_str(), 0555), 0);
+  ASSERT_EQ(chmod(directory_.c_str(), 0755), 0);
+  setfsuid(65534);  // root could write anyway; for other users this does nothing
   opened = embedded::Cluster::open({.directory = locked});
+  setfsuid(geteuid());
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code, Code::read_only) << opened.error().text();
 }

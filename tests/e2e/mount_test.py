@@ -158,7 +158,9 @@ class OneMount(MountTest):
         self.assertEqual(((self.b / "g").read_text(), (self.a / "g").stat().st_nlink), ("two", 1))
         os.mkfifo(self.a / "fifo")
         self.assertTrue((self.b / "fifo").is_fifo())
-        if os.geteuid() == 0:
+        with self.subTest("a device"):
+            if os.geteuid() != 0:
+                self.skipTest("creating a device needs root")
             os.mknod(self.a / "device", stat.S_IFCHR | 0o600, os.makedev(240, 300))
             self.assertEqual((self.b / "device").stat().st_rdev, os.makedev(240, 300))
 

@@ -110,9 +110,7 @@ class Built(Fetched):
     def test_a_program_of_another_compiler(self):
         cluster = Cluster().format_and_start()
         self.addCleanup(cluster.close)
-        for compiler in ("g++", "clang++-14"):
-            if shutil.which(compiler) is None:
-                continue
+        for compiler in ("g++", "clang++"):
             with self.subTest(compiler):
                 flags = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wpedantic -Wconversion -Werror"
                 done = self.configure(compiler, PROGRAM, flags, "-DCMAKE_INSTALL_RPATH=$ORIGIN/../lib")

@@ -41,8 +41,7 @@ class JavaScript(unittest.TestCase):
                                "--fetch-retry-maxtimeout=10000", *packages],
                               cwd=cls.folder / "app", capture_output=True, text=True, timeout=300)
         if done.returncode != 0:
-            raise unittest.SkipTest(f"npm could not install {', '.join(packages)}; this test needs the npm registry:\n"
-                                    f"{done.stderr}")
+            raise AssertionError(f"npm could not install {', '.join(packages)}:\n{done.stderr}")
 
     def start(self, *command: str, **more: str) -> subprocess.Popen[str]:
         environment = dict(os.environ, GFS_MASTER=self.cluster.address, GFS_LIBRARY=str(LIBRARY)) | more

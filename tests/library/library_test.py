@@ -69,9 +69,7 @@ class Library(unittest.TestCase):
                 self.cluster.cli("rm", "-r", "/cameras")
 
     def test_cplusplus_of_any_compiler(self) -> None:
-        for compiler in ("g++", "clang++-14", "clang++-19"):
-            if shutil.which(compiler) is None:
-                continue
+        for compiler in ("g++", "clang++", "clang++-19"):
             with self.subTest(compiler=compiler):
                 program = self.prefix / compiler
                 run(compiler, "-std=c++17", "-Wall", "-Wextra", "-Wpedantic", "-Werror", HERE / "thirty_lines.cc",

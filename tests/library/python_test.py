@@ -78,15 +78,13 @@ class Installed(unittest.TestCase):
         program = work / "program.py"
         program.write_text(source_of("python"))
         self.assertEqual(run(python, program, LD_LIBRARY_PATH=str(LIBRARY)).splitlines(), PRINTS["python"])
-        if shutil.which("mypy"):
-            run("mypy", "--strict", "--python-executable", python, program)
+        run("mypy", "--strict", "--python-executable", python, program)
 
     def test_asyncio_program_of_the_manual(self):
         program = work / "asyncio_program.py"
         program.write_text(source_of("python", MANUAL.with_name("python.md")))
         self.assertEqual(run(python, program, LD_LIBRARY_PATH=str(LIBRARY)), "order 0\norder 1\norder 2\n")
-        if shutil.which("mypy"):
-            run("mypy", "--strict", "--python-executable", python, program)
+        run("mypy", "--strict", "--python-executable", python, program)
 
     def test_missing_library_is_named(self):
         self.assertIn("Install the Debian package gfs", run(python, "-c", "import gfs; gfs.Client()", check=False))

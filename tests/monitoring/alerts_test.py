@@ -21,6 +21,17 @@ from watching import Receiver, add_master, address_of, get, harness, start_clust
 EXAMPLES = Path(harness.SOURCE) / "examples/monitoring"
 
 
+class Metrics(unittest.TestCase):
+    def test_promtool_accepts_them(self) -> None:
+        cluster = harness.Cluster().format_and_start()
+        self.addCleanup(cluster.close)
+        cluster.cli("put", "-", "/file", stdin=b"content")
+        for daemon in cluster.daemons:
+            checked = subprocess.run(["promtool", "check", "metrics"], input=get(address_of(daemon), "/metrics")[1],
+                                     capture_output=True, text=True)
+            self.assertEqual((checked.returncode, checked.stdout + checked.stderr), (0, ""))
+
+
 class Rules(unittest.TestCase):
     def test_each_health_code_fires_alone_ends_and_can_be_muted(self) -> None:
         codes = set(re.findall(r"GFS_\w+", get(start_cluster(self, chunkservers=0).address, "/metrics")[1]))

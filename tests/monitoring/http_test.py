@@ -49,10 +49,6 @@ class Open(unittest.TestCase):
                 for family in re.findall(r"^# TYPE (\S+)", text, re.MULTILINE):
                     self.assertIn(f"`{family}`", listed)
                 print(f"{name}: {len(series)} series")
-                if shutil.which("promtool") is not None:
-                    checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True,
-                                             text=True)
-                    self.assertEqual((checked.returncode, checked.stdout + checked.stderr), (0, ""))
         metrics = get(self.nodes["master"], "/metrics")[1]
         self.assertEqual(value(metrics, "gfs_master_is_leader"), 1)
         self.assertEqual(value(metrics, 'gfs_servers{state="up"}'), 3)

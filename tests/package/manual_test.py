@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -32,7 +31,6 @@ class Manual(unittest.TestCase):
             self.assertGreater(len(wanted), 10)
             self.assertEqual([one for one in wanted if one not in text], [], page.name)
 
-    @unittest.skipUnless(shutil.which("groff"), "groff is missing")
     def test_are_well_formed(self) -> None:
         for page in self.pages.iterdir():
             done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", page], capture_output=True, text=True)

@@ -193,8 +193,10 @@ class Copies(ClusterTest):
         disk.mkdir()
         script = ('truncate -s 1G "$1" && mkfs.exfat "$1" && loop=$(losetup -f --show "$1") || exit; '
                   'mount.exfat-fuse "$loop" "$2"; mounted=$?; losetup -d "$loop"; exit $mounted')
-        if subprocess.run(["sh", "-c", script, "sh", image, disk], capture_output=True).returncode != 0:
-            self.skipTest("needs root, exfatprogs and exfat-fuse")
+        if not all(os.access(device, os.W_OK) for device in ("/dev/fuse", "/dev/loop-control")):
+            self.skipTest("needs root, FUSE and loop devices")
+        mounted = subprocess.run(["sh", "-c", script, "sh", image, disk], capture_output=True, text=True)
+        self.assertEqual(mounted.returncode, 0, mounted.stderr)
         self.addCleanup(subprocess.run, ["umount", disk])
         return disk
 
