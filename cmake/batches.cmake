@@ -9,7 +9,7 @@ function(gfs_batches target variable)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   execute_process(
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py ${PROJECT_SOURCE_DIR}
-      ${CMAKE_BINARY_DIR}/batches/${target} 50 ${${variable}}
+      ${CMAKE_BINARY_DIR}/batches/${target} 100 ${${variable}}
     OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
   string(REGEX REPLACE "\n" ";" batches "${batches}")
   list(FILTER batches EXCLUDE REGEX "^$")

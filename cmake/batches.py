@@ -77,9 +77,12 @@ class Source:
 
 
 def batches(root: pathlib.Path, paths: list[pathlib.Path], files: int) -> list[list[Source]]:
-    """First fit."""
+    return first_fit([Source(root, path) for path in paths], files)
+
+
+def first_fit(sources: list[Source], files: int) -> list[list[Source]]:
     made: list[list[Source]] = []
-    for source in (Source(root, path) for path in paths):
+    for source in sources:
         for batch in made:
             if len(batch) < files and all(map(source.goes_with, batch)):
                 batch.append(source)

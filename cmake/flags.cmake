@@ -49,6 +49,15 @@ function(gfs_optimize_less name)
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()
 
+# gfs_optimize_sanitized(TARGET): for the layers where the unit tests spend most of their time. Optimizing the others would
+# cost more time in the build than it saves in the tests.
+function(gfs_optimize_sanitized name)
+  if(GFS_SANITIZE)
+    target_compile_options(${name} PRIVATE -O1 -mllvm=-inline-threshold=50 -fno-optimize-sibling-calls)
+    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # they are compiled for -O0
+  endif()
+endfunction()
+
 # What is tested is optimised, the tests need not be: that would double the time of the build.
 set(GFS_TEST_FLAGS -O0 -U_FORTIFY_SOURCE)
 

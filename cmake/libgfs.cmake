@@ -3,6 +3,7 @@ if(GFS_SANITIZE)
   return()  # the sanitizers' own functions are in programs only
 endif()
 file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/c/*.cc)
+gfs_batches(gfs sources)
 add_library(gfs SHARED ${sources})
 add_library(gfs::gfs ALIAS gfs)
 target_link_libraries(gfs PRIVATE gfs_client)

@@ -12,9 +12,5 @@ endforeach()
 
 if(NOT GFS_SANITIZE)
   # A scenario with the real programs; half a minute.
-  add_test(NAME example_edge_cameras COMMAND /usr/bin/python3 -u ${CMAKE_CURRENT_SOURCE_DIR}/edge_cameras/run.py)
-  set_tests_properties(example_edge_cameras PROPERTIES
-    ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin"
-    TIMEOUT 600
-    PROCESSORS 2)
+  gfs_process_test(example_edge_cameras edge_cameras/run.py)
 endif()

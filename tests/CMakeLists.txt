@@ -1,4 +1,19 @@
+find_package(GTest QUIET)
+if(NOT GTest_FOUND)
+  message(FATAL_ERROR "The tests need GoogleTest. On Debian 12: apt-get install libgtest-dev libgmock-dev")
+endif()
 include(GoogleTest)
+
+# gfs_process_test(NAME SCRIPT [ARGUMENT...]): a Python script that starts real daemons. These tests wait more than they
+# compute, so scripts/test runs several at a time beside a build. They use Debian's Python, for Debian's packages.
+function(gfs_process_test name script)
+  add_test(NAME ${name} COMMAND /usr/bin/python3 -u ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES
+    ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin;GFS_SOURCE=${PROJECT_SOURCE_DIR}"
+    LABELS processes
+    SKIP_RETURN_CODE 77
+    TIMEOUT 600)
+endfunction()
 
 # Nothing but the precompiled header of the tests.
 add_library(gfs_test_headers OBJECT headers.cc)
@@ -8,12 +23,19 @@ target_precompile_headers(gfs_test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.
 
 add_custom_target(unit_tests)  # builds what the sanitized run needs, and nothing else
 
+# These run a few seeds with the sanitizers (sanitized.h), and all of them in release_test.
+set(tests_in_both_builds master/checkpoint/frozen_state_test.cc master/state/state_snapshots_test.cc
+  master/state/stepwise_copy_test.cc master/consensus/raft/group_fixture.cc master/consensus/raft/random_fixture.cc)
+list(TRANSFORM tests_in_both_builds PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+
 # One test program per folder: tests/x/*_test.cc -> x_test.
 function(gfs_tests folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_fixture.cc)
   list(FILTER sources EXCLUDE REGEX "_release_test\\.cc$")
-  if(folder STREQUAL "release")  # what a sanitizer would distort: from all folders
+  if(folder STREQUAL "release")  # what a sanitizer would distort or slow down too much: from all folders
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_release_test.cc)
+    list(APPEND sources ${tests_in_both_builds})
+    set(prefix TEST_PREFIX release.)
   endif()
   gfs_batches(${folder}_test sources)
   add_executable(${folder}_test ${sources})
@@ -22,11 +44,16 @@ function(gfs_tests folder)
   gfs_precompile(${folder}_test)
   add_dependencies(unit_tests ${folder}_test)
   if(NOT GFS_SANITIZE)
-    gtest_discover_tests(${folder}_test DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600)
+    gtest_discover_tests(${folder}_test ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600)
     return()
   endif()
+  # The linker keeps the first copy of an inline function, so the optimized layers come first.
+  if(folder STREQUAL "master")
+    target_link_options(${folder}_test PRIVATE $<TARGET_OBJECTS:gfs_master_tables>)
+  endif()
+  target_link_options(${folder}_test PRIVATE $<TARGET_OBJECTS:gfs_base> $<TARGET_OBJECTS:gfs_bus>)
   # To start a sanitized program takes longer than most tests: many share one.
-  set(parts 24)
+  set(parts 12)
   foreach(part RANGE 1 ${parts})
     math(EXPR index "${part} - 1")
     add_test(NAME ${folder}_${part}_of_${parts} COMMAND ${folder}_test)
@@ -47,7 +74,7 @@ if(NOT GFS_TESTS STREQUAL "system")
 endif()
 add_subdirectory(fuzz)
 if(NOT GFS_TESTS STREQUAL "unit")
-  gfs_tests(release gfs_master)
+  gfs_tests(release gfs_master gfs_raft_check)
   gfs_tests(gossip gfs_gossip)
   gfs_tests(sim_checkers gfs_sim)
   foreach(folder sim e2e library bench tidy compat monitoring package)

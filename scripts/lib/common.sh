@@ -2,6 +2,10 @@
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+source scripts/lib/progress.sh
+
+# A command prefix. With mimalloc on huge pages, clang needs less CPU time. The option's name depends on the version.
+fast_malloc=(env LD_PRELOAD=libmimalloc.so MIMALLOC_LARGE_OS_PAGES=1 MIMALLOC_ALLOW_LARGE_OS_PAGES=1)
 
 # Three lines: what failed, why, what to try.
 die() {
@@ -15,16 +19,35 @@ as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi
 }
 
+releases() { grep -v '^#' scripts/lib/releases; }
+last_release() { releases | tail -n 1; }
+
+# package_names PACKAGE|@GROUP...: prints the names, with each group of scripts/packages expanded.
+package_names() {
+  local name
+  for name; do
+    case $name in
+      @*) awk -v wanted="[${name#@}]" '/^\[/ { group = $0 } /^[a-z]/ && group == wanted' scripts/packages ;;
+      *) echo "$name" ;;
+    esac
+  done | sort -u
+}
+
 missing_packages() {
   local package
-  for package in $(grep -vE '^(#|$)' scripts/packages) "$@"; do
+  for package in $(package_names @programs "$@"); do
     # A nodejs that is not Debian's brings its own npm, and Debian's does not go beside it.
     if [ "$package" = npm ] && command -v npm >/dev/null; then continue; fi
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || echo "$package"
   done
 }
 
-# install_packages [PACKAGE...]: installs what is missing of scripts/packages and of these. Costs nothing when nothing is.
+apt_install() {
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get update &&
+    as_root env DEBIAN_FRONTEND=noninteractive LC_ALL=C apt-get install -y --no-install-recommends "$@"
+}
+
+# install_packages [PACKAGE|@GROUP]...: installs what is missing of these and of the group @programs.
 install_packages() {
   local missing log
   missing=$(missing_packages "$@")
@@ -35,10 +58,9 @@ install_packages() {
     die "cannot install packages" "neither root nor allowed to sudo without a password" \
       "as root: apt-get install $(echo $missing)"
   fi
-  echo "installing $(echo "$missing" | wc -l) packages" >&2
+  echo "Installing Debian packages:" $missing | fold -s -w 100 >&2
   log=$(mktemp)
-  if ! as_root env DEBIAN_FRONTEND=noninteractive apt-get update >"$log" 2>&1 ||
-    ! as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing >>"$log" 2>&1; then
+  if ! with_progress "Installing" "$log" apt_install $missing; then
     tail -n 20 "$log" >&2
     die "apt-get could not install the packages" "its last lines are above; all of them are in $log" \
       "check the network and /etc/apt/sources.list (Debian 12 or 13), then run this again"
@@ -73,8 +95,12 @@ configure() {
   die "configuring build/$preset failed" "see above"
 }
 compile() {
-  # Large pages save the compiler a fifth of its time. More jobs than cores only cost memory.
-  GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset "$preset" --parallel "$(nproc)" ${1:+--target "$@"} >"$log" 2>&1
+  with_progress "Building build/$preset" "$log" "${fast_malloc[@]}" NINJA_STATUS='[%f/%t] ' \
+    cmake --build --preset "$preset" --parallel "$(compile_jobs)" ${1:+--target "$@"}
+}
+# One job for each core, if the memory allows it: a batch needs up to 3 GiB.
+compile_jobs() {
+  awk -v cores="$(nproc)" '/^MemTotal:/ { fit = int($2 / 3 / 2^20); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo
 }
 compile_file_by_file() {
   grep -q '^GFS_BATCHES:.*=ON' "build/$preset/CMakeCache.txt" || return 1
@@ -82,4 +108,23 @@ compile_file_by_file() {
   echo "build/$preset does not compile in batches; trying file by file" >&2
   configure -DGFS_BATCHES=OFF
   compile "$@"
+}
+
+# build_commit COMMIT: builds the programs of an earlier commit, once, in build/commits/COMMIT/build/release/bin.
+build_commit() {
+  local tree=build/commits/$1 programs=(gfs-master gfs-chunkserver gfs-cli)
+  [ ! -e "$tree/built" ] || return 0
+  echo "== building $1" >&2
+  check_out "$1"
+  [ ! -d "$tree/client_cli/mount" ] || programs+=(gfs-mount)
+  (cd "$tree" && build release "${programs[@]}")
+  touch "$tree/built"
+}
+
+# check_out COMMIT: puts its sources into build/commits/COMMIT, and installs what they need to be configured.
+check_out() {
+  install_packages git @test-programs libbenchmark-dev
+  git cat-file -e "$1" || die "this clone does not have the commit $1" "" "git fetch --unshallow"
+  [ -d "build/commits/$1" ] || git clone --quiet --no-checkout . "build/commits/$1"
+  git -C "build/commits/$1" checkout --quiet --detach "$1"
 }

@@ -1,6 +1,10 @@
 # One program per *_bench.cc; the other files are shared. People and scripts run them, not ctest.
+add_custom_target(benchmarks)
 if(GFS_SANITIZE)
   return()  # they would measure the sanitizer
+endif()
+if(GFS_TESTS STREQUAL "system")  # scripts/test builds them only with --ci
+  set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_bench.cc)
 file(GLOB shared CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
@@ -17,8 +21,10 @@ foreach(bench IN LISTS benches)
   target_link_libraries(${name} PRIVATE gfs_bench_shared gfs_embedded gfs_gossip)
   gfs_precompile(${name})
   gfs_inline_less(${name})
+  add_dependencies(benchmarks ${name})
 endforeach()
 
 # For scripts/bench.
 add_executable(delay_line compare/delay_line.cc)
 target_link_libraries(delay_line PRIVATE gfs_flags)
+add_dependencies(benchmarks delay_line)

@@ -16,12 +16,7 @@ if(NOT GFS_SANITIZE)  # once is enough: sources, bytes and output are the same i
   add_library(compat_clock MODULE clock.c)
   set_target_properties(compat_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   foreach(name archive output)
-    add_test(NAME compat_${name} COMMAND ${Python3_EXECUTABLE} -u ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-    set_tests_properties(compat_${name} PROPERTIES
-      ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin"
-      TIMEOUT 300
-      COST 1000
-      RESOURCE_LOCK cluster_0)
+    gfs_process_test(compat_${name} ${name}_test.py)
   endforeach()
 endif()
 

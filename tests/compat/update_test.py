@@ -20,7 +20,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).parents[1] / "e2e"))
 import harness  # noqa: E402
 
-RELEASED = Path(os.environ.get("GFS_RELEASED", Path(__file__).parents[2] / "build/released/build/release/bin"))
+RELEASED = Path(os.environ.get("GFS_RELEASED", Path(__file__).parents[2] / "build/commits/5ea994c/build/release/bin"))
 TODAY = Path(harness.BIN)
 PAUSE = 3.0  # of work between two steps
 

@@ -1,8 +1,7 @@
-# Real processes on loopback, driven through gfs-cli. The scripts need python3 and its standard library only.
+# Real processes on loopback, driven through gfs-cli.
 if(GFS_SANITIZE)
   return()  # time and messages between processes are tested once, in the release build
 endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_executable(e2e_overwriter overwriter.cc)
 target_link_libraries(e2e_overwriter PRIVATE gfs_client)
 gfs_precompile(e2e_overwriter)
@@ -10,19 +9,8 @@ gfs_inline_less(e2e_overwriter)
 add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli gfs-mount e2e_overwriter)
 
 # gfs_e2e(NAME SCRIPT [ARGUMENT...]): a test whose arguments choose classes or methods of the script.
-#
-# These tests wait more than they compute. So ctest starts them first (COST), and runs two of them at a time beside the
-# other tests. With more clusters at once they would delay one another.
-set(gfs_e2e_turn 0)
 function(gfs_e2e name script)
-  add_test(NAME e2e_${name} COMMAND ${Python3_EXECUTABLE} -u ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py ${ARGN})
-  set_tests_properties(e2e_${name} PROPERTIES
-    ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin;GFS_SOURCE=${PROJECT_SOURCE_DIR}"
-    TIMEOUT 600
-    COST 1000
-    RESOURCE_LOCK cluster_${gfs_e2e_turn})
-  math(EXPR turn "1 - ${gfs_e2e_turn}")
-  set(gfs_e2e_turn ${turn} PARENT_SCOPE)
+  gfs_process_test(e2e_${name} ${script}_test.py ${ARGN})
 endfunction()
 
 foreach(name append_chaos bad_input cluster collection disks events gossip kill_chunkserver kill_master masters
@@ -47,8 +35,6 @@ gfs_e2e(network_machines network Boards.test_a_cluster_on_six_machines
         Boards.test_a_board_with_a_new_address_is_found)
 gfs_e2e(network_changes network Boards.test_a_server_whose_packets_to_the_master_are_lost_is_replaced
         Boards.test_the_master_is_found_by_its_name_at_another_address)
-set_tests_properties(e2e_network_machines e2e_network_changes
-  PROPERTIES SKIP_RETURN_CODE 77)  # where no network namespaces can be made
 
 # Three masters with keys. scripts/campaign runs group/power_loss_test.py.
 gfs_e2e(group_commands group/commands Coverage MachineOff)
@@ -60,7 +46,6 @@ gfs_e2e(group_timing group/timing)
 gfs_e2e(group_readiness group/readiness Readiness)
 gfs_e2e(group_machines group/readiness Machines)
 gfs_e2e(group_lifecycle group/machines)
-set_tests_properties(e2e_group_machines e2e_group_lifecycle PROPERTIES SKIP_RETURN_CODE 77)
 
 gfs_e2e(webhook event_commands Webhook)  # scripts/campaign runs the class Mqtt
 gfs_e2e(protecting_data protecting_data)
@@ -72,8 +57,6 @@ gfs_e2e(files_packs files/packs)
 gfs_e2e(mount mount)
 gfs_e2e(mounted_recovery mounted/recovery)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
-set_tests_properties(e2e_mount e2e_mounted_commands e2e_mounted_recovery
-  PROPERTIES SKIP_RETURN_CODE 77)  # where nothing can be mounted
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
@@ -81,14 +64,12 @@ gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 gfs_e2e(readme readme)
 set_tests_properties(e2e_readme PROPERTIES RUN_SERIAL ON TIMEOUT 900)  # it builds in this folder
 
-set(Python3_EXECUTABLE /usr/bin/python3)  # Debian's, for the packages python3-zmq and python3-msgpack
 gfs_e2e(languages languages)
 gfs_e2e(lost_master_keyed lost_master/keyed_shadow KeyedShadow)
 gfs_e2e(keys_sockets keys Sockets)
 gfs_e2e(keys_limited keys Limited)
 gfs_e2e(keys_running keys Running)
 gfs_e2e(keys_machines keys Boards)
-set_tests_properties(e2e_keys_machines PROPERTIES SKIP_RETURN_CODE 77)
 
 # Both install the JavaScript example into one folder.
 set_property(TEST e2e_languages e2e_keys_sockets APPEND PROPERTY RESOURCE_LOCK javascript)

@@ -9,7 +9,7 @@ import unittest
 from machine import ROOT, Machine, Switch
 from package_test import UNITS, invite, packages
 
-RELEASED = sorted((ROOT / "build/released-package/build/packages").glob("*_amd64.deb"))
+RELEASED = sorted((ROOT / "build/commits/4adc5739/build/packages").glob("*_amd64.deb"))
 POLICY = "usr/sbin/policy-rc.d"
 
 

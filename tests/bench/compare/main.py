@@ -62,8 +62,10 @@ def compare(options: argparse.Namespace) -> int:
         del os.environ[name]
     versions = gfs_systems(GFS, options.programs.resolve()) | gfs_systems(options.name, options.earlier.resolve())
     if os.path.exists("/dev/fuse"):
-        for system, keys in ((GFS, False), (GFS + KEYS, True)):
-            versions[system].append(partial(mount_jobs.gfs, options.programs.resolve(), keys))
+        for name, programs in ((GFS, options.programs), (options.name, options.earlier)):
+            if (programs / "gfs-mount").exists():
+                versions[name].append(partial(mount_jobs.gfs, programs.resolve(), False))
+                versions[name + KEYS].append(partial(mount_jobs.gfs, programs.resolve(), True))
     elif "mount" in options.only:
         print("The mount is not measured: it needs /dev/fuse", file=sys.stderr)
     systems = versions | other_systems(options)

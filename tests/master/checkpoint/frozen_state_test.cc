@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/master/random_ops.h"
+#include "tests/sanitized.h"
 
 namespace gfs::master {
 namespace {
@@ -52,7 +53,7 @@ TEST(FrozenState, KeepsTheLevelAndTheNamesOfServers) {
 }
 
 TEST(FrozenState, DoesNotChangeWithTheState) {
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  for (std::uint64_t seed = 1; seed <= (kSanitized ? 8 : 40); ++seed) {
     MasterState state;
     RandomOps ops(seed);
     if (seed % 2 == 0) ops.with_mounts();

@@ -12,6 +12,7 @@
 #include "master/state/state.h"
 #include "master/state/tree_chunks.h"
 #include "tests/master/random_ops.h"
+#include "tests/sanitized.h"
 
 namespace gfs::master {
 namespace {
@@ -393,7 +394,7 @@ TEST_F(SnapshotsTest, N06_ReferencesAreExactAHundredSnapshotsDeep) {
 
 TEST_F(SnapshotsTest, RandomOpsKeepReferencesExactInCheckpointsToo) {
   std::size_t shared = 0;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  for (std::uint64_t seed = 1; seed <= (kSanitized ? 8 : 40); ++seed) {
     MasterState random_state;
     RandomOps ops(seed * 7);
     for (int i = 0; i < 1500; ++i) {
@@ -412,7 +413,7 @@ TEST_F(SnapshotsTest, RandomOpsKeepReferencesExactInCheckpointsToo) {
     }
     if (HasFailure()) return;
   }
-  EXPECT_GT(shared, 100u);
+  EXPECT_GT(shared, kSanitized ? 10u : 100u);
 }
 
 TEST_F(SnapshotsTest, ACheckpointWithWrongReferencesIsRefused) {

@@ -5,6 +5,7 @@
 
 #include "tests/master/random_ops.h"
 #include "tests/master/through_checkpoint.h"
+#include "tests/sanitized.h"
 
 namespace gfs::master {
 namespace {
@@ -42,7 +43,7 @@ bool leader_would_log(const MasterState& state, const Op& op) {
 
 TEST(StepwiseCopy, RandomOpsBetweenTheStepsChangeNothingInIt) {
   std::size_t disturbed = 0;
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+  for (std::uint64_t seed = 1; seed <= (kSanitized ? 5 : 30); ++seed) {
     MasterState state;
     RandomOps ops(seed, 3);
     if (seed % 2 == 0) ops.with_mounts();
@@ -68,7 +69,7 @@ TEST(StepwiseCopy, RandomOpsBetweenTheStepsChangeNothingInIt) {
       }
     }
   }
-  EXPECT_GT(disturbed, 100u);
+  EXPECT_GT(disturbed, kSanitized ? 10u : 100u);
 }
 
 class StepwiseCopyTest : public testing::Test {

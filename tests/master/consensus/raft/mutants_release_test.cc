@@ -79,6 +79,23 @@ TEST(RaftMutants, ElectionWithoutATrialIsFoundByAMasterThatReturns) {
   EXPECT_FALSE(play_return(group));
 }
 
+// Each seed starts the group from the same disks, as a restore from images does.
+TEST(RaftMutants, ReusedTermIsFoundAfterARestoreFromImages) {
+  const auto terms_in_log = [](std::uint64_t seed) {
+    Group group(3, {.term_skip = 1000}, seed);
+    group.run(2s);
+    return group.terms(group.leader());
+  };
+  const auto distinct_logs = [&] {
+    std::set<std::string> logs;
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) logs.insert(terms_in_log(seed));
+    return logs.size();
+  };
+  EXPECT_GE(distinct_logs(), 8U);
+  const ScopedMutant mutant("forgotten_term_reused");
+  EXPECT_LE(distinct_logs(), 3U);
+}
+
 #endif
 
 }  // namespace
