@@ -1,4 +1,5 @@
 // A group of masters on slow disks and long links, and members that answer but are of no use.
+#include "master/consensus/raft/raft.h"
 #include "tests/master/master_group_fixture.h"
 
 namespace gfs::master {
@@ -33,6 +34,17 @@ TEST_F(GroupHardwareTest, ALeaderAnswersWhenTheRoundTripIsLongerThanItsLease) {
   world.network.set_faults({.delay_min = 150ms, .delay_max = 155ms});
   ASSERT_TRUE(wait([&] { return leader() != nullptr; }));
   expect_failover();
+}
+
+TEST_F(GroupHardwareTest, ALeaderAnswersNoReadOnceAnotherOneMayLead) {
+  ASSERT_TRUE(ask(bus::CreateFile{"/a"}));
+  Node& cut_off = *leader();
+  for (const auto& other : nodes) {
+    if (other.get() != &cut_off) world.network.block(cut_off.host, other->host);
+  }
+  world.clock.run_for(raft::Settings().election_min + 5ms);
+  ASSERT_TRUE(cut_off.master->leads());
+  EXPECT_FALSE(call(cut_off.address, bus::Exists{"/a"}));
 }
 
 TEST_F(GroupHardwareTest, AStuckFollowerIsNoSpare) {
