@@ -106,7 +106,7 @@ include(cmake/programs.cmake)
 include(cmake/install.cmake)
 include(cmake/libgfs.cmake)
 
-# scripts/run needs no test; scripts/test runs each once, in the build where it tells most: the unit tests with sanitizers,
+# scripts/run needs no test; scripts/test runs each in the build where it tells most: the unit tests with sanitizers,
 # the others (whole clusters in the simulator or as real processes: time and messages) in the release build. An
 # application builds none, unless it asks for them.
 if(PROJECT_IS_TOP_LEVEL)

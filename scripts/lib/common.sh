@@ -107,7 +107,9 @@ compile_file_by_file() {
   grep -m 1 'error:' "$log" >&2 || true
   echo "build/$preset does not compile in batches; trying file by file" >&2
   configure -DGFS_BATCHES=OFF
-  compile "$@"
+  compile "$@" && return
+  log=/dev/null configure -DGFS_BATCHES=ON  # the batches were not the cause
+  return 1
 }
 
 # build_commit COMMIT: builds the programs of an earlier commit, once, in build/commits/COMMIT/build/release/bin.

@@ -5,7 +5,15 @@ begin_phases() {
   report=$PWD/$1
   rm -rf "$report"
   mkdir -p "$report"
-  trap 'for job in $(jobs -p); do kill -- "-$job" 2>/dev/null || true; done' EXIT
+  trap 'end_descendants $$' EXIT
+}
+
+# Background jobs ignore Ctrl-C, and a signal for the script alone reaches none of its phases.
+end_descendants() {
+  local child children=()
+  read -r -a children 2>/dev/null <"/proc/$1/task/$1/children" || true
+  [ "$1" = $$ ] || kill "$1" 2>/dev/null || true
+  for child in "${children[@]}"; do end_descendants "$child"; done
 }
 
 # phase NAME COMMAND...: runs the command in a subshell. A failure is recorded, and does not end the script. Do not call
@@ -22,11 +30,7 @@ phase() {
   printf '%s\t%s\t%s\n' "$1" $status "$(tail -n 1 "$report/$1.time")" >>"$report/phases"
 }
 
-# The same in a process group of its own, which ends with the script. Its progress lines do not overwrite other output.
-background_phase() {
-  set -m
-  TERM=dumb phase "$@" </dev/null &
-  set +m
-}
+# The same in the background. Its progress lines do not overwrite other output.
+background_phase() { TERM=dumb phase "$@" & }
 
 has_passed() { grep -q "^$1"$'\t0\t' "$report/phases"; }

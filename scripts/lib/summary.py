@@ -126,8 +126,8 @@ def main() -> int:
         allowed = options.allowed_skips.read_text(encoding="utf-8").splitlines()
         failures += [f"skipped for a reason that is not in {options.allowed_skips}: {skip.test}"
                      for skip in skips if skip.reason not in allowed]
-    if not tests and not failures:
-        failures.append("no test was selected")
+    if not failures and all(test.result == "skipped" for test in tests):
+        failures.append("no test has run")
 
     slowest = sorted((time for test in tests for time in test.times()), reverse=True)[:SLOWEST]
     print_list("Slowest tests", [f"{seconds:6.1f} s  {name}" for seconds, name in slowest])

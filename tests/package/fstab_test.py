@@ -18,7 +18,6 @@ UNIT = re.findall(r"```ini\n(.*?\[Mount].*?)```", GUIDE, re.DOTALL)[0]
 MOUNT = "mnt-cameras.mount"
 
 
-@unittest.skipUnless(os.path.exists(FUSE), "/dev/fuse is missing")
 class MountsAtBoot(unittest.TestCase):
     def setUp(self) -> None:
         self.switch = self.enterContext(Switch())
@@ -73,4 +72,7 @@ class MountsAtBoot(unittest.TestCase):
 
 if __name__ == "__main__":
     packages()  # nothing to do without them
+    if not os.path.exists(FUSE):
+        print(f"skipped: {FUSE} is missing")
+        raise SystemExit(77)
     unittest.main()

@@ -29,7 +29,8 @@ class Summary(unittest.TestCase):
             Path(top, "script.py").write_text(script)
             Path(top, "allowed").write_text(allowed)
             Path(top, "CTestTestfile.cmake").write_text(
-                f"add_test(one {program} -u script.py)\nset_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n")
+                f"add_test(one {program} -u script.py)\nset_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n"
+                "add_test(two /bin/true)\n")
             run = f"""set -euo pipefail; source "{LIB}/phases.sh"; begin_phases report
                 build() {{ {build}; }}; background_phase build build
                 phase tests ctest --quiet --output-junit report/tests.xml; wait
@@ -39,7 +40,7 @@ class Summary(unittest.TestCase):
         return done.stdout
 
     def test_a_clean_run_passes(self):
-        self.assertIn("PASSED: 1 tests passed, 0 failed, 0 skipped", self.summarize("", 0))
+        self.assertIn("PASSED: 2 tests passed, 0 failed, 0 skipped", self.summarize("", 0))
 
     def test_each_kind_of_skip_is_listed_and_must_be_allowed(self):
         for name, script in SKIPS.items():
