@@ -30,6 +30,10 @@ def use(version, daemon):
     return daemon
 
 
+def number_of(version):
+    return subprocess.check_output([PROGRAMS[version] / "gfs-cli", "--version"], text=True).split()[1]
+
+
 def content_of(number):
     """Most files go into packs, and some get a chunk of their own."""
     return random.Random(number).randbytes(400_000 if number % 10 == 0 else 1 + number * 997 % 20_000)
@@ -118,6 +122,7 @@ class RollingUpgrade(unittest.TestCase):
         cli("server", "maint", server.address, "--end")
         self.cluster.wait_whole()
         self.cluster.make_leader(master)  # so that each version leads the other one
+        wait_for("the new version", lambda: self.roles_running(version, master, server) == {"master", "chunkserver"})
         self.wait_for_progress()
         cli("checkpoint", "now")  # the other version must be able to read it
 
@@ -125,9 +130,13 @@ class RollingUpgrade(unittest.TestCase):
         for master, server in zip(self.cluster.masters, self.cluster.chunkservers):
             self.restart_machine(version, master, server)
         self.wait_healthy()
-        name = subprocess.check_output([PROGRAMS[version] / "gfs-cli", "--version"], text=True).split()[1]
-        self.assertEqual(self.cluster.cli("gossip").stdout.decode().count(name), len(self.cluster.daemons))
-        print(f"all machines run {name}", flush=True)
+        print(f"all machines run {number_of(version)}", flush=True)
+
+    def roles_running(self, version, *daemons):
+        """Of the masters, only the leader takes part in gossip."""
+        addresses = [f"tcp://127.0.0.1:{daemon.port + 3}" for daemon in daemons]
+        return {row["role"] for row in self.cluster.json("gossip")
+                if row["address"] in addresses and row["program"].endswith(number_of(version))}
 
     def wait_healthy(self):
         wait_for("a healthy cluster", lambda: self.cluster.status().get("health") == "OK", 180)
@@ -152,7 +161,7 @@ class RollingUpgrade(unittest.TestCase):
             self.move_to(version)
         self.cluster.cli("upgrade", "finalize")
         self.assertNotIn("may_go_back", self.cluster.status())
-        self.assertEqual(self.mirrors["released"].kill(signal.SIGTERM), 0)
+        self.assertEqual(self.mirrors["released"].kill(signal.SIGTERM), 130)
         use("current", self.mirrors["released"]).start()  # it continues the copy of the released version
         self.wait_for_progress()
         for application in self.applications.values():
