@@ -81,7 +81,7 @@ class Boards(unittest.TestCase):
         for board in (first, *others):
             with self.subTest(f"no warnings on {board.name}"):
                 self.assertEqual(board.warnings(*UNITS), "")
-            self.assertNotIn("gfs1.", board.run("sh", "-c", "cat /etc/gfs/*"))
+            self.assertNotIn("gfs1.", board.run("sh", "-c", "find /etc/gfs -type f -exec cat {} +"))
         others[-1].run("gfs-cli", "setup", "join", token)  # as after an interruption
         first.run("gfs-cli", "setup", "master", "--chunkserver")
         first.wait_for("all machines after a repeated setup", lambda: is_whole(first))

@@ -93,7 +93,7 @@ class Machine:
         """With apt, while the machine runs. There is no terminal, so a question from dpkg is an error."""
         for package in packages:
             shutil.copy(package, self.root / "root")
-        self.run("apt-get", "install", "--yes", "--reinstall", "--allow-downgrades",
+        self.run("apt-get", "install", "--yes", "--reinstall", "--allow-downgrades", "--no-install-recommends",
                  *(f"/root/{package.name}" for package in packages))
 
     def boot(self, *devices: str) -> None:

@@ -18,7 +18,8 @@ def processes(machine: Machine) -> list[str]:
 
 
 def settings(machine: Machine) -> dict[str, str]:
-    return {file.name: file.read_text(encoding="utf-8") for file in (machine.root / "etc/gfs").iterdir()}
+    return {file.name: file.read_text(encoding="utf-8") for file in (machine.root / "etc/gfs").rglob("*")
+            if file.is_file()}
 
 
 class Upgrade(unittest.TestCase):
