@@ -68,8 +68,9 @@ endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  # The precompiled header's time stamp must not spoil the cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  # The precompiled header's time stamp must not spoil the cache. In depend mode, a miss needs no run of the preprocessor.
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1
+    ${CCACHE})
   gfs_own_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 

@@ -25,8 +25,17 @@ add_custom_target(unit_tests)  # builds what the sanitized run needs, and nothin
 
 # These run a few seeds with the sanitizers (sanitized.h), and all of them in release_test.
 set(tests_in_both_builds master/checkpoint/frozen_state_test.cc master/state/state_snapshots_test.cc
-  master/state/stepwise_copy_test.cc master/consensus/raft/group_fixture.cc master/consensus/raft/random_fixture.cc)
+  master/state/stepwise_copy_test.cc master/consensus/raft/group_fixture.cc master/consensus/raft/random_fixture.cc
+  master/consensus/raft/random_runs_test.cc)
 list(TRANSFORM tests_in_both_builds PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+
+# gfs_link_first(PROGRAM LAYER...). The linker keeps the first copy of an inline function. If that is the unoptimized copy
+# of a test, the code under test becomes about twice as slow.
+function(gfs_link_first program)
+  foreach(layer IN LISTS ARGN)
+    target_link_options(${program} PRIVATE $<TARGET_OBJECTS:${layer}>)
+  endforeach()
+endfunction()
 
 # One test program per folder: tests/x/*_test.cc -> x_test.
 function(gfs_tests folder)
@@ -44,15 +53,14 @@ function(gfs_tests folder)
   target_compile_options(${folder}_test PRIVATE ${GFS_TEST_FLAGS})
   gfs_precompile(${folder}_test)
   add_dependencies(unit_tests ${folder}_test)
+  if(folder MATCHES "^(master|release|sim_checkers)$")
+    gfs_link_first(${folder}_test gfs_master_tables)
+  endif()
+  gfs_link_first(${folder}_test gfs_base gfs_bus)
   if(NOT GFS_SANITIZE)
     gtest_discover_tests(${folder}_test ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600)
     return()
   endif()
-  # The linker keeps the first copy of an inline function, so the optimized layers come first.
-  if(folder STREQUAL "master")
-    target_link_options(${folder}_test PRIVATE $<TARGET_OBJECTS:gfs_master_tables>)
-  endif()
-  target_link_options(${folder}_test PRIVATE $<TARGET_OBJECTS:gfs_base> $<TARGET_OBJECTS:gfs_bus>)
   # To start a sanitized program takes longer than most tests: many share one.
   set(parts 12)
   foreach(part RANGE 1 ${parts})
@@ -86,8 +94,11 @@ endif()
 add_subdirectory(fuzz)
 if(NOT GFS_TESTS STREQUAL "unit")
   gfs_tests(release gfs_master gfs_raft_check)
+  gfs_link_first(release_test gfs_master gfs_raft_check)
   gfs_tests(gossip gfs_gossip)
-  gfs_tests(sim_checkers gfs_sim)
+  gfs_link_first(gossip_test gfs_gossip)
+  gfs_tests(sim_checkers gfs_sim gfs_lib_malloc)
+  gfs_link_first(sim_checkers_test gfs_gossip gfs_master gfs_chunkserver gfs_client gfs_sim)
   foreach(folder sim e2e library bench tidy compat monitoring package)
     add_subdirectory(${folder})
   endforeach()
