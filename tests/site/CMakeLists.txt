@@ -1,0 +1,6 @@
+# A short run of the site test (README.md). scripts/campaign runs it for longer, with other seeds.
+if(GFS_SANITIZE)
+  return()
+endif()
+gfs_process_test(site site_test.py --seed 46)  # its first two rounds have three kinds of power cut
+set_tests_properties(site PROPERTIES TIMEOUT 1200)  # the test has a lower limit of its own, and then reports its logs

@@ -1,0 +1,28 @@
+"""The content of each item follows from its writer and its number, so the checks can recognize every byte."""
+
+import hashlib
+import random
+
+CHUNK = 64 << 20
+
+
+def file_of(writer: str, number: int) -> bytes:
+    """Most files fit into a pack, some need a chunk, and a few need two chunks. No byte is zero, unlike in a hole."""
+    generator = random.Random(f"{writer} {number}")
+    size = generator.randrange(300_000, 400_000) if number % 7 == 0 else generator.randrange(100, 40_000)
+    if number % 1000 == {"camera": 1, "recorder": 100, "rsync": 400}[writer]:
+        size += CHUNK
+    pattern = generator.randbytes(min(size, 1_000_003)).replace(b"\0", b"\1")
+    return (pattern * -(-size // len(pattern)))[:size]
+
+
+def line_of(writer: str, number: int) -> bytes:
+    """Returns a line, a row or a job. The lengths differ, so a stale offset rarely is the start of a record."""
+    label = f"{number} {writer} ".encode()
+    return label + hashlib.sha256(label).hexdigest()[:8 + number % 50].encode()
+
+
+def number_of(writer: str, line: bytes) -> int | None:
+    """The inverse of line_of(). Returns None for any other bytes."""
+    digits = line[:12].partition(b" ")[0]
+    return int(digits) if digits.isdigit() and line == line_of(writer, int(digits)) else None

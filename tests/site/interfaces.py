@@ -1,0 +1,80 @@
+"""Reads a directory through gfs-cli, the library or a mount. A file of records is returned as one line per record."""
+
+import subprocess
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import gfs
+from content import CHUNK
+from deployment import MOUNTED_AREAS, Site
+from site_writers import WRITERS, directory_of
+from timeline import TIMEOUT
+
+
+@dataclass
+class Reading:
+    files: dict[str, bytes] = field(default_factory=dict)  # after an error, the bytes that came before it
+    errors: list[str] = field(default_factory=list)
+
+    def output_of(self, command: list[str]) -> bytes:
+        done = subprocess.run(command, capture_output=True, timeout=TIMEOUT)
+        if done.returncode != 0:
+            self.errors.append(" ".join(done.stderr.decode(errors="replace").split()))
+        return done.stdout
+
+
+def read_with_cli(site: Site, writer: str) -> Reading:
+    reading, directory = Reading(), directory_of(writer)
+    cli = site.cluster.command("--timeout", "3s")  # the checks repeat a reading that has failed
+    read = "records" if WRITERS[writer].kind == "records" else "cat"
+    for name in reading.output_of([*cli, "ls", directory]).decode().splitlines():
+        reading.files[name] = reading.output_of([*cli, read, f"{directory}/{name}"])
+    return reading
+
+
+def read_with_library(site: Site, writer: str) -> Reading:
+    reading, directory, kind = Reading(), directory_of(writer), WRITERS[writer].kind
+    try:
+        with connect(site) as client:
+            for name in client.listdir(directory):
+                path = f"{directory}/{name}"
+                if kind == "records":
+                    reading.files[name] = b"".join(record.data + b"\n" for record in records_in(client, path))
+                else:
+                    reading.files[name] = without_gaps(client.read(path)) if kind == "log" else client.read(path)
+    except gfs.Error as error:
+        reading.errors.append(str(error))
+    return reading
+
+
+def read_with_mount(directory: Path) -> Reading:
+    """A mount waits without a limit, so child processes do the reading."""
+    reading = Reading()
+    for name in reading.output_of(["ls", "-A", str(directory)]).decode().splitlines():
+        reading.files[name] = reading.output_of(["cat", str(directory / name)])
+    return reading
+
+
+def read_with_all(site: Site, writer: str) -> dict[str, Reading]:
+    area, kind, _ = WRITERS[writer]
+    readings = {"gfs-cli": read_with_cli(site, writer), "the library": read_with_library(site, writer)}
+    if kind != "records":
+        readings["another mount"] = read_with_mount(site.mountpoint("viewer") / area / writer)
+    if area in MOUNTED_AREAS:
+        readings["its own mount"] = read_with_mount(site.mountpoint(area) / writer)
+    return readings
+
+
+def connect(site: Site) -> gfs.Client:
+    return gfs.Client(site.cluster.address, key=site.cluster.key)
+
+
+def records_in(client: gfs.Client, path: str) -> list[gfs.Record]:
+    with client.follow(path, to_end=True, report_outages=True) as stream:
+        return list(stream)
+
+
+def without_gaps(log: bytes) -> bytes:
+    """Positional reads return zeros for the unused end of a full chunk."""
+    chunks = (log[start:start + CHUNK] for start in range(0, len(log), CHUNK))
+    return b"".join(chunk.rstrip(b"\0") if len(chunk) == CHUNK else chunk for chunk in chunks)

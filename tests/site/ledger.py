@@ -1,0 +1,58 @@
+"""What a writer has attempted and what it was told, in a file outside gfs that no fault affects.
+
+A writer numbers its items (files, lines, rows or jobs), and never uses a number twice. Each line of the file has a
+time, an event, a number and a size:
+
+    begun     The writer is about to write the item.
+    durable   gfs has acknowledged the item as durable. For a file, this covers its first `size` bytes.
+    checked   The checks have seen all items up to this number, so the writer may remove them.
+    removing  The writer is about to remove the item.
+    failed    A call has failed. The log of the writer has the error.
+"""
+
+import datetime
+from pathlib import Path
+
+
+class Ledger:
+    def __init__(self, logs: Path, name: str) -> None:
+        self.name = name
+        self.begun = self.checked = self.failures = 0
+        self.durable: dict[int, int] = {}  # number -> size
+        self.removing: set[int] = set()
+        self._appender = (logs / f"{name}.ledger").open("ab", buffering=0)
+        self._reader = (logs / f"{name}.ledger").open("rb")
+        self._unfinished_line = b""
+        self.refresh()
+
+    def begin(self) -> int:
+        self.record("begun", self.begun + 1)
+        return self.begun
+
+    def record(self, event: str, number: int, size: int = 0) -> None:
+        # Lines of 64 bytes never span two pages, so SIGKILL cannot tear them.
+        line = f"{datetime.datetime.now(datetime.UTC):%H:%M:%S.%f} {event} {number} {size}"
+        self._appender.write(f"{line:63}\n".encode())
+        self.refresh()
+
+    def refresh(self) -> None:
+        *lines, self._unfinished_line = (self._unfinished_line + self._reader.read()).split(b"\n")
+        for line in lines:
+            _, event, number, size = line.decode().split()
+            match event:
+                case "begun":
+                    self.begun = int(number)
+                case "durable":
+                    self.durable[int(number)] = int(size)
+                case "checked":
+                    self.checked = int(number)
+                case "removing":
+                    self.removing.add(int(number))
+                case "failed":
+                    self.failures += 1
+
+    def unacknowledged(self) -> int:
+        return self.begun - max(self.durable, default=0)
+
+    def must_exist(self) -> set[int]:
+        return self.durable.keys() - self.removing

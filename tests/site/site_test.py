@@ -1,0 +1,103 @@
+"""A whole site keeps its promises through power cuts and other faults. README.md describes the test."""
+
+import argparse
+import itertools
+import os
+import shutil
+import sys
+import tempfile
+import time
+from pathlib import Path
+from random import Random
+
+sys.path.append(str(Path(__file__).parents[1] / "e2e"))
+import mounts  # noqa: E402
+from harness import BIN, SOURCE  # noqa: E402
+
+os.environ.update(PATH=f"{Path(BIN).resolve()}:{os.environ['PATH']}:/usr/sbin",
+                  GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.0"),
+                  PYTHONPATH=str(Path(SOURCE, "client_cli/python").resolve()))
+sys.path.insert(1, os.environ["PYTHONPATH"])
+import faults  # noqa: E402
+import isolation  # noqa: E402
+import job_results  # noqa: E402
+import stored_data  # noqa: E402
+from deployment import Site  # noqa: E402
+from timeline import note, require_none  # noqa: E402
+
+CHECKS = [stored_data.check, job_results.check]  # each returns the violations of a site whose writers have stopped
+SECONDS_PER_ROUND = 90  # a machine that is slower than this runs overtime, instead of testing less
+
+
+def run_round(site, round_faults, random):
+    site.start_clients()
+    site.wait_for_progress()
+    for fault in round_faults:
+        site.wait_for_redundancy()
+        site.run_for(random.uniform(0, 1))
+        note(fault.__name__)
+        fault(site, random)
+        site.start_clients()
+        site.wait_for_progress()
+    site.stop_writers()
+    note("checking")
+    require_none(violation for check in CHECKS for violation in check(site))
+    for ledger in site.ledgers.values():
+        ledger.record("checked", ledger.begun)
+
+
+def run_site(options):
+    end = time.monotonic() + options.seconds
+    random = Random(options.seed)
+    rounds = itertools.repeat([faults.BY_NAME[options.fault]]) if options.fault else faults.rounds(Random(options.seed))
+    site = Site(options.inside / "work", options.inside)
+    power_cuts = 0
+    for number, round_faults in enumerate(rounds, 1):
+        run_round(site, round_faults, random)
+        note(f"round {number} has passed")
+        power_cuts += sum(fault in faults.POWER_CUTS for fault in round_faults)
+        if time.monotonic() >= end and number * SECONDS_PER_ROUND >= options.seconds:
+            break
+    for name, ledger in site.ledgers.items():
+        print(f"{name}: {len(ledger.durable)} of {ledger.begun} items were durable; {ledger.failures} calls failed")
+    print(site.administer("mirror", "ls"), site.administer("snapshot", "schedule"), sep="\n")
+    print(f"passed: seed {options.seed}, {power_cuts} power cuts of the whole site")
+
+
+def run_isolated(options):
+    if reason := mounts.why_not() or isolation.why_not():
+        print(f"skipped: {reason}")
+        return 77
+    logs = Path(tempfile.mkdtemp(prefix="gfs-site-"))
+    (logs / "work").mkdir()
+    note(f"seed {options.seed}; the logs are in {logs}")
+    command = [sys.argv[0], f"--seed={options.seed}", f"--seconds={options.seconds}"]
+    command += [f"--fault={options.fault}"] if options.fault else []
+    if isolation.run_inside([sys.executable, "-u", *command, f"--inside={logs}"], logs / "work",
+                            2 * options.seconds + 900) != 0:
+        print(f"FAILED. The logs and ledgers are in {logs}. To repeat the same faults:\n"
+              f"  GFS_BIN={BIN} python3 {' '.join(command)}")
+        return 1
+    shutil.rmtree(logs)
+    return 0
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=Random().randrange(10**6), help="chooses the faults")
+    parser.add_argument("--seconds", type=int, default=100, help="start new rounds for this long")
+    parser.add_argument("--fault", choices=faults.BY_NAME, help="inject only this fault")
+    parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if not options.inside:
+        return run_isolated(options)
+    try:
+        run_site(options)
+    except AssertionError as error:
+        print(error)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
