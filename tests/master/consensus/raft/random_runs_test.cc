@@ -12,7 +12,7 @@ namespace {
 
 TEST(RaftRandomRuns, InvariantsHoldUnderEveryFault) {
   const char* wanted = std::getenv("GFS_RAFT_SEEDS");
-  const std::uint64_t seeds = wanted ? std::strtoull(wanted, nullptr, 10) : kSanitized ? 30 : 2000;
+  const std::uint64_t seeds = wanted ? std::strtoull(wanted, nullptr, 10) : kSanitized ? 150 : 2000;
   std::uint64_t committed = 0, terms = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const RandomRun run = random_run(seed);
