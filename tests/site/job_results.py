@@ -1,4 +1,4 @@
-"""S3: each durable record of the queue has exactly one result in each consumer group.
+"""Promise S3: each durable record of the queue has exactly one result in each consumer group.
 
 A job that a power cut took away before it was durable may have one result or none.
 """

@@ -1,4 +1,4 @@
-"""S1: durable data is there. S2: interfaces return only bytes that were written, and agree with each other.
+"""Promise S1: durable data is there. S2: interfaces return only written bytes, and agree with each other.
 
 A reading that reports an error is repeated. Wrong bytes, and data that is missing without an error, fail immediately.
 """
