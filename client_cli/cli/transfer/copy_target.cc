@@ -92,6 +92,8 @@ Result<CopyTarget> choose_target(const Destination& destination, const Named& so
   const Result<Reading> reading = decide(both, destination, source, choice);
   if (!reading) return fail(reading.error());
   if (*reading != Reading::ambiguous) return *reading == Reading::earlier_copy ? itself : inside;
+  // Scheduled jobs from before copy records rely on the name alone. Without --delete, no file is removed.
+  if (!choice.remove && both.destination_name == source.name) return itself;
   return fail(Code::refused,
               "it is not clear whether {} is an earlier copy of {}. If it is, run `{} {}`. To copy to {}, run `{} {}`",
               destination.path, source.name, both.contents, quote_word(destination.path), *path, both.contents,
