@@ -73,9 +73,11 @@ Result<> apply_options(Options& options, std::string_view list, bool sloppy) {
 }
 
 Result<> split_source(Options& options) {
-  const std::string_view source = options.source;
+  // mount(8) resolves a source that looks like a local path, so fstab needs the prefix.
+  std::string_view source = options.source;
+  if (source.starts_with("gfs:/")) source.remove_prefix(source.find('/'));
   if (!source.starts_with('/') && !source.starts_with("tcp://"))
-    return fail(Code::invalid_argument, "SOURCE must be tcp://HOST:PORT/PATH or /PATH, not '{}'", source);
+    return fail(Code::invalid_argument, "SOURCE must be tcp://HOST:PORT/PATH, gfs:/PATH or /PATH, not '{}'", source);
   std::size_t slash = source.find('/');
   while (slash != std::string_view::npos && source.substr(0, slash + 2).ends_with("tcp://"))
     slash = source.find('/', slash + 2);
@@ -151,7 +153,7 @@ std::string_view help_text() {
   return R"(Mounts a directory of a gfs cluster as a local file system.
 Usage: gfs-mount [-f] [-o OPTIONS] SOURCE MOUNTPOINT
 
-SOURCE is tcp://HOST:PORT[,...]/PATH, or /PATH with the masters from GFS_MASTER or from the key.
+SOURCE is tcp://HOST:PORT[,...]/PATH, or gfs:/PATH or /PATH with the masters from GFS_MASTER or from the key.
 The command returns when the mount is ready. End the mount with umount or `fusermount3 -u`.
 
 Options:
