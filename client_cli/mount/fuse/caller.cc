@@ -14,15 +14,20 @@ namespace gfs::mount::fuse {
 
 namespace {
 
-// The kernel turns every fatal signal into a pending SIGKILL.
-bool has_pending_kill(pid_t thread) {
+constexpr std::uint64_t bit_of(int signal) { return std::uint64_t{1} << (signal - 1); }
+
+// The kernel turns most fatal signals into a pending SIGKILL, but not those that dump core.
+bool has_fatal_signal(pid_t thread) {
+  std::uint64_t pending = 0;
+  std::uint64_t harmless = bit_of(SIGCHLD) | bit_of(SIGCONT) | bit_of(SIGURG) | bit_of(SIGWINCH) | bit_of(SIGSTOP) |
+                           bit_of(SIGTSTP) | bit_of(SIGTTIN) | bit_of(SIGTTOU);
   std::ifstream status(fmt::format("/proc/{}/status", thread));
   for (std::string line; std::getline(status, line);) {
-    if (!line.starts_with("SigPnd:") && !line.starts_with("ShdPnd:")) continue;
-    const std::uint64_t signals = std::strtoull(line.c_str() + line.find(':') + 1, nullptr, 16);
-    if ((signals >> (SIGKILL - 1) & 1) != 0) return true;
+    const std::uint64_t signals = std::strtoull(line.c_str() + (line.find(':') + 1), nullptr, 16);
+    if (line.starts_with("SigPnd:") || line.starts_with("ShdPnd:")) pending |= signals;
+    if (line.starts_with("SigBlk:") || line.starts_with("SigIgn:") || line.starts_with("SigCgt:")) harmless |= signals;
   }
-  return false;
+  return (pending & ~harmless) != 0;
 }
 
 // The thread has taken the signal, and is closing its files.
@@ -43,6 +48,6 @@ bool exits_by_signal(pid_t thread) {
 
 }  // namespace
 
-bool is_dying(pid_t thread) { return thread > 0 && (has_pending_kill(thread) || exits_by_signal(thread)); }
+bool is_dying(pid_t thread) { return thread > 0 && (has_fatal_signal(thread) || exits_by_signal(thread)); }
 
 }  // namespace gfs::mount::fuse
