@@ -1,7 +1,7 @@
 // Listing: an open directory. A position is the number of names before it, counting "." and "..".
 //
-// It holds one page, and the name after which each earlier page began. So removing names during a listing skips none,
-// and a large directory takes little memory.
+// It holds one page. Of each earlier page it keeps the last name and a hash of every name, so that a name has the same
+// position when its page is loaded again. Removals therefore skip nothing, and a name takes 8 bytes.
 //
 // Owned by Volume; one thread.
 #pragma once
@@ -26,8 +26,16 @@ class Listing {
  private:
   static constexpr std::uint64_t kDots = 2;
 
-  // Loads the page that begins at this position.
-  Task<> load(std::uint64_t position);
+  struct Page {
+    std::string after, last;
+    std::vector<std::uint64_t> hashes;
+    bool more = false;
+  };
+  // Loads the page that follows all known ones.
+  Task<> load_next();
+  // Loads the known page that has this position. Names that have been removed leave empty entries.
+  Task<> load_again(std::uint64_t position);
+  void note_page(std::string after);
   // Returns false if the name was refused.
   bool offer(std::uint64_t position, const std::function<Status(const Node&)>& describe,
              const std::function<bool(const Listed&)>& take);
@@ -42,7 +50,8 @@ class Listing {
   std::uint64_t page_begin_ = kDots;
   Instant loaded_;
   bool used_ = false;
-  std::map<std::uint64_t, std::string> pages_{{kDots, ""}};  // by position: the name before it
+  std::map<std::uint64_t, Page> pages_;  // by position
+  std::uint64_t known_end_ = kDots;
 };
 
 }  // namespace gfs::mount
