@@ -52,7 +52,7 @@ Result<std::optional<AppendRecord>> AppendRecords::check(const Ask& ask, std::ui
   return std::nullopt;
 }
 
-void AppendRecords::add(ClientId client, const AppendRecord& record) {
+void AppendRecords::add(ClientId client, const AppendRecord& record, const Evicted& evicted) {
   if (client.nil() || !makes_sense(record.first, record.count)) return;
   Batches& batches = clients_[client];
   if (!batches.empty() && record.first <= last_of(batches.back())) return;  // a repeat: the first one counts
@@ -63,10 +63,10 @@ void AppendRecords::add(ClientId client, const AppendRecord& record) {
     batches.pop_front();
     --size_;
   }
-  trim();
+  trim(evicted);
 }
 
-void AppendRecords::expire(std::int64_t now_ms) {
+void AppendRecords::expire(std::int64_t now_ms, const Evicted& evicted) {
   const std::int64_t kept_from = now_ms - kKeptMs;
   if (oldest_ms_ >= kept_from) return;
   oldest_ms_ = INT64_MAX;
@@ -74,7 +74,7 @@ void AppendRecords::expire(std::int64_t now_ms) {
     auto here = client++;
     Batches& batches = here->second;
     if (batches.back().time_ms < kept_from) {
-      drop(here);
+      drop(here, evicted);
       expired_ms_ = std::max(expired_ms_, kept_from);
       continue;
     }
@@ -86,7 +86,7 @@ void AppendRecords::expire(std::int64_t now_ms) {
   }
 }
 
-void AppendRecords::import(const AppendRecords& earlier) {
+void AppendRecords::import(const AppendRecords& earlier, const Evicted& evicted) {
   for (const auto& [client, theirs] : earlier.clients_) {
     Batches& ours = clients_[client];
     Batches both;
@@ -105,15 +105,16 @@ void AppendRecords::import(const AppendRecords& earlier) {
   }
   expired_ms_ = std::max(expired_ms_, earlier.expired_ms_);
   oldest_ms_ = std::min(oldest_ms_, earlier.oldest_ms_);
-  trim();
+  trim(evicted);
 }
 
 // Gives the same result on every member, because it depends only on the records.
-void AppendRecords::trim() {
+void AppendRecords::trim(const Evicted& evicted) {
   while (clients_.size() > kClientsMax) {
-    drop(std::ranges::min_element(clients_, {}, [](const Clients::value_type& client) {
-      return std::pair(client.second.back().time_ms, client.first);
-    }));
+    drop(std::ranges::min_element(
+             clients_, {},
+             [](const Clients::value_type& client) { return std::pair(client.second.back().time_ms, client.first); }),
+         evicted);
   }
   if (size_ <= kRecordsMax) return;
   const std::size_t cap = std::max<std::size_t>(1, kRecordsMax / clients_.size());
@@ -125,7 +126,10 @@ void AppendRecords::trim() {
   }
 }
 
-void AppendRecords::drop(Clients::iterator client) {
+void AppendRecords::drop(Clients::iterator client, const Evicted& evicted) {
+  if (evicted) {
+    for (const AppendRecord& record : client->second) evicted(client->first, record);
+  }
   expired_ms_ = std::max(expired_ms_, client->second.back().time_ms);
   size_ -= client->second.size();
   clients_.erase(client);

@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -58,11 +59,13 @@ class AppendRecords {
   // highest sequence number of this client that is ordered but not committed; 0: none.
   Result<std::optional<AppendRecord>> check(const Ask& ask, std::uint64_t pending_last) const;
 
-  void add(ClientId client, const AppendRecord& record);
+  // The next three functions pass the batches of each client that they drop to `evicted`, if that is set.
+  using Evicted = std::function<void(ClientId, const AppendRecord&)>;
+  void add(ClientId client, const AppendRecord& record, const Evicted& evicted = {});
   // Drops batches that are older than kKeptMs at `now_ms`, and those beyond the limits.
-  void expire(std::int64_t now_ms);
+  void expire(std::int64_t now_ms, const Evicted& evicted = {});
   // Adds the records of the file's previous chunk. Its own records are newer and win.
-  void import(const AppendRecords& earlier);
+  void import(const AppendRecords& earlier, const Evicted& evicted = {});
 
   bool empty() const { return clients_.empty() && expired_ms_ == 0; }
   std::size_t size() const { return size_; }
@@ -80,8 +83,8 @@ class AppendRecords {
   using Batches = std::deque<AppendRecord>;  // ascending, without overlaps, never empty
   using Clients = std::map<ClientId, Batches>;
 
-  void trim();
-  void drop(Clients::iterator client);
+  void trim(const Evicted& evicted);
+  void drop(Clients::iterator client, const Evicted& evicted);
 
   Clients clients_;
   std::size_t size_ = 0;

@@ -80,7 +80,7 @@ Task<std::optional<AppendRecord>> ChunkReads::check_append(ChunkHandle handle, A
   Chunk* chunk = co_await chunks_.held(handle);
   ChunkUse use(chunk);
   co_await chunks_.load(chunk);
-  co_return co_await chunk->records.check(ask, pending_last);
+  co_return co_await core_.evicted.check(handle, chunk->records, ask, pending_last);
 }
 
 Task<BlocksSeen> ChunkReads::verify(ChunkHandle handle, ReadFrom from) {

@@ -73,15 +73,14 @@ void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
   if (entry.bulk) chunk->bulk_lsn = entry.lsn;
   if (chunk->copy) chunk->copy->own.clear();
   if (entry.what == MutationKind::append) {
-    chunk->records.expire(entry.record.time_ms);
-    chunk->records.add(entry.client, entry.record);
+    core_.evicted.add(chunk->handle, chunk->records, entry.client, entry.record);
     chunk->appended = true;
   } else if (entry.what == MutationKind::import_records) {
-    chunk->records.import(*entry.imported);
-    chunk->records.expire(entry.record.time_ms);
+    core_.evicted.import(chunk->handle, chunk->records, *entry.imported, entry.record.time_ms);
     chunk->appended = true;
   } else if (entry.what == MutationKind::seal) {
     chunk->sealed = true;
+    core_.evicted.note_sealed(chunk->handle, chunk->records);
   }
 }
 

@@ -14,6 +14,7 @@
 #include "chunkserver/journal/mutation_journal.h"
 #include "chunkserver/store/chunk.h"
 #include "chunkserver/store/direct_io.h"
+#include "chunkserver/store/evicted_appends.h"
 #include "chunkserver/store/open_files.h"
 #include "chunkserver/store/quarantine.h"
 
@@ -72,6 +73,7 @@ class StoreCore {
   ChunkIndex index;
   OpenFiles files;
   DirectIo direct;
+  EvictedAppends evicted;
 
  private:
   std::uint64_t reserve() const { return std::min(settings.space_reserve, space.capacity / 100); }
