@@ -156,6 +156,14 @@ void Endpoint::add_method(std::string_view kind, Handler method) {
   methods_[std::string(kind)] = std::move(method);
 }
 
+void Endpoint::serve_stale(const std::function<void()>& add, std::function<std::int64_t()> behind_ms) {
+  CHECK(!leader_.leads(), "these handlers outlast every term");
+  stale_behind_ms_ = std::move(behind_ms);
+  methods_.swap(stale_methods_);
+  add();
+  methods_.swap(stale_methods_);
+}
+
 Envelope Endpoint::envelope(MessageType type, std::string_view kind, ServerId receiver) {
   ++counters_.sent[std::to_underlying(type)];
   Envelope envelope;
@@ -189,6 +197,7 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
   header.id = id;
   if (out.role != Role{}) header.role = out.role;
   header.seeks = options_.seeks;
+  header.stale_ok = options.stale_ok;
   header.request = options.request;
   header.ticket = std::move(options.ticket);
   header.deadline_ms = static_cast<std::uint32_t>(std::max<std::int64_t>(to_ms(waits), 1));
@@ -331,6 +340,11 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
     const auto always = methods_.find(header.kind);
     if (always != methods_.end()) found = &always->second;
   }
+  std::int64_t behind_ms = -1;
+  if (found == nullptr && header.stale_ok && stale_methods_.contains(header.kind)) {
+    behind_ms = stale_behind_ms_();
+    if (behind_ms >= 0) found = &stale_methods_.at(header.kind);
+  }
   const Roles senders = found == nullptr ? 0 : frames.sender ? found->with_keys : found->senders;
   Result<> admitted = admit(header, senders, frames.sender != nullptr);
   if (admitted && found == nullptr && elsewhere_ && elsewhere_(from, header, frames)) return;
@@ -380,13 +394,13 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
   Deadlines::Mark deadline = handler_deadlines_.set(caller.deadline, task);
   if (led) leader_.started(task, {from, header.id, deadline});
   handlers_.spawn(std::move(*work),
-                  [this, from, id = header.id, deadline, task, index = caller.index, busy, arrived = executor_.now(),
-                   serving = std::move(serving)](Result<EncodedReply> result) mutable {
+                  [this, from, id = header.id, deadline, task, index = caller.index, busy, behind_ms,
+                   arrived = executor_.now(), serving = std::move(serving)](Result<EncodedReply> result) mutable {
                     serving.end(result);
                     handler_deadlines_.remove(deadline);
                     const std::uint64_t at = index ? *index : 0;
                     if (leader_.ended(task)) return leader_.reply({from, id, at, arrived, std::move(result)});
-                    answer(from, id, at, std::move(result));
+                    answer(from, id, at, std::move(result), behind_ms);
                   });
 }
 
@@ -421,7 +435,8 @@ Task<EncodedReply> Endpoint::ask_for(Address to, Envelope header, Frames frames,
   co_return EncodedReply{std::move(reply.body), std::move(reply.payload)};
 }
 
-void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result) {
+void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result,
+                      std::int64_t behind_ms) {
   if (!late_.wanted(to.route, id)) {
     ++counters_.withdrawn;
     return;
@@ -429,7 +444,7 @@ void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Res
   Envelope header = envelope(MessageType::reply, {});
   header.id = id;
   header.index = index == 0 && index_ ? index_() : index;
-  if (behind_ms_) header.behind_ms = behind_ms_();
+  header.behind_ms = behind_ms_ ? behind_ms_() : behind_ms;
   Frames frames;
   const bool succeeded = result.has_value();
   if (succeeded) {

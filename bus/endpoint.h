@@ -68,6 +68,7 @@ struct CallOptions {
   // last bytes. A server that answers later calls first is slow itself, and gets no more time.
   Duration longest = {};
   std::string ticket = {};  // ChunkLayout::ticket
+  bool stale_ok = false;    // Envelope::stale_ok
 };
 
 struct EndpointCounters {
@@ -223,6 +224,10 @@ class Endpoint final : public Bus::Receiver {
     serve_data_method(service, method);
   }
 
+  // The handlers that `add` registers with serve() get only requests with `stale_ok` that have no other handler, and only
+  // while `behind_ms` is not negative. Their replies carry that age.
+  void serve_stale(const std::function<void()>& add, std::function<std::int64_t()> behind_ms);
+
   // The requests that this node serves only while it leads its group.
   LeaderRequests& leader() { return leader_; }
   // The names that its functions had in version 0.1.0.
@@ -282,7 +287,8 @@ class Endpoint final : public Bus::Receiver {
   void on_request(const Peer& from, Envelope header, Frames frames);
   void on_reply(const Peer& from, Envelope header, Frames frames);
   void give_up(const Address& peer, std::vector<std::uint64_t> ids);
-  void answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result);
+  void answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result,
+              std::int64_t behind_ms = -1);
 
   template <class S, class M>
   void serve_method(S& service, Task<typename M::Reply> (S::*method)(M, Caller)) {
@@ -322,7 +328,7 @@ class Endpoint final : public Bus::Receiver {
   std::function<std::uint64_t()> index_;
   std::function<Result<>(const Peer&)> order_guard_;
   std::function<void(ClientId, const Identity&)> change_observer_;
-  std::function<std::int64_t()> behind_ms_;
+  std::function<std::int64_t()> behind_ms_, stale_behind_ms_;
   Elsewhere elsewhere_;
 
   // State.
@@ -334,7 +340,7 @@ class Endpoint final : public Bus::Receiver {
   Deadlines handler_deadlines_;  // of tasks in handlers_
   std::uint64_t next_correlation_ = 1;
   std::map<std::string, Served, std::less<>> served_;
-  std::map<std::string, Handler, std::less<>> methods_;
+  std::map<std::string, Handler, std::less<>> methods_, stale_methods_;
   std::set<std::string, std::less<>> passed_kinds_;
   std::map<std::string, DataMethod, std::less<>> data_methods_;
   std::map<std::string, std::function<Result<>(const Address&, const std::string&, const Frames&)>, std::less<>>

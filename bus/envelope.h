@@ -36,11 +36,13 @@ struct Envelope {
   bool seeks = false;
   // Requests to a chunkserver: what a master allows the sender's key there (security/ticket.h). Left out if empty.
   std::string ticket;
+  // Requests: a master without a leader may answer from its own log, as a shadow would. Left out if not set.
+  bool stale_ok = false;
 
   template <class Packer>
   void msgpack_pack(Packer& packer) const {
     packer.pack_map(13u + (behind_ms < 0 ? 0u : 1u) + (to.nil() ? 0u : 1u) + (seeks ? 1u : 0u) +
-                    (ticket.empty() ? 0u : 1u));
+                    (ticket.empty() ? 0u : 1u) + (stale_ok ? 1u : 0u));
     pack_fields(packer, "v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
                 request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index", index, "why",
                 why);
@@ -48,11 +50,13 @@ struct Envelope {
     if (!to.nil()) pack_fields(packer, "to", to);
     if (seeks) pack_fields(packer, "seeks", seeks);
     if (!ticket.empty()) pack_fields(packer, "ticket", ticket);
+    if (stale_ok) pack_fields(packer, "stale_ok", stale_ok);
   }
   bool unpack_fields(Unpacker& in) {
     return named_fields<void>("v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
                               request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index",
-                              index, "why", why, "behind_ms", behind_ms, "to", to, "seeks", seeks, "ticket", ticket)
+                              index, "why", why, "behind_ms", behind_ms, "to", to, "seeks", seeks, "ticket", ticket,
+                              "stale_ok", stale_ok)
         .unpack(in);
   }
 

@@ -6,6 +6,7 @@
 #include "bus/listen_address.h"
 #include "gossip/gossip_metrics.h"
 #include "master/history_copier.h"
+#include "master/layout/epoch_confirmation.h"
 
 namespace gfs::master {
 
@@ -92,7 +93,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
       snapshots_(state_, journal_, layout_, executor_, settings_.snapshot_step),
       scheduler_(state_, journal_, snapshots_, executor_),
-      written_(state_, journal_, servers_, layout_.truncation),
+      syncer_(state_, servers_, layout_, endpoint_),
+      written_(state_, journal_, servers_, syncer_),
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
       open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
                   {settings_.replicas, to_ms(settings_.trash)}),
@@ -111,7 +113,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
              replica.reserve, repair_,
              {settings_.replicas, settings_.lease, settings_.trash_items, settings_.minimum_for_writing}),
       events_(state_, journal_, replica.events, {}),
-      groups_(state_, journal_),
+      groups_(state_, journal_, syncer_, executor_),
       keys_(executor_, state_, journal_, replica.keys,
             {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.make_admin,
              [this](ServerId server) { return servers_.up(server, executor_.now()); },
@@ -164,6 +166,12 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     const bus::Address own =
         settings_.advertise.empty() ? bus::advertised(addresses_.control, host) : settings_.advertise;
     return bus::is_wildcard(own) ? bus::Address() : own;
+  });
+  census_.count_withheld([this](ChunkHandle handle, const Chunk& chunk) {
+    const RestorePlanner& restores = layout_.restores;
+    if (restores.is_restoring(handle, chunk)) return true;
+    return restores.is_old(handle, chunk) && !state_.epoch_confirmed() &&
+           restores.find(handle, chunk, executor_.now()).what != RestorePlanner::Finding::What::keep;
   });
   collector_.keep_orphans(settings_.orphans_kept);
   collector_.spare([this](ChunkHandle handle) { return layout_.copies.is_copying(handle); });
@@ -272,6 +280,8 @@ void Leadership::start(Addresses addresses) {
   if (replica_.alone()) group_.spawn(lead_.run());
   group_.spawn(trash_.run());
   group_.spawn(retention_.run());
+  group_.spawn(groups_.recover_groups());
+  group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_));
   group_.spawn(snapshots_.run());
   group_.spawn(scheduler_.run());
   policies_.on_replicas_changed([this](InodeId file) { compactor_.note_replicas(file); });

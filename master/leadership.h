@@ -110,6 +110,7 @@ class Leadership {
   LayoutService layouts_;
   SnapshotService snapshots_;
   SnapshotScheduler scheduler_;
+  FileSyncer syncer_;
   WrittenService written_;
   PackService packs_;
   OpenPacks open_packs_;

@@ -65,7 +65,7 @@ Replica::Replica(Environment given, const Settings& given_settings, RaftDriver::
               if (!group) return MasterId();
               return group->raft().alone() ? group->raft().self() : group->raft().leader();
             },
-            [this] { return group && group->current(); }},
+            [this] { return group && group->current(); }, [this] { return survivor ? survivor->view() : nullptr; }},
            settings.keep_key) {
   if (settings.keys != nullptr) trust = std::make_unique<GroupSurvey::Keys>(endpoint, environment.disk, *settings.keys);
   if (settings.new_admin) keys.add_admin(settings.first_admin);
@@ -295,11 +295,13 @@ void Replica::start(bus::Address address, const bus::Address& bound) {
   past_events.serve(endpoint);
   log_service->serve(endpoint);
   following->serve(endpoint);
+  survivor = std::make_unique<Survivor>(endpoint, state, recent, *group, settings.keys);
+  tasks.spawn(survivor->run());
   group->serve();
   node.serve();
   if (settings.keys != nullptr) {
     keys.serve(endpoint);
-    limit_keys(endpoint, [this] { return &state.names(); });
+    limit_keys(endpoint, [this] { return &(survivor->view() != nullptr ? *survivor->view() : state).names(); });
     tasks.spawn(keys.run());
     tasks.spawn(trust->watch.introductions().serve(bound, bus::kMaster, [this] { return identity.epoch; }));
   }

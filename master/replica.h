@@ -27,6 +27,7 @@
 #include "master/servers/server_table.h"
 #include "master/services/log_service.h"
 #include "master/shadow/shipping_service.h"
+#include "master/survivor.h"
 #include "master/web/page_history.h"
 
 namespace gfs::master {
@@ -87,6 +88,7 @@ struct Replica {
   std::unique_ptr<GroupSurvey::Keys> trust;  // null: the cluster never has keys
   std::unique_ptr<GroupSurvey> survey;
   std::unique_ptr<FollowerService> following;
+  std::unique_ptr<Survivor> survivor;
   std::unique_ptr<ShippingService> shipping;
   std::unique_ptr<LogService> log_service;
   EventShipping past_events{events};

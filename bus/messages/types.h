@@ -129,6 +129,11 @@ struct Member {
   GFS_FIELDS(server, control, data, rack, up);
 };
 
+// A log epoch and index as one ordered number.
+using Stamp = std::uint64_t;
+constexpr Stamp stamp_of(std::uint64_t epoch, std::uint64_t index) { return epoch << 48 | index; }
+constexpr std::uint64_t epoch_of(Stamp stamp) { return stamp >> 48; }
+
 // One chunk of a file and its members.
 struct ChunkLayout {
   std::uint32_t index = 0;  // chunk number in the file
@@ -144,6 +149,10 @@ struct ChunkLayout {
   bool packed = false;
   std::uint64_t offset = 0;
   std::string ticket = {};  // for messages about this chunk (Envelope::ticket); empty: the asker needs none
+  // In layouts for writing. It rises whenever the file may have lost unsynced bytes; 0: the master is too old to tell.
+  std::uint64_t loss_stamp = 0;
+  // In layouts for reading, while members are missing that may have more: the bytes that are known to be synced.
+  std::int64_t synced = -1;
   void set_part(std::uint64_t begin, std::uint64_t size) {
     packed = true;
     offset = begin;
@@ -151,7 +160,8 @@ struct ChunkLayout {
   }
   // The version to read.
   Version readable() const { return settled.value > 0 ? settled : version; }
-  GFS_FIELDS(index, handle, version, members, primary, sealed, length, settled, packed, offset, ticket);
+  GFS_FIELDS(index, handle, version, members, primary, sealed, length, settled, packed, offset, ticket, loss_stamp,
+             synced);
 };
 
 // The state of a disk of a chunkserver; the worst one that applies.

@@ -147,6 +147,7 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
   co_await order_.check_current(chunk);
   const Serial through = chunk->last;
+  const std::uint64_t end = chunk->end;  // later mutations may be synced here, but not on every member
   // First complete what is in flight. If a mutation cannot be completed, the sync fails.
   co_await order_.settled(chunk);
   std::vector<Task<>> syncs;
@@ -162,7 +163,7 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
   Result<std::uint64_t> here = co_await disks_.store_of(ask.handle).syncs().sync(ask.handle).outcome();
   std::vector<Result<>> there = co_await std::move(others);
   bus::SyncChunk::Reply reply;
-  reply.length = co_await std::move(here);
+  reply.length = std::min(end, co_await std::move(here));
   for (std::size_t i = 0; i < there.size(); ++i) {
     if (there[i]) continue;
     const std::string name = order_.name_of(*chunk, i);
@@ -172,7 +173,8 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
                 {{name, there[i].error().text()}}};
     co_await fail(std::move(error));
   }
-  order_.note_synced(*chunk, through);
+  // Only a writer reports its changes to the master after a sync.
+  if (caller.role != bus::kMaster) order_.note_synced(*chunk, through);
   co_return reply;
 }
 

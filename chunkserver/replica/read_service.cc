@@ -23,8 +23,10 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   if (ask.offset > kChunkSize)
     co_await fail(Code::invalid_argument, "a read at {}, past the end of any chunk", ask.offset);
   pace_.note_client(endpoint_.executor().now());
-  ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, ask.packed ? ask.offset + ask.size : 0);
-  const std::uint64_t length = co_await committed_length(held);
+  const std::uint64_t end = ask.offset + ask.size;
+  const std::int64_t durable = ask.packed && end > 0 ? static_cast<std::int64_t>(end) : ask.synced;
+  ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, durable);
+  const auto [length, in_doubt] = co_await visible_length(held, ask.synced, end);
   const std::uint64_t size = ask.offset >= length ? 0 : std::min(ask.size, length - ask.offset);
   Result<ReadBytes> got = co_await disks_.store_of(ask.handle).reads().read(ask.handle, ask.offset, size).outcome();
   if (!got) {
@@ -38,7 +40,8 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   reply.crcs = std::move(got->checksums);
   reply.length = length;
   reply.version = got->version;
-  reply.sealed = held.sealed;
+  reply.sealed = held.sealed && !in_doubt;
+  reply.in_doubt = in_doubt;
   reply.payload = std::move(got->bytes);
   co_return reply;
 }
@@ -63,16 +66,21 @@ Task<bus::ChunkLength::Reply> ReadService::length(bus::ChunkLength ask, bus::Cal
 }
 
 Task<bus::ChunkLength::Reply> ReadService::length_now(bus::ChunkLength ask) {
-  ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok);
-  bus::ChunkLength::Reply reply;
-  reply.length = co_await committed_length(held);
-  reply.version = held.version;
-  reply.sealed = held.sealed;
-  co_return reply;
+  ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, ask.synced);
+  const auto [length, in_doubt] = co_await visible_length(held, ask.synced, UINT64_MAX);
+  co_return bus::ChunkLength::Reply{length, held.version, held.sealed && !in_doubt, in_doubt};
+}
+
+Task<ReadService::Visible> ReadService::visible_length(ChunkInfo held, std::int64_t synced, std::uint64_t wanted) {
+  if (synced < 0 || std::cmp_greater(synced, held.length)) co_return Visible{co_await committed_length(held)};
+  const Visible only_synced{static_cast<std::uint64_t>(synced), true};
+  if (held.suspect || (held.appended && !held.sealed && wanted <= only_synced.length)) co_return only_synced;
+  const Result<std::uint64_t> committed = co_await committed_length(held).outcome();
+  co_return committed ? Visible{*committed} : only_synced;
 }
 
 Result<ChunkInfo> ReadService::readable(ChunkHandle handle, Version version, bool stale_ok,
-                                        std::uint64_t packed_end) const {
+                                        std::int64_t durable) const {
   Result<> session = session_.check(endpoint_.executor().now());
   if (!session && !stale_ok) return fail(std::move(session));
   std::optional<ChunkInfo> held = disks_.find(handle);
@@ -88,8 +96,8 @@ Result<ChunkInfo> ReadService::readable(ChunkHandle handle, Version version, boo
     return fail(Code::stale_version, "server {}: chunk {} version {}: version {} is held here", self_, handle, version,
                 held->version);
   }
-  // A power cut can only have taken the end of a pack, and recovery has verified what is left.
-  const bool has_part = packed_end > 0 && packed_end <= held->length;
+  // A power cut can only have taken unsynced bytes, and recovery has verified what is left.
+  const bool has_part = durable >= 0 && std::cmp_less_equal(durable, held->length);
   if (held->suspect && has_part) PROBE("a replica in doubt serves a packed file");
   if (held->suspect && !has_part) {
     return fail(Code::suspect, "server {}: chunk {} may have lost bytes in a power cut", self_, handle);

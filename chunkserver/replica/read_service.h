@@ -7,6 +7,8 @@
 // replica has applied more than it knows to be committed, it asks the primary, and answers `unavailable` if the primary
 // does not know. If it does not know its primary's address any more, it asks the master for it.
 //
+// If the request says how many bytes were synced, neither doubt prevents reading those bytes.
+//
 // A request for the length can wait here until the chunk grows.
 //
 // Owned by ChunkServer; lives on its executor's thread.
@@ -45,8 +47,15 @@ class ReadService {
 
  private:
   Task<bus::ChunkLength::Reply> length_now(bus::ChunkLength ask);
-  // `packed_end`: the end of the range if it is in a part of a pack, else 0.
-  Result<ChunkInfo> readable(ChunkHandle handle, Version version, bool stale_ok, std::uint64_t packed_end = 0) const;
+  // `durable`: a length up to which the bytes are known to be synced; below 0: none is known.
+  Result<ChunkInfo> readable(ChunkHandle handle, Version version, bool stale_ok, std::int64_t durable) const;
+  // The committed length or, if this replica cannot vouch for that, the synced length. A reader that needs no more than
+  // `wanted` bytes does not wait for a primary that is probably down.
+  struct Visible {
+    std::uint64_t length = 0;
+    bool in_doubt = false;
+  };
+  Task<Visible> visible_length(ChunkInfo held, std::int64_t synced, std::uint64_t wanted);
   // How much of the chunk may be read.
   Task<std::uint64_t> committed_length(ChunkInfo held);
   Task<bus::AskCommitted::Reply> ask_primary(ChunkInfo held);

@@ -27,7 +27,7 @@ FrozenState::FrozenState(const MasterState& state)
       keys_(state.tables_.keys.freeze()),
       alerts_(state.tables_.alerts.freeze()),
       pack_holds_(state.tables_.pack_holds.freeze()),
-      groups_(state.tables_.groups.freeze()),
+      groups_(state.tables_.groups.freeze(state.level() >= kLevelOfLosses)),
       attributes_(state.tables_.names.inodes().freeze_attributes()),
       links_(frozen_if_used(state.tables_.names.links())),
       unfinished_(frozen_if_used(state.tables_.names.unfinished())),
@@ -70,6 +70,8 @@ FrozenState::FrozenState(const MasterState& state)
     put_text(masters_, one.address);
   }
   cursor_statuses_ = state.tables_.cursors.freeze_statuses();
+  if (state.level() >= kLevelOfLosses) losses_ = state.tables_.losses.freeze();
+  if (state.tables_.confirmed_epoch > 1) put(confirmed_epoch_, state.tables_.confirmed_epoch);
   if (state.tables_.level < 3) return;  // the program before is to read it
   put(names_, state.tables_.level);
   for (const auto& [id, server] : state.tables_.servers) {
@@ -166,6 +168,12 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
       if (next_of_mounts_ == mounts_.size()) return false;
       piece = std::move(mounts_[next_of_mounts_++]);
       return true;
+    case PieceKind::losses:
+      piece = std::exchange(losses_, {});
+      return !piece.empty();
+    case PieceKind::confirmed_epoch:
+      piece = std::exchange(confirmed_epoch_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -256,6 +264,10 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.names.retention().load_gaps(piece);
     case PieceKind::mounts:
       return state_.tables_.mounts.load(piece);
+    case PieceKind::losses:
+      return state_.tables_.losses.load(piece);
+    case PieceKind::confirmed_epoch:
+      return add_confirmed_epoch(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }
@@ -345,6 +357,13 @@ Result<> StateLoader::add_names(std::string_view piece) {
       return fail(Code::malformed, "the name '{}' is damaged, or that of an unknown server", name.substr(0, 100));
     server->second.name = std::move(name);
   }
+  return {};
+}
+
+Result<> StateLoader::add_confirmed_epoch(std::string_view piece) {
+  ByteReader taker(piece);
+  state_.tables_.confirmed_epoch = taker.number<std::uint64_t>();
+  if (taker.failed() || !taker.done()) return fail(Code::malformed, "the confirmed epoch is damaged");
   return {};
 }
 

@@ -48,9 +48,11 @@ enum class PieceKind : std::uint8_t {
   details = 28,
   xattrs = 29,
   expired_gaps = 30,
-  mounts = 31
+  mounts = 31,
+  losses = 32,
+  confirmed_epoch = 33
 };
-inline constexpr PieceKind kLastPiece = PieceKind::mounts;
+inline constexpr PieceKind kLastPiece = PieceKind::confirmed_epoch;
 
 class FrozenState {
  public:
@@ -85,6 +87,7 @@ class FrozenState {
   std::string expired_gaps_;
   std::vector<std::string> mounts_;
   std::size_t next_of_mounts_ = 0;
+  std::string losses_, confirmed_epoch_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.
@@ -105,6 +108,7 @@ class StateLoader {
   Result<> add_disks(std::string_view piece);
   Result<> add_masters(std::string_view piece);
   Result<> add_names(std::string_view piece);
+  Result<> add_confirmed_epoch(std::string_view piece);
 
   MasterState state_;
   PieceKind at_{};  // of the last piece

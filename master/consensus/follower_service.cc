@@ -42,6 +42,7 @@ void FollowerService::serve(bus::Endpoint& endpoint) {
 Task<bus::Hello::Reply> FollowerService::hello(bus::Hello, bus::Caller) {
   bus::Hello::Reply reply{endpoint_->cluster(), "gfs-master " GFS_VERSION, state_.chunk_size()};
   reply.level = kLevel;
+  reply.epoch = group_.epoch();
   describe_group(state_, group_, reply);
   co_return reply;
 }

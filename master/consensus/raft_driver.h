@@ -98,6 +98,10 @@ class RaftDriver final : public OpLog {
   // invalid_argument; unavailable.
   Result<> hand_over(MasterId to);
   const FollowerProgress& followers() const { return followers_; }
+  // The log entry at an index after the applied ones; null if there is none. A mark is empty.
+  const std::string* unapplied(std::uint64_t index) const {
+    return index >= tail_begin_ && index <= tail_end() ? &entry(index) : nullptr;
+  }
   void note_checkpoint(std::uint64_t index);
   // This master leads with a majority that answers, or has applied what its leader had committed a moment ago.
   bool current() const;

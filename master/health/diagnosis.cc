@@ -240,13 +240,34 @@ std::vector<HealthCause> find_causes(const HealthFacts& facts, const HealthFindi
 // Empty: it is not known yet.
 std::string state_of_data(const HealthFacts& facts) {
   const bus::ClusterStatus::Reply& status = facts.status;
-  if (status.chunks_lost > 0)
-    return fmt::format("{} of {} cannot be read", status.chunks_lost,
-                       counted_noun(status.chunks_total, "chunk", "chunks"));
+  const std::uint64_t unreadable =
+      status.chunks_lost - std::min<std::uint64_t>(status.chunks_lost, facts.only_in_doubt) + facts.withheld;
+  if (unreadable > 0) {
+    return fmt::format("{} of {} cannot be read{}", unreadable, counted_noun(status.chunks_total, "chunk", "chunks"),
+                       facts.withheld > 0 ? " until all chunkservers have reported to the restored master" : "");
+  }
+  if (facts.only_in_doubt > 0) {
+    return fmt::format(
+        "synced data is readable, but writes to {} wait, because a power cut may have taken unsynced data",
+        counted_noun(facts.only_in_doubt, "chunk", "chunks"));
+  }
   if (status.suspect > 0 && facts.fewest_replicas <= status.suspect) return {};
   if (facts.last_replicas == 0) return "all data is readable";
   return fmt::format("all data is readable, but {} only one replica left",
                      counted_noun(facts.last_replicas, "chunk has", "chunks have"));
+}
+
+// Empty: no chunk waits for a missing server.
+std::string advice_on_waiting(const HealthFacts& facts) {
+  std::vector<std::string> commands;
+  for (const HealthFacts::Chunkserver& one : facts.servers) {
+    if (one.state != "up") commands.push_back(fmt::format("`gfs-cli server forget {}`", one.machine));
+  }
+  if (commands.empty() || facts.only_in_doubt + facts.withheld == 0) return {};
+  return fmt::format(
+      "A missing machine may have newer data. The wait ends when it returns, or after `salvage_after`. To continue "
+      "without that data now, run {}.",
+      list_of_names(commands));
 }
 
 // Empty: another failure would stop nothing, or the cluster was built without redundancy.
@@ -271,6 +292,7 @@ Diagnosis diagnose(const HealthFacts& facts) {
     clauses.push_back(cause.text);
     if (result.advice.empty()) result.advice = cause.advice;
   }
+  if (std::string waiting = advice_on_waiting(facts); !waiting.empty()) result.advice = std::move(waiting);
   if (clauses.empty()) clauses.emplace_back("all machines are up");
   // A master that is out of date knows nothing reliable about the data.
   if (!has_code(facts, "GFS_MASTER_BEHIND") && !has_code(facts, "GFS_OTHER_MASTER")) {

@@ -25,6 +25,8 @@ Task<HealthService::Report> HealthService::report() {
   facts.needed_for_writing = from_.admin.needed_for_writing();
   facts.fewest_replicas = chunks.fewest_servers;
   facts.last_replicas = chunks.lacking_by_sound[1];
+  facts.only_in_doubt = chunks.only_in_doubt;
+  facts.withheld = chunks.withheld;
   const WallMs now = from_.state.time_at(executor_.now());
   for (const auto& [name, cursor] : from_.state.cursors().all()) {
     if (cursor.status.overdue(now))

@@ -36,24 +36,26 @@ std::vector<bus::Address> KeyDirectory::addresses_of(const bus::KeyInfo& key) co
 }
 
 void KeyDirectory::refresh() {
+  // The version stays that of the applied state, so that the next leader's list can replace one from the view.
+  const MasterState& state = view() != nullptr ? *view() : state_;
   // The first ones are on their way to the log. Or they never got there, and nobody has keys.
-  if (state_.keys().empty() && keys_->beside()) keys_->set({});
-  if (state_.keys().empty()) return;
+  if (state.keys().empty() && keys_->beside()) keys_->set({});
+  if (state.keys().empty()) return;
   // The file says that keys are required: this master has not applied the end of its log yet.
-  if (state_.keys().open() && keys_->used() && !keys_->beside()) return;
-  const WallMs now = state_.time_at(executor_.now());
+  if (state.keys().open() && keys_->used() && !keys_->beside()) return;
+  const WallMs now = state.time_at(executor_.now());
   std::vector<bus::KeyInfo> all;
-  for (const auto& [key, one] : state_.keys().all()) {
-    if (state_.keys().find(key, now) == nullptr) continue;
+  for (const auto& [key, one] : state.keys().all()) {
+    if (state.keys().find(key, now) == nullptr) continue;
     all.push_back(one);
     all.back().addresses = addresses_of(one);
   }
   if (state_.keys().all().contains(new_admin_)) new_admin_ = {};
   const std::uint64_t version = bus::key_version(state_.epoch(), state_.keys().revision());
-  const bool same = all == all_ && state_.keys().open() == open_;
+  const bool same = all == all_ && state.keys().open() == open_;
   if (same && version == version_ && generation_ == keys_->generation()) return;
   all_ = std::move(all);
-  open_ = state_.keys().open();
+  open_ = state.keys().open();
   version_ = version;
   kept_ = false;
   const Bytes contents = bus::encode(bus::WatchKeys::Reply{0, all_, open_});
@@ -94,7 +96,7 @@ Task<> KeyDirectory::run() {
   while (true) {
     refresh();
     Result<> done;
-    if (keys_->used() && !kept_ && keep_) {
+    if (keys_->used() && !kept_ && keep_ && view() == nullptr) {
       std::vector<bus::KnownMaster> known = all_.empty() ? std::vector<bus::KnownMaster>() : keys_->known_masters();
       // A new cluster's first key is the admin's. The file of a master without masters is that of a cluster without keys.
       if (!known.empty()) {
@@ -122,7 +124,10 @@ Task<bus::WatchKeys::Reply> KeyDirectory::watch(bus::WatchKeys ask, bus::Caller 
   while (revision_ == ask.revision && current() && executor_.now() < end) co_await executor_.sleep(kLook);
   // Its list may be old, and stay so. Servers must hear of revocations; for others any list is better than none.
   const bool follows = ask.wait_ms > 0 || (caller.role & (bus::kChunkserver | bus::kShadow)) != 0;
-  if (follows && !current()) co_await fail(Code::unavailable, "this master is not up to date with a leader");
+  // A server that has restarted beside the last master has no list, and could accept no reader.
+  const bool first_list = ask.revision == 0 && view() != nullptr;
+  if (follows && !first_list && !current())
+    co_await fail(Code::unavailable, "this master is not up to date with a leader");
   bus::WatchKeys::Reply reply{revision_, {}, open_, version_};
   if (revision_ == ask.revision) co_return reply;
   const bool node = (caller.role & kNodes) != 0;

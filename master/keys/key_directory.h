@@ -24,6 +24,7 @@ class KeyDirectory {
     std::function<bus::Address(MasterId)> address_of;  // of a master; MasterId 0: of this one
     std::function<MasterId()> self, leader;            // no leader: 0
     std::function<bool()> current = {};                // it leads, or is up to date with the leader
+    std::function<const MasterState*()> view = {};     // Survivor::view()
   };
   // `keys`: of this process; null: it never has any.
   KeyDirectory(Executor& executor, const MasterState& state, bus::Keyring* keys, Group group, bus::KeepKey keep)
@@ -49,6 +50,7 @@ class KeyDirectory {
   std::string name_of(ClientId client) const;
 
  private:
+  const MasterState* view() const { return group_.view ? group_.view() : nullptr; }
   std::vector<bus::Address> addresses_of(const bus::KeyInfo& key) const;
   // Sends this master's own key, or a new admin's, to the leader.
   Task<> adopt(bus::AdoptKey ask);

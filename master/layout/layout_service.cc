@@ -46,6 +46,8 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
   reply.begin = state_.names().retention().begin(ask.inode);
   reply.size = inode->size;
   reply.chunks = inode->chunks;
+  reply.loss_stamp = state_.loss_stamp(ask.inode);
+  reply.truncation = layout_.truncation.stamp(ask.inode);
   Result<> settled;
   bool some = false;
   const std::optional<ChunkPart> part = state_.chunks().part(ask.inode);
@@ -57,6 +59,8 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
     bus::ChunkLayout& one = reply.layout.emplace_back(describe(chunk, handle, true));
     some = some || readable;
     if (part && one.index == 0) one.set_part(part->offset, part->size);
+    if (!one.packed && awaits_members(handle, chunk) && !MUTANT("doubt_hides_synced_data"))
+      one.synced = static_cast<std::int64_t>(state_.synced_length(*inode, chunk));
     add_ticket(one, caller, false);
     if (readable && located_) located_(handle);
     if (readable) continue;
@@ -271,13 +275,31 @@ bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle,
     sound = sound && layout_.health.counts(server, handle, configuration);
     (sound || !for_reading ? layout.members : unsound).push_back(layout_.health.member(server));
   }
-  if (!for_reading) return layout;
+  if (!for_reading) {
+    layout.loss_stamp = state_.loss_stamp(chunk.inode);
+    return layout;
+  }
   if (std::ranges::none_of(layout.members, &bus::Member::up))
     layout.members.insert(layout.members.end(), unsound.begin(), unsound.end());
   // After a new log epoch began, the members may hold more than the table knows.
   if (configuration.settled != configuration.version && !layout_.restores.is_restoring(handle, chunk))
     layout.settled = configuration.settled;
   return layout;
+}
+
+bool LayoutService::awaits_members(ChunkHandle handle, const Chunk& chunk) const {
+  const Instant now = endpoint_.executor().now();
+  const Configuration& configuration = chunk.configuration;
+  const auto is_missing = [&](ServerId server) { return servers_.overdue(server, now); };
+  if (std::ranges::none_of(configuration.members, is_missing) &&
+      std::ranges::none_of(configuration.settled_members, is_missing))
+    return false;
+  const auto is_healthy = [&](ServerId server) {
+    return !is_missing(server) && servers_.replica(server, handle, false) == ServerTable::Replica::ok &&
+           layout_.health.counts(server, handle, configuration);
+  };
+  return std::ranges::none_of(configuration.members, is_healthy) ||
+         servers_.count_up(now) < layout_.placer.minimum(chunk.inode, chunk.goal);
 }
 
 void LayoutService::add_ticket(bus::ChunkLayout& layout, const bus::Caller& caller, bool changes) const {

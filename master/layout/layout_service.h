@@ -43,6 +43,8 @@ class LayoutService {
 
  private:
   bus::ChunkLayout describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
+  // Whether the chunk cannot become active before a missing server returns, so that its real length may stay unknown.
+  bool awaits_members(ChunkHandle handle, const Chunk& chunk) const;
   void add_ticket(bus::ChunkLayout& layout, const bus::Caller& caller, bool changes) const;
   // unavailable: the chunk is of an older log epoch, and its members may lack its newest content.
   Result<> check_readable(ChunkHandle handle, const Chunk& chunk);

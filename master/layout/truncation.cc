@@ -72,7 +72,7 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
         // From here on, a fence waits for this truncation.
         co_await state_.mounts().check_holder(target.holder);
         cutting.mark(*file);
-        ++begun_;
+        stamps_[file->value % stamps_.size()] = state_.index() + ++begun_;
       }
       op.inode = *file;
       if (rest != 0) {

@@ -10,6 +10,7 @@
 // Owned by Layout; lives on its loop.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <set>
@@ -54,6 +55,10 @@ class Truncation {
   // Until none of the files is being cut. unavailable: not before `until`.
   Task<> wait_for_cuts(std::vector<InodeId> files, Instant until);
   bool cuts(InodeId file) const { return cutting_.contains(file); }
+  // bus::LocateForRead::Reply::truncation. It also changes with the truncations of a few other files.
+  std::uint64_t stamp(InodeId file) const {
+    return cuts(file) ? bus::LocateForRead::Reply::kTruncating : stamps_[file.value % stamps_.size()];
+  }
   bool cuts_within(InodeId head) const;
   // Returns the number for a request that changes the length of a chunk. Servers ignore requests that arrive late.
   std::uint64_t next_number(int round);
@@ -95,6 +100,7 @@ class Truncation {
   std::map<ChunkHandle, Version> ended_;  // released by their primaries, at that version
   std::multiset<InodeId> cutting_;        // files
   std::uint64_t begun_ = 0;
+  std::array<std::uint64_t, 1021> stamps_{};
 };
 
 }  // namespace gfs::master

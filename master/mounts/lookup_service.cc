@@ -34,6 +34,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.writable = (caller.role & bus::kWriters) != 0 && state_.has_level(kLevelOfMounts);
   if (found.value == 0) co_return reply;
   reply.record = record_of(state_, found);
+  add_room(reply.record, state_, servers_, executor_.now());
   co_await add_details(reply, ask.wants, caller);
   if ((ask.wants & bus::MountLook::kLayout) == 0 || reply.record.chunks == 0 ||
       reply.record.ctime_ns == ask.known_ctime_ns)

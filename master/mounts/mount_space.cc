@@ -62,4 +62,19 @@ bus::MountLook::Space space_for(const MasterState& state, const ServerTable& ser
   return space;
 }
 
+void add_room(bus::InodeRecord& record, const MasterState& state, const ServerTable& servers, Instant now) {
+  if (record.type != FileType::file || record.parent.value == 0) return;
+  std::uint32_t roomy = 0, full = 0;
+  for (const auto& [id, server] : servers.all()) {
+    if (servers.up(id, now)) ++(server.free >= state.chunk_size() ? roomy : full);
+  }
+  if (full > 0 && roomy <= record.replicas / 2) record.room = 0;
+  const Namespace& names = state.names();
+  std::uint64_t total = 0;
+  for (InodeId at = record.parent; at.value != 0; at = names.inode(at)->parent) {
+    if (const bus::Policy* policy = names.policies().find(at))
+      limit_to_quota(policy->quota_bytes, names.usage(at).bytes, total, record.room);
+  }
+}
+
 }  // namespace gfs::master

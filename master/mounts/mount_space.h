@@ -20,4 +20,7 @@ std::uint64_t replicated_room(const std::vector<std::uint64_t>& rooms, std::uint
 bus::MountLook::Space space_for(const MasterState& state, const ServerTable& servers, InodeId directory,
                                 std::uint32_t replicas, Instant now);
 
+// Sets `room` in the record of a file. It is 0 while too few servers have space for a new chunk.
+void add_room(bus::InodeRecord& record, const MasterState& state, const ServerTable& servers, Instant now);
+
 }  // namespace gfs::master

@@ -16,7 +16,7 @@ struct Mounts {
         fence(state, journal, layout, leases, executor),
         lookups(state, servers, layouts, executor, defaults.replicas),
         locks(state, leases, fence, executor),
-        sessions(state, journal, packs, leases, fence, executor, defaults) {}
+        sessions(state, journal, servers, packs, leases, fence, executor, defaults) {}
 
   void serve(bus::Endpoint& endpoint) {
     leases.start();

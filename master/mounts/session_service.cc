@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "master/monitoring/counters.h"
 #include "master/mounts/mount_caller.h"
+#include "master/mounts/mount_space.h"
 #include "master/mounts/state/inode_records.h"
 
 namespace gfs::master {
@@ -107,6 +108,7 @@ Task<bus::MountApply::Reply> SessionService::apply(bus::MountApply ask, bus::Cal
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
   reply.results = decision.batch->results;
   reply.records = records_of(ask.steps, reply.results, limit_of(caller));
+  for (bus::InodeRecord& record : reply.records) add_room(record, state_, servers_, executor_.now());
   bool locks = false;
   for (std::size_t i = 0; i < std::min(ask.steps.size(), reply.results.size()); ++i) {
     const bus::MountStep& step = ask.steps[i];

@@ -12,10 +12,11 @@ namespace gfs::master {
 
 class SessionService {
  public:
-  SessionService(const MasterState& state, Journal& journal, OpenPacks& packs, MountLeases& leases, LockFence& fence,
-                 Executor& executor, PackService::Defaults defaults)
+  SessionService(const MasterState& state, Journal& journal, const ServerTable& servers, OpenPacks& packs,
+                 MountLeases& leases, LockFence& fence, Executor& executor, PackService::Defaults defaults)
       : state_(state),
         journal_(journal),
+        servers_(servers),
         packs_(packs),
         leases_(leases),
         fence_(fence),
@@ -42,6 +43,7 @@ class SessionService {
 
   const MasterState& state_;
   Journal& journal_;
+  const ServerTable& servers_;
   OpenPacks& packs_;
   MountLeases& leases_;
   LockFence& fence_;

@@ -46,7 +46,7 @@ void InodeTable::Page::rebuild(bool full) {
 
 const Cow<InodeTable::Page>* InodeTable::page_of(std::uint64_t number) const {
   const std::uint64_t block = number / kPage / kBlock;
-  if (block >= blocks_.size() || blocks_[block] == nullptr) return nullptr;
+  if (block >= blocks_.size() || !blocks_[block]) return nullptr;
   const Cow<Page>& page = blocks_[block]->pages[number / kPage % kBlock];
   return page ? &page : nullptr;
 }
@@ -65,11 +65,11 @@ Inode* InodeTable::change(InodeId id) {
 InodeTable::Page& InodeTable::page_for(std::uint64_t number) {
   const std::uint64_t block = number / kPage / kBlock;
   if (block >= blocks_.size()) blocks_.resize(block + 1);
-  if (blocks_[block] == nullptr) blocks_[block] = std::make_unique<Block>();
-  Cow<Page>& page = blocks_[block]->pages[number / kPage % kBlock];
+  if (!blocks_[block]) blocks_[block] = Cow<Block>(Block());
+  Cow<Page>& page = blocks_[block].change().pages[number / kPage % kBlock];
   if (!page) {
     page = Cow<Page>(Page());
-    ++blocks_[block]->used;
+    ++blocks_[block].change().used;
   }
   return page.change();
 }
@@ -107,9 +107,9 @@ void InodeTable::erase(InodeId id) {
   --page.used;
   if (page.is_sparse()) thinned_.insert(id.value / kPage);
   if (page.used > 0) return;
-  std::unique_ptr<Block>& block = blocks_[id.value / kPage / kBlock];
-  block->pages[id.value / kPage % kBlock] = Cow<Page>();
-  if (--block->used == 0) block.reset();
+  Cow<Block>& block = blocks_[id.value / kPage / kBlock];
+  block.change().pages[id.value / kPage % kBlock] = Cow<Page>();
+  if (--block.change().used == 0) block = {};
 }
 
 void InodeTable::compact() {
@@ -130,7 +130,7 @@ InodeTable::Frozen InodeTable::freeze() const {
   Frozen frozen;
   frozen.pages_.reserve(size_ / kPage + 1);
   for (std::size_t b = 0; b < blocks_.size(); ++b) {
-    for (std::size_t p = 0; blocks_[b] != nullptr && p < kBlock; ++p) {
+    for (std::size_t p = 0; blocks_[b] && p < kBlock; ++p) {
       if (blocks_[b]->pages[p]) frozen.pages_.emplace_back(b * kBlock + p, blocks_[b]->pages[p].freeze());
     }
   }

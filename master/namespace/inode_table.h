@@ -162,7 +162,7 @@ class InodeTable {
   Page& page_for(std::uint64_t number);
   void store(std::uint64_t number, const Inode& inode);
 
-  std::vector<std::unique_ptr<Block>> blocks_;
+  std::vector<Cow<Block>> blocks_;
   std::set<std::uint64_t> thinned_;  // the pages that compact() will look at
   OwnerTable owners_;
   std::uint64_t last_ = 0;

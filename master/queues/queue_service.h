@@ -1,30 +1,46 @@
 // QueueService: gives the records of a file to the consumers of a group (bus/messages/client/group.h).
 //
-// Owned by Master; lives on its loop.
+// A group's frontier is durable, so it only passes records that are durable, too.
+//
+// Owned by Leadership; lives on its loop.
 #pragma once
 
+#include "base/runtime/single_flight.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/group.h"
 #include "master/journal/journal.h"
+#include "master/layout/file_syncer.h"
 
 namespace gfs::master {
 
 class QueueService {
  public:
-  QueueService(const MasterState& state, Journal& journal) : state_(state), journal_(journal) {}
+  QueueService(const MasterState& state, Journal& journal, FileSyncer& syncer, Executor& executor)
+      : state_(state), journal_(journal), syncer_(syncer), executor_(executor) {}
 
   void serve(bus::Endpoint& endpoint);
+  // Moves back the groups that an older release has left beyond the end of their files. Ends when there are none.
+  Task<> recover_groups();
 
   Task<bus::TakeRecords::Reply> take(bus::TakeRecords ask, bus::Caller caller);
   Task<bus::ListGroups::Reply> list(bus::ListGroups ask, bus::Caller caller);
   Task<bus::Done> remove(bus::RemoveGroup ask, bus::Caller caller);
 
  private:
+  // Whether the records of a new range are still those that the consumer has read, and are synced. Syncs them if needed.
+  Task<bool> make_durable(bus::TakeRecords ask);
+  // Syncs the whole file and logs its size.
+  Task<> sync(InodeId file);
+  bool is_beyond_size(InodeId file, std::uint64_t offset) const;
+  Task<> recover_group(ConsumerGroups::Key key);
   // The state of the group, as the caller sees it.
   bus::TakeRecords::Reply see(const bus::TakeRecords& ask) const;
 
   const MasterState& state_;
   Journal& journal_;
+  FileSyncer& syncer_;
+  Executor& executor_;
+  SingleFlight<InodeId> syncs_;
 };
 
 }  // namespace gfs::master

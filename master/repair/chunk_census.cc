@@ -17,6 +17,7 @@ ChunkCensus::Replicas ChunkCensus::look(ChunkHandle handle, const Chunk& chunk) 
         !chunk.configuration.joins(server) || (held != nullptr && held->version == chunk.configuration.version);
     const auto place = std::ranges::lower_bound(here_, server);
     const bool here = place != here_.end() && *place == server;
+    if (here && counts && replica == ServerTable::Replica::in_doubt) replicas.in_doubt_here = true;
     if (here && counts && (replica == ServerTable::Replica::ok || replica == ServerTable::Replica::unknown)) {
       ++replicas.sound;
       replicas.racks |= rack_of_[static_cast<std::size_t>(place - here_.begin())];
@@ -40,6 +41,9 @@ void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   ++walking_.total;
   ++walking_.by_sound[sound];
   ++(replicas.enough ? walking_.full : sound == 0 ? walking_.lost : walking_.under);
+  const bool lost = !replicas.enough && sound == 0, withheld = withheld_ && withheld_(handle, chunk);
+  if (lost && replicas.in_doubt_here && !withheld) ++walking_.only_in_doubt;
+  if (!lost && withheld) ++walking_.withheld;
   if (replicas.damaged) ++walking_.corrupt;
   if (replicas.in_doubt) ++walking_.suspect;
   if (std::ranges::binary_search(here_, chunk.configuration.primary)) ++walking_.leased;

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -24,6 +25,8 @@ struct ChunkCounts {
   std::uint64_t corrupt = 0;                // of them: with at least one damaged replica
   std::array<std::uint64_t, 4> by_sound{};  // with 0, 1, 2, 3 and more sound replicas
   std::uint64_t suspect = 0;                // of them: with at least one that may have lost bytes in a power cut
+  std::uint64_t only_in_doubt = 0;          // of the lost ones: a replica in doubt is here, and serves the synced bytes
+  std::uint64_t withheld = 0;  // of the others: after a restore, their newest content has not been found yet
   // The chunks that lack replicas: under + lost.
   std::array<std::uint64_t, 4> lacking_by_sound{};
   std::vector<ChunkHandle> lacking;  // the first ones, at most kLackingMax
@@ -40,6 +43,9 @@ class ChunkCensus {
 
   ChunkCensus(const MasterState& state, const ServerTable& servers) : state_(state), servers_(servers) {}
 
+  // `withheld` says whether readers are kept from a chunk, whichever replicas it has.
+  using Withheld = std::function<bool(ChunkHandle, const Chunk&)>;
+  void count_withheld(Withheld withheld) { withheld_ = std::move(withheld); }
   // Walks one piece further.
   void advance(Instant now);
   // Exact for a small table.
@@ -52,6 +58,7 @@ class ChunkCensus {
     std::size_t sound = 0;
     std::uint64_t racks = 0;                 // of the sound ones, a bit for each
     bool damaged = false, in_doubt = false;  // at least one
+    bool in_doubt_here = false;
     bool enough = false;
   };
   Replicas look(ChunkHandle handle, const Chunk& chunk) const;
@@ -59,6 +66,7 @@ class ChunkCensus {
 
   const MasterState& state_;
   const ServerTable& servers_;
+  Withheld withheld_;
   ChunkHandle at_;              // walked up to here
   std::vector<ServerId> here_;  // servers that are up, or suspect without a sign that their process is gone; sorted
   std::vector<std::uint64_t> rack_of_;  // of each of these, as a bit; beyond 64 racks some share one

@@ -38,6 +38,7 @@ Task<bus::Checkpoint::Reply> AdminService::checkpoint(bus::Checkpoint, bus::Call
 Task<bus::Hello::Reply> AdminService::hello(bus::Hello, bus::Caller) {
   bus::Hello::Reply reply{endpoint_->cluster(), "gfs-master " GFS_VERSION, state_.chunk_size(), {}, host_};
   reply.level = kLevel;
+  reply.epoch = state_.epoch();
   if (group_ != nullptr) describe_group(state_, *group_, reply);
   co_return reply;
 }

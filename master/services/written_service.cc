@@ -11,14 +11,10 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kReportMax = 1024;
-constexpr Duration kAskTime = 1s;
 
 }  // namespace
 
-void WrittenService::serve(bus::Endpoint& endpoint) {
-  endpoint_ = &endpoint;
-  endpoint.serve<&WrittenService::report>(*this);
-}
+void WrittenService::serve(bus::Endpoint& endpoint) { endpoint.serve<&WrittenService::report>(*this); }
 
 Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, bus::Caller) {
   if (ask.chunks.size() > kReportMax)
@@ -26,11 +22,10 @@ Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, b
   const Server* server = servers_.find(ask.server);
   if (server == nullptr || server->session != ask.session)
     co_await fail(Code::unavailable, "server {} is not registered in this session", ask.server);
-  const std::string route = server->route;
   std::map<InodeId, News> files;
   for (const bus::ReportWritten::Written& written : ask.chunks) gather(written, ask.server, files);
   std::vector<Task<>> records;
-  for (const auto& [file, news] : files) records.push_back(record(file, news, route));
+  for (const auto& [file, news] : files) records.push_back(record(file, news));
   const std::vector<Result<>> recorded = co_await all_of(std::move(records));
   bus::ReportWritten::Reply reply;
   auto result = recorded.begin();
@@ -65,34 +60,18 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
   }
 }
 
-Task<> WrittenService::record(InodeId file, News news, std::string route) {
+Task<> WrittenService::record(InodeId file, News news) {
   SetSizeOp op{file, 0, news.changed_ms != 0};
   if (const Inode* known = state_.names().inode(file); known != nullptr && !state_.mounts().all().empty())
     op.overtaken_at_ns = known->ctime_ns + 1;
   if (op.changed && op.overtaken_at_ns != 0)
     op.overtaken_at_ns =
         std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(news.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
-  if (news.last.value != 0) op.size = co_await size_by(file, std::move(news), std::move(route));
+  if (news.last.value != 0) op.size = co_await syncer_.sync(file, news.index);
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;
   PROBE("the master learned of written bytes from a chunkserver");
   (void)co_await journal_.commit(std::move(op));
-}
-
-Task<std::uint64_t> WrittenService::size_by(InodeId file, News news, std::string route) {
-  const std::uint64_t cuts = truncation_.begun();
-  if (truncation_.cuts(file)) co_await fail(Code::unavailable, "file {} is being truncated", file);
-  bus::ChunkLength ask;
-  ask.handle = news.last;
-  bus::CallOptions options;
-  options.deadline = kAskTime;
-  const bus::ChunkLength::Reply reply =
-      co_await endpoint_->call(bus::Peer::on(std::move(route)), std::move(ask), options);
-  if (truncation_.begun() != cuts) co_await fail(Code::unavailable, "a file was truncated meanwhile");
-  const std::optional<Chunk> chunk = state_.chunks().find(news.last);
-  if (!chunk || chunk->inode != file) co_return 0;
-  const std::uint64_t begin = chunk->index * state_.chunk_size();
-  co_return begin + std::min(reply.length, state_.chunk_size());
 }
 
 }  // namespace gfs::master

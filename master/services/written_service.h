@@ -1,8 +1,8 @@
 // WrittenService: learns from the primaries of chunks that files are longer than their writers said, or have changed.
 //
 // Writers report both themselves (SetSize), unless they die or write for long without an fsync. A report names chunks;
-// only those with news cost an entry of the log, one for each file. The length is asked for again before it is logged,
-// so that a report from before a truncation makes no file longer.
+// only those with news cost an entry of the log, one for each file. The chunks are synced first, which also
+// gives their present length: a report from before a truncation makes no file longer.
 //
 // Owned by Master; lives on its loop.
 #pragma once
@@ -13,14 +13,14 @@
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/written_chunks.h"
 #include "master/journal/journal.h"
-#include "master/layout/layout.h"
+#include "master/layout/file_syncer.h"
 
 namespace gfs::master {
 
 class WrittenService {
  public:
-  WrittenService(const MasterState& state, Journal& journal, const ServerTable& servers, const Truncation& truncation)
-      : state_(state), journal_(journal), servers_(servers), truncation_(truncation) {}
+  WrittenService(const MasterState& state, Journal& journal, const ServerTable& servers, FileSyncer& syncer)
+      : state_(state), journal_(journal), servers_(servers), syncer_(syncer) {}
 
   void serve(bus::Endpoint& endpoint);
 
@@ -35,15 +35,12 @@ class WrittenService {
   };
 
   void gather(const bus::ReportWritten::Written& written, ServerId from, std::map<InodeId, News>& files) const;
-  Task<> record(InodeId file, News news, std::string route);
-  // The size of the file, by the present length of its last chunk.
-  Task<std::uint64_t> size_by(InodeId file, News news, std::string route);
+  Task<> record(InodeId file, News news);
 
   const MasterState& state_;
   Journal& journal_;
   const ServerTable& servers_;
-  const Truncation& truncation_;
-  bus::Endpoint* endpoint_ = nullptr;
+  FileSyncer& syncer_;
 };
 
 }  // namespace gfs::master

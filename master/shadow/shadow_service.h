@@ -15,10 +15,8 @@
 #include "bus/endpoint.h"
 #include "bus/messages/client/log.h"
 #include "bus/messages/client/master.h"
-#include "bus/messages/client/snapshot.h"
-#include "bus/messages/client/trash.h"
-#include "bus/messages/client/tree.h"
 #include "bus/messages/cluster/gossip.h"
+#include "master/services/stale_reads.h"
 #include "master/shadow/follower.h"
 
 namespace gfs::master {
@@ -31,27 +29,15 @@ class ShadowService {
   void set_address(std::string address) { address_ = std::move(address); }
 
   Task<bus::Hello::Reply> hello(bus::Hello ask, bus::Caller caller);
-  Task<bus::FileInfo> stat(bus::Stat ask, bus::Caller caller);
-  Task<bus::Exists::Reply> exists(bus::Exists ask, bus::Caller caller);
-  Task<bus::List::Reply> list(bus::List ask, bus::Caller caller);
-  Task<bus::ListTree::Reply> list_tree(bus::ListTree ask, bus::Caller caller);
-  Task<bus::ListUsage::Reply> list_usage(bus::ListUsage ask, bus::Caller caller);
-  Task<bus::ListTrash::Reply> list_trash(bus::ListTrash ask, bus::Caller caller);
-  Task<bus::ListSnapshots::Reply> list_snapshots(bus::ListSnapshots ask, bus::Caller caller);
-  Task<bus::CompareTrees::Reply> compare_trees(bus::CompareTrees ask, bus::Caller caller);
-  Task<bus::LocateForRead::Reply> locate_for_read(bus::LocateForRead ask, bus::Caller caller);
-  Task<bus::ListChunks::Reply> list_chunks(bus::ListChunks ask, bus::Caller caller);
-  Task<bus::FindChunk::Reply> find_chunk(bus::FindChunk ask, bus::Caller caller);
   Task<bus::ListServers::Reply> list_servers(bus::ListServers ask, bus::Caller caller);
   Task<bus::ClusterStatus::Reply> status(bus::ClusterStatus ask, bus::Caller caller);
 
  private:
   // unavailable: there is no complete copy yet. Do not keep the pointer over a co_await: the copy may be replaced.
   Result<const MasterState*> state() const;
-  bus::ChunkLayout layout(const MasterState& state, ChunkHandle handle, const Chunk& chunk) const;
-  bus::ListChunks::Chunk describe(const MasterState& state, InodeId file, ChunkHandle handle, const Chunk& chunk) const;
 
   const Follower& follower_;
+  StaleReads reads_{[this] { return state(); }};
   std::string address_;
   bus::Endpoint* endpoint_ = nullptr;
 };

@@ -59,7 +59,7 @@ using OpBody =
                  BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
                  TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
                  SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
-                 OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp>;
+                 OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp>;
 
 struct Op {
   OpHeader header;
@@ -68,7 +68,7 @@ struct Op {
 
 // The level of a log says how new a program must be to read it and its checkpoints. After an update a master writes only
 // what the log's level has, so that the program before can go on with it. `upgrade finalize` ends that.
-inline constexpr std::uint32_t kLevel = 6;
+inline constexpr std::uint32_t kLevel = 7;
 std::uint32_t level_of(const OpBody& body);
 
 // Never 0.

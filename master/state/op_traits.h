@@ -33,6 +33,8 @@ struct Decision;
 
 // The log level that has mounts, ctimes and expired gaps.
 inline constexpr std::uint32_t kLevelOfMounts = 6;
+// The log level that has confirmed epochs, and whose checkpoints have loss stamps and the start times of jobs.
+inline constexpr std::uint32_t kLevelOfLosses = 7;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -125,6 +125,12 @@ Result<> MasterState::check_kept(InodeId file, std::uint32_t index) const {
               begin);
 }
 
+std::uint64_t MasterState::synced_length(const Inode& file, const Chunk& chunk) const {
+  if (chunk.sealed) return chunk.sealed_length;
+  const std::uint64_t size = file.size;
+  return std::min(size - std::min(size, chunk.index * chunk_size_), chunk_size_);
+}
+
 bus::FileInfo MasterState::info(InodeId id, std::string path) const {
   id = tables_.names.resolve(id);
   const Inode* inode = tables_.names.inode(id);
@@ -173,6 +179,7 @@ std::string MasterState::dump() const {
   for (const bus::MasterInfo& one : tables_.masters)
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
   if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
+  if (tables_.confirmed_epoch > 1) text += fmt::format("confirmed epoch {}\n", tables_.confirmed_epoch);
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
          tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump();
 }

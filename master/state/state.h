@@ -103,6 +103,12 @@ class MasterState {
   static constexpr WallMs kShownMax = (1ll << 43) - 1;  // the latest mtime that an inode can have
   // The epoch of the log after the last applied op.
   std::uint64_t epoch() const { return tables_.epoch; }
+  // No server that the state knows holds a version of a chunk that only the lost part of the log had.
+  bool epoch_confirmed() const { return tables_.confirmed_epoch == tables_.epoch; }
+  // Rises whenever the file may have lost bytes that were not synced.
+  bus::Stamp loss_stamp(InodeId file) const { return bus::stamp_of(tables_.epoch, tables_.losses.last_of(file)); }
+  // The bytes of a chunk of this file that are on the disks of all members.
+  std::uint64_t synced_length(const Inode& file, const Chunk& chunk) const;
   // Chunks that lost their last file since the previous call, at most kDroppedMax. A hint where replicas may be left;
   // not part of the state.
   std::vector<DroppedChunk> take_dropped() { return std::exchange(dropped_, {}); }

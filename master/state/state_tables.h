@@ -17,6 +17,7 @@
 #include "master/state/client_sessions.h"
 #include "master/state/cursors.h"
 #include "master/state/directives.h"
+#include "master/state/loss_table.h"
 #include "master/state/ops/server_ops.h"
 #include "master/state/pack_holds.h"
 #include "master/state/snapshot_schedules.h"
@@ -49,6 +50,8 @@ struct StateTables {
   MountSessions mounts;
   std::vector<bus::MasterInfo> masters;
   KeyTable keys;
+  LossTable losses;
+  std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };
 
 }  // namespace gfs::master

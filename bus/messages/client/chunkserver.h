@@ -133,7 +133,8 @@ struct ReadChunk {
     Version version;
     bool sealed = false;
     Bytes payload;
-    GFS_FIELDS(crcs, length, version, sealed);
+    bool in_doubt = false;  // `length` is only the request's `synced`; more bytes may have been acknowledged
+    GFS_FIELDS(crcs, length, version, sealed, in_doubt);
   };
   ChunkHandle handle;
   Version version;
@@ -142,13 +143,15 @@ struct ReadChunk {
   bool stale_ok = false;  // also from a replica that had no contact with its master for longer than the lease
   // The range is in a file's part of a pack. Such bytes never change, so a replica in doubt serves them if it has them.
   bool packed = false;
-  GFS_FIELDS(handle, version, offset, size, stale_ok, packed);
+  // From ChunkLayout. A replica that is in doubt, or does not know the committed length, still serves these bytes.
+  std::int64_t synced = -1;
+  GFS_FIELDS(handle, version, offset, size, stale_ok, packed, synced);
 };
 
 // To the primary: write everything that was acknowledged so far to the disks of every member (fsync).
 struct SyncChunk {
   static constexpr std::string_view kind = "chunk.sync";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kWriters | kMaster;
   Places places() const { return Places::of_chunk(handle); }
   struct Reply {
     std::uint64_t length = 0;
@@ -173,14 +176,16 @@ struct ChunkLength {
     std::uint64_t length = 0;  // as far as it is committed
     Version version;
     bool sealed = false;
-    GFS_FIELDS(length, version, sealed);
+    bool in_doubt = false;  // as in ReadChunk
+    GFS_FIELDS(length, version, sealed, in_doubt);
   };
   ChunkHandle handle;
   Version version;
   bool stale_ok = false;  // as in ReadChunk
   std::uint64_t known = 0;
   std::uint32_t wait_ms = 0;  // at most 30 s
-  GFS_FIELDS(handle, version, stale_ok, known, wait_ms);
+  std::int64_t synced = -1;   // as in ReadChunk
+  GFS_FIELDS(handle, version, stale_ok, known, wait_ms, synced);
 };
 
 }  // namespace gfs::bus

@@ -34,7 +34,7 @@ struct SettledRecords {
 
 // Reports ranges as done, and takes the next one: at the frontier, or one whose lease has ended. If the member has the
 // range already, its lease is renewed. An empty range takes nothing: it asks for the frontier, and creates the group if
-// it does not exist.
+// it does not exist. The master syncs the records of a new range before it moves the frontier past them.
 //   not_found: no such file · too_large: too many groups, or too many ranges in progress
 struct TakeRecords {
   static constexpr std::string_view kind = "group.take";
@@ -47,8 +47,10 @@ struct TakeRecords {
     std::uint64_t over_ms = 0;     // time until the next lease of another member ends; 0: there is none
     std::uint64_t generation = 0;  // changes when the file was truncated, or the group was removed and created again
     // If the range is taken: how many times somebody may have begun to process it. A new range counts as begun.
-    std::int64_t tries = -1;  // -1: this master does not count, and ignores `settled`
-    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries);
+    std::int64_t tries = -1;       // -1: this master does not count, and ignores `settled`
+    std::int64_t since_ms = 0;     // if the range is taken: the master's time before its first attempt; 0: unknown
+    std::uint64_t loss_stamp = 0;  // as in ChunkLayout
+    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp);
   };
   InodeId inode;
   std::string group;
@@ -61,7 +63,9 @@ struct TakeRecords {
   // for 2048 pieces of ranges: a part that would need more stays as it is until its lease ends.
   std::vector<SettledRecords> settled;
   std::uint32_t tries = 0;  // the new number for `range`; 0: as it is
-  GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries);
+  // From a reply that came before the records were read. A new range is not taken if the stamp has risen since.
+  std::uint64_t loss_stamp = 0;
+  GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries, loss_stamp);
 };
 
 // Asks for all groups, by inode and name; at most 1000.

@@ -26,7 +26,8 @@ struct Hello {
     std::uint64_t term = 0;                 // of that leader; 0: none is known now
     std::uint32_t oldest = 1, newest = 1;   // versions of the protocol that it speaks
     std::uint32_t level = 0;                // of a master: the highest level of logs that it reads; 0: it is older
-    GFS_FIELDS(cluster, program, chunk_size, server, host, masters, term, oldest, newest, level);
+    std::uint64_t epoch = 0;                // of a master's log; 0: it is older
+    GFS_FIELDS(cluster, program, chunk_size, server, host, masters, term, oldest, newest, level, epoch);
   };
   std::string program;
   GFS_FIELDS(program);
@@ -200,7 +201,11 @@ struct LocateForRead {
     std::uint32_t chunks = 0;         // highest chunk index + 1
     std::vector<ChunkLayout> layout;  // by index
     std::uint64_t begin = 0;          // the first byte that is kept
-    GFS_FIELDS(size, chunks, layout, begin);
+    std::uint64_t loss_stamp = 0;     // as in ChunkLayout
+    // Changes with each truncation of the file. During one it is kTruncating, and a chunk may be shorter than `size` says.
+    std::uint64_t truncation = 0;
+    static constexpr std::uint64_t kTruncating = UINT64_MAX;
+    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation);
   };
   InodeId inode;
   std::uint32_t first = 0;
@@ -317,10 +322,11 @@ struct SetSize {
   using Reply = Done;
   InodeId inode;
   std::uint64_t size = 0;
-  bool has_from = false;   // `from` is given: older clients leave it out
-  std::uint64_t from = 0;  // the first byte written at a position since the last report; kNowhere: only appends
-  bool complete = false;   // the writer has closed the file
-  GFS_FIELDS(inode, size, has_from, from, complete);
+  bool has_from = false;    // `from` is given: older clients leave it out
+  std::uint64_t from = 0;   // the first byte written at a position since the last report; kNowhere: only appends
+  bool complete = false;    // the writer has closed the file
+  std::uint64_t epoch = 0;  // of the log in which the writer found its chunks; stale_version if that is over. 0: any
+  GFS_FIELDS(inode, size, has_from, from, complete, epoch);
 };
 
 // Writes a checkpoint of the master's state now, so that a restart needs no older log.

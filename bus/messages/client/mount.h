@@ -11,11 +11,6 @@
 
 namespace gfs::bus {
 
-// A log epoch and index as one ordered number.
-using Stamp = std::uint64_t;
-constexpr Stamp stamp_of(std::uint64_t epoch, std::uint64_t index) { return epoch << 48 | index; }
-constexpr std::uint64_t epoch_of(Stamp stamp) { return stamp >> 48; }
-
 // An inode as a mount sees it.
 struct InodeRecord {
   static constexpr std::int64_t kNoTime = INT64_MIN;
@@ -34,10 +29,13 @@ struct InodeRecord {
   ChunkHandle pack;          // 0: the file is not packed
   std::uint64_t offset = 0;  // in the pack
   bool appends = false;
-  bool xattrs = false;     // it has extended attributes
-  bool read_only = false;  // it is in a snapshot
+  bool xattrs = false;      // it has extended attributes
+  bool read_only = false;   // it is in a snapshot
+  std::uint64_t holes = 0;  // the part of `size` that lies in chunks which were never written
+  // The bytes by which a file can probably grow, within its quotas and the free space. Listings leave it at the default.
+  std::uint64_t room = UINT64_MAX;
   GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
-             offset, appends, xattrs, read_only);
+             offset, appends, xattrs, read_only, holes, room);
 };
 
 struct DirectoryEntry {

@@ -24,6 +24,7 @@ bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const 
 }
 
 bool RestorePlanner::enough_reported(Instant now) const {
+  if (state_.epoch_confirmed()) return true;
   const std::size_t known_servers = state_.servers().size();
   std::size_t reported = 0;
   for (const auto& [id, known] : state_.servers()) {
@@ -34,6 +35,13 @@ bool RestorePlanner::enough_reported(Instant now) const {
   if (waited < settings_.join_time) return false;
   if (known_servers == reported || waited >= settings_.wait_max) return true;
   return waited >= settings_.most_time && reported * 100 >= known_servers * 95;
+}
+
+bool RestorePlanner::all_reported(Instant now) const {
+  return now - started_ >= settings_.join_time && std::ranges::all_of(state_.servers(), [this](const auto& known) {
+           const Server* server = servers_.find(known.first);
+           return server != nullptr && server->reported;
+         });
 }
 
 RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& chunk, Instant now) const {

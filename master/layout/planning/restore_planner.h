@@ -17,7 +17,7 @@
 //   (the restored copy may not know them). Servers may be missing only when 95 % have reported and 60 s are over, or
 //   after `wait_max`: a single server may hold the only replica of a version that the table does not know.
 //
-// Nothing of this is remembered: the versions show which chunks belong to this epoch.
+// The versions show which chunks belong to this epoch. Once the epoch is confirmed, no chunk waits any longer.
 // Owned by Layout; pure: `now` is an argument.
 #pragma once
 
@@ -57,6 +57,8 @@ class RestorePlanner {
   // It was settled in this epoch and has not been active since.
   bool is_restoring(ChunkHandle handle, const Chunk& chunk) const;
   Finding find(ChunkHandle handle, const Chunk& chunk, Instant now) const;
+  // Every known server has reported, and others have had time to register.
+  bool all_reported(Instant now) const;
   // The op that settles an old chunk; not for Finding::What::wait.
   RestoreChunkOp settle(ChunkHandle handle, const Chunk& chunk, const Finding& finding, Instant now) const;
 

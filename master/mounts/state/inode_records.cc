@@ -34,6 +34,19 @@ std::uint64_t size_without_gaps(const MasterState& state, InodeId file) {
   return size - std::min(size, gaps);
 }
 
+std::uint64_t size_of_holes(const MasterState& state, InodeId file) {
+  const Inode& inode = *state.names().inode(file);
+  if (!inode.is_regular() || inode.appends) return 0;
+  const std::uint64_t size = inode.size;
+  if (size <= state.chunk_size()) return inode.chunks == 0 ? size : 0;
+  std::uint64_t holes = size;
+  state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle) {
+    holes -= std::min(state.chunk_size(), size - std::min(size, index * state.chunk_size()));
+    return true;
+  });
+  return holes;
+}
+
 std::uint32_t count_directory_links(const Namespace& names, InodeId directory) {
   if (!is_live(names, directory)) return 0;
   if (names.usage(directory).directories == 0) return 2;
@@ -71,6 +84,7 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
   record.ctime_ns = inode.ctime_ns;
   if (inode.has_atime) record.atime_ns = inode.atime_ns;
   record.size = size_without_gaps(state, id);
+  record.holes = size_of_holes(state, id);
   record.links = inode.type == FileType::directory ? count_directory_links(names, id)
                                                    : static_cast<std::uint32_t>(count_live_names(names, id));
   if (inode.special != Special::none) record.device = static_cast<std::uint32_t>(inode.size);

@@ -12,6 +12,7 @@ constexpr std::size_t kPiece = 16 << 10;
 // In the number of a group's ranges: each has its number of tries. Without it all were tried once, and programs that do
 // not know the flag can read the group.
 constexpr std::uint32_t kWithTries = 1u << 31;
+constexpr std::uint32_t kWithSince = 1u << 30;
 
 // What is left of a range, in its order, after parts of it are settled.
 std::vector<TakenRange> split(TakenRange rest, const SettledParts& settled, WallMs now) {
@@ -24,9 +25,9 @@ std::vector<TakenRange> split(TakenRange rest, const SettledParts& settled, Wall
     if (before.range.from < before.range.to) pieces.push_back(before);
     if (part.fate == bus::Fate::again) {
       const auto wait = static_cast<WallMs>(std::min(part.wait_ms, ConsumerGroups::kWaitMax));
-      pieces.push_back({cut, ClientId{}, now + wait, part.tries});
+      pieces.push_back({cut, ClientId{}, now + wait, part.tries, rest.since});
     } else if (part.fate == bus::Fate::keep) {
-      pieces.push_back({cut, rest.member, settled.until, rest.tries});
+      pieces.push_back({cut, rest.member, settled.until, rest.tries, rest.since});
     }
     rest.range.from = cut.to;
   }
@@ -93,6 +94,7 @@ Result<> ConsumerGroups::take(InodeId inode, std::string_view name, TakenRange w
     return fail(Code::conflict, "the file was truncated, or the group was recreated, since these records were read");
   if (own || (there != group.taken.end() && there->until <= now)) {
     if (wanted.tries == 0) wanted.tries = there->tries;
+    wanted.since = there->tries == 0 ? now : there->since;
     *there = wanted;
     return {};
   }
@@ -101,6 +103,7 @@ Result<> ConsumerGroups::take(InodeId inode, std::string_view name, TakenRange w
   if (group.taken.size() >= kTakenMax)
     return fail(Code::too_large, "{} ranges of records are already in flight", group.taken.size());
   wanted.tries = std::max(wanted.tries, 1u);
+  wanted.since = now;
   group.frontier = wanted.range.to;
   group.taken.push_back(wanted);
   return {};
@@ -122,7 +125,7 @@ void ConsumerGroups::cut(InodeId inode, std::uint64_t size, std::uint64_t genera
   }
 }
 
-std::vector<std::string> ConsumerGroups::freeze() const {
+std::vector<std::string> ConsumerGroups::freeze(bool dated) const {
   std::vector<std::string> pieces;
   for (const auto& [key, group] : groups_) {
     if (pieces.empty() || pieces.back().size() >= kPiece) pieces.emplace_back();
@@ -132,13 +135,14 @@ std::vector<std::string> ConsumerGroups::freeze() const {
     put(text, group.frontier);
     put(text, group.generation);
     const bool plain = std::ranges::all_of(group.taken, [](const TakenRange& one) { return one.tries == 1; });
-    put(text, static_cast<std::uint32_t>(group.taken.size()) | (plain ? 0 : kWithTries));
+    put(text, static_cast<std::uint32_t>(group.taken.size()) | (plain ? 0 : kWithTries) | (dated ? kWithSince : 0));
     for (const TakenRange& one : group.taken) {
       put(text, one.range.from);
       put(text, one.range.to);
       put_uuid(text, one.member);
       put(text, static_cast<std::uint64_t>(one.until));
       if (!plain) put(text, one.tries);
+      if (dated) put(text, static_cast<std::uint64_t>(one.since));
     }
   }
   return pieces;
@@ -153,7 +157,7 @@ Result<> ConsumerGroups::load(std::string_view piece) {
     group.frontier = taker.number<std::uint64_t>();
     group.generation = taker.number<std::uint64_t>();
     const auto number = taker.number<std::uint32_t>();
-    const std::uint32_t count = number & ~kWithTries;
+    const std::uint32_t count = number & ~(kWithTries | kWithSince);
     for (std::uint32_t i = 0; i < count && !taker.failed(); ++i) {
       TakenRange& one = group.taken.emplace_back();
       one.range.from = taker.number<std::uint64_t>();
@@ -161,6 +165,7 @@ Result<> ConsumerGroups::load(std::string_view piece) {
       one.member = taker.uuid<ClientId>();
       one.until = static_cast<WallMs>(taker.number<std::uint64_t>());
       one.tries = (number & kWithTries) == 0 ? 1 : taker.number<std::uint32_t>();
+      if ((number & kWithSince) != 0) one.since = static_cast<WallMs>(taker.number<std::uint64_t>());
     }
     const bool sound = !taker.failed() && check(name, {}) && count <= kPiecesMax;
     if (!sound || !groups_.emplace(Key{inode, std::string(name)}, std::move(group)).second)

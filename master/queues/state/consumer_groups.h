@@ -24,6 +24,7 @@ struct TakenRange {
   ClientId member;
   WallMs until = 0;
   std::uint32_t tries = 0;  // how many times somebody may have begun to process it
+  WallMs since = 0;         // no attempt began before this time; 0: unknown
   bool operator==(const TakenRange&) const = default;
 };
 
@@ -71,8 +72,8 @@ class ConsumerGroups {
   // that was cut is given out again, as far as it still exists.
   void cut(InodeId inode, std::uint64_t size, std::uint64_t generation);
 
-  // In pieces of some 16 KiB.
-  std::vector<std::string> freeze() const;
+  // In pieces of some 16 KiB. `dated`: with TakenRange::since, which older releases cannot read.
+  std::vector<std::string> freeze(bool dated = false) const;
   // Adds a piece made by freeze(); malformed.
   Result<> load(std::string_view piece);
   std::string dump() const;

@@ -54,8 +54,12 @@ void report(EventBuilder& events, const AllocateChunkOp& op, const Decision&) {
 Decision apply_op(StateUpdate& update, const ReconfigureOp& op) {
   Configuration next{
       .members = op.members, .primary = op.primary, .joining = op.joining, .salvage = op.salvage, .ack = op.ack};
+  const std::optional<Chunk> before = update.chunks.find(op.handle);
   Result<> done = update.chunks.reconfigure(op.handle, op.from, std::move(next), op.over, !MUTANT("skip_version_bump"));
   if (!done) return refusal(std::move(done).error());
+  // A primary that acknowledges alone may have had bytes that no other member has.
+  if (before && (op.salvage || !before->configuration.lone.empty()))
+    update.tables.losses.note(before->inode, update.state.index());
   Decision decision;
   decision.handle = op.handle;
   return decision;

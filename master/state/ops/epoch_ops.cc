@@ -33,6 +33,7 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   update.abandon_copy();
   // Their batch numbers and locks are out of date.
   update.tables.mounts = {};
+  update.tables.losses = {};
   return {};
 }
 
@@ -47,5 +48,10 @@ Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
 }
 
 void report(EventBuilder& events, const RestoreChunkOp& op, const Decision&) { events.report_lease(op.handle); }
+
+Decision apply_op(StateUpdate& update, const ConfirmEpochOp& op) {
+  if (op.epoch == update.tables.epoch) update.tables.confirmed_epoch = op.epoch;
+  return {};
+}
 
 }  // namespace gfs::master

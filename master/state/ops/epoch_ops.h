@@ -30,4 +30,12 @@ struct RestoreChunkOp {
 Decision apply_op(StateUpdate& update, const RestoreChunkOp& op);
 void report(EventBuilder& events, const RestoreChunkOp& op, const Decision& decision);
 
+// All servers have reported in this epoch, and every chunk of which they held a newer version has been restored.
+struct ConfirmEpochOp {
+  static constexpr OpTraits traits{"confirm_epoch", kLevelOfLosses};
+  std::uint64_t epoch = 0;
+  GFS_FIELDS(epoch);
+};
+Decision apply_op(StateUpdate& update, const ConfirmEpochOp& op);
+
 }  // namespace gfs::master

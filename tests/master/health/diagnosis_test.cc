@@ -37,6 +37,15 @@ class DiagnosisTest : public testing::Test {
   HealthFacts facts;
 };
 
+TEST_F(DiagnosisTest, AWaitNamesTheCommandThatEndsIt) {
+  stop_server(0);
+  facts.only_in_doubt = facts.status.chunks_lost = 2;
+  EXPECT_TRUE(summary().contains("synced data is readable, but writes to 2 chunks wait"));
+  EXPECT_TRUE(diagnose(facts).advice.contains("`gfs-cli server forget pi1`"));
+  facts.withheld = 78;
+  EXPECT_TRUE(summary().contains("78 of 80 chunks cannot be read"));
+}
+
 TEST_F(DiagnosisTest, ADeadMachineIsOneCause) {
   EXPECT_EQ(summary(), "all machines are up; all data is readable");
   stop_server(0);

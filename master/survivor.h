@@ -1,0 +1,42 @@
+// Survivor: lets a master without a leader serve clients that accept stale replies, so that the last machine of a site
+// still gives access to its files.
+//
+// Such a master does not know how much of its log is committed. After a restart it has applied only its checkpoint. It
+// therefore answers from a view: a copy of the state with the whole log applied. The copy shares its pages with the
+// state, is never written to disk, and is dropped when a leader appears.
+//
+// Owned by Replica; lives on its loop.
+#pragma once
+
+#include "master/consensus/raft_driver.h"
+#include "master/services/stale_reads.h"
+
+namespace gfs::master {
+
+class Survivor {
+ public:
+  Survivor(bus::Endpoint& endpoint, const MasterState& state, const RecentLog& applied, const RaftDriver& group,
+           bus::Keyring* keys);
+
+  Task<> run();
+  // Null while the group has a leader, or has just lost it. Valid until the next co_await.
+  const MasterState* view() const { return is_leaderless() ? view_.get() : nullptr; }
+
+ private:
+  bool is_leaderless() const {
+    return group_.raft().leader().value == 0 && !group_.raft().alone() && !group_.stopped();
+  }
+  Task<> build_view();
+  std::int64_t behind_ms() const;
+
+  Executor& executor_;
+  const MasterState& state_;
+  const RecentLog& applied_;
+  const RaftDriver& group_;
+  StaleReads reads_;
+
+  std::unique_ptr<MasterState> view_;
+  std::optional<Instant> led_;  // when this process last knew a leader
+};
+
+}  // namespace gfs::master
