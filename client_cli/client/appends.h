@@ -66,7 +66,8 @@ class Appender {
   // the sequences it uses afterwards: AppendOptions::asked_ms. Like an append, it locates the file's last chunk, and
   // creates one if there is none.
   virtual Task<std::int64_t> now_ms() = 0;
-  // Done when what was appended so far is on every member's disk and the master knows the size.
+  // Done when what was appended so far is on every member's disk and the master knows the size. io_error: a power cut
+  // or a restore has lost records; every later sync() and close() of this Appender fails, too.
   virtual Task<> sync() = 0;
   virtual Task<> close() = 0;
 };

@@ -31,12 +31,16 @@ class File {
   virtual const FileInfo& info() const = 0;  // as of open()
   // The current size: what others had acknowledged at open(), and what this handle wrote.
   virtual std::uint64_t size() const = 0;
+  // Whether the size or a read came from a replica that vouches only for synced bytes, while a server that may have later
+  // writes is down.
+  virtual bool in_doubt() const { return false; }
   virtual Executor& executor() const = 0;  // the Filesystem's
 
   // Up to `size` bytes; fewer only at the end of the file. Holes read as zeros. Checksums are verified end to end.
+  // conflict: a power cut or a restore has made the file shorter.
   virtual Task<Bytes> read(std::uint64_t offset, std::uint64_t size) = 0;
   // Sequential read with read-ahead: the next piece (at most 1 MiB), empty at the end. Gaps after sealed chunks are
-  // skipped (read() gives zeros there).
+  // skipped (read() gives zeros there). conflict: the file has become shorter than size().
   virtual Task<Bytes> next() = 0;
   virtual void seek(std::uint64_t offset) = 0;  // next() goes on there
   // What next() gives of this range, which is at most 1 MiB of one chunk (invalid_argument).
@@ -52,7 +56,8 @@ class File {
   // sync() or close() reports an earlier failure.
   virtual Task<> append(Bytes bytes) = 0;
 
-  // Done when everything written so far is on every member's disk and the master knows the size.
+  // Done when everything written so far is on every member's disk and the master knows the size. io_error: a power cut
+  // or a restore has lost written bytes; every later sync() and close() of this File fails, too.
   virtual Task<> sync() = 0;
   // sync(), and the file is closed.
   virtual Task<> close() = 0;

@@ -65,12 +65,14 @@ Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::ui
   if (!info)
     info = co_await parts_->find_file(path, deadline, how == Open::read ? MasterClient::AnswerFrom::any : kMaster);
   parts_->context.layouts.drop_file(info->inode);  // an open file shows everything acknowledged before open()
+  ChunkReader::End end;
   if (parts_->may_be_longer(*info)) {
     ChunkReader::For purpose = how == Open::read ? ChunkReader::For::reading : ChunkReader::For::writing;
-    info->size = co_await parts_->reader.current_size(info->inode, info->path, info->chunks, purpose, deadline);
+    end = co_await parts_->reader.find_end(info->inode, info->path, info->chunks, purpose, deadline);
+    info->size = end.size;
   }
-  co_return parts_->handles.give(
-      std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(*info), purpose_of_file));
+  co_return parts_->handles.give(std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer,
+                                                            std::move(*info), purpose_of_file, end));
 }
 
 Task<std::shared_ptr<File>> Filesystem::begin_file(std::string path, std::uint32_t replicas) {
@@ -169,6 +171,7 @@ Task<FileInfo> Filesystem::set_attributes(std::string path, bus::Attributes attr
 }
 
 Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, AppendOptions options) {
+  co_await parts_->appends.make_room();
   MasterClient& master = parts_->context.master;
   Instant deadline = parts_->context.deadline();
   Result<FileInfo> info = co_await parts_->find_file(path, deadline, kMaster).outcome();
@@ -188,18 +191,12 @@ Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, Appe
 // Only the last chunk can have unsynced records, because a chunk is synced when it is sealed.
 Task<> Filesystem::sync_appends(std::string path) {
   const FileInfo info = co_await parts_->find_file(std::move(path), parts_->context.deadline(), kMaster);
-  if (info.chunks == 0 || info.packed) co_return;
-  const Instant deadline = parts_->context.deadline();
-  const std::string what = "sync of " + info.path;
-  bus::LocateForRead locate{info.inode, info.chunks - 1, 1, true};
-  const bus::LocateForRead::Reply found = co_await parts_->context.master.ask(locate, what, deadline, kMaster);
-  if (found.layout.empty() || found.layout.front().sealed) co_return;
-  const bus::ChunkLayout& last = found.layout.front();
-  const ChunkAt at{info.inode, last.index, info.path};
-  const std::optional<std::uint64_t> length = co_await parts_->writer.sync(at, last.handle, deadline);
-  if (length.value_or(0) == 0) co_return;
-  bus::SetSize ask{info.inode, last.index * chunk_size() + *length, true, bus::SetSize::kNowhere};
-  (void)co_await parts_->context.master.change_aside(std::move(ask), what, deadline);
+  if (info.chunks > 0 && !info.packed) {
+    const ChunkAt last{info.inode, info.chunks - 1, info.path};
+    const std::optional<bus::ChunkLayout> layout = co_await parts_->writer.look(last, parts_->context.deadline());
+    if (layout && !layout->sealed) parts_->appends.of(info)->note_chunk(last.index, layout->handle);
+  }
+  co_await parts_->appends.sync_path(info);
 }
 
 Task<FileInfo> Filesystem::create(std::string path, std::uint32_t replicas) {
@@ -433,6 +430,9 @@ Task<bus::ReadEvents::Reply> Filesystem::read_events(bus::ReadEvents ask) {
 }
 
 Task<bus::SetCursor::Reply> Filesystem::set_cursor(bus::SetCursor ask) {
+  const std::uint64_t losses = parts_->appends.losses();
+  if (!MUTANT("event_done_before_sync")) co_await parts_->appends.sync_all();
+  co_await parts_->appends.check(losses);
   std::string what = "set cursor " + ask.name;
   co_return co_await parts_->context.master.change(std::move(ask), std::move(what), parts_->context.deadline());
 }

@@ -27,6 +27,7 @@
 #include "bus/messages/client/log.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/masters.h"
+#include "bus/messages/client/mount.h"
 #include "bus/messages/client/policy.h"
 #include "bus/messages/client/repair.h"
 #include "bus/messages/client/scrub.h"
@@ -40,6 +41,7 @@
 #include "client_cli/client/admin.h"
 #include "client_cli/client/appends.h"
 #include "client_cli/client/file.h"
+#include "client_cli/client/io/file_map.h"
 #include "client_cli/client/settings.h"
 
 namespace gfs::client {
@@ -68,6 +70,7 @@ class Filesystem : public Admin {
   // Creates the file if it is missing. Error: is_a_directory.
   Task<std::shared_ptr<Appender>> open_appender(std::string path, AppendOptions options = {});
   // Syncs all records that have been acknowledged, whichever appender sent them, and reports the size to the master.
+  // io_error, once: records that this client appended to the file have been lost.
   Task<> sync_appends(std::string path);
 
   Task<FileInfo> create(std::string path, std::uint32_t replicas = 0);
@@ -108,6 +111,16 @@ class Filesystem : public Admin {
   // Returns the path that symbolic links lead to, including a link at the end. That path need not exist. `for_change`:
   // only the master answers, never a shadow.
   Task<std::string> real_path(std::string path, bool for_change);
+  // What a mount shows of a file or directory, beyond stat(). Links are not followed.
+  struct Details {
+    std::int64_t ctime_ns = 0;
+    std::uint64_t gapless_size = 0;  // as of the last sync
+    FileMap gapless;                 // translates offsets without gaps to those that File::read() takes
+    std::vector<bus::ExtendedAttribute> xattrs;
+  };
+  Task<Details> details(std::string path);
+  // Sets an extended attribute, whose name begins with "user.", or removes it if there is no value.
+  Task<> set_xattr(std::string path, std::string name, std::optional<std::string> value);
   Task<bool> exists(std::string path);
   // One page, ordered by name, and whether there are more; pass its last name as `after` for the next one.
   Task<bus::List::Reply> list_page(std::string path, std::string after = {}, std::uint32_t limit = 1000);
@@ -155,7 +168,7 @@ class Filesystem : public Admin {
   Task<FileInfo> set_replicas(std::string path, std::uint32_t replicas);
   // Events after a position (bus::ReadEvents). Subscriber calls this repeatedly.
   Task<bus::ReadEvents::Reply> read_events(bus::ReadEvents ask);
-  // Named positions of event consumers.
+  // Named positions of event consumers. Setting one syncs the records that this client has appended.
   Task<bus::SetCursor::Reply> set_cursor(bus::SetCursor ask);
   Task<> remove_cursor(std::string name);
   Task<bus::ListCursors::Reply> cursors();

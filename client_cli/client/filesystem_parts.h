@@ -3,6 +3,7 @@
 //   filesystem.cc         files, names, trash, snapshots, events
 //   admin.cc              servers, repair, masters, keys
 //   filesystem_packs.cc   small files, in packs
+//   filesystem_inodes.cc  ctime, extended attributes and gapless offsets
 #pragma once
 
 #include <map>
@@ -12,6 +13,7 @@
 #include <utility>
 
 #include "client_cli/client/append/appender.h"
+#include "client_cli/client/append/unsynced_appends.h"
 #include "client_cli/client/cluster/context.h"
 #include "client_cli/client/filesystem.h"
 #include "client_cli/client/io/chunk_reader.h"
@@ -33,7 +35,7 @@ struct Admin::Parts {
   }
 
   std::shared_ptr<FileAppender> appender(const FileInfo& info, const AppendOptions& options) {
-    auto made = [&] { return std::make_shared<FileAppender>(context, writer, info, options); };
+    auto made = [&] { return std::make_shared<FileAppender>(context, writer, info, options, appends.of(info)); };
     const bool own_sequences = !options.client.nil() || options.next_sequence != 1;
     if (own_sequences) return made();
     std::weak_ptr<FileAppender>& shared = appenders[{info.inode, options.batch, options.in_flight}];
@@ -74,6 +76,7 @@ struct Admin::Parts {
   ChunkReader reader;
   ChunkWriter writer;
   PackWriter packs{context};
+  UnsyncedAppends appends{context, writer};
   std::map<std::tuple<InodeId, std::uint64_t, std::size_t>, std::weak_ptr<FileAppender>> appenders;  // shared ones
   Handles handles;
 };

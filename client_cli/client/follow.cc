@@ -67,11 +67,14 @@ Task<> Follower::begin() {
   } while (info.inode != file->info().inode);  // replaced in between
   position_ = now.next;
   file_ = std::static_pointer_cast<OpenFile>(std::move(file));  // every File of a Filesystem is one
+  // The offset is from before a truncation, a power cut or a restore.
+  if (at_ > file_->size() && !file_->in_doubt()) cut_to_ = file_->size();
   tasks_.spawn(watch_file());
 }
 
 void Follower::seek(std::uint64_t offset) {
   at_ = given_ = offset;
+  delivered_.cut(offset);
   growing_ = false;
   gap_ = Instant::max();
   note();
@@ -99,15 +102,7 @@ Task<Followed> Follower::next() {
 Task<std::optional<Followed>> Follower::now() {
   co_await begin();
   if (error_) co_await fail(Error(*error_));
-  if (cut_to_) {
-    const std::uint64_t size = *std::exchange(cut_to_, std::nullopt);
-    at_ = std::min(at_, size);
-    if (size < given_) {
-      given_ = size;
-      gap_ = Instant::max();
-      co_return Followed{Followed::What::cut, size, size, {}};
-    }
-  }
+  if (std::optional<Followed> cut = take_cut()) co_return cut;
   if (settled_ != reasons_) {
     const std::uint64_t reasons = reasons_;
     Result<Bytes> got = co_await read().outcome();
@@ -120,13 +115,34 @@ Task<std::optional<Followed>> Follower::now() {
       // A short piece ends where the chunk ends at the moment: watch_chunk() notices when there is more. After a sealed
       // chunk another one may follow already.
       const bool whole = at_ % kFragmentMax == 0 || at_ % chunk_size() == 0;
+      delivered_.note(offset, *got, !whole, chunk_size());
       if (!whole && growing_) settled_ = reasons;
       co_return Followed{Followed::What::bytes, offset, at_, std::move(*got), std::exchange(missed_, 0)};
     }
+    if (cut_to_) co_return co_await now();
     settled_ = reasons;
   }
   if (removed_ && settled_ == reasons_) co_return Followed{Followed::What::removed, given_, given_, {}};
   co_return std::nullopt;
+}
+
+std::optional<Followed> Follower::take_cut() {
+  if (!cut_to_) return std::nullopt;
+  const std::uint64_t size = *std::exchange(cut_to_, std::nullopt);
+  at_ = std::min(at_, size);
+  if (size >= given_) return std::nullopt;
+  given_ = size;
+  gap_ = Instant::max();
+  delivered_.cut(size);
+  return Followed{Followed::What::cut, size, size, {}};
+}
+
+Task<ChunkReader::Now> Follower::look_again(Instant deadline) {
+  const ChunkReader::Now now = co_await file_->reader().look_again(chunk(), deadline);
+  const std::optional<std::uint64_t> kept =
+      co_await delivered_.check(&file_->context(), &file_->reader(), chunk(), now);
+  if (kept) cut_to_ = std::min(*kept, cut_to_.value_or(*kept));
+  co_return now;
 }
 
 Task<Bytes> Follower::read() {
@@ -154,17 +170,23 @@ Task<Bytes> Follower::read_kept() {
     ChunkReader::Committed got = co_await reader.read_committed(at, from, size, deadline);
     growing_ = got.handle.value != 0 && !got.sealed;
     if (!got.bytes.empty()) {
+      if (const ChunkVersion version{got.handle, got.version}; version != checked_) {
+        (void)co_await look_again(context.after_progress(deadline));
+        if (cut_to_) co_return Bytes();
+        checked_ = version;
+      }
       gap_ = Instant::max();
       co_return std::move(got.bytes);
     }
     // As in OpenFile::read_written: the end that was read may be out of date.
-    const ChunkReader::Now now = co_await reader.look_again(at, deadline);
+    const ChunkReader::Now now = co_await look_again(deadline);
+    if (cut_to_) co_return Bytes();
     const bool older = now.handle != got.handle || now.version > got.version;
     if ((older || (now.chunk_behind && !got.sealed)) && !std::exchange(again, true)) {
       reader.forget(at);
       continue;
     }
-    if (!now.chunk_behind) co_return Bytes();
+    if (!now.chunk_behind || got.in_doubt) co_return Bytes();
     // Writes to this chunk may still be in flight although later chunks have bytes: a writer has several writes in
     // flight, each for at most an operation's deadline. This does not apply if the file had later chunks at open().
     const std::uint64_t next = (at.index + std::uint64_t{1}) * chunk_size();

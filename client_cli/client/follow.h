@@ -23,6 +23,7 @@
 #include "base/runtime/wait_list.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/filesystem.h"
+#include "client_cli/client/io/delivered_bytes.h"
 #include "client_cli/client/record_reader.h"
 
 namespace gfs::client {
@@ -34,7 +35,7 @@ struct ChunkAt;
 struct Followed {
   enum class What : std::uint8_t {
     bytes,    // at least one byte; from a RecordFollower: one record
-    cut,      // the file was truncated to `offset`, before the end of the given bytes; the bytes from there come next
+    cut,      // a truncation, power cut or restore took the bytes from `offset` on; their successors come next
     removed,  // or another file has its name. All bytes that could still be read were given, up to `offset`: the end
   };
   What what = What::bytes;
@@ -77,6 +78,9 @@ class Follower {
   // Goes on where the file begins if it has let go of what comes next.
   Task<Bytes> read();
   Task<Bytes> read_kept();
+  // Asks the master about the chunk. Sets cut_to_ if the file has lost bytes before the position.
+  Task<ChunkReader::Now> look_again(Instant deadline);
+  std::optional<Followed> take_cut();
   // Waits until more of this chunk is committed, or the chunk is sealed, or its version has changed.
   Task<> watch_chunk();
   // Handles the master's events of the file, until it is removed.
@@ -105,6 +109,8 @@ class Follower {
   bool doubted_ = false;          // the file may be gone: look it up once all events are handled
   bool lost_ = false;             // the events after position_ cannot be read
   std::optional<std::uint64_t> cut_to_;
+  DeliveredBytes delivered_;
+  ChunkVersion checked_;  // bytes of this version continue those that were delivered
   bool removed_ = false;
   std::optional<Error> error_;  // the file cannot be followed any more
   // Reasons to read: how many there were, and how many of them are dealt with.

@@ -6,6 +6,7 @@
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
 #include "base/probe.h"
+#include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
 
@@ -19,7 +20,8 @@ GroupConsumer::GroupConsumer(Filesystem& filesystem, std::string path, GroupSett
     : filesystem_(filesystem),
       settings_(std::move(settings)),
       member_(filesystem.new_client()),
-      path_(std::move(path)) {}
+      path_(std::move(path)),
+      losses_(filesystem.parts().appends.losses()) {}
 
 // The consumer keeps one reader for its whole life. The reader follows the file, even if it is renamed.
 Task<> GroupConsumer::begin() {
@@ -33,17 +35,44 @@ Task<> GroupConsumer::begin() {
 // A report that is sent twice must not hit records that this consumer took again in between.
 Task<bus::TakeRecords::Reply> GroupConsumer::ask(bus::RecordRange range, std::uint32_t tries) {
   const Semaphore::Held turn = co_await turn_.take(1);
-  bus::TakeRecords ask{reader_->inode(), settings_.group, member_, done_, range};
+  bus::TakeRecords ask{reader_->inode(), settings_.group, member_, {}, range};
+  // One sync covers all the work that was done before it. Later work waits for the next request.
+  do {
+    ask.settled = ledger_.report();
+    ask.done.clear();
+    for (const bus::RecordRange& one : done_) ask.done.push_back(one.from);
+    const bool acknowledges =
+        !ask.done.empty() || std::ranges::count(ask.settled, bus::Fate::done, &bus::SettledRecords::fate) > 0;
+    if (acknowledges && !MUTANT("job_done_before_sync")) co_await filesystem_.parts().appends.sync_all();
+  } while (note_lost_appends());
   ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings_.lease));
   ask.generation = generation_;
-  ask.settled = ledger_.report();
+  ask.loss_stamp = loss_stamp_;
   ask.tries = tries;
   const std::vector<bus::SettledRecords> settled = ask.settled;
-  const std::size_t reported = done_.size();
+  const std::size_t reported = ask.done.size();
   const bus::TakeRecords::Reply reply = co_await filesystem_.take_records(std::move(ask));
   done_.erase(done_.begin(), done_.begin() + static_cast<std::ptrdiff_t>(reported));
   ledger_.reported(settled);
   co_return reply;
+}
+
+bool GroupConsumer::note_lost_appends() {
+  const UnsyncedAppends& appends = filesystem_.parts().appends;
+  const Result<> kept = appends.check(std::exchange(losses_, appends.losses()));
+  if (kept) return false;
+  log::warn("results_lost",
+            {{"queue", reader_->path()}, {"why", kept.error().message}, {"then", "the jobs are redelivered"}});
+  ledger_.distrust_results();
+  redone_ = redone_ || !held_.empty() || !done_.empty();
+  for (const bus::RecordRange& one : std::exchange(held_, {})) ledger_.note({one, bus::Fate::again, 1});
+  for (const bus::RecordRange& one : std::exchange(done_, {})) ledger_.note({one, bus::Fate::again, 1});
+  return true;
+}
+
+Result<> GroupConsumer::check_redone(bool redone) const {
+  if (!redone) return {};
+  return fail(Code::io_error, "records of {} will be redelivered, because appends of this client were lost", path_);
 }
 
 Task<bus::TakeRecords::Reply> GroupConsumer::take(bus::RecordRange range, std::uint32_t tries) {
@@ -51,7 +80,8 @@ Task<bus::TakeRecords::Reply> GroupConsumer::take(bus::RecordRange range, std::u
   if (takes) taking_ = {range, bus::Fate::again, tries == 0 ? 1 : tries - 1};
   const bus::TakeRecords::Reply reply = co_await ask(range, tries);
   const std::uint64_t before = std::exchange(generation_, reply.generation);
-  if (before != 0 && before != reply.generation) {
+  const bool lost = std::exchange(loss_stamp_, reply.loss_stamp) < reply.loss_stamp;
+  if (before != 0 && (before != reply.generation || lost)) {
     PROBE("a consumer found its queue cut");
     reader_->forget();
     read_to_.reset();
@@ -77,6 +107,7 @@ Task<std::vector<Job>> GroupConsumer::jobs(std::size_t most) {
     range.to = last ? taken.range.to : record.after;
     const std::uint64_t number = ledger_.open(range, taken.tries);
     jobs.emplace_back(std::move(record), range, taken.tries, number, *this);
+    if (taken.tries > 1) filesystem_.parts().context.jobs.note(jobs.back().id(), taken.since_ms);
     range.from = range.to;
   }
   co_return jobs;
@@ -132,7 +163,7 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
   if (as == As::jobs) most = taken.tries > 0 ? 1 : std::min(most, settings_.records);
   Result<std::vector<Record>> records = co_await read(range, most).outcome();
   if (records && !records->empty()) {
-    Taken mine{range, 1, std::move(*records)};
+    Taken mine{range, 1, std::move(*records), taken.since_ms};
     if (as == As::jobs) {
       const auto tries = static_cast<std::uint32_t>(taken.tries);
       mine.tries = tries + 1;
@@ -145,7 +176,7 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
   }
   taking_.reset();
   if (records) {
-    done_.push_back(range.from);
+    done_.push_back(range);
   } else {
     // No consumer tries this range again for the time of one lease; all continue with records that can be read.
     PROBE("records that cannot be read are set aside");
@@ -210,8 +241,9 @@ Task<> GroupConsumer::wait(std::uint64_t over_ms) {
 }
 
 Task<> GroupConsumer::acknowledge() {
-  for (const bus::RecordRange& one : std::exchange(held_, {})) done_.push_back(one.from);
+  for (const bus::RecordRange& one : std::exchange(held_, {})) done_.push_back(one);
   if (!done_.empty()) (void)co_await take({});
+  co_await check_redone(std::exchange(redone_, false));
 }
 
 ClientId GroupConsumer::job_id(std::uint64_t offset) const {
@@ -234,7 +266,7 @@ void GroupConsumer::extend_jobs() {
 Task<> GroupConsumer::report_soon() {
   while (!ledger_.all_reported()) {
     co_await filesystem_.executor().sleep(kReportEvery);
-    Result<> reported = co_await report().outcome();
+    Result<> reported = co_await report_all().outcome();
     if (!reported && reported.error().code == Code::not_found) ledger_.clear();  // the file was removed
     if (!reported) co_await filesystem_.executor().sleep(1s);
   }
@@ -242,6 +274,11 @@ Task<> GroupConsumer::report_soon() {
 }
 
 Task<> GroupConsumer::report() {
+  co_await report_all();
+  co_await check_redone(ledger_.take_redone());
+}
+
+Task<> GroupConsumer::report_all() {
   while (!ledger_.all_reported()) (void)co_await ask({}, 0);
 }
 
@@ -251,7 +288,7 @@ Task<> GroupConsumer::leave() {
   if (taking_) ledger_.note(*std::exchange(taking_, {}));
   ledger_.give_back_all();
   if (!done_.empty() || !ledger_.all_reported()) (void)co_await ask({}, 0);
-  co_await report();
+  co_await report_all();
 }
 
 // If a lease cannot be renewed in time, another consumer takes the records: they are processed twice, but never lost.

@@ -45,7 +45,8 @@ class GroupConsumer {
   // Waits for the next records of this consumer, at most `most`; but records that another consumer left come together,
   // as that one had taken them. not_found: the file was removed.
   Task<std::vector<Record>> next(std::size_t most = SIZE_MAX);
-  // All records that next() gave are done: no consumer gets them again.
+  // All records that next() gave are done: no consumer gets them again. The client's appends are synced first.
+  // io_error: some of those were lost, so the records are redelivered.
   Task<> acknowledge();
 
   // Waits for the next records, as jobs; at most `most`. One that may have been begun before comes alone: if it ends
@@ -53,7 +54,8 @@ class GroupConsumer {
   Task<std::vector<Job>> jobs(std::size_t most = SIZE_MAX);
   // The leases of all jobs begin anew.
   void extend_jobs();
-  // Done when the master knows what became of the jobs so far.
+  // Done when the master knows what became of the jobs so far. io_error: jobs that were done are redelivered,
+  // because appends of this client were lost.
   Task<> report();
   std::size_t open_jobs() const { return ledger_.size(); }
 
@@ -69,12 +71,17 @@ class GroupConsumer {
     bus::RecordRange range;
     std::uint32_t tries = 1;
     std::vector<Record> records;
+    std::int64_t since_ms = 0;
   };
   enum class As : std::uint8_t { records, jobs };
 
   ClientId job_id(std::uint64_t offset) const;
   void settle(std::uint64_t job, bus::SettledRecords settled);
   Task<> report_soon();
+  Task<> report_all();
+  // Returns true if appends of this client were lost since the previous call. The work so far is then redelivered.
+  bool note_lost_appends();
+  Result<> check_redone(bool redone) const;
   Task<> begin();
   Task<Taken> some(std::size_t most, As as);
   // One request at a time.
@@ -102,11 +109,14 @@ class GroupConsumer {
   std::optional<std::uint64_t> read_to_;       // the reader's position, if it is known
   std::uint64_t generation_ = 0;               // of the group, in the master's latest answer
   std::vector<bus::RecordRange> held_;         // given by next(), not acknowledged
-  std::vector<std::uint64_t> done_;            // starts of finished ranges that the master does not know of yet
+  std::vector<bus::RecordRange> done_;         // finished ranges that the master does not know of yet
   std::optional<bus::SettledRecords> taking_;  // perhaps this consumer's already, but not given to the caller yet
   bool new_first_ = false;                     // the latest records came again: now it is the turn of new ones
   JobLedger ledger_;
   bool reporting_ = false;
+  bus::Stamp loss_stamp_ = 0;  // of the queue, before the reader got its bytes
+  std::uint64_t losses_;       // of appends, as far as they are dealt with
+  bool redone_ = false;        // records of next() are redelivered for that reason
   Semaphore turn_{1};
   TaskGroup tasks_;
 };

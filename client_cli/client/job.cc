@@ -4,6 +4,7 @@
 
 #include "base/encoding/hash64.h"
 #include "base/encoding/little_endian.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/group_consumer.h"
 
 namespace gfs::client {
@@ -33,6 +34,8 @@ ClientId job_id_of(std::string text) {
 }
 
 ClientId Job::id() const { return consumer_->job_id(offset); }
+std::int64_t Job::since_ms() const { return consumer_->filesystem_.parts().context.jobs.since_ms(id()).value_or(0); }
+
 void Job::done() { consumer_->settle(number_, {range_, Fate::done}); }
 void Job::again(Duration pause) {
   const auto wait = static_cast<std::uint64_t>(std::max<std::int64_t>(to_ms(pause), 0));
@@ -52,8 +55,21 @@ std::uint64_t JobLedger::open(bus::RecordRange range, std::uint32_t tries) {
 void JobLedger::settle(std::uint64_t number, SettledRecords settled) {
   auto job = open_.find(settled.range.from);
   if (job == open_.end() || job->second.number != number) return;
+  if (settled.fate == Fate::done && number <= distrusted_) {
+    settled = {settled.range, Fate::again, job->second.tries};
+    redone_ = true;
+  }
   if (settled.fate != Fate::keep) open_.erase(job);
   note(settled);
+}
+
+void JobLedger::distrust_results() {
+  distrusted_ = last_number_;
+  for (auto& [from, note] : notes_) {
+    if (note.fate != Fate::done) continue;
+    note = {note.range, Fate::again, 1};
+    redone_ = true;
+  }
 }
 
 void JobLedger::extend_all() {

@@ -37,8 +37,11 @@ class Job : public Record {
   // The same in every try, whichever consumer has it. What is appended under this id (AppendOptions::client) is there
   // once, though the job may be done twice.
   ClientId id() const;
+  // The master's time before the first attempt, for AppendOptions::asked_ms in another client; 0: this is the first
+  // attempt, or the time is not known.
+  std::int64_t since_ms() const;
 
-  // No consumer gets it again.
+  // No consumer gets it again. The client's appends are synced first; if some were lost, the job is redelivered.
   void done();
   // It failed: a consumer gets it again after the pause, at most a day.
   void again(Duration pause = 0s);
@@ -63,6 +66,10 @@ class JobLedger {
   void extend_all();
   // The consumer ends: every job goes to another one at once.
   void give_back_all();
+  // The results of the jobs so far may be lost: they are redelivered even if they are done.
+  void distrust_results();
+  // Whether that has happened to a job since the previous call.
+  bool take_redone() { return std::exchange(redone_, false); }
   // Notes records that never were a job.
   void note(bus::SettledRecords settled) { notes_[settled.range.from] = settled; }
 
@@ -81,6 +88,8 @@ class JobLedger {
     std::uint64_t number = 0;
   };
   std::uint64_t last_number_ = 0;
+  std::uint64_t distrusted_ = 0;  // the jobs up to this number
+  bool redone_ = false;
   // By the start of their range.
   std::map<std::uint64_t, Open> open_;
   std::map<std::uint64_t, bus::SettledRecords> notes_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "bus/codec/codec.h"
+#include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
 
@@ -14,6 +15,9 @@ Result<std::vector<bus::Event>> events_of(const bus::ReadEvents::Reply& reply) {
     return fail(Code::malformed, "got {} events where {} were announced", list->events.size(), reply.count);
   return std::move(list->events);
 }
+
+Subscriber::Subscriber(Filesystem& filesystem, Subscription subscription)
+    : filesystem_(filesystem), subscription_(std::move(subscription)), losses_(filesystem.parts().appends.losses()) {}
 
 // Finds the position of "now" once: a request that is repeated later must not begin at a later "now".
 Task<> Subscriber::begin() {
@@ -68,6 +72,7 @@ Task<std::vector<bus::Event>> Subscriber::next(Duration wait) {
 
 Task<> Subscriber::acknowledge(bus::EventPosition through) {
   if (subscription_.cursor.empty() || !begun_ || through <= acknowledged_) co_return;
+  co_await filesystem_.parts().appends.check(losses_);
   bus::SetCursor ask{subscription_.cursor, bus::ReadFrom::position, through, true};
   (void)co_await filesystem_.set_cursor(std::move(ask));
   acknowledged_ = through;

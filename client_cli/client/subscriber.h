@@ -26,8 +26,7 @@ struct Subscription {
 
 class Subscriber {
  public:
-  Subscriber(Filesystem& filesystem, Subscription subscription)
-      : filesystem_(filesystem), subscription_(std::move(subscription)) {}
+  Subscriber(Filesystem& filesystem, Subscription subscription);
 
   // The next events; empty if nothing happened while the master was reachable. May be called again after an error such
   // as unavailable or unreachable (the master was away for longer than an operation's deadline), and continues where it
@@ -39,7 +38,8 @@ class Subscriber {
   // The position of the last event that next() gave.
   const bus::EventPosition& at() const { return subscription_.after; }
 
-  // The events up to `through` are processed: moves the cursor there, unless it is there already.
+  // The events up to `through` are processed: moves the cursor there, unless it is there already. The client's appends are
+  // synced first. io_error: some of them were lost, so a new Subscriber must process the events again.
   Task<> acknowledge(bus::EventPosition through);
 
  private:
@@ -47,6 +47,7 @@ class Subscriber {
 
   Filesystem& filesystem_;
   Subscription subscription_;
+  std::uint64_t losses_;  // of appends, when it was created
   bool begun_ = false;
   bus::EventPosition acknowledged_;
 };

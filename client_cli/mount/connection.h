@@ -18,7 +18,9 @@ namespace gfs::mount {
 class Connection {
  public:
   Connection(Executor& executor, Random& random, bus::Bus& bus, client::Settings settings)
-      : context(executor, random, bus, std::move(settings)) {}
+      : context(executor, random, bus, std::move(settings)) {
+    context.master.limit_wait_for_space();
+  }
 
   // read_only comes from a standby master that has not been promoted yet, or from disks that await their repair.
   static bool is_temporary(Code code) { return client::is_temporary(code) || code == Code::read_only; }

@@ -21,6 +21,7 @@ struct Status {
   std::uint32_t mode = 0;  // with the S_IF bits
   std::uint32_t links = 0, uid = 0, gid = 0, device = 0;
   std::uint64_t size = 0;
+  std::uint64_t stored = 0;  // the size without holes
   timespec atime{}, mtime{}, ctime{};
   Duration valid{};  // how long the kernel may cache it
 };
@@ -47,6 +48,15 @@ struct StatusChange {
   std::optional<std::uint32_t> mode = {}, uid = {}, gid = {};
   std::optional<std::uint64_t> size = {};
   std::optional<timespec> atime = {}, mtime = {};
+};
+
+struct WriteMode {
+  bool appends = false;
+  // The write bypasses the kernel's pages. The kernel then leaves the next three to the file system.
+  bool direct = false;
+  bool syncs_data = false, syncs_all = false;  // O_DSYNC and O_SYNC
+  bool drops_privileges = false;               // it clears the set-user-ID and set-group-ID bits
+  std::optional<ThreadId> split_by = {};       // the kernel may send the rest of this thread's append separately
 };
 
 enum class RenameMode : std::uint8_t { replace, no_replace, exchange };

@@ -100,6 +100,7 @@ Status status_of(NodeId node, const bus::InodeRecord& record, User owner, Durati
   status.gid = value_or(attributes.gid, owner.gid);
   status.device = record.device;
   status.size = record.size;
+  status.stored = record.size - std::min(record.size, record.holes);
   status.mtime = timespec_of(mtime_ms * kNsPerMs + attributes.mtime_ns);
   status.atime = record.atime_ns == bus::InodeRecord::kNoTime ? status.mtime : timespec_of(record.atime_ns);
   status.ctime = record.ctime_ns == 0 ? status.mtime : timespec_of(record.ctime_ns);

@@ -71,9 +71,13 @@ class Volume {
   Task<HandleId> open_directory(NodeId node, ThreadId thread);
 
   // Returns fewer bytes only at the end of the file.
-  Task<Bytes> read(HandleId handle, std::uint64_t offset, std::uint64_t size);
-  Task<> write(HandleId handle, std::uint64_t offset, std::string bytes);
-  Task<> append(HandleId handle, std::string bytes);
+  Task<Bytes> read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0);
+  Task<> write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode = {});
+  Task<> append(HandleId handle, std::string bytes) {
+    return write(handle, 0, std::move(bytes), {.appends = true, .direct = true});
+  }
+  // The next hole or data at or after the offset; nothing if the file ends before.
+  Task<std::optional<std::uint64_t>> seek(HandleId handle, std::uint64_t offset, bool hole);
   // Makes the file at least this long.
   Task<> allocate(HandleId handle, std::uint64_t size);
   Task<> sync(HandleId handle, bool data_only);

@@ -141,37 +141,55 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   co_return parts.last_handle;
 }
 
-Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size) {
+Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   open->shared->has_pages = true;
-  Bytes bytes = co_await open->shared->file.read(offset, size, open->prefetch);
+  open->shared->file.end_write(thread);
+  Bytes bytes = co_await open->shared->file.read(offset, size, open->reader);
   parts_->connection.counters.bytes_read += bytes.size();
   open->shared->has_pages = true;
   co_return bytes;
 }
 
-Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes) {
-  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
-  co_await open->check();
-  parts_->connection.counters.bytes_written += bytes.size();
-  open->shared->has_pages = true;
-  co_await open->shared->file.write(offset, std::move(bytes));
-  co_await open->check();
-}
-
-Task<> Volume::append(HandleId handle, std::string bytes) {
+Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   co_await open->check();
   parts_->connection.counters.bytes_written += bytes.size();
   OpenFiles::Shared& shared = *open->shared;
-  const std::uint64_t size = shared.file.size();
-  co_await shared.file.append(std::move(bytes));
-  // Appends bypass the kernel's pages. The last one is padded with zeros, which a reader would see once the size grows.
-  if (shared.handles > 1 && std::exchange(shared.has_pages, false)) {
-    parts_->kernel.invalidate_pages(shared.node.id, size);
+  File& file = shared.file;
+  if (mode.direct && mode.drops_privileges) parts_->drop_privileges(shared);
+  if (mode.appends) offset = file.size();
+  if (!mode.direct) shared.has_pages = true;
+  Task<> accepted = mode.appends ? file.append(std::move(bytes), mode.split_by) : file.write(offset, std::move(bytes));
+  co_await std::move(accepted);
+  // The kernel's pages lack these bytes. The last one is padded with zeros, which a reader would see once the size grows.
+  if (mode.direct && shared.handles > 1 && (!mode.appends || std::exchange(shared.has_pages, false))) {
+    parts_->kernel.invalidate_pages(shared.node.id, offset);
     co_await parts_->kernel.pages_drained();
   }
+  // Shells ignore errors of close(), so a write that may not fit waits for the cluster's verdict.
+  const bool syncs = mode.direct && mode.syncs_data && !MUTANT("direct_write_ignores_sync");
+  if (syncs || (file.may_lack_room() && !mode.split_by))
+    co_await file.commit(mode.syncs_all ? File::Commit::all : File::Commit::data);
   co_await open->check();
+}
+
+void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) const {
+  const std::uint32_t mode = status_of(shared.node).mode;
+  const std::uint32_t dropped = mode & (S_ISUID | ((mode & S_IXGRP) != 0 ? S_ISGID : 0));
+  if (dropped == 0) return;
+  shared.file.change({.mode = mode & ~dropped});
+  kernel.invalidate_attributes(shared.node.id);
+}
+
+Task<std::optional<std::uint64_t>> Volume::seek(HandleId handle, std::uint64_t offset, bool hole) {
+  File& file = (co_await parts_->files.handle(handle))->shared->file;
+  co_await file.commit(File::Commit::data);
+  co_await file.view().update();
+  co_await file.view().measure();
+  if (offset >= file.view().size()) co_return std::nullopt;
+  const std::uint64_t found = co_await file.view().seek(offset, hole);
+  co_return hole || found < file.view().size() ? std::optional(found) : std::nullopt;
 }
 
 Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
@@ -186,12 +204,14 @@ Task<> Volume::sync(HandleId handle, bool data_only) {
   // A change of a name is durable when its call returns, but that call may have been cancelled.
   if (parts_->listings.contains(handle)) co_return co_await parts_->session.barrier();
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  open->shared->file.end_write();
   co_await open->shared->file.commit(data_only ? File::Commit::data : File::Commit::all);
   co_await open->check();
 }
 
 Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  if (open->writes) open->shared->file.end_write();
   if (open->shared->locks.held().has_owner(owner)) {
     co_await detached(parts_->group, commit_and_unlock(open->shared, handle, owner));
   } else if (open->writes) {

@@ -24,6 +24,7 @@ struct Volume::Parts final : Session::Observer {
   Task<bus::MountLook::Reply> look(Node* node, std::uint32_t wants);
   Status status_of(const Node& node) const;
   Result<> check_writable() const;
+  void drop_privileges(OpenFiles::Shared& shared) const;
   // Applies a step that gives a name, and counts a lookup.
   Task<Entry> add_name(MountStep step);
   // Marks the file that loses this name as temporary, if this mount has just created it.

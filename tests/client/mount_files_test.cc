@@ -6,9 +6,9 @@
 #include <cerrno>
 
 #include "base/random.h"
+#include "client_cli/client/io/file_map.h"
 #include "client_cli/mount/errors.h"
 #include "client_cli/mount/files/dirty_ranges.h"
-#include "client_cli/mount/files/file_map.h"
 #include "client_cli/mount/files/lock_table.h"
 #include "client_cli/mount/status.h"
 
@@ -17,6 +17,8 @@ namespace {
 
 using bus::FileLock;
 using testing::ElementsAre;
+
+using client::FileMap;
 
 TEST(MountFileMap, SkipsTheGapsAfterSealedChunks) {
   const FileMap map(100, {60, 100, 290}, 0, 0);  // chunks of 60, 0 and 90 bytes

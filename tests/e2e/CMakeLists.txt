@@ -56,6 +56,8 @@ gfs_e2e(files_packs files/packs)
 
 gfs_e2e(mount mount)
 gfs_e2e(mounted_recovery mounted/recovery)
+gfs_e2e(mounted_writes mounted/writes Writes)
+gfs_e2e(mounted_full mounted/writes FullCluster)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)

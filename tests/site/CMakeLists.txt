@@ -4,3 +4,5 @@ if(GFS_SANITIZE)
 endif()
 gfs_process_test(site site_test.py --seed 46)  # its first two rounds have three kinds of power cut
 set_tests_properties(site PROPERTIES TIMEOUT 1200)  # the test has a lower limit of its own, and then reports its logs
+gfs_process_test(site_rules rules_test.py)
+set_tests_properties(site_rules PROPERTIES TIMEOUT 600)

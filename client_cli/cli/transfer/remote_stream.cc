@@ -23,8 +23,11 @@ RemoteReader::~RemoteReader() {
 }
 
 Result<> RemoteReader::open(const std::string& path, std::optional<std::uint64_t> from) {
-  return session_.run<void>(
+  Result<> opened = session_.run<void>(
       [this, path, from](Filesystem& filesystem) { return open_file(*this, filesystem, path, from); });
+  if (opened && file_->in_doubt())
+    session_.warn(path + " is shown as of its last sync; a server that is down may have more of it");
+  return opened;
 }
 
 Result<Bytes> RemoteReader::next() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/after_effects.h"
+#include "base/encoding/crc32c.h"
 #include "client_cli/client/append/append_flight.h"
 #include "client_cli/client/cluster/fragments.h"
 
@@ -14,13 +15,15 @@ constexpr std::string_view kAppended = "the earlier records were appended";
 
 }  // namespace
 
-FileAppender::FileAppender(Context& context, ChunkWriter& writer, FileInfo info, const AppendOptions& options)
+FileAppender::FileAppender(Context& context, ChunkWriter& writer, FileInfo info, const AppendOptions& options,
+                           std::shared_ptr<UnsyncedWrites> unsynced)
     : context_(context),
       writer_(writer),
       info_(std::move(info)),
       client_(options.client.nil() ? ClientId::random(context.random) : options.client),
       kept_(!options.client.nil()),
       in_flight_max_(std::clamp<std::size_t>(options.in_flight, 1, 64)),
+      unsynced_(unsynced ? std::move(unsynced) : std::make_shared<UnsyncedWrites>(context, writer, info_, false)),
       repeats_to_(options.repeats_to),
       asked_ms_(options.asked_ms),
       next_sequence_(std::max<std::uint64_t>(options.next_sequence, 1)),
@@ -88,6 +91,8 @@ void FileAppender::pump_soon() {
 
 void FileAppender::pump() {
   pump_posted_ = false;
+  // After a restore, the servers may still accept appends to a chunk that the file has lost.
+  if (std::exchange(losses_, unsynced_->losses()) != unsynced_->losses()) target_.reset();
   while (!queue_.empty() && flights_.size() < in_flight_max_) {
     if (bytes_in_flight_ > 0 && bytes_in_flight_ + queue_.next_size() > context_.settings.window) return;
     if (!flights_.empty() && batches_ + 1 - flights_.front()->number >= kRememberedBatches) return;
@@ -105,6 +110,7 @@ void FileAppender::pump() {
     std::string what = fmt::format("append of {}{} bytes to {}", records, batch.bytes.size(), info_.path);
     auto flight = std::make_shared<Flight>(Flight{.batch = std::move(batch), .attempts = Attempts(std::move(what))});
     flight->id = {client_, flight->batch.first};
+    flight->asked_ms = context_.jobs.since_ms(client_);
     if (kept_ && flight->batch.first <= repeats_to_) flight->asked_ms = asked_ms_;
     if (!offsets_.empty()) {
       flight->offset = offsets_.front();
@@ -154,7 +160,12 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
     if (flight.attempts.tries() == 0) usual_ += (context_.executor.now() - flight.started - usual_) / 8;
     Appended appended{index == result->index ? result->handle : ChunkHandle{},
                       index * context_.master.chunk_size() + result->reply.offset, 0, flight.id, result->reply.repeat};
-    unsynced_[index].note(++appended_, appended.handle);
+    if (index == result->index) {
+      unsynced_->note_append(index, Acknowledged::by(flight.at->layout), result->reply.offset,
+                             {batch.bytes.size(), crc32c(batch.bytes.span())}, appended.repeat);
+    } else {
+      unsynced_->note_chunk(index);
+    }
     for (std::size_t i = 0; i < batch.sizes.size(); ++i) {
       appended.length = batch.sizes[i];
       batch.promises[i].set(appended);
@@ -189,30 +200,8 @@ Task<> FileAppender::sync() {
     deadline = std::max(deadline, later);
     if (!waiting) co_await std::move(ended);
   }
-  const std::map<std::uint32_t, Unsynced> chunks = unsynced_;
-  std::vector<Task<std::optional<std::uint64_t>>> syncs;
-  for (const auto& [index, batches] : chunks) {
-    syncs.push_back(writer_.sync({info_.inode, index, info_.path}, batches.handle, deadline));
-  }
-  std::vector<Result<std::optional<std::uint64_t>>> synced = co_await all_of(std::move(syncs));
-  std::uint64_t size = 0;
-  auto length = synced.begin();
-  for (const auto& [index, batches] : chunks) {
-    Result<std::optional<std::uint64_t>>& found = *length++;
-    if (!found) co_await fail(after_effects(std::move(found).error(), kAppended));
-    // A chunk that was truncated away since has no length.
-    if (found->value_or(0) > 0) size = index * context_.master.chunk_size() + **found;
-  }
-  if (size > 0) {
-    bus::SetSize ask{info_.inode, size, true, bus::SetSize::kNowhere};
-    std::string what = "saving the size of " + info_.path;
-    Result<bus::Done> saved =
-        co_await context_.master.change_aside(std::move(ask), std::move(what), deadline).outcome();
-    if (!saved) co_await fail(after_effects(std::move(saved).error(), kAppended));
-  }
-  for (const auto& [index, batches] : chunks) {
-    if (unsynced_[index].latest == batches.latest) unsynced_.erase(index);  // later appends need another sync
-  }
+  Result<> synced = co_await unsynced_->sync_and_report(deadline).outcome();
+  if (!synced) co_await fail(after_effects(std::move(synced).error(), kAppended));
 }
 
 Result<> OpenAppender::usable() const {
@@ -233,11 +222,12 @@ Task<Appended> OpenAppender::append_as(std::uint64_t sequence, Bytes record) {
 Task<> OpenAppender::sync() {
   co_await usable();
   co_await file_->sync();
+  co_await file_->unsynced().check(losses_);
 }
 
 Task<> OpenAppender::close() {
   if (closed_) co_return;
-  co_await file_->sync();
+  co_await sync();
   closed_ = true;
 }
 

@@ -34,7 +34,7 @@
 #include "bus/messages/client/chunkserver.h"
 #include "client_cli/client/append/append_queue.h"
 #include "client_cli/client/cluster/context.h"
-#include "client_cli/client/io/chunk_writer.h"
+#include "client_cli/client/io/unsynced_writes.h"
 
 namespace gfs::client {
 
@@ -45,7 +45,9 @@ inline constexpr std::uint64_t kAppendInlineMax = 64ull << 10;  // a batch up to
 // Implements Appender for all OpenAppenders that share it.
 class FileAppender final : public std::enable_shared_from_this<FileAppender> {
  public:
-  FileAppender(Context& context, ChunkWriter& writer, FileInfo info, const AppendOptions& options);
+  // Without `unsynced`, it keeps track of its records by itself.
+  FileAppender(Context& context, ChunkWriter& writer, FileInfo info, const AppendOptions& options,
+               std::shared_ptr<UnsyncedWrites> unsynced = nullptr);
   ~FileAppender();
 
   Task<Appended> append(Bytes record);
@@ -60,6 +62,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
     asked_ms_ = asked_ms;
   }
   Task<> sync();
+  UnsyncedWrites& unsynced() const { return *unsynced_; }
 
  private:
   // The chunk that appends go to, by the master's answer.
@@ -110,6 +113,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   const ClientId client_;
   const bool kept_;  // the id is the caller's
   const std::size_t in_flight_max_;
+  const std::shared_ptr<UnsyncedWrites> unsynced_;
 
   // State.
   std::uint64_t repeats_to_;
@@ -127,11 +131,10 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   Duration usual_ = 1ms;  // smoothed time from sending a batch to its answer, without failed tries
   bool pump_posted_ = false;
   TimerId linger_timer_ = 0;
-  std::shared_ptr<const Target> target_;        // null: not known
-  std::uint64_t appended_ = 0;                  // acknowledged batches
-  std::map<std::uint32_t, Unsynced> unsynced_;  // by chunk: batches since its last sync
-  WaitList<> landed_;                           // a batch has an outcome
-  TaskGroup group_;                             // flights
+  std::shared_ptr<const Target> target_;  // null: not known
+  std::uint64_t losses_ = 0;              // of `unsynced_`, when the target was last used
+  WaitList<> landed_;                     // a batch has an outcome
+  TaskGroup group_;                       // flights
 };
 
 class OpenAppender final : public Appender {
@@ -151,6 +154,7 @@ class OpenAppender final : public Appender {
 
   const std::shared_ptr<FileAppender> file_;
   const FileInfo info_;
+  const std::uint64_t losses_ = file_->unsynced().losses();
   bool closed_ = false;
 };
 

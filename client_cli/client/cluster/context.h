@@ -11,6 +11,7 @@
 #include "bus/endpoint.h"
 #include "bus/security/key_watch.h"
 #include "client_cli/client/cluster/hedge_clock.h"
+#include "client_cli/client/cluster/job_attempts.h"
 #include "client_cli/client/cluster/layout_cache.h"
 #include "client_cli/client/cluster/master_client.h"
 #include "client_cli/client/cluster/replica_choice.h"
@@ -78,6 +79,7 @@ struct Context {
   ReplicaChoice replicas;
   HedgeClock hedges;
   WriteFloors floors;
+  JobAttempts jobs;
   std::map<InodeId, bus::LockHolder> lock_holders;   // the files that a mount writes to under a lock
   std::uint64_t spare_window = 2 * settings.window;  // what the windows of all files may still grow by (Pace)
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;

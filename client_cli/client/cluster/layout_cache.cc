@@ -20,6 +20,7 @@ std::optional<bus::ChunkLayout> LayoutCache::find(InodeId inode, std::uint32_t i
 void LayoutCache::put(InodeId inode, const bus::ChunkLayout& layout, Use use, Question asked, Instant now) {
   if (overtaken(inode, asked)) return;
   Key key{inode, layout.index};
+  bus::Stamp loss_stamp = layout.loss_stamp;
   auto found = entries_.find(key);
   if (found != entries_.end()) {
     Entry& entry = found->second;
@@ -27,12 +28,14 @@ void LayoutCache::put(InodeId inode, const bus::ChunkLayout& layout, Use use, Qu
     if (version_of(entry.layout) == version_of(layout) && entry.use == Use::write) {
       if (use == Use::read && !entry.layout.ticket.empty()) return;  // the new ticket is for reading alone
       use = Use::write;
+      loss_stamp = entry.layout.loss_stamp;
     }
     forget(found);
   }
   while (!recent_.empty() && entries_.size() >= entries_max_) forget(entries_.find(recent_.front()));
   recent_.push_back(key);
-  entries_.emplace(key, Entry{layout, use, now, std::prev(recent_.end())});
+  Entry& entry = entries_.emplace(key, Entry{layout, use, now, std::prev(recent_.end())}).first->second;
+  entry.layout.loss_stamp = loss_stamp;
 }
 
 void LayoutCache::note_sealed(InodeId inode, std::uint32_t index, ChunkVersion version, std::uint64_t length) {

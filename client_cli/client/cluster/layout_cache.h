@@ -41,7 +41,7 @@ class LayoutCache {
   using Question = Number<struct QuestionTag>;
   Question question() const { return {drops_}; }
 
-  // A layout with handle 0 says that the chunk was never written.
+  // A layout with handle 0 says that the chunk was never written. Its `length` is the part within the file.
   std::optional<bus::ChunkLayout> find(InodeId inode, std::uint32_t index, Use use, Instant now);
   // Ignores a layout that is older than the cached one, and every answer to a question that was asked before an entry
   // of this file was dropped.
@@ -54,6 +54,7 @@ class LayoutCache {
 
   // How long a layout may be used.
   Duration age_of(const bus::ChunkLayout& layout) const {
+    if (layout.synced >= 0) return std::min(age_, kDoubtUse);
     return layout.ticket.empty() ? age_ : std::min(age_, kTicketUse);
   }
   std::size_t size() const { return entries_.size(); }
@@ -71,6 +72,7 @@ class LayoutCache {
   };
 
   static constexpr std::size_t kDroppedMax = 4096;
+  static constexpr Duration kDoubtUse = 1s;
   static constexpr Duration kTicketUse = 30s;  // tickets are good for a minute
 
   void forget(std::map<Key, Entry>::iterator entry);

@@ -46,6 +46,8 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
   }
   if (const std::optional<Error> refused = tries.key.after(from, error, masters_.all()))
     return fail(tries.attempts.give_up(*refused));
+  if (space_wait_ && space_wait_->is_over(error, endpoint_.executor().now()))
+    return fail(Error{Code::no_space, error.message, error.why});
   Error last = error;
   if (masters_.several() && is_handshake_refusal(error)) {
     last.code = Code::unreachable;
@@ -156,6 +158,7 @@ Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, I
     const Duration patience = tried.left.empty() ? usual : std::min(usual, kPatience);
     auto behind = std::make_shared<std::int64_t>(-1);
     bus::CallOptions options{std::min(patience, deadline - executor.now()), request, index_, behind};
+    options.stale_ok = settings_.stale_ok && from == AnswerFrom::any;
     bus::Peer peer = bus::Peer::at(to);
     if (masters_.several() && to == masters_.leader()) watch_.note_call(message.waits);
     Result<bus::Frames> reply = co_await endpoint_.start_call(std::move(peer), message, options).outcome();

@@ -9,7 +9,8 @@
 // In a group of masters it goes to the one that leads: it asks any of them, and follows what they say. While none
 // leads, the pauses between its tries grow, for all its calls together.
 //
-// With Settings::stale_ok a question goes to a shadow when the master does not answer; a change never does.
+// With Settings::stale_ok a question goes to a shadow when the master does not answer; a change never does. A master
+// that has no leader then answers as a shadow would.
 //
 // Owned by Context; one thread.
 #pragma once
@@ -33,6 +34,7 @@
 #include "client_cli/client/cluster/meter.h"
 #include "client_cli/client/cluster/request_window.h"
 #include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/cluster/space_wait.h"
 #include "client_cli/client/settings.h"
 
 namespace gfs::client {
@@ -57,6 +59,8 @@ class MasterClient {
 
   // All that it knows of.
   std::vector<bus::Address> addresses() const { return masters_.all(); }
+  // From now on, calls fail with no_space if the cluster stays full, instead of with a temporary error.
+  void limit_wait_for_space() { space_wait_.emplace(); }
   Meter& meter() { return meter_; }
 
   // A fresh id; all tries of one mutation use the same.
@@ -194,6 +198,7 @@ class MasterClient {
   MasterChoice choice_;
   RequestWindow window_;
   std::function<void(const bus::Address&)> on_answer_;
+  std::optional<SpaceWait> space_wait_;
   bool on_shadow_ = false;
   bool silent_ = true;
   std::optional<Staleness> staleness_;

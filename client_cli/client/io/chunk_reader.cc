@@ -20,6 +20,13 @@ constexpr std::uint32_t kPageBack = 256;     // and when searching backwards for
 constexpr Duration kLookAgain = 1s;          // at a file that is followed and does not grow
 constexpr Duration kLengthDeadline = 500ms;  // of one try to learn a chunk's length
 
+bus::ChunkLayout hole_at(std::uint32_t index, std::uint64_t file_size, std::uint64_t chunk_size) {
+  bus::ChunkLayout hole;
+  hole.index = index;
+  hole.length = std::min(chunk_size, file_size - std::min(file_size, index * chunk_size));
+  return hole;
+}
+
 bool at_fault(Code code) { return code == Code::unreachable || code == Code::lost_link || code == Code::deadline; }
 
 }  // namespace
@@ -38,8 +45,8 @@ Bytes extended(Bytes bytes, std::uint64_t size) {
 }
 
 Task<Bytes> ChunkReader::read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
-  Committed got = co_await read_committed(std::move(at), offset, size, deadline);
-  co_return extended(std::move(got.bytes), size);
+  Committed got = co_await read_filled(std::move(at), offset, size, deadline);
+  co_return got.sealed ? extended(std::move(got.bytes), size) : std::move(got.bytes);
 }
 
 Task<ChunkReader::Committed> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size,
@@ -75,7 +82,7 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
       attempts.failed("master", layout.error());
       co_await fail(attempts.give_up(layout.error()));
     }
-    if (layout->handle.value == 0) co_return Committed{};
+    if (layout->handle.value == 0) co_return Committed{.hole = offset + size <= layout->length};
     if (layout->packed && offset >= layout->length) co_return Committed{{}, false, layout->handle, layout->version};
     if (layout->sealed && offset >= layout->length) co_return Committed{{}, true, layout->handle, layout->version};
     const ChunkVersion before = std::exchange(version, version_of(*layout));
@@ -221,7 +228,8 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
     size = std::min(size, layout.length - std::min(layout.length, offset));
     offset += layout.offset;
   }
-  bus::ReadChunk ask{layout.handle, layout.readable(), offset, size, context_.master.on_shadow(), layout.packed};
+  bus::ReadChunk ask{layout.handle, layout.readable(), offset, size, context_.master.on_shadow(),
+                     layout.packed, layout.synced};
   bus::Peer to = bus::Peer::at(member.control);
   struct Cancelled {
     bus::Endpoint& endpoint;
@@ -255,8 +263,8 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
   if (reply->sealed && !layout.sealed) {
     context_.layouts.note_sealed(at.inode, at.index, version_of(layout), reply->length);
   }
-  co_return Committed{std::move(reply->payload), reply->sealed, layout.handle,
-                      std::max(layout.version, reply->version)};
+  co_return Committed{std::move(reply->payload), reply->sealed, layout.handle, std::max(layout.version, reply->version),
+                      reply->in_doubt};
 }
 
 Task<Bytes> ChunkReader::read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size) {
@@ -319,7 +327,7 @@ Task<> ChunkReader::check_still_here(ChunkAt at, bus::ChunkLayout layout, Versio
 Task<ChunkReader::Now> ChunkReader::look_again(ChunkAt at, Instant deadline) {
   bus::LocateForRead::Reply page = co_await ask_page(at.inode, at.index, kPage, at.path, deadline);
   auto found = std::ranges::find(page.layout, at.index, &bus::ChunkLayout::index);
-  Now now{{}, {}, page.chunks > at.index + std::uint64_t{1}};
+  Now now{{}, {}, page.chunks > at.index + std::uint64_t{1}, page.size, page.loss_stamp, page.truncation};
   if (found != page.layout.end()) now.handle = found->handle;
   if (found != page.layout.end()) now.version = found->version;
   co_return now;
@@ -349,9 +357,7 @@ Task<bus::ChunkLayout> ChunkReader::ask_master(ChunkAt at, Instant deadline) {
   for (bus::ChunkLayout& layout : reply.layout) {
     if (layout.index == at.index) co_return std::move(layout);
   }
-  bus::ChunkLayout hole;
-  hole.index = at.index;
-  co_return hole;
+  co_return hole_at(at.index, reply.size, context_.master.chunk_size());
 }
 
 Task<bus::LocateForRead::Reply> ChunkReader::ask_page(InodeId inode, std::uint32_t first, std::uint32_t count,
@@ -370,16 +376,21 @@ Task<bus::LocateForRead::Reply> ChunkReader::ask_page(InodeId inode, std::uint32
     holes.erase(layout.index);
   }
   for (std::uint32_t index : holes) {
-    bus::ChunkLayout hole;
-    hole.index = index;
-    context_.layouts.put(inode, hole, LayoutCache::Use::read, question, now);
+    context_.layouts.put(inode, hole_at(index, reply.size, context_.master.chunk_size()), LayoutCache::Use::read,
+                         question, now);
   }
   co_return reply;
 }
 
 Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
                                               Instant deadline) {
+  co_return (co_await find_end(inode, std::move(path), chunks_hint, purpose, deadline)).size;
+}
+
+Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
+                                             Instant deadline) {
   Attempts attempts("size of " + path);
+  bool in_doubt = false;
   Backoff backoff;
   Duration patience = kLengthDeadline;
   std::optional<bus::LocateForRead::Reply> page;
@@ -399,7 +410,7 @@ Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, s
       page = std::move(*asked);
       chunks = std::min(chunks, page->chunks);
     }
-    if (page->size >= chunks * context_.master.chunk_size()) co_return page->size;
+    if (page->size >= chunks * context_.master.chunk_size()) co_return End{page->size, in_doubt, 0, page->loss_stamp};
     std::uint32_t last = chunks - 1;
     if (last < first || last - first >= count) {
       count = kPageBack;
@@ -418,15 +429,20 @@ Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, s
       context_.endpoint.bus().connect_ahead(context_.members_for(inode, *layout).front().control,
                                             bus::Bus::Port::control);
     }
-    Result<std::uint64_t> length =
+    if (purpose == For::writing) layout->synced = -1;
+    Result<End> length =
         co_await length_of({inode, last, path}, *layout, stale_ok, patience, attempts, deadline).outcome();
-    if (length && *length > 0) co_return std::max(page->size, last * context_.master.chunk_size() + *length);
+    in_doubt = in_doubt || (length && length->in_doubt);
+    if (length && length->size > 0) {
+      const std::uint64_t end = last * context_.master.chunk_size() + length->size;
+      co_return End{std::max(page->size, end), in_doubt, page->size - std::min(page->size, end), page->loss_stamp};
+    }
     if (length) {
       chunks = last;
       continue;
     }
     if (purpose == For::stat) {
-      if (std::exchange(again, true)) co_return page->size;
+      if (std::exchange(again, true)) co_return End{page->size, true};
     } else {
       Duration wait = backoff.next(context_.random);
       if (context_.executor.now() + wait >= deadline) co_await fail(attempts.give_up(length.error()));
@@ -501,14 +517,15 @@ Task<bool> ChunkReader::wait_for_more(ChunkAt at, std::uint64_t known, Duration 
   co_return fail(std::move(last));
 }
 
-Task<std::uint64_t> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience,
-                                           Attempts& attempts, Instant deadline) {
-  if (layout.packed) co_return layout.length;
+Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience,
+                                              Attempts& attempts, Instant deadline) {
+  if (layout.packed) co_return End{layout.length};
   const std::vector<bus::Member> members = primary_first(layout);
   std::size_t without = 0;
   bool unsure = false;
   for (const bus::Member& member : members) {
     bus::ChunkLength ask{layout.handle, layout.readable(), stale_ok};
+    ask.synced = layout.synced;
     bus::Peer to = bus::Peer::at(member.control);
     bus::CallOptions options = context_.one_try(deadline);
     options.deadline = std::min(options.deadline, std::max(patience, context_.network_time(member)));
@@ -517,7 +534,7 @@ Task<std::uint64_t> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, 
         co_await context_.endpoint.call(std::move(to), std::move(ask), options).outcome();
     if (reply && reply->length <= context_.master.chunk_size()) {
       co_await check_still_here(at, layout, reply->version, deadline);
-      co_return reply->length;
+      co_return End{reply->length, reply->in_doubt};
     }
     if (reply) {
       reply = fail(Code::malformed, "the server says that chunk {} is {} bytes long", layout.handle, reply->length);
@@ -529,7 +546,7 @@ Task<std::uint64_t> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, 
   }
   // No member has a chunk that was placed and never activated, and no write to it was ever acknowledged. A single
   // member without the chunk may have lost it; all members together have not.
-  if (!members.empty() && without == members.size()) co_return std::uint64_t{0};
+  if (!members.empty() && without == members.size()) co_return End{};
   Error unknown{Code::unavailable, fmt::format("no replica of chunk {} reported its length", layout.handle), {}};
   if (unsure) unknown.why.push_back({"chunk " + hex(layout.handle), "its committed length is not known"});
   if (members.empty()) attempts.failed("master", unknown);

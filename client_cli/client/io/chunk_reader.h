@@ -33,18 +33,31 @@ class ChunkReader {
  public:
   explicit ChunkReader(Context& context) : context_(context) {}
 
-  // Exactly `size` bytes (at most 1 MiB); unwritten bytes read as zeros.
+  // `size` bytes (at most 1 MiB), or fewer if the file ends before. Holes and gaps read as zeros.
   Task<Bytes> read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // Only committed bytes: fewer than `size` where the chunk ends.
   struct Committed {
     Bytes bytes;
-    bool sealed = false;  // the chunk takes no more bytes: the rest of its range is a gap
-    ChunkHandle handle;   // 0: there was no chunk
-    Version version;      // of the replica that answered
+    bool sealed = false;        // the chunk takes no more bytes: the rest of its range is a gap
+    ChunkHandle handle;         // 0: there was no chunk
+    Version version;            // of the replica that answered
+    bool in_doubt = false;      // the replica vouches only for synced bytes
+    bool hole = false;          // there was no chunk, and the range lay within the file
+    bus::Stamp loss_stamp = 0;  // of the file, if read_filled() has found its end
   };
   Task<Committed> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
     return context_.meter.measure(Meter::Op::read, try_read(std::move(at), offset, size, deadline));
   }
+  // The same, but with zeros for holes. A chunk also ends early after a truncation, a power cut or a restore, so the master
+  // must confirm each hole. Fewer bytes: the chunk is sealed there, or the file ends.
+  Task<Committed> read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
+  // The CRC32C of a range of any size; nothing if the chunk ends before.
+  Task<std::optional<std::uint32_t>> checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size);
+  // The first stored bytes at or after `offset`, up to the end of their chunk; nothing if only holes follow.
+  struct Extent {
+    std::uint64_t begin = 0, end = 0;
+  };
+  Task<std::optional<Extent>> find_data(InodeId inode, std::string path, std::uint64_t offset);
   // Reads any range of the pack that holds a file, in a single attempt. Returns fewer bytes where the pack ends, and none
   // if the attempt fails, the file has left the pack, or the key may read only the file's part.
   Task<Bytes> read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size);
@@ -57,6 +70,9 @@ class ChunkReader {
     ChunkHandle handle;  // 0: there is no such chunk
     Version version;
     bool chunk_behind = false;
+    std::uint64_t size = 0;  // of the file, as far as it is synced
+    bus::Stamp loss_stamp = 0;
+    std::uint64_t truncation = 0;  // as in bus::LocateForRead
   };
   Task<Now> look_again(ChunkAt at, Instant deadline);
   // The first byte that the file keeps.
@@ -75,6 +91,15 @@ class ChunkReader {
   // chunks may be empty: their first write is in flight, or was never made.
   Task<std::uint64_t> current_size(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
                                    Instant deadline);
+
+  // The same, with more details.
+  struct End {
+    std::uint64_t size = 0;
+    bool in_doubt = false;   // this is the synced size; a server that is down may have more bytes
+    std::uint64_t hole = 0;  // bytes of the file after the end of its last chunk
+    bus::Stamp loss_stamp = 0;
+  };
+  Task<End> find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose, Instant deadline);
 
  private:
   Task<Committed> try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
@@ -115,8 +140,8 @@ class ChunkReader {
   Task<> make_active(ChunkAt at, Attempts& attempts, Instant deadline);
   // The chunk's committed length; 0 also if no member has the chunk. Notes failed members in `attempts`. stale_version:
   // the file does not have this chunk any more.
-  Task<std::uint64_t> length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience,
-                                Attempts& attempts, Instant deadline);
+  Task<End> length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience, Attempts& attempts,
+                      Instant deadline);
 
   Context& context_;
 };

@@ -41,7 +41,7 @@ Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
 }
 
 Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
-                                         ChunkVersion* version) {
+                                         Acknowledged* version) {
   RequestId id = context_.master.next_request();
   WriteFloors::Wanted wanted(context_.floors, {at.inode, at.index}, id.sequence);
   if (wanted.must_wait()) {
@@ -52,15 +52,15 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
                     bytes.size(), offset, at.text());  // nothing was sent
     }
   }
-  Result<ChunkVersion> written =
+  Result<Acknowledged> written =
       co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline).outcome();
   if (written || written.error().outcome() == Outcome::did_not_happen) wanted.decided();
-  const ChunkVersion applied = co_await std::move(written);
+  const Acknowledged applied = co_await std::move(written);
   if (version != nullptr) *version = applied;
   co_return applied.handle;
 }
 
-Task<ChunkVersion> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
+Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
                                          Bytes bytes, Instant deadline) {
   bus::PushFragment fragment;
   fragment.id = id;
@@ -99,7 +99,7 @@ Task<ChunkVersion> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       if (again) again = co_await departure->over(context_.executor, context_.settings.call_deadline);
       if (again) operation.deadline = context_.after_progress(operation.deadline);
     }
-    if (written) co_return version_of(operation.layout);
+    if (written) co_return Acknowledged::by(operation.layout);
     operation.attempts.failed_with_effect(server_text(primary), written.error());
     Error refused = std::move(written).error();
     co_await recover(operation, std::move(refused), primary.server);
@@ -107,7 +107,7 @@ Task<ChunkVersion> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
 }
 
 Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle written, Instant deadline,
-                                                         ChunkVersion* version) {
+                                                         Acknowledged* version) {
   Operation operation{at, deadline, Attempts(fmt::format("sync of {}", at.text()))};
   operation.op = Meter::Op::sync;
   while (true) {
@@ -117,7 +117,8 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
     bool to_read = false;
     if (!known || version_of(*known) <= operation.failed) {
       // Locating the chunk for writing would create it again if it was truncated away, and copy it if it is shared.
-      Result<std::optional<bus::ChunkLayout>> there = co_await look(at, deadline).outcome();
+      Result<std::optional<bus::ChunkLayout>> there =
+          co_await look(at, deadline, version != nullptr ? &version->loss_stamp : nullptr).outcome();
       if (!there) {
         operation.attempts.failed("master", there.error());
         co_await fail(operation.attempts.give_up(there.error()));
@@ -134,7 +135,7 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
     options.ticket = operation.layout.ticket;
     Result<bus::SyncChunk::Reply> synced =
         co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
-    if (synced && version != nullptr) *version = version_of(operation.layout);
+    if (synced && version != nullptr) *version = Acknowledged::by(operation.layout);
     if (synced) co_return synced->length;
     operation.attempts.failed_with_effect(server_text(primary), synced.error());
     Error refused = std::move(synced).error();
@@ -142,16 +143,18 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
   }
 }
 
-Task<std::optional<bus::ChunkLayout>> ChunkWriter::look(ChunkAt at, Instant deadline) {
+Task<std::optional<bus::ChunkLayout>> ChunkWriter::look(ChunkAt at, Instant deadline, bus::Stamp* loss_stamp) {
   bus::LocateForRead ask{at.inode, at.index, 1};
   std::string what = "looking for " + at.text();
   Result<bus::LocateForRead::Reply> page =
       co_await context_.master.ask(std::move(ask), std::move(what), deadline, MasterClient::AnswerFrom::master)
           .outcome();
+  if (loss_stamp != nullptr) *loss_stamp = page ? page->loss_stamp : 0;
   if (!page && page.error().code == Code::not_kept) co_return std::nullopt;
   if (!page) co_await fail(std::move(page));
   auto found = std::ranges::find(page->layout, at.index, &bus::ChunkLayout::index);
   if (found == page->layout.end()) co_return std::nullopt;
+  found->loss_stamp = page->loss_stamp;
   co_return std::move(*found);
 }
 

@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "client_cli/client/cluster/context.h"
+#include "client_cli/client/io/chunk_reader.h"
 
 namespace gfs::client {
 
@@ -31,6 +32,12 @@ struct Unsynced {
   }
 };
 
+// The version of a chunk that has acknowledged a mutation or a sync, and the loss stamp that its file had then.
+struct Acknowledged : ChunkVersion {
+  bus::Stamp loss_stamp = 0;
+  static Acknowledged by(const bus::ChunkLayout& layout) { return {version_of(layout), layout.loss_stamp}; }
+};
+
 class ChunkWriter {
  public:
   explicit ChunkWriter(Context& context) : context_(context) {}
@@ -38,7 +45,7 @@ class ChunkWriter {
   // At most 1 MiB that ends within the chunk. Done when every member has applied it. Gives the chunk's handle.
   // `version`, if not null, receives the version that acknowledged the write.
   Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
-                          ChunkVersion* version = nullptr) {
+                          Acknowledged* version = nullptr) {
     return context_.meter.measure(Meter::Op::write,
                                   try_write(std::move(at), offset, std::move(bytes), deadline, version));
   }
@@ -46,21 +53,25 @@ class ChunkWriter {
   // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away. `version`, if not null,
   // receives the version that was synced.
   Task<std::optional<std::uint64_t>> sync(ChunkAt at, ChunkHandle written, Instant deadline,
-                                          ChunkVersion* version = nullptr) {
+                                          Acknowledged* version = nullptr) {
     return context_.meter.measure(Meter::Op::sync, try_sync(std::move(at), written, deadline, version));
   }
   // The chunk as the master sees it now, perhaps not active; nothing if the file has none there. Never creates one.
-  Task<std::optional<bus::ChunkLayout>> look(ChunkAt at, Instant deadline);
+  // `loss_stamp`, if not null, receives the file's stamp, or 0 if retention has deleted the chunk.
+  Task<std::optional<bus::ChunkLayout>> look(ChunkAt at, Instant deadline, bus::Stamp* loss_stamp = nullptr);
   // A layout with an active version of a chunk that is not shared: from the cache, unless that is no newer than
   // `failed`. `unreachable`: a server that could not be reached just now, for the master to check.
   Task<bus::ChunkLayout> locate(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline);
 
+  // For reading back what was written.
+  ChunkReader& reader() { return reader_; }
+
  private:
   struct Operation;
 
-  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, ChunkVersion* version);
-  Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline, ChunkVersion* version);
-  Task<ChunkVersion> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
+  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, Acknowledged* version);
+  Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline, Acknowledged* version);
+  Task<Acknowledged> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
                               Instant deadline);
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.
   Task<bus::Member> next_primary(Operation& operation);
@@ -69,6 +80,7 @@ class ChunkWriter {
   Task<> recover(Operation& operation, Error error, ServerId server = {});
 
   Context& context_;
+  ChunkReader reader_{context_};
 };
 
 // The layout's primary, or an error that says what the layout lacks.

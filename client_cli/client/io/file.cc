@@ -18,22 +18,6 @@ constexpr int kReadRoundTrips = 4, kWriteRoundTrips = 12;
 constexpr std::size_t kConcurrentSyncs = 16;  // chunks, in sync_all()
 constexpr std::string_view kWritten = "the earlier data was written";
 
-// One error for several failed parts: the first error, with the reasons of all.
-Error joined(std::vector<Error> errors) {
-  Error error = std::move(errors.front());
-  for (std::size_t i = 1; i < errors.size(); ++i) {
-    for (Reason& reason : errors[i].why) {
-      if (error.why.size() < 64 && std::ranges::find(error.why, reason) == error.why.end()) {
-        error.why.push_back(std::move(reason));
-      }
-    }
-    if (error.outcome() == Outcome::did_not_happen && errors[i].outcome() == Outcome::may_have_happened) {
-      error.code = errors[i].code;
-    }
-  }
-  return error;
-}
-
 std::vector<Error> errors_of(std::vector<Result<>> results) {
   std::vector<Error> errors;
   for (Result<>& result : results) {
@@ -44,7 +28,8 @@ std::vector<Error> errors_of(std::vector<Result<>> results) {
 
 }  // namespace
 
-OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose)
+OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose,
+                   ChunkReader::End end)
     : context_(context),
       reader_(reader),
       writer_(writer),
@@ -52,6 +37,9 @@ OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, F
       purpose_(purpose),
       size_(info_.size),
       append_at_(info_.size),
+      in_doubt_(end.in_doubt),
+      loss_stamp_(end.loss_stamp),
+      unsynced_(context, writer, info_, purpose != For::writing && purpose != For::writing_new),
       held_(purpose == For::writing_unfinished ? PackWriter::kFileMax : 0),
       reading_(kReadsMax * kFragmentMax, context.spare_window),
       writing_(context.settings.window, context.spare_window),
@@ -79,6 +67,7 @@ struct OpenFile::Range {
   std::string bytes;
   std::uint64_t begun = 0;  // this much of it was asked for
   std::optional<Error> failed;
+  std::uint64_t end = UINT64_MAX;  // where the file has turned out to end
 };
 
 Task<Bytes> OpenFile::read(std::uint64_t offset, std::uint64_t size) {
@@ -95,12 +84,13 @@ Task<Bytes> OpenFile::read(std::uint64_t offset, std::uint64_t size) {
     reads.push_back(read_pieces(&range));
   (void)co_await all_of(std::move(reads));
   if (range.failed) co_await fail(std::move(*range.failed));
+  range.bytes.resize(std::min(size, range.end));
   co_return Bytes::of(std::move(range.bytes));
 }
 
 // Each piece has its own deadline: a long range may take as long as it needs, if only the pieces come.
 Task<> OpenFile::read_pieces(Range* range) {
-  while (range->begun < range->bytes.size() && !range->failed) {
+  while (range->begun < std::min(range->bytes.size(), range->end) && !range->failed) {
     const std::uint64_t at = range->begun;
     const std::uint64_t rest = std::min(range->bytes.size() - at, 2 * kFragmentMax);
     const std::uint64_t size =
@@ -108,7 +98,8 @@ Task<> OpenFile::read_pieces(Range* range) {
     range->begun = at + size;
     Result<Bytes> got = co_await read_piece(range->offset + at, size, Gaps::zeros, context_.deadline()).outcome();
     if (!got && !range->failed) range->failed = std::move(got).error();
-    if (got) std::memcpy(range->bytes.data() + at, got->data(), got->size());
+    if (got && got->size() < size) range->end = std::min(range->end, at + got->size());
+    if (got && !got->empty()) std::memcpy(range->bytes.data() + at, got->data(), got->size());
   }
 }
 
@@ -153,6 +144,7 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
     std::uint64_t in_chunk = offset % chunk_size;
     std::uint64_t size = std::min(kFragmentMax - in_chunk % kFragmentMax, chunk_size - in_chunk);
     ChunkReader::Committed got = co_await reader_.read_committed(at, in_chunk, size, deadline);
+    in_doubt_ = in_doubt_ || got.in_doubt;
     if (!got.bytes.empty()) co_return Written{offset, std::move(got.bytes)};
     ChunkReader::Now now = co_await reader_.look_again(at, deadline);
     // The end that was read may be out of date: it came from members of an older version or, if another chunk follows,
@@ -163,6 +155,8 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
       continue;
     }
     if (!now.chunk_behind) co_return Written{offset, {}};
+    if (got.in_doubt && !got.sealed)
+      co_await fail(Code::unavailable, "a server that may have more of {} is down", at.text());
     again = false;
     offset = (at.index + std::uint64_t{1}) * chunk_size;
   }
@@ -177,10 +171,17 @@ Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps 
   std::uint64_t chunk_size = context_.master.chunk_size();
   ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
   Pace::Leg leg(reading_, size, context_.executor.now());
-  ChunkReader::Committed got = co_await reader_.read_committed(std::move(at), offset % chunk_size, size, deadline);
+  ChunkReader::Committed got = co_await reader_.read_filled(std::move(at), offset % chunk_size, size, deadline);
   leg.arrived(context_.executor.now(), kReadRoundTrips * context_.endpoint.bus().round_trip());
-  if (gaps == Gaps::zeros) co_return extended(std::move(got.bytes), size);
-  co_return got.sealed ? std::move(got.bytes) : extended(std::move(got.bytes), size);
+  in_doubt_ = in_doubt_ || got.in_doubt;
+  if (got.sealed) co_return gaps == Gaps::zeros ? extended(std::move(got.bytes), size) : std::move(got.bytes);
+  const bool may_be_loss = got.loss_stamp > std::max(loss_stamp_, bus::stamp_of(1, 0));
+  if (got.bytes.size() < size && (gaps == Gaps::skipped || may_be_loss)) {
+    co_await fail(Code::conflict,
+                  "{} no longer has byte {}: it was truncated, or has lost its end in a power cut or a restore",
+                  info_.path, offset + got.bytes.size());
+  }
+  co_return std::move(got.bytes);
 }
 
 Task<> OpenFile::write(std::uint64_t offset, Bytes bytes) {
@@ -258,6 +259,16 @@ Task<> OpenFile::append(Bytes bytes) {
   if (append_error_) co_await fail(Error(*append_error_));
 }
 
+Task<> OpenFile::skip(std::uint64_t size) {
+  const std::uint64_t start = std::max(append_at_, size_);
+  co_await check_writable(start, size);
+  // An older master takes the size of an upload from its last write.
+  const std::uint64_t written = purpose_ == For::writing_hidden ? 1 : 0;
+  co_await write_held();
+  size_ = append_at_ = start + size - written;
+  if (written > 0) co_await append(zeros(written));
+}
+
 Instant OpenFile::moved_on(Instant deadline) const {
   const Instant later = wrote_ + context_.settings.deadline;
   return later > deadline + context_.settings.deadline / 5 ? later : deadline;
@@ -296,14 +307,13 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
   InFlight::Ticket running = std::move(ticket);
   std::uint64_t end = offset + fragment.from + bytes.size();
   Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
-  const bool only_writer = purpose_ != For::writing && purpose_ != For::writing_new;
-  const std::uint32_t crc = only_writer ? crc32c(bytes.span()) : 0;  // now, while the bytes are in the CPU's cache
-  ChunkVersion version;
-  ChunkHandle handle = co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &version);
-  if (only_writer) written_[fragment.chunk].note(version, fragment.offset, {bytes.size(), crc});
+  const std::uint32_t crc = crc32c(bytes.span());  // now, while the bytes are in the CPU's cache
+  Acknowledged by;
+  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &by);
+  unsynced_.note_write(fragment.chunk, by, fragment.offset, {bytes.size(), crc});
   wrote_ = context_.executor.now();
   leg.arrived(wrote_, kWriteRoundTrips * context_.endpoint.bus().round_trip());
-  unsynced_[fragment.chunk].note(++writes_, handle);
+  ++writes_;
   size_ = std::max(size_, end);
 }
 
@@ -316,8 +326,9 @@ Task<> OpenFile::sync_all() {
   co_await check_writable(0, 0);
   // The bytes in a pack were synced before the file got its name.
   for (std::uint32_t index = info_.packed ? 1 : 0; index * context_.master.chunk_size() < info_.size; ++index) {
-    if (unsynced_.size() >= kConcurrentSyncs) co_await sync();
-    unsynced_[index].note(++writes_, {});
+    if (unsynced_.chunks() >= kConcurrentSyncs) co_await sync();
+    unsynced_.note_chunk(index);
+    ++writes_;
   }
   co_await sync();
 }
@@ -357,6 +368,7 @@ Task<> OpenFile::truncate(std::uint64_t size) {
   }
   context_.layouts.drop_file(info_.inode);
   if (!done) co_await fail(std::move(done));
+  unsynced_.note_truncated(done->chunks);
   size_ = append_at_ = size;
 }
 
@@ -374,56 +386,10 @@ Task<OpenFile::Forced> OpenFile::force() {
     if (!waiting) co_await std::move(ended);
   }
   if (append_error_) co_await fail(Error(*append_error_));
-  forced.chunks = unsynced_;
-  std::vector<Task<std::optional<std::uint64_t>>> syncs;
-  for (const auto& [index, writes] : forced.chunks) syncs.push_back(sync_chunk(index, writes.handle, forced.deadline));
-  std::vector<Result<std::optional<std::uint64_t>>> synced = co_await all_of(std::move(syncs));
-  std::vector<Error> errors;
-  auto length = synced.begin();
-  for (const auto& [index, writes] : forced.chunks) {
-    Result<std::optional<std::uint64_t>>& found = *length++;
-    if (!found) errors.push_back(found.error());
-    // A chunk that was truncated away since has no length.
-    if (found && found->value_or(0) > 0) forced.size = index * context_.master.chunk_size() + **found;
-  }
-  if (!errors.empty()) co_await fail(after_effects(joined(std::move(errors)), kWritten));
-  co_return forced;
-}
-
-Task<std::optional<std::uint64_t>> OpenFile::sync_chunk(std::uint32_t index, ChunkHandle handle, Instant deadline) {
-  const auto found = written_.find(index);
-  const WrittenRanges written = found == written_.end() ? WrittenRanges() : found->second;
-  ChunkVersion version;
-  const std::optional<std::uint64_t> length = co_await writer_.sync(chunk(index), handle, deadline, &version);
-  if (written.all_in(version)) co_return length;
-  reader_.forget(chunk(index));
-  for (const auto& [offset, range] : written.ranges()) {
-    if (!range.known || (offset + range.size <= length.value_or(0) && co_await reads_back(index, offset, range)))
-      continue;
-    co_await fail(Code::io_error, "the chunkservers lost data of {} before it was synced; write the file again",
-                  info_.path);
-  }
-  co_return length;
-}
-
-Task<bool> OpenFile::reads_back(std::uint32_t index, std::uint64_t offset, WrittenRanges::Range range) {
-  std::uint32_t crc = 0;
-  for (const std::uint64_t end = offset + range.size; offset < end;) {
-    const std::uint64_t size = std::min(end - offset, reading_.piece());
-    const Bytes bytes =
-        co_await read_piece(index * context_.master.chunk_size() + offset, size, Gaps::zeros, context_.deadline());
-    crc = crc32c(bytes.data(), bytes.size(), crc);
-    offset += size;
-  }
-  co_return crc == range.crc;
-}
-
-void OpenFile::reported(const Forced& forced) {
-  for (const auto& [index, writes] : forced.chunks) {
-    if (unsynced_[index].latest != writes.latest) continue;  // later writes need another sync
-    unsynced_.erase(index);
-    written_.erase(index);
-  }
+  co_await unsynced_.check(0);
+  Result<Forced> synced = co_await unsynced_.sync(forced.deadline).outcome();
+  if (!synced) co_await fail(after_effects(std::move(synced).error(), kWritten));
+  co_return std::move(synced);
 }
 
 Task<> OpenFile::save(std::uint64_t from, bool closing) {
@@ -437,11 +403,10 @@ Task<> OpenFile::save(std::uint64_t from, bool closing) {
   const bool complete = closing && (purpose_ == For::writing_new || writes_ > 0);
   if (forced.size > 0 || complete) {
     bus::SetSize ask{info_.inode, forced.size, true, from, complete};
-    std::string what = "saving the size of " + info_.path;
-    Result<bus::Done> saved =
-        co_await context_.master.change_aside(std::move(ask), std::move(what), forced.deadline).outcome();
+    Result<> saved = co_await unsynced_.report(ask, forced.deadline).outcome();
     // Everything was synced before: nobody has to hear that a file is complete that has been removed since.
-    const bool needless = !saved && forced.size == 0 && saved.error().code == Code::not_found;
+    const bool needless =
+        !saved && forced.size == 0 && saved.error().code == Code::not_found && unsynced_.losses() == 0;
     if (!saved && !needless && writes_ > 0) co_await fail(after_effects(std::move(saved).error(), kWritten));
     if (!needless) co_await std::move(saved);
     unreported.from = bus::SetSize::kNowhere;

@@ -8,8 +8,8 @@
 //   close(): the file has a gap there, so nothing after it may count as safe. The outcome is that of these bytes.
 // * A write() of several fragments that fails in one of them may have been applied in part; its error then says that it
 //   may have happened.
-// * A file that has no name yet has no other writer. Its sync fails if the chunkservers lost unsynced bytes. While
-//   it is small, its bytes stay in memory (HeldBytes).
+// * Once acknowledged bytes have been lost (UnsyncedWrites), every sync() and close() fails.
+// * While a file that has no name yet is small, its bytes stay in memory (HeldBytes).
 //
 // Destroyed before the Filesystem it came from. One thread.
 #pragma once
@@ -28,7 +28,7 @@
 #include "client_cli/client/io/in_flight.h"
 #include "client_cli/client/io/pace.h"
 #include "client_cli/client/io/read_ahead.h"
-#include "client_cli/client/io/written_ranges.h"
+#include "client_cli/client/io/unsynced_writes.h"
 
 namespace gfs::client {
 
@@ -38,10 +38,12 @@ class OpenFile final : public File {
   // writing_hidden: the same with a master that knows no files without a name: it has a hidden one.
   // writing_mounted: a mount writes, and assumes that others do not write to the same bytes before it has synced them.
   enum class For : std::uint8_t { reading, writing, writing_new, writing_unfinished, writing_hidden, writing_mounted };
-  OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose);
+  OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose,
+           ChunkReader::End end = {});
 
   const FileInfo& info() const override { return info_; }
   std::uint64_t size() const override { return size_; }
+  bool in_doubt() const override { return in_doubt_; }
   Executor& executor() const override { return context_.executor; }
 
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override;
@@ -64,13 +66,12 @@ class OpenFile final : public File {
   For purpose() const { return purpose_; }
   // Waits for all writes so far and forces them to the disks of the chunks' members. Then the caller tells the master,
   // and says so by reported().
-  struct Forced {
-    std::map<std::uint32_t, Unsynced> chunks;
-    std::uint64_t size = 0;  // 0: nothing was written since the last report
-    Instant deadline{};      // of the operation: it has moved on with the writes
-  };
+  using Forced = UnsyncedWrites::Synced;
   Task<Forced> force();
-  void reported(const Forced& forced);
+  void reported(const Forced& forced) { unsynced_.reported(forced); }
+  UnsyncedWrites& unsynced() { return unsynced_; }
+  // Leaves a hole at the end of an unfinished file; append() continues behind it.
+  Task<> skip(std::uint64_t size);
   // The master has given the unfinished file its name, or dropped it.
   void finished(const Forced& forced) {
     reported(forced);
@@ -94,9 +95,6 @@ class OpenFile final : public File {
   Task<> save(std::uint64_t from, bool closing);
   // stat() with a master that cannot look up an inode.
   Task<FileInfo> stat_by_path();
-  // Syncs one chunk, and returns its length. Code::io_error if acknowledged bytes were lost before the sync.
-  Task<std::optional<std::uint64_t>> sync_chunk(std::uint32_t index, ChunkHandle handle, Instant deadline);
-  Task<bool> reads_back(std::uint32_t index, std::uint64_t offset, WrittenRanges::Range range);
   // Tells the master from time to time that an unfinished file is still being written, however slow its source is.
   Task<> keep();
   // Returns true if the bytes stay in memory. Otherwise the bytes that were held are in the file's chunk afterwards.
@@ -108,8 +106,8 @@ class OpenFile final : public File {
 
   // read_written(), but not_kept if the file has let go of the chunk.
   Task<Written> read_kept(std::uint64_t offset);
-  // Reads one piece within a chunk, at most 1 MiB; waits for one of kReadsMax slots. Unwritten bytes read as zeros;
-  // with Gaps::skipped, however, a piece ends where its sealed chunk ends.
+  // Reads one piece within a chunk, at most 1 MiB; waits for one of kReadsMax slots. Holes read as zeros. With
+  // Gaps::zeros a piece is short if the file was truncated, and with Gaps::skipped at the end of a sealed chunk.
   enum class Gaps : std::uint8_t { zeros, skipped };
   Task<Bytes> read_piece(std::uint64_t offset, std::uint64_t size, Gaps gaps, Instant deadline);
   // A range that is being read by several tasks.
@@ -139,8 +137,9 @@ class OpenFile final : public File {
   std::uint64_t writes_ = 0;                             // acknowledged
   Instant wrote_{};                                      // the latest of them
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
-  std::map<std::uint32_t, Unsynced> unsynced_;           // by chunk: the writes since its last sync
-  std::map<std::uint32_t, WrittenRanges> written_;       // their checksums, if the file has no other writer
+  bool in_doubt_;
+  bus::Stamp loss_stamp_;  // when the size was found; 0: unknown
+  UnsyncedWrites unsynced_;
   std::optional<Error> append_error_;
   HeldBytes held_;
   bool offered_ = false;

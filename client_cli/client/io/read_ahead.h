@@ -1,8 +1,8 @@
 // ReadAhead: reads a file from front to back, and requests a few pieces of 1 MiB before the caller needs them; smaller and
 // fewer ones over a slow connection, and more over a long one.
 //
-// If a piece fails, next() returns the error once; the next call tries the same piece again. Owned by OpenFile; one
-// thread.
+// If a piece fails, next() returns the error once; the next call tries the same piece again. Owned by OpenFile or
+// RangeReader; one thread.
 #pragma once
 
 #include <cstdint>

@@ -8,14 +8,18 @@ namespace gfs::client {
 
 namespace {
 
-// A writer that scatters more ranges over one chunk gets no check of the additional ones.
 constexpr std::size_t kRangesMax = 4096;
 
-WrittenRanges::Range concatenated(const WrittenRanges::Range& first, const WrittenRanges::Range& second) {
+}  // namespace
+
+WrittenRanges::Range WrittenRanges::concatenated(const Range& first, const Range& second) {
   return {first.size + second.size, crc32c_zeros(second.size, first.crc) ^ crc32c_zeros(second.size) ^ second.crc};
 }
 
-}  // namespace
+bool WrittenRanges::contains(std::uint64_t offset) const {
+  const auto next = ranges_.upper_bound(offset);
+  return next != ranges_.begin() && offset < std::prev(next)->first + std::prev(next)->second.size;
+}
 
 void WrittenRanges::note(ChunkVersion version, std::uint64_t offset, Range range) {
   oldest_ = ranges_.empty() ? version : std::min(oldest_, version);
@@ -26,6 +30,7 @@ void WrittenRanges::note(ChunkVersion version, std::uint64_t offset, Range range
     offset = std::min(offset, next->first);
     end = std::max(end, next->first + next->second.size);
     range = {.size = end - offset, .known = false};
+    complete_ = false;
   }
   if (range.known && next != ranges_.end() && next->first == end && next->second.known) {
     range = concatenated(range, next->second);
@@ -38,6 +43,7 @@ void WrittenRanges::note(ChunkVersion version, std::uint64_t offset, Range range
       return;
     }
   }
+  complete_ = complete_ && ranges_.size() < kRangesMax;
   if (ranges_.size() < kRangesMax) ranges_.emplace(offset, range);
 }
 

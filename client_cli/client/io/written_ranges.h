@@ -28,7 +28,13 @@ class WrittenRanges {
   bool all_in(ChunkVersion version) const { return ranges_.empty() || oldest_ >= version; }
   const std::map<std::uint64_t, Range>& ranges() const { return ranges_; }
 
+  // Whether every write has a checksum here.
+  bool complete() const { return complete_; }
+  bool contains(std::uint64_t offset) const;
+  static Range concatenated(const Range& first, const Range& second);
+
  private:
+  bool complete_ = true;
   ChunkVersion oldest_;
   std::map<std::uint64_t, Range> ranges_;  // by offset
 };

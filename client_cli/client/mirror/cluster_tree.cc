@@ -37,6 +37,8 @@ Entry entry_of(std::string name, const bus::FileInfo& info) {
 
 Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {
   Result<std::shared_ptr<client::File>> file = co_await filesystem.open(path, Filesystem::Open::read).outcome();
+  // The other side may have the bytes that are missing here.
+  if (file && (*file)->in_doubt()) co_await fail(Code::unavailable, "a server that may have more of {} is down", path);
   if (file && (*file)->info().path == path) co_return std::make_unique<ClusterFile>(filesystem, std::move(*file));
   if (file || means_no_entry(file.error().code) || file.error().code == Code::is_a_directory) co_return nullptr;
   // A special file, and a link that loops or that leads out of the key's directory, give other errors.
@@ -47,6 +49,13 @@ Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std
     if (other_kind || (!found && means_no_entry(found.error().code))) co_return nullptr;
   }
   co_return fail(std::move(file));
+}
+
+Task<Bytes> ClusterFile::read(std::uint64_t offset, std::uint64_t size) {
+  const std::uint64_t expected = std::min(size, this->size() - std::min(this->size(), offset));
+  Bytes bytes = co_await file_->read(offset, size);
+  if (bytes.size() < expected) co_await fail(Code::unavailable, "{} became shorter while it was read", info().path);
+  co_return bytes;
 }
 
 Task<bool> ClusterFile::wait_for_more(std::uint64_t offset) {

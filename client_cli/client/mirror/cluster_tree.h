@@ -21,7 +21,7 @@ class ClusterFile final : public Content {
 
   std::uint64_t begin() const override { return info().begin; }
   std::uint64_t size() const override { return file_->size(); }
-  Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override { return file_->read(offset, size); }
+  Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override;
   Task<std::vector<std::uint64_t>> hashes(std::uint64_t offset, std::uint64_t size) override;
   Task<> write(std::uint64_t offset, Bytes bytes) override { return file_->write(offset, std::move(bytes)); }
   Task<> resize(std::uint64_t size) override;

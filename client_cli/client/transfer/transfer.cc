@@ -5,6 +5,7 @@
 
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/sparse_reader.h"
 
 namespace gfs::transfer {
 
@@ -23,6 +24,11 @@ Task<Moved> send(StartedSource& source, ProgressSink& progress, RemoteTarget& ta
   Moved moved;
   while (true) {
     std::string piece = std::exchange(source.start, {});
+    if (const std::uint64_t hole = piece.empty() ? source.file.skip_hole() : 0; hole > 0) {
+      co_await target.skip(hole);
+      moved.bytes += hole;
+      progress.add(hole);
+    }
     if (piece.empty()) piece = co_await source.file.read();
     const std::uint64_t size = piece.size();
     if (size == 0) break;
@@ -38,15 +44,24 @@ Task<Moved> send(StartedSource& source, ProgressSink& progress, RemoteTarget& ta
 
 Task<Moved> send(client::File& source, ProgressSink& progress, RemoteTarget& target) {
   Moved moved;
-  while (true) {
-    Bytes bytes = co_await source.next();
-    if (bytes.empty()) break;
-    moved.bytes += bytes.size();
-    progress.add(bytes.size());
-    co_await target.file().append(std::move(bytes));
+  for (SparseReader reader(source);;) {
+    SparseReader::Piece piece = co_await reader.next();
+    if (piece.size() == 0) break;
+    moved.bytes += piece.size();
+    progress.add(piece.size());
+    Task<> stored = piece.hole > 0 ? target.skip(piece.hole) : target.file().append(std::move(piece.bytes));
+    co_await std::move(stored);
   }
   co_await target.finish();
   co_return moved;
+}
+
+// The synced part of a file must not replace a copy that may have more of it.
+Result<> check_may_replace(const client::File& source, std::uint64_t copy_size) {
+  if (!source.in_doubt() || copy_size <= source.size()) return {};
+  return fail(Code::unavailable,
+              "only the synced part of {} is readable while a server is down, and the existing copy is longer",
+              source.info().path);
 }
 
 template <class Source>
@@ -71,6 +86,8 @@ Task<> RemoteTarget::finish() {
   Filesystem::Finish how{settings_.replace, settings_.attributes};
   co_await filesystem_.finish_file(file_, settings_.path, how);
 }
+
+Task<> RemoteTarget::skip(std::uint64_t size) { return static_cast<client::OpenFile&>(*file_).skip(size); }
 
 Task<> RemoteTarget::drop() { return filesystem_.drop_file(file_); }
 
@@ -98,17 +115,18 @@ Task<Moved> download(Filesystem& filesystem, ProgressSink& progress, std::string
                      LocalTarget::Onto onto, LocalArrivals& arrivals) {
   Filesystem::Open how = Filesystem::Open::read;
   std::shared_ptr<client::File> file = co_await filesystem.open(std::move(remote), how);
+  if (struct stat there{}; file->in_doubt() && ::stat(local.c_str(), &there) == 0)
+    co_await check_may_replace(*file, static_cast<std::uint64_t>(there.st_size));
   const bus::Attributes attributes = attributes_here(attributes_of(file->info()), file->info().type);
   LocalTarget target = co_await LocalTarget::begin(std::move(local), onto, attributes);
   target.expect(file->size() - std::min(file->size(), file->info().begin));
-  file->seek(file->info().begin);
   std::uint64_t moved = 0;
-  while (true) {
-    Bytes bytes = co_await file->next();
-    if (bytes.empty()) break;
-    co_await target.write(bytes.view());
-    moved += bytes.size();
-    progress.add(bytes.size());
+  for (SparseReader reader(*file);;) {
+    const SparseReader::Piece piece = co_await reader.next();
+    if (piece.size() == 0) break;
+    co_await (piece.hole > 0 ? target.skip(piece.hole) : target.write(piece.bytes.view()));
+    moved += piece.size();
+    progress.add(piece.size());
   }
   co_await target.end();
   arrivals.add(std::move(target));
@@ -154,7 +172,13 @@ Task<Moved> copy(Filesystem& filesystem, ProgressSink& progress, std::string sou
   Filesystem::Open how = Filesystem::Open::read;
   std::shared_ptr<client::File> file = co_await filesystem.open(std::move(source), how);
   settings.attributes = attributes_of(file->info());
-  file->seek(file->info().begin);
+  if (file->in_doubt())
+    co_await check_may_replace(*file, (co_await filesystem.stat(settings.path).outcome()).value_or(FileInfo()).size);
+  // Only a file with the replica count of its directory is packed.
+  if (file->size() <= Filesystem::kSmallFile) {
+    const Result<bus::GetPolicy::Reply> policy = co_await filesystem.policy(parent_of(settings.path)).outcome();
+    if (policy && std::cmp_equal(policy->effective.replicas, settings.replicas)) settings.replicas = 0;
+  }
   co_return co_await send_all(filesystem, *file, progress, std::move(settings));
 }
 

@@ -30,6 +30,8 @@ class RemoteTarget {
   static Task<std::shared_ptr<RemoteTarget>> begin(Filesystem& filesystem, Settings settings);
 
   client::File& file() { return *file_; }
+  // Leaves a hole after the bytes that were appended.
+  Task<> skip(std::uint64_t size);
   // Done when the file is on every member's disk and has its name.
   Task<> finish();
   // After a failure: gives back its place at once.

@@ -12,24 +12,37 @@ namespace {
 constexpr std::uint64_t kRecordBytesMax = 1 << 20;
 constexpr std::uint64_t kWorthSending = 64 << 10;
 constexpr Duration kLinger = 10ms;  // for more writes, before a small record is sent
+constexpr Duration kSplitWait = 500ms;
 
 }  // namespace
 
-void AppendStream::add(std::string bytes) {
+void AppendStream::add(std::string bytes, std::optional<ThreadId> split_by) {
   if (bytes.empty()) return;
   end_ = std::max(end_, idle() ? view_.record().size : 0) + bytes.size();
   added_ += bytes.size();
   const std::uint64_t record_max = std::min(kRecordBytesMax, services_.connection.chunk_size() / 4);
-  if (!records_.empty() && records_.back().size() + bytes.size() <= record_max) {
+  // A first part begins a record, so that the writes before it need not wait, and the rest fits.
+  const bool joins = split_by_ || !split_by;
+  if (joins && !records_.empty() && records_.back().size() + bytes.size() <= record_max) {
     records_.back() += bytes;
   } else {
     records_.push_back(std::move(bytes));
   }
+  split_by_ = split_by;
+  if (split_by)
+    split_wait_.emplace(services_.connection.executor(), services_.connection.now() + kSplitWait,
+                        [this] { end_write(); });
+  pump();
+}
+
+void AppendStream::end_write(std::optional<ThreadId> thread) {
+  if (!split_by_ || (thread && thread != split_by_)) return;
+  split_by_.reset();
   pump();
 }
 
 void AppendStream::pump() {
-  if (sending_ || records_.empty()) return;
+  if (sending_ || records_.size() <= (split_by_ ? 1 : 0)) return;
   if (due_ <= done_ && bytes() < kWorthSending) {
     if (std::exchange(lingering_, true)) return;
     linger_.emplace(services_.connection.executor(), services_.connection.now() + kLinger, [this] {
@@ -76,7 +89,6 @@ Task<> AppendStream::send(Bytes record) {
   };
   const client::Appended landed = co_await connection.persist<client::Appended>(attempt);
   view_.note_landed(landed.offset);
-  targets_.note(static_cast<std::uint32_t>(landed.offset / connection.chunk_size()), landed.handle);
   // The record may have sealed a chunk, or moved the file out of its pack.
   const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
   Task<> updated = known ? view_.update() : view_.refresh();
@@ -102,6 +114,15 @@ Task<> AppendStream::sync() {
   synced_ = last;
   if (!unsynced()) end_ = 0;
   co_await std::move(synced);
+}
+
+Task<> AppendStream::check_epoch(std::uint64_t epoch) {
+  const auto attempt = [&] { return appender_->unsynced().check_epoch(epoch); };
+  if (appender_) co_await services_.connection.persist<void>(attempt);
+}
+
+void AppendStream::note_truncated(std::uint32_t chunks) {
+  if (appender_) appender_->unsynced().note_truncated(chunks);
 }
 
 void AppendStream::abandon() {

@@ -14,23 +14,29 @@
 #include "base/runtime/scoped_timer.h"
 #include "client_cli/client/append/appender.h"
 #include "client_cli/mount/files/file_view.h"
-#include "client_cli/mount/files/unsynced_chunks.h"
+#include "client_cli/mount/requests.h"
 
 namespace gfs::mount {
 
 class AppendStream {
  public:
   // `ended` is called with the result of each record.
-  AppendStream(Services& services, FileView& view, UnsyncedChunks& targets, std::function<void(Result<>)> ended)
-      : services_(services), view_(view), targets_(targets), ended_(std::move(ended)) {}
+  AppendStream(Services& services, FileView& view, std::function<void(Result<>)> ended)
+      : services_(services), view_(view), ended_(std::move(ended)) {}
 
-  void add(std::string bytes);
+  // `split_by`: these bytes may be only the first part of a write of that thread, so they wait a moment for the rest.
+  void add(std::string bytes, std::optional<ThreadId> split_by = {});
+  // The thread is making another call, so its write has ended. Without a thread, all writes have ended.
+  void end_write(std::optional<ThreadId> thread = {});
   // Waits until the writes that were added before have landed or failed.
   Task<> drain();
   // The same, and forces them to disk.
   Task<> sync();
   // Cancels and forgets everything.
   void abandon();
+  // io_error: the master of this log epoch lacks a chunk that was written to.
+  Task<> check_epoch(std::uint64_t epoch);
+  void note_truncated(std::uint32_t chunks);
 
   bool idle() const { return done_ == added_; }
   bool unsynced() const { return synced_ != added_; }
@@ -46,7 +52,6 @@ class AppendStream {
   // Set once.
   Services& services_;
   FileView& view_;
-  UnsyncedChunks& targets_;
   const std::function<void(Result<>)> ended_;
 
   // State.
@@ -55,7 +60,8 @@ class AppendStream {
   std::uint64_t added_ = 0, due_ = 0, done_ = 0, synced_ = 0;  // in bytes since the beginning
   std::uint64_t end_ = 0;
   bool sending_ = false, lingering_ = false;
-  std::optional<ScopedTimer> linger_;
+  std::optional<ThreadId> split_by_;  // of the last record
+  std::optional<ScopedTimer> linger_, split_wait_;
   WaitList<> progress_;
   TaskGroup group_;
 };

@@ -81,10 +81,21 @@ Task<ChunkWrites::Synced> ChunkWrites::sync() {
     file_.reset();  // it would fail in the same way again
     co_await fail(std::move(forced));
   }
-  for (const auto& [index, writes] : forced->chunks) targets_.note(index, writes.handle);
   file_->reported(*forced);
   synced.size = forced->size;
   co_return synced;
+}
+
+Task<> ChunkWrites::check_epoch(std::uint64_t epoch) {
+  if (!file_) co_return;
+  const auto attempt = [&] { return file_->unsynced().check_epoch(epoch); };
+  Result<> kept = co_await services_.connection.persist<void>(attempt).outcome();
+  if (!kept) abandon();
+  co_await std::move(kept);
+}
+
+void ChunkWrites::note_truncated(std::uint32_t chunks) {
+  if (file_) file_->unsynced().note_truncated(chunks);
 }
 
 void ChunkWrites::abandon() {

@@ -14,15 +14,14 @@
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/mount/files/dirty_ranges.h"
 #include "client_cli/mount/files/file_view.h"
-#include "client_cli/mount/files/unsynced_chunks.h"
 
 namespace gfs::mount {
 
 class ChunkWrites {
  public:
   // `ended` is called with the result of each write.
-  ChunkWrites(Services& services, FileView& view, UnsyncedChunks& targets, std::function<void(Result<>)> ended)
-      : services_(services), view_(view), targets_(targets), ended_(std::move(ended)) {}
+  ChunkWrites(Services& services, FileView& view, std::function<void(Result<>)> ended)
+      : services_(services), view_(view), ended_(std::move(ended)) {}
 
   bool has_room(DirtyRanges::Range range) const;
   // Becomes ready when a write has ended.
@@ -38,6 +37,9 @@ class ChunkWrites {
   Task<Synced> sync();
   // Cancels the writes in flight, and forgets the others.
   void abandon();
+  // io_error: the master of this log epoch lacks a chunk that was written to.
+  Task<> check_epoch(std::uint64_t epoch);
+  void note_truncated(std::uint32_t chunks);
 
   // Adds the bytes in flight that overlap a range.
   void collect(DirtyRanges::Range range, std::vector<Patch>& patches) const;
@@ -54,7 +56,6 @@ class ChunkWrites {
   // Set once.
   Services& services_;
   FileView& view_;
-  UnsyncedChunks& targets_;
   const std::function<void(Result<>)> ended_;
 
   // State.

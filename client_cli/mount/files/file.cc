@@ -26,14 +26,14 @@ File::File(Services& services, Node& node)
       node_(node),
       view_(services, node),
       share_(services.budget),
-      targets_(services, node),
-      chunks_(services, view_, targets_, [this](const Result<>& written) { note_result(written); }),
-      appends_(services, view_, targets_, [this](const Result<>& appended) { note_result(appended); }) {}
+      chunks_(services, view_, [this](const Result<>& written) { note_result(written); }),
+      appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }) {}
 
 std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), sent_end_, appends_.end()}); }
 
 void File::show_in(InodeRecord& record) const {
   record.size = size();
+  record.holes = dirty_.empty() && sent_end_ == 0 ? view_.holes() : 0;
   pending_.show_in(record);
 }
 
@@ -53,36 +53,47 @@ Task<> File::wait_for_lease() {
 }
 
 Task<> File::wait_for_room() {
-  while (services_.budget.full()) {
+  while (share_.must_wait()) {
     services_.flush_all();
     co_await services_.budget.freed();
   }
   co_await wait_for_lease();
 }
 
-Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch) {
+Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader) {
+  const std::uint64_t expected_end = std::min(offset + size, this->size());
   if (!appends_.idle()) co_await appends_.drain();
   co_await view_.update();
   co_await wait_for_lease();
-  Bytes bytes = co_await read_with_unsent(offset, size, prefetch);
+  Bytes bytes = co_await read_with_unsent(offset, size, reader);
+  // The kernel pads a short reply with zeros, and keeps its old size if an invalidation has overtaken the read. After an
+  // error it reads the page again.
+  if (offset + bytes.size() < expected_end) {
+    view_.forget_size();
+    co_await services_.catch_up();
+    co_await view_.refresh();
+    co_await fail(Code::stale_version, "the file became shorter during the read");
+  }
   // A slow read may have seen the writes of the lock's next holder.
   if (!MUTANT("mount_read_outlasts_lease")) co_await wait_for_lease();
   co_return bytes;
 }
 
 // The unsent bytes are collected first: they may arrive, and be forgotten here, while the cluster is being read.
-Task<Bytes> File::read_with_unsent(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch) {
+Task<Bytes> File::read_with_unsent(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader) {
   if (offset >= this->size() || size == 0) co_return Bytes();
   size = std::min(size, this->size() - offset);
-  if (dirty_.empty() && chunks_.idle()) co_return co_await prefetch.read(offset, size, this->size());
+  if (dirty_.empty() && chunks_.idle()) co_return co_await reader.read(offset, size, this->size(), view_.generation());
   std::vector<Patch> patches;
   chunks_.collect({offset, size}, patches);
   dirty_.collect({offset, size}, patches);
   if (!patches.empty() && patches.back().offset <= offset && patches.back().end() >= offset + size)
     co_return patches.back().bytes.slice(offset - patches.back().offset, size);
+  const std::uint64_t written_end = std::max(dirty_.end(), sent_end_);
   const std::uint64_t stored_end = std::max({view_.size(), sent_end_, appends_.end(), offset});
   std::string bytes = (co_await view_.read(offset, std::min(size, stored_end - offset))).str();
-  bytes.resize(size);
+  const std::uint64_t own_end = std::max({dirty_.end(), sent_end_, written_end, offset});
+  bytes.resize(std::max(bytes.size(), std::min(size, own_end - offset)));
   apply_patches(patches, offset, bytes);
   co_return Bytes::of(std::move(bytes));
 }
@@ -99,12 +110,18 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
   if (ends_block && !std::exchange(streaming_, true)) group_.spawn(take_turn(flush(false)));
 }
 
-Task<> File::append(std::string bytes) {
+Task<> File::append(std::string bytes, std::optional<ThreadId> split_by) {
   if (!dirty_.empty() || sent_end_ > 0) co_await commit(Commit::all);
   co_await wait_for_room();
   has_chunks_ = true;
-  appends_.add(std::move(bytes));
+  appends_.add(std::move(bytes), split_by);
   note_written();
+}
+
+bool File::may_lack_room() const {
+  const InodeRecord& record = view_.record();
+  const bool needs_chunk = record.chunks == 0 || record.pack.value != 0 || record.holes > 0;
+  return size() - record.size > record.room || (record.room == 0 && needs_chunk);
 }
 
 void File::note_written() {
@@ -181,10 +198,14 @@ Task<> File::flush(bool partial_blocks) {
 
 Task<> File::save(Commit what) {
   Result<> saved = co_await try_save(what).outcome();
-  if (saved) saved = co_await targets_.check().outcome();
-  if (!appends_.unsynced() && !unreported_) targets_.clear();
+  if (saved) saved = co_await check_epoch().outcome();
   note_result(saved);
   co_await Result<>(saved);
+}
+
+Task<> File::check_epoch() {
+  co_await chunks_.check_epoch(bus::epoch_of(node_.stamp));
+  co_await appends_.check_epoch(bus::epoch_of(node_.stamp));
 }
 
 Task<> File::try_save(Commit what) {
@@ -299,6 +320,7 @@ Task<std::string> File::packed_content(InodeRecord base) {
 }
 
 Task<> File::report(bool closing) {
+  co_await check_epoch();  // the size must not cover chunks that a restore has lost
   MountStep step = pending_.step(view_.inode());
   if (closing && incomplete_) step.flags |= MountStep::kComplete;
   if (unreported_) {
@@ -345,6 +367,8 @@ Task<> File::truncate(std::uint64_t size) {
   // Later truncations and writes must not rely on the old size or gaps.
   node_.expires = {};
   if (!done) co_await fail(as_stale(done.error()));
+  chunks_.note_truncated(done->chunks);
+  appends_.note_truncated(done->chunks);
   co_await view_.refresh();
   if (size == 0) has_chunks_ = false;
 }

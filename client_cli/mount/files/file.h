@@ -14,9 +14,9 @@
 
 #include <optional>
 
+#include "client_cli/client/io/range_reader.h"
 #include "client_cli/mount/files/append_stream.h"
 #include "client_cli/mount/files/chunk_writes.h"
-#include "client_cli/mount/files/prefetch.h"
 #include "client_cli/mount/status.h"
 
 namespace gfs::mount {
@@ -30,9 +30,13 @@ class File {
   // Adds the changes that the master does not have yet.
   void show_in(InodeRecord& record) const;
 
-  Task<Bytes> read(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch);
+  Task<Bytes> read(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader);
   Task<> write(std::uint64_t offset, std::string bytes);
-  Task<> append(std::string bytes);
+  // `split_by` and end_write() are those of AppendStream.
+  Task<> append(std::string bytes, std::optional<ThreadId> split_by = {});
+  void end_write(std::optional<ThreadId> thread = {}) { appends_.end_write(thread); }
+  // Whether a quota or full disks are likely to reject the unsent data.
+  bool may_lack_room() const;
   // The change is sent with the next commit. Its size is ignored.
   void change(const StatusChange& change);
   Task<> resize(std::uint64_t size);
@@ -67,7 +71,7 @@ class File {
   // protect other files than its own.
   Task<> wait_for_lease();
   Task<> wait_for_room();
-  Task<Bytes> read_with_unsent(std::uint64_t offset, std::uint64_t size, Prefetch& prefetch);
+  Task<Bytes> read_with_unsent(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader);
   // Runs `work` in its turn, even if the caller goes away.
   Task<> in_turn(Task<> work);
   Task<> take_turn(Task<> work);
@@ -76,6 +80,7 @@ class File {
   Task<> flush(bool partial_blocks);
   Task<> save(Commit what);
   Task<> try_save(Commit what);
+  Task<> check_epoch();
   Task<> send_dirty(bool partial_blocks);
   // Returns false if the file needs chunks of its own. `new_size` truncates or extends it.
   Task<bool> store_in_pack(bool closing, std::optional<std::uint64_t> new_size = {});
@@ -118,7 +123,6 @@ class File {
   std::uint64_t failures_ = 0;
   Error failure_;
   WriteBudget::Share share_;
-  UnsyncedChunks targets_;
   ChunkWrites chunks_;
   AppendStream appends_;
   Semaphore turn_{1};

@@ -70,21 +70,22 @@ Task<> FileView::measure() {
   const std::uint64_t truncations = truncations_;
   const Instant due = connection.now() + kMeasuredTime;
   const auto attempt = [&] {
-    return connection.reader.current_size(inode_, info().path, record().chunks, client::ChunkReader::For::stat,
-                                          connection.context.deadline());
+    return connection.reader.find_end(inode_, info().path, record().chunks, client::ChunkReader::For::stat,
+                                      connection.context.deadline());
   };
-  const Result<std::uint64_t> stored = co_await connection.persist<std::uint64_t>(attempt).outcome();
+  const auto stored = co_await connection.persist<client::ChunkReader::End>(attempt).outcome();
   if (!stored) co_await fail(as_stale(stored.error()));
-  if (*stored > record().chunks * connection.chunk_size()) co_await refresh();  // there may be a new gap
+  if (stored->size > record().chunks * connection.chunk_size()) co_await refresh();  // there may be a new gap
   if (truncations != truncations_) co_return;
   measure_due_ = due;
-  if (map_.shown_size(*stored) <= size()) co_return;
-  measured_size_ = map_.shown_size(*stored);
+  measured_hole_ = record().appends ? 0 : stored->hole;
+  if (map_.shown_size(stored->size) <= size()) co_return;
+  measured_size_ = map_.shown_size(stored->size);
   forget_layouts();
 }
 
 void FileView::forget_size() {
-  measured_size_ = 0;
+  measured_size_ = measured_hole_ = 0;
   measure_due_ = {};
   ++truncations_;
 }
@@ -92,10 +93,27 @@ void FileView::forget_size() {
 Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {
   if (size == 0) co_return Bytes();
   Bytes first = co_await read_some(offset, size);
-  if (first.size() == size) co_return first;
+  if (first.size() == size || first.empty()) co_return first;
   std::string all(first.view());
-  while (all.size() < size) all += (co_await read_some(offset + all.size(), size - all.size())).view();
+  while (all.size() < size) {
+    const Bytes more = co_await read_some(offset + all.size(), size - all.size());
+    if (more.empty()) break;
+    all += more.view();
+  }
   co_return Bytes::of(std::move(all));
+}
+
+Task<std::uint64_t> FileView::seek(std::uint64_t offset, bool hole) {
+  if (record().appends || record().pack.value != 0) co_return hole ? size() : offset;
+  Connection& connection = services_.connection;
+  const auto attempt = [&] { return connection.reader.find_data(inode_, info().path, offset); };
+  while (offset < size()) {
+    const auto data = co_await connection.persist<std::optional<client::ChunkReader::Extent>>(attempt);
+    if (!hole) co_return data ? std::min(data->begin, size()) : size();
+    if (!data || data->begin > offset) co_return offset;
+    offset = data->end;
+  }
+  co_return size();
 }
 
 Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
@@ -112,9 +130,9 @@ Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
   if (!written_here_) {
     if (Bytes cached = co_await services_.packed.read(&node_, at, offset, size); !cached.empty()) co_return cached;
   }
-  const auto attempt = [&] { return connection.reader.read(at, in_chunk, size, connection.context.deadline()); };
-  Result<Bytes> bytes = co_await connection.persist<Bytes>(attempt).outcome();
-  if (bytes) co_return std::move(*bytes);
+  const auto attempt = [&] { return connection.reader.read_filled(at, in_chunk, size, connection.context.deadline()); };
+  auto bytes = co_await connection.persist<client::ChunkReader::Committed>(attempt).outcome();
+  if (bytes) co_return std::move(bytes->bytes);
   if (bytes.error().code == Code::not_kept) co_return client::zeros(size);
   co_return fail(as_stale(std::move(bytes).error()));
 }

@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <set>
 
-#include "client_cli/mount/files/file_map.h"
+#include "client_cli/client/io/file_map.h"
 #include "client_cli/mount/files/services.h"
 
 namespace gfs::mount {
+
+using client::FileMap;
 
 class FileView {
  public:
@@ -19,6 +21,8 @@ class FileView {
   const InodeRecord& record() const { return node_.record; }
   const FileMap& map() const { return map_; }
   std::uint64_t size() const { return std::max(record().size, measured_size_); }
+  // The bytes that take no space, as far as is known.
+  std::uint64_t holes() const { return std::max(record().holes, measured_hole_); }
   // For the client library, which uses the path in error texts.
   bus::FileInfo info() const;
   // Rises whenever bytes that were read before may be outdated.
@@ -46,8 +50,11 @@ class FileView {
   // The file may have been truncated.
   void forget_size();
 
-  // Exactly `size` bytes; holes and expired bytes are zeros.
+  // `size` bytes, or fewer if the file ends before; holes and expired bytes are zeros.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
+
+  // As lseek() with SEEK_HOLE or SEEK_DATA, for an offset within the file. Returns size() if there is none.
+  Task<std::uint64_t> seek(std::uint64_t offset, bool hole);
 
  private:
   // What the cached layouts depend on.
@@ -74,7 +81,7 @@ class FileView {
   std::set<std::uint64_t> landed_;  // chunks that the layout cache may still list as holes
   bool written_here_ = false;       // so the record may still show a pack that the file has left
   std::uint64_t generation_ = 0;
-  std::uint64_t measured_size_ = 0;
+  std::uint64_t measured_size_ = 0, measured_hole_ = 0;
   std::uint64_t truncations_ = 0;  // calls of forget_size()
   Instant measure_due_{};
 };

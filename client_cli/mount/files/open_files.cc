@@ -37,7 +37,10 @@ OpenFiles::Handle& OpenFiles::open(HandleId id, Node& node, bool writes) {
   ++shared->handles;
   if (writes) ++shared->writers;
   File& file = shared->file;
-  std::unique_ptr<Handle> handle(new Handle{shared, writes, file.failures(), Prefetch(services_, file.view())});
+  const auto read = [&file](std::uint64_t offset, std::uint64_t size) { return file.view().read(offset, size); };
+  std::unique_ptr<Handle> handle(
+      new Handle{shared, writes, file.failures(),
+                 client::RangeReader(services_.connection.executor(), services_.read_streams, read)});
   return *(handles_[id] = std::move(handle));
 }
 

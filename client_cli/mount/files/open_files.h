@@ -36,7 +36,7 @@ class OpenFiles {
     std::shared_ptr<Shared> shared;
     bool writes = false;
     std::uint64_t failures = 0;  // of the file, before it was opened
-    Prefetch prefetch;
+    client::RangeReader reader;
     Result<> check() const { return shared->file.check_failures(failures); }
   };
 

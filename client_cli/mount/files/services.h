@@ -21,10 +21,14 @@ class WriteBudget {
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
     ~Share() { set(0); }
+    // A file with little unsent data may exceed the budget, so that one stuck file does not stop the others.
+    bool must_wait() const {
+      return budget_.full() && (bytes_ >= budget_.bytes_max_ / 32 || budget_.used_ >= 2 * budget_.bytes_max_);
+    }
     void set(std::uint64_t bytes) {
       const std::uint64_t before = std::exchange(bytes_, bytes);
       budget_.used_ += bytes - before;
-      if (bytes < before && !budget_.full()) budget_.freed_.tell();
+      if (bytes < before) budget_.freed_.tell();
     }
 
    private:
@@ -56,7 +60,7 @@ struct Services {
   // All appends of the mount have this writer, and rising sequences.
   const ClientId writer = ClientId::random(connection.context.random);
   std::uint64_t last_sequence = 0;
-  std::size_t prefetched = 0;  // pieces of all files
+  std::size_t read_streams = 0;  // handles that read ahead
   PackCache packed{connection};
 };
 

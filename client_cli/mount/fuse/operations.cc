@@ -2,6 +2,7 @@
 
 #include <sys/file.h>
 #include <sys/xattr.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -55,7 +56,7 @@ FileStat stat_of(const Status& status) {
   result.st_rdev = status.device;
   result.st_size = static_cast<off_t>(status.size);
   result.st_blksize = kPreferredIo;
-  result.st_blocks = static_cast<blkcnt_t>((status.size + kStatBlock - 1) / kStatBlock);
+  result.st_blocks = static_cast<blkcnt_t>((status.stored + kStatBlock - 1) / kStatBlock);
   result.st_atim = status.atime;
   result.st_mtim = status.mtime;
   result.st_ctim = status.ctime;
@@ -182,12 +183,13 @@ void on_rename(fuse_req_t req, fuse_ino_t directory, const char* name, fuse_ino_
 
 bool opens_for_writing(int flags) { return (flags & O_ACCMODE) != O_RDONLY; }
 
-fuse_file_info file_of(const Opened& opened, int flags) {
+fuse_file_info file_of(fuse_req_t req, const Opened& opened, int flags) {
   fuse_file_info file{};
   file.fh = opened.handle;
   file.keep_cache = opened.keep_pages ? 1 : 0;
   // Through the page cache, the kernel would split an append at a page boundary.
   file.direct_io = opens_for_writing(flags) && (flags & O_APPEND) != 0 ? 1 : 0;
+  if (file.direct_io != 0) target_of(req).direct.insert(file.fh);
   return file;
 }
 
@@ -198,14 +200,16 @@ void reply_opened(fuse_req_t req, const fuse_file_info& file) {
 
 void on_open(fuse_req_t req, fuse_ino_t node, fuse_file_info* file) {
   answer({req, "open", node}, volume_of(req).open(node, opens_for_writing(file->flags), fuse_req_ctx(req)->pid),
-         [flags = file->flags](fuse_req_t done, const Opened& opened) { reply_opened(done, file_of(opened, flags)); });
+         [flags = file->flags](fuse_req_t done, const Opened& opened) {
+           reply_opened(done, file_of(done, opened, flags));
+         });
 }
 
 void on_create(fuse_req_t req, fuse_ino_t directory, const char* name, mode_t mode, fuse_file_info* file) {
   const auto reply = [flags = file->flags](fuse_req_t done, const Created& created) {
     Volume& volume = volume_of(done);
     const fuse_entry_param entry = entry_of(created.entry);
-    const fuse_file_info opened = file_of({.handle = created.handle}, flags);
+    const fuse_file_info opened = file_of(done, {.handle = created.handle}, flags);
     if (fuse_reply_create(done, &entry, &opened) == 0) return;
     volume.release(created.handle);
     volume.forget(entry.ino, 1);
@@ -216,17 +220,33 @@ void on_create(fuse_req_t req, fuse_ino_t directory, const char* name, mode_t mo
 }
 
 void on_read(fuse_req_t req, fuse_ino_t node, std::size_t size, off_t offset, fuse_file_info* file) {
-  answer({req, "read", node, Call::data}, volume_of(req).read(file->fh, offset, size),
+  answer({req, "read", node, Call::data}, volume_of(req).read(file->fh, offset, size, fuse_req_ctx(req)->pid),
          [](fuse_req_t done, const Bytes& bytes) { fuse_reply_buf(done, bytes.view().data(), bytes.size()); });
 }
 
 void on_write(fuse_req_t req, fuse_ino_t node, const char* data, std::size_t size, off_t offset, fuse_file_info* file) {
-  Volume& volume = volume_of(req);
-  std::string bytes(data, size);
-  const bool appends = (file->flags & O_APPEND) != 0 && file->writepage == 0;
-  answer({req, "write", node, Call::data},
-         appends ? volume.append(file->fh, std::move(bytes)) : volume.write(file->fh, offset, std::move(bytes)),
+  const fuse_ctx* caller = fuse_req_ctx(req);
+  WriteMode mode{.appends = (file->flags & O_APPEND) != 0 && file->writepage == 0,
+                 .direct = target_of(req).direct.contains(file->fh) && file->writepage == 0,
+                 .syncs_data = (file->flags & O_DSYNC) != 0,
+                 .syncs_all = (file->flags & O_SYNC) == O_SYNC,
+                 .drops_privileges = caller->uid != 0};
+  // If fcntl() has set O_APPEND, the write passes the page cache. The kernel then ends a request after a partial page.
+  const auto page = static_cast<std::size_t>(getpagesize());
+  if (mode.appends && !mode.direct && size < page && (offset + size) % page == 0) mode.split_by = caller->pid;
+  answer({req, "write", node, Call::data}, volume_of(req).write(file->fh, offset, std::string(data, size), mode),
          [size](fuse_req_t done) { fuse_reply_write(done, size); });
+}
+
+void on_lseek(fuse_req_t req, fuse_ino_t node, off_t offset, int whence, fuse_file_info* file) {
+  const auto reply = [](fuse_req_t done, std::optional<std::uint64_t> found) {
+    if (found) {
+      fuse_reply_lseek(done, static_cast<off_t>(*found));
+    } else {
+      fuse_reply_err(done, ENXIO);
+    }
+  };
+  answer({req, "lseek", node, Call::data}, volume_of(req).seek(file->fh, offset, whence == SEEK_HOLE), reply);
 }
 
 void on_fallocate(fuse_req_t req, fuse_ino_t node, int mode, off_t offset, off_t length, fuse_file_info* file) {
@@ -246,6 +266,7 @@ void on_flush(fuse_req_t req, fuse_ino_t node, fuse_file_info* file) {
 }
 
 void on_release(fuse_req_t req, fuse_ino_t /*node*/, fuse_file_info* file) {
+  target_of(req).direct.erase(file->fh);
   volume_of(req).release(file->fh);
   fuse_reply_err(req, 0);
 }
@@ -297,7 +318,7 @@ class DirectoryReply {
 
 void on_opendir(fuse_req_t req, fuse_ino_t node, fuse_file_info* /*file*/) {
   answer({req, "opendir", node}, volume_of(req).open_directory(node, fuse_req_ctx(req)->pid),
-         [](fuse_req_t done, HandleId handle) { reply_opened(done, file_of({.handle = handle}, O_RDONLY)); });
+         [](fuse_req_t done, HandleId handle) { reply_opened(done, file_of(done, {.handle = handle}, O_RDONLY)); });
 }
 
 template <bool kWithStatus>
@@ -444,7 +465,8 @@ fuse_lowlevel_ops operations(bool xattr) {
           .forget_multi = on_forget_multi,
           .flock = on_flock,
           .fallocate = on_fallocate,
-          .readdirplus = on_readdir<true>};
+          .readdirplus = on_readdir<true>,
+          .lseek = on_lseek};
 }
 
 }  // namespace gfs::mount::fuse

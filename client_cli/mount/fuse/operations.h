@@ -1,6 +1,8 @@
 // Translates each request of the kernel into a call of the Volume, and the result into the reply.
 #pragma once
 
+#include <set>
+
 #include "client_cli/mount/fuse/libfuse.h"
 #include "client_cli/mount/fuse/pending_requests.h"
 #include "client_cli/mount/volume.h"
@@ -14,6 +16,7 @@ inline constexpr unsigned kTransferMax = 1U << 20;
 struct Target {
   Volume& volume;
   PendingRequests requests;
+  std::set<HandleId> direct = {};  // the handles that bypass the page cache
 };
 
 // Without `xattr` the kernel is told that there are no extended attributes, and stops asking before each write.

@@ -56,9 +56,13 @@ class Recovery(ClusterTest):
             stored = cluster.cli("cat", f"/{name}").stdout.endswith(b"u" * MIB)
             self.assertIn(number, (0, errno.EIO) if stored else (errno.EIO,), name)
 
+        # The file lacks bytes that this descriptor wrote, although they were synced.
+        self.assertRaises(OSError, append, old, b"after the loss\n")
+        self.assertEqual(errno_of_close(old), errno.EIO)
+        old = os.open(f"{mount.path}/old", APPEND)
         append(old, b"recovered\n")
         os.close(old)
-        self.assertEqual(cluster.cli("cat", "/old").stdout, b"kept\nrecovered\n")
+        self.assertRegex(cluster.cli("cat", "/old").stdout, b"^kept\n(after the loss\n)?recovered\n$")
 
 
 if __name__ == "__main__":

@@ -76,7 +76,11 @@ void JobWorkers::work() {
       settle(*job, 1);
       continue;
     }
-    const Environment variables{{"GFS_TRIES", std::to_string(job->tries())}, {"GFS_JOB", job->id().text()}};
+    const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job->since_ms(); };
+    const std::int64_t since_ms = job->tries() > 1 ? session_.run_to_end<std::int64_t>(since).value_or(0) : 0;
+    const Environment variables{{"GFS_TRIES", std::to_string(job->tries())},
+                                {"GFS_JOB", job->id().text()},
+                                {"GFS_JOB_SINCE", std::to_string(since_ms)}};
     const std::string input = record_text(options_.path, *job, session_.options().json, options_.length_prefixed);
     settle(*job, run_shell_job(options_.command, input, session_.out().streams(), variables));
   }

@@ -258,12 +258,17 @@ Result<int> run_rappend(Session& session, const Arguments& arguments) {
   Done appended;
   done = append_all(session, log, *path, cutter, kept, appended);
   Result<> closed = log.close();  // also after an error, so that what was appended is on disk
-  if (!done) return report_stopped(session, std::move(done).error(), appended, options);
-  if (closed) return kOk;
-  Error error = std::move(closed).error();
+  if (closed) return done ? kOk : report_stopped(session, std::move(done).error(), appended, options);
+  if (!done && appended.leading + appended.behind == 0)
+    return report_stopped(session, std::move(done).error(), appended, options);
+  Error error = done ? std::move(closed).error() : std::move(done).error();
   error.message += fmt::format("; {} done, but perhaps not on every disk", records_text(appended.leading));
-  int code = session.report("rappend", error, "do not resend any records; run `status` to check the cluster's health");
-  return code == kInterrupted || appended.leading == 0 ? code : kPartly;
+  std::string hint =
+      "a power cut or a restore can lose records that were not synced; when the cluster is healthy, run `records` to "
+      "see which are there";
+  if (!done) hint += ". If none is missing, " + advice(appended, error, options);
+  int code = session.report("rappend", error, hint);
+  return code == kInterrupted || appended.leading + appended.behind == 0 ? code : kPartly;
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ constexpr std::string_view kGlobalOptions =
     "  --quiet                   suppress progress and notes\n"
     "  --no-color                disable colors\n"
     "  --trace                   show a command's steps on all nodes, with timings\n"
-    "  --stale-ok                read from shadows while no master responds\n"
+    "  --stale-ok                without a leader, read from a shadow or any master\n"
     "  --shadow HOST[:PORT],...  with --stale-ok: the shadows to read from\n"
     "  -c 'COMMAND; COMMAND'     run several commands\n"
     "  --keep-going              continue after a command fails\n"

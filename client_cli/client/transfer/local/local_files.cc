@@ -126,6 +126,14 @@ Result<> LocalTarget::write(std::string_view bytes) {
   return {};
 }
 
+Result<> LocalTarget::skip(std::uint64_t size) {
+  if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
+  direct_.reset();
+  const off_t end = ::lseek(descriptor_, static_cast<off_t>(size), SEEK_END);
+  if (end < 0 || ::ftruncate(descriptor_, end) != 0) return failed(path_, errno);
+  return {};
+}
+
 Result<> LocalTarget::end() {
   if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
   direct_.reset();
@@ -218,6 +226,7 @@ LocalSource::LocalSource(LocalSource&& other) noexcept
       name_(std::move(other.name_)),
       opened_(other.opened_),
       have_(other.have_),
+      data_end_(other.data_end_),
       stop_(std::move(other.stop_)) {}
 
 LocalSource::~LocalSource() {
@@ -226,9 +235,21 @@ LocalSource::~LocalSource() {
 
 Result<std::string> LocalSource::read() {
   if (!owned_) return read(kPiece, true);
+  if (have_ < data_end_) return read(std::min<std::uint64_t>(kPiece, data_end_ - have_), true);
   // A small file needs no large buffer. There may be more than its size says, as in /proc.
   const auto size = static_cast<std::uint64_t>(opened_.st_size);
   return read(size < have_ ? kPiece : std::clamp<std::uint64_t>(size - have_ + 1, 4096, kPiece), true);
+}
+
+std::uint64_t LocalSource::skip_hole() {
+  const auto at = static_cast<off_t>(have_);
+  if (opened_.st_blocks * S_BLKSIZE >= opened_.st_size || have_ < data_end_ || at >= opened_.st_size) return 0;
+  off_t data = ::lseek(descriptor_, at, SEEK_DATA);
+  if (data < 0) data = errno == ENXIO ? std::max(at, ::lseek(descriptor_, 0, SEEK_END)) : at;
+  data_end_ = static_cast<std::uint64_t>(std::max(data, ::lseek(descriptor_, data, SEEK_HOLE)));
+  ::lseek(descriptor_, data, SEEK_SET);
+  have_ = static_cast<std::uint64_t>(data);
+  return static_cast<std::uint64_t>(data - at);
 }
 
 Result<std::string> LocalSource::read_some() { return read(64 << 10, false); }

@@ -31,6 +31,8 @@ class LocalSource {
 
   // At most 1 MiB; empty at the end.
   Result<std::string> read();
+  // Moves past a hole at the current position, and returns its size. read() stops at the next hole.
+  std::uint64_t skip_hole();
   // The available bytes, without waiting for more; empty at the end.
   Result<std::string> read_some();
 
@@ -48,6 +50,7 @@ class LocalSource {
   std::string name_;
   struct stat opened_{};
   std::uint64_t have_ = 0;
+  std::uint64_t data_end_ = 0;  // as skip_hole() has found it
   Stop stop_;
 };
 
@@ -70,6 +73,8 @@ class LocalTarget {
   // Optional, before the first write. A large file then bypasses the page cache.
   void expect(std::uint64_t size);
   Result<> write(std::string_view bytes);
+  // Leaves a hole.
+  Result<> skip(std::uint64_t size);
   // After its last byte: it gets the bytes that were held back, and its attributes.
   Result<> end();
 

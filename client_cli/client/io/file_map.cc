@@ -1,8 +1,8 @@
-#include "client_cli/mount/files/file_map.h"
+#include "client_cli/client/io/file_map.h"
 
 #include <algorithm>
 
-namespace gfs::mount {
+namespace gfs::client {
 
 FileMap::FileMap(std::uint64_t chunk_size, const std::vector<std::uint64_t>& gaps, std::uint64_t begin,
                  std::uint64_t expired_gaps)
@@ -33,4 +33,4 @@ bool FileMap::gap_ends_at(std::uint64_t stored) const {
   return std::ranges::binary_search(gaps_, stored, {}, &Gap::end);
 }
 
-}  // namespace gfs::mount
+}  // namespace gfs::client

@@ -1,7 +1,7 @@
-// FileMap: translates between the offsets of a mount, which skip the gaps after sealed chunks, and those of the cluster.
+// FileMap: translates between gapless offsets, which skip the gaps after sealed chunks, and those of the cluster.
 //
 //   cluster   |aaaaaa..|bbbbbbb.|ccc
-//   mount     |aaaaaa|bbbbbbb|ccc
+//   gapless   |aaaaaa|bbbbbbb|ccc
 //
 // Pure.
 #pragma once
@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace gfs::mount {
+namespace gfs::client {
 
 class FileMap {
  public:
@@ -23,7 +23,7 @@ class FileMap {
     std::uint64_t offset = 0, size = 0;
   };
   Run locate(std::uint64_t offset) const;
-  // The cluster's size of a file that has this size in the mount; and the reverse.
+  // The cluster's size of a file that has this gapless size; and the reverse.
   std::uint64_t stored_size(std::uint64_t size) const { return size == 0 ? 0 : locate(size - 1).offset + 1; }
   std::uint64_t shown_size(std::uint64_t stored) const;
   // Whether a gap ends at this offset of the cluster.
@@ -34,11 +34,11 @@ class FileMap {
  private:
   struct Gap {
     std::uint64_t begin = 0, end = 0;  // in the cluster
-    std::uint64_t shown = 0;           // in the mount
+    std::uint64_t shown = 0;           // gapless
   };
 
   std::vector<Gap> gaps_;
   std::uint64_t begin_ = 0, expired_gaps_ = 0;
 };
 
-}  // namespace gfs::mount
+}  // namespace gfs::client

@@ -1,0 +1,84 @@
+// ChunkReader: tells holes from bytes that a file no longer has.
+#include "base/encoding/crc32c.h"
+#include "base/mutant.h"
+#include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/io/chunk_reader.h"
+
+namespace gfs::client {
+namespace {
+
+constexpr std::uint32_t kHolePage = 16;  // layouts
+
+}  // namespace
+
+// Missing bytes are a hole if the file covered them before they were read, and has lost nothing until afterwards.
+Task<ChunkReader::Committed> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size,
+                                                      Instant deadline) {
+  const std::uint64_t begin = at.index * context_.master.chunk_size() + offset;
+  std::optional<Now> before;
+  End end;
+  std::uint64_t covered = size;
+  for (Backoff backoff;;) {
+    Committed got = co_await read_committed(at, offset, size, deadline);
+    if (got.hole || (!got.sealed && MUTANT("missing_bytes_are_zeros")))
+      got.bytes = extended(std::move(got.bytes), size);
+    got.loss_stamp = end.loss_stamp;
+    if (got.bytes.size() >= covered || got.sealed) co_return got;
+    if (!before) deadline = context_.after_progress(deadline);
+    context_.layouts.drop(at.inode, at.index, {got.handle, got.version});
+    const Now now = co_await look_again(at, deadline);
+    const bool truncating = now.truncation == bus::LocateForRead::Reply::kTruncating;
+    if (before && !truncating && !got.in_doubt && now.handle == got.handle && now.truncation == before->truncation &&
+        now.loss_stamp == before->loss_stamp) {
+      got.bytes = extended(std::move(got.bytes), covered);
+      co_return got;
+    }
+    if (before) {
+      const Duration pause = backoff.next(context_.random);
+      if (context_.executor.now() + pause >= deadline) {
+        co_await fail(Code::unavailable, "the length of {} is not known: {}", at.text(),
+                      got.in_doubt ? "a server that may have more of it is down" : "the file is being truncated");
+      }
+      co_await context_.executor.sleep(pause);
+    }
+    before = now;
+    end = {now.size};
+    if (end.size < begin + size) end = co_await find_end(at.inode, at.path, at.index + 1, For::reading, deadline);
+    covered = end.in_doubt ? size : std::min(size, end.size - std::min(end.size, begin));
+  }
+}
+
+Task<std::optional<std::uint32_t>> ChunkReader::checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size) {
+  std::uint32_t crc = 0;
+  for (const std::uint64_t end = offset + size; offset < end;) {
+    const std::uint64_t piece = std::min(end - offset, kFragmentMax);
+    const Committed got = co_await read_committed(at, offset, piece, context_.deadline());
+    if (got.bytes.size() < piece && got.in_doubt)
+      co_await fail(Code::unavailable, "a server that has {} is down", at.text());
+    if (got.bytes.size() < piece) co_return std::nullopt;
+    crc = crc32c(got.bytes.data(), piece, crc);
+    offset += piece;
+  }
+  co_return crc;
+}
+
+// Whatever is uncertain counts as data, so that a read decides.
+Task<std::optional<ChunkReader::Extent>> ChunkReader::find_data(InodeId inode, std::string path, std::uint64_t offset) {
+  const std::uint64_t chunk_size = context_.master.chunk_size();
+  for (auto first = static_cast<std::uint32_t>(offset / chunk_size);; first += kHolePage) {
+    const bus::LocateForRead::Reply page = co_await ask_page(inode, first, kHolePage, path, context_.deadline());
+    for (const bus::ChunkLayout& layout : page.layout) {
+      const ChunkAt at{inode, layout.index, path};
+      Attempts attempts("length of " + at.text());
+      const Result<End> length = co_await length_of(at, layout, context_.master.on_shadow(),
+                                                    context_.settings.call_deadline, attempts, context_.deadline())
+                                     .outcome();
+      const std::uint64_t begin = layout.index * chunk_size;
+      const Extent stored{std::max(offset, begin), begin + (length && !length->in_doubt ? length->size : chunk_size)};
+      if (stored.begin < stored.end) co_return stored;
+    }
+    if (first + std::uint64_t{kHolePage} >= page.chunks) co_return std::nullopt;
+  }
+}
+
+}  // namespace gfs::client
