@@ -5,6 +5,7 @@
 //   gfs-sim --site [--procedures LIST] --seed N --minutes M [the same options, except --faults and --masters]
 //   gfs-sim --mirror --seed N --minutes M [--seeds K] [--jobs J] [--keys on|off] [--probes] [--verbose]
 //   gfs-sim --mount --seed N --minutes M [the same options as the first form, except --masters]
+//   gfs-sim --guarantees --seed N --minutes M [the same options as the first form, except --faults and --masters]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
 //   gfs-sim --scenario rack|newcomer|drain|gray --seed N [--seeds K]        (--story is the same)
 //   gfs-sim --list-mutants
@@ -23,6 +24,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "tests/sim/guarantees/guarantees_run.h"
 #include "tests/sim/mirror/mirror_run.h"
 #include "tests/sim/mount/mount_run.h"
 #include "tests/sim/mutants.h"
@@ -48,6 +50,7 @@ struct Options {
   bool site = false;
   bool mirror = false;
   bool mount = false;
+  bool guarantees = false;
   std::vector<std::string> procedures;
   std::string keys, hardware;  // empty: the seed chooses
   std::string scenario;
@@ -70,6 +73,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
                        options.minutes, options.faults.empty() ? "" : " --faults " + options.faults);
   }
   std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : options.mount ? " --mount" : "";
+  if (options.guarantees) deployment = " --guarantees";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
   if (!options.keys.empty()) deployment += " --keys " + options.keys;
   if (!options.hardware.empty()) deployment += " --hardware " + options.hardware;
@@ -99,6 +103,7 @@ gfs::sim::Deployment deployment_of(const Options& options) {
   if (!options.mutant.empty()) fixed = {.site = false, .keys = false, .slow = false};
   if (options.site || !options.faults.empty() || options.masters != 0) fixed.site = options.site;
   if (options.mount) fixed.site = false;
+  if (options.guarantees) fixed.site = true;
   if (!options.keys.empty()) fixed.keys = options.keys == "on";
   if (!options.hardware.empty()) fixed.slow = options.hardware == "slow";
   return fixed;
@@ -114,15 +119,17 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   gfs::sim::choose_deployment(plan, deployment_of(options));
   plan.mirror = options.mirror;
   plan.mount = options.mount;
+  plan.guarantees = options.guarantees;
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
   if (options.control) plan.mutant.clear();
   if (options.verbose && !plan.mirror && !plan.mount) fmt::print(stderr, "{}\n", plan.text());
-  gfs::sim::RunResult run = plan.mirror  ? gfs::sim::run_mirror(plan)
-                            : plan.mount ? gfs::sim::run_mount(plan)
-                            : plan.site  ? gfs::sim::run_site(plan)
-                                         : gfs::sim::run(plan);
+  gfs::sim::RunResult run = plan.mirror       ? gfs::sim::run_mirror(plan)
+                            : plan.mount      ? gfs::sim::run_mount(plan)
+                            : plan.guarantees ? gfs::sim::guarantees::run(plan)
+                            : plan.site       ? gfs::sim::run_site(plan)
+                                              : gfs::sim::run(plan);
   gfs::sim::SeedResult result;
   result.seed = seed;
   result.violations = std::move(run.violations);
@@ -206,6 +213,9 @@ int main(int argc, char** argv) {
       ->excludes("--site", "--faults", "--masters");
   app.add_flag("--mount", options.mount, "Run only the mount simulation: three mounts and an ordinary client")
       ->excludes("--site", "--mirror", "--masters");
+  app.add_flag("--guarantees", options.guarantees,
+               "Run only the guarantees simulation: a mount, libraries and a queue through power cuts and restores")
+      ->excludes("--site", "--mirror", "--mount", "--faults", "--masters");
   app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::procedure_names()))

@@ -45,6 +45,7 @@ struct Plan {
   bool site = false;                 // the site simulation runs (site/site_run.h), and ignores faults and workload
   bool mirror = false;               // the mirror simulation runs (mirror/mirror_run.h)
   bool mount = false;                // the mount simulation runs (mount/mount_run.h)
+  bool guarantees = false;           // the guarantees simulation runs (guarantees/guarantees_run.h)
   std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
   bool keys = false;
   bool limited_client = false;  // the key of the last client is restricted to the directory of the data files

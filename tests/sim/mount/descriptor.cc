@@ -48,8 +48,15 @@ Task<> Descriptor::read_pages(std::uint64_t offset) {
   std::uint64_t size = kPageSize;
   while (size < kReadAhead && offset + size < inode_->status.size && !inode_->pages.contains(offset + size))
     size += kPageSize;
-  const std::uint64_t asked = calls_.kernel_.version(), drops = inode_->page_drops;
-  const Bytes bytes = co_await calls_.volume_.read(handle_, offset, size);
+  std::uint64_t asked = calls_.kernel_.version();
+  const std::uint64_t drops = inode_->page_drops;
+  Result<Bytes> ahead = co_await calls_.volume_.read(handle_, offset, size).outcome();
+  if (!ahead) {  // after a failed read-ahead, the kernel reads the page that is needed
+    asked = calls_.kernel_.version();
+    size = kPageSize;
+    ahead = co_await calls_.volume_.read(handle_, offset, size).outcome();
+  }
+  const Bytes bytes = co_await std::move(ahead);
   if (inode_->page_drops != drops) co_return;
   for (std::uint64_t done = 0; done < size; done += kPageSize) {
     std::string& page = inode_->pages[offset + done];

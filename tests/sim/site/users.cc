@@ -101,9 +101,7 @@ Task<> Users::work(client::Filesystem& filesystem, std::string directory, std::u
       const Result<Bytes> read = co_await read_whole_file(filesystem, entry.path).outcome();
       const std::string wrong = ledger_.check(entry, read);
       const bool answered = read || read.error().code == Code::not_found;
-      // A restore during the read may have taken the file's data, which then reads as zeros.
-      const bool promised = ledger_.must_exist(entry) && site_.now() > split_brain_until_;
-      if (answered && !wrong.empty() && promised) site_.found("durability", wrong);
+      if (answered && !wrong.empty() && site_.now() > split_brain_until_) site_.found("durability", wrong);
     }
   }
   const std::string path = fmt::format("{}/f{}", directory, number);
