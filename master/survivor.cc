@@ -1,7 +1,5 @@
 #include "master/survivor.h"
 
-#include "base/mutant.h"
-
 namespace gfs::master {
 namespace {
 
@@ -49,7 +47,7 @@ Task<> Survivor::build_view() {
   auto view = std::make_unique<MasterState>(state_);
   view->observe(nullptr);
   view->on_attach({});
-  const std::uint64_t last = MUTANT("survivor_ignores_log") ? 0 : group_.last_index();
+  const std::uint64_t last = group_.last_index();
   for (std::uint64_t index = applied_.last() + 1; index <= last; ++index) {
     const std::string* entry = group_.unapplied(index);
     if (entry == nullptr) co_return;  // a leader has changed the log

@@ -1,9 +1,9 @@
 // Survivor: lets a master without a leader serve clients that accept stale replies, so that the last machine of a site
 // still gives access to its files.
 //
-// Such a master does not know how much of its log is committed. After a restart it has applied only its checkpoint. It
-// therefore answers from a view: a copy of the state with the whole log applied. The copy shares its pages with the
-// state, is never written to disk, and is dropped when a leader appears.
+// Such a master does not know whether the last entries of its log are committed, although they may hold an acknowledged
+// file or a revocation. It therefore answers from a view: a copy of the state with the whole log applied. The copy shares
+// its pages with the state, is never written to disk, and is dropped when a leader appears.
 //
 // Owned by Replica; lives on its loop.
 #pragma once

@@ -209,11 +209,12 @@ struct SetCursor {
   bool advance = false;  // to acknowledge: moves an existing cursor, only forwards, so a late copy does no harm
   // The cluster reports GFS_MIRROR_BEHIND if the consumer has not sent `caught_up` for this long. 0: never.
   std::int64_t due_ms = kKeep;
-  bool caught_up = false;  // the consumer has no work left
-  bool has_note = false;   // `note` replaces the stored note
-  std::string note = {};   // the consumer's status, at most 1024 bytes; the master does not interpret it
-  bool allow = false;      // an operator confirms the work that the consumer is holding back
-  GFS_FIELDS(name, from, at, advance, due_ms, caught_up, has_note, note, allow);
+  bool caught_up = false;   // the consumer has no work left
+  bool has_note = false;    // `note` replaces the stored note
+  std::string note = {};    // the consumer's status, at most 1024 bytes; the master does not interpret it
+  bool allow = false;       // an operator confirms the work that the consumer is holding back
+  std::uint64_t epoch = 0;  // as in SetSize, for the consumer's results
+  GFS_FIELDS(name, from, at, advance, due_ms, caught_up, has_note, note, allow, epoch);
 };
 
 // Deletes a cursor. not_found.

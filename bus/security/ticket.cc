@@ -92,6 +92,8 @@ Result<> check_ticket(Keyring& keys, const PublicKey& holder, std::string_view t
   if (part.begin < ticket.begin || part.end > ticket.end || part.end < part.begin)
     return fail(Code::not_allowed, "chunk {}: the ticket is for the bytes {} to {}", part.handle, ticket.begin,
                 ticket.end);
+  // A server that has never heard from a leader serves only stale reads, and has no time to compare with.
+  if (now_ms == 0 && !part.changes) return {};
   if (ticket.until_ms <= now_ms || ticket.until_ms > now_ms + kTicketMs + kSkewMs)
     return fail(Code::stale_version, "chunk {}: the ticket has expired", part.handle);
   return {};

@@ -366,7 +366,9 @@ void HeartbeatLoop::heard(std::int64_t master_ms) {
   master_at_ = endpoint_.executor().now();
 }
 
-std::int64_t HeartbeatLoop::master_says() const { return said_.ms + to_ms(endpoint_.executor().now() - said_.at); }
+std::int64_t HeartbeatLoop::master_says() const {
+  return said_.ms == 0 ? 0 : said_.ms + to_ms(endpoint_.executor().now() - said_.at);
+}
 
 std::int64_t HeartbeatLoop::master_now() const {
   return master_ms_ == 0 ? 0 : master_ms_ + to_ms(endpoint_.executor().now() - master_at_);

@@ -4,6 +4,7 @@
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
 #include "client_cli/c/calls.h"
+#include "client_cli/client/filesystem_parts.h"
 
 using namespace gfs;  // the functions of the library have no namespace
 using client::Filesystem;
@@ -11,6 +12,7 @@ using client::Filesystem;
 namespace {
 
 constexpr Duration kLeaveTime = 2s;
+constexpr Duration kLeaveTimeWithSync = 10s;  // the last acknowledgements wait for the results
 constexpr Duration kUntaken = 1s;
 
 // On the client's thread: from the source into the mailbox.
@@ -99,7 +101,8 @@ Task<> leave(Filesystem& filesystem, gfs_stream* stream) {
   pump->tasks.cancel();
   const std::uint64_t left_over = stream->mailbox.oldest();
   if (left_over != 0 && stream->mailbox.recall(left_over)) pump->source->untaken(left_over);
-  const Instant until = filesystem.executor().now() + kLeaveTime;
+  const Instant until =
+      filesystem.executor().now() + (filesystem.parts().appends.all_synced() ? kLeaveTime : kLeaveTimeWithSync);
   Task<> left = with_deadline(filesystem.executor(), until, "leaving a stream", pump->source->leave());
   (void)co_await std::move(left).outcome();
 }
@@ -176,7 +179,7 @@ void gfs_close(gfs_stream* stream) {
 
 namespace {
 
-Task<c::Returned> call(Filesystem& filesystem, gfs_call given) {
+Task<c::Returned> run_given(Filesystem& filesystem, gfs_call given) {
   auto* const stream = static_cast<gfs_stream*>(given.on);
   if (given.what == GFS_CALL_CLOSE) {
     co_await leave(filesystem, stream);
@@ -204,7 +207,7 @@ c::Call c::call_of_stream(const gfs_call& given) {
   if (given.what < GFS_CALL_FOLLOW || given.what > GFS_CALL_AGAIN_AFTER) return {};
   if (given.what == GFS_CALL_AGAIN_AFTER || (given.what >= GFS_CALL_DONE && given.what <= GFS_CALL_CLOSE))
     return {static_cast<gfs_stream*>(given.on)->core,
-            [given](Filesystem& filesystem) { return call(filesystem, given); }};
+            [given](Filesystem& filesystem) { return run_given(filesystem, given); }};
   const Core& core = static_cast<gfs_client*>(given.on)->core;
   return {core,
           [core, request = request_of(given)](Filesystem& filesystem) { return begin(filesystem, core, request); }};

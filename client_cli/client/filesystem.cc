@@ -432,9 +432,13 @@ Task<bus::ReadEvents::Reply> Filesystem::read_events(bus::ReadEvents ask) {
 Task<bus::SetCursor::Reply> Filesystem::set_cursor(bus::SetCursor ask) {
   const std::uint64_t losses = parts_->appends.losses();
   if (!MUTANT("event_done_before_sync")) co_await parts_->appends.sync_all();
-  co_await parts_->appends.check(losses);
-  std::string what = "set cursor " + ask.name;
-  co_return co_await parts_->context.master.change(std::move(ask), std::move(what), parts_->context.deadline());
+  while (true) {
+    co_await parts_->appends.check(losses);
+    ask.epoch = parts_->appends.epoch();
+    Result<bus::SetCursor::Reply> set =
+        co_await parts_->context.master.change(ask, "set cursor " + ask.name, parts_->context.deadline()).outcome();
+    if (set || !co_await parts_->appends.check_restore(set.error(), ask.epoch)) co_return std::move(set);
+  }
 }
 
 Task<> Filesystem::remove_cursor(std::string name) {

@@ -36,25 +36,29 @@ Task<> GroupConsumer::begin() {
 Task<bus::TakeRecords::Reply> GroupConsumer::ask(bus::RecordRange range, std::uint32_t tries) {
   const Semaphore::Held turn = co_await turn_.take(1);
   bus::TakeRecords ask{reader_->inode(), settings_.group, member_, {}, range};
-  // One sync covers all the work that was done before it. Later work waits for the next request.
-  do {
+  ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings_.lease));
+  ask.generation = generation_;
+  ask.loss_stamp = loss_stamp_;
+  ask.tries = tries;
+  UnsyncedAppends& appends = filesystem_.parts().appends;
+  while (true) {
+    // One sync covers all the work that was done before it. Later work waits for the next request.
     ask.settled = ledger_.report();
     ask.done.clear();
     for (const bus::RecordRange& one : done_) ask.done.push_back(one.from);
     const bool acknowledges =
         !ask.done.empty() || std::ranges::count(ask.settled, bus::Fate::done, &bus::SettledRecords::fate) > 0;
-    if (acknowledges && !MUTANT("job_done_before_sync")) co_await filesystem_.parts().appends.sync_all();
-  } while (note_lost_appends());
-  ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings_.lease));
-  ask.generation = generation_;
-  ask.loss_stamp = loss_stamp_;
-  ask.tries = tries;
-  const std::vector<bus::SettledRecords> settled = ask.settled;
-  const std::size_t reported = ask.done.size();
-  const bus::TakeRecords::Reply reply = co_await filesystem_.take_records(std::move(ask));
-  done_.erase(done_.begin(), done_.begin() + static_cast<std::ptrdiff_t>(reported));
-  ledger_.reported(settled);
-  co_return reply;
+    if (acknowledges && !MUTANT("job_done_before_sync")) co_await appends.sync_all();
+    if (note_lost_appends()) continue;
+    ask.epoch = acknowledges ? appends.epoch() : 0;
+    Result<bus::TakeRecords::Reply> reply = co_await filesystem_.take_records(ask).outcome();
+    if (!reply && co_await appends.check_restore(reply.error(), ask.epoch)) continue;
+    if (reply) {
+      done_.erase(done_.begin(), done_.begin() + std::ssize(ask.done));
+      ledger_.reported(ask.settled);
+    }
+    co_return std::move(reply);
+  }
 }
 
 bool GroupConsumer::note_lost_appends() {
@@ -136,6 +140,9 @@ Task<GroupConsumer::Taken> GroupConsumer::some(std::size_t most, As as) {
       if (!again) co_await wait(seen.over_ms);
       continue;
     }
+    // Synced records need not wait for a sync of later ones, which is impossible while the cluster cannot write.
+    if (records.front().after <= seen.synced)
+      std::erase_if(records, [&seen](const Record& one) { return one.after > seen.synced; });
     const bus::RecordRange range{seen.frontier, records.back().after};
     const Result<bus::TakeRecords::Reply> taken = co_await take(range, 1).outcome();
     if (!taken && taken.error().code == Code::too_large) {

@@ -328,6 +328,7 @@ Task<bus::ReadEvents::Reply> EventService::read_all(bus::ReadEvents ask, bus::Ca
 Task<bus::SetCursor::Reply> EventService::set_cursor(bus::SetCursor ask, bus::Caller caller) {
   if (ask.due_ms < bus::SetCursor::kKeep)
     co_await fail(Code::invalid_argument, "a cursor's due time cannot be negative");
+  co_await state_.check_epoch(ask.epoch);
   if (!ask.has_note) ask.note.clear();
   if (ask.note.size() > Cursors::kNoteMax)
     co_await fail(Code::too_large, "a cursor's note has at most {} bytes, not {}", Cursors::kNoteMax, ask.note.size());

@@ -125,7 +125,7 @@ Task<bus::WatchKeys::Reply> KeyDirectory::watch(bus::WatchKeys ask, bus::Caller 
   // Its list may be old, and stay so. Servers must hear of revocations; for others any list is better than none.
   const bool follows = ask.wait_ms > 0 || (caller.role & (bus::kChunkserver | bus::kShadow)) != 0;
   // A server that has restarted beside the last master has no list, and could accept no reader.
-  const bool first_list = ask.revision == 0 && view() != nullptr;
+  const bool first_list = ask.revision == 0 && view() != nullptr && !MUTANT("survivor_withholds_keys");
   if (follows && !first_list && !current())
     co_await fail(Code::unavailable, "this master is not up to date with a leader");
   bus::WatchKeys::Reply reply{revision_, {}, open_, version_};

@@ -29,6 +29,7 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
   if (ask.settled.size() > kSettledMax)
     co_await fail(Code::too_large, "{} parts of ranges: at most {} are possible at once", ask.settled.size(),
                   kSettledMax);
+  co_await state_.check_epoch(ask.epoch);
   const bool only_looks = ask.done.empty() && ask.settled.empty() && ask.range.from == ask.range.to;
   if (only_looks && state_.groups().find(ask.inode, ask.group) != nullptr) co_return see(ask);
   TakeRecordsOp op{ask.inode, ask.group, ask.member, ask.done, ask.range, 0, ask.generation, ask.settled, ask.tries};
@@ -43,7 +44,6 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
 }
 
 Task<bool> QueueService::make_durable(bus::TakeRecords ask) {
-  if (MUTANT("queue_taken_before_sync")) co_return true;
   // A sync that is already running may have begun before these records were appended.
   for (int round = 0; round < 2 && is_beyond_size(ask.inode, ask.range.to); ++round)
     co_await syncs_.join(ask.inode, sync(ask.inode)).landing;
@@ -57,6 +57,7 @@ Task<> QueueService::sync(InodeId file) {
 }
 
 bool QueueService::is_beyond_size(InodeId file, std::uint64_t offset) const {
+  if (MUTANT("queue_taken_before_sync")) return false;
   const Inode* inode = state_.names().inode(file);
   return inode != nullptr && inode->chunks > 0 && offset > inode->size && state_.names().check_changeable(file);
 }
@@ -96,6 +97,7 @@ bus::TakeRecords::Reply QueueService::see(const bus::TakeRecords& ask) const {
   bus::TakeRecords::Reply reply;
   reply.tries = 0;
   reply.loss_stamp = state_.loss_stamp(ask.inode);
+  if (const Inode* file = state_.names().inode(ask.inode)) reply.synced = file->size;
   const ConsumerGroup* group = state_.groups().find(ask.inode, ask.group);
   if (group == nullptr) return reply;  // removed meanwhile
   reply.frontier = group->frontier;

@@ -141,9 +141,7 @@ Task<bus::Remove::Reply> FileService::remove(bus::Remove ask, bus::Caller caller
 Task<bus::Done> FileService::set_size(bus::SetSize ask, bus::Caller caller) {
   if (ask.size > state_.size_max())
     co_await fail(Code::too_large, "{} bytes: a file has at most {}", ask.size, state_.size_max());
-  if (ask.epoch != 0 && ask.epoch != state_.epoch() && !MUTANT("sync_outlives_epoch"))
-    co_await fail(Code::stale_version, "the master was restored: its log has epoch {}, not {}", state_.epoch(),
-                  ask.epoch);
+  co_await state_.check_epoch(ask.epoch);
   SetSizeOp op{ask.inode, ask.size, false, ask.complete};
   const std::uint32_t digest = digest_of(op);  // of what the client asked: `changed` depends on the moment
   const Inode* file = state_.names().inode(ask.inode);

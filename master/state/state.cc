@@ -125,6 +125,11 @@ Result<> MasterState::check_kept(InodeId file, std::uint32_t index) const {
               begin);
 }
 
+Result<> MasterState::check_epoch(std::uint64_t expected) const {
+  if (expected == 0 || expected == epoch() || MUTANT("sync_outlives_epoch")) return {};
+  return fail(Code::stale_version, "the master was restored: its log has epoch {}, not {}", epoch(), expected);
+}
+
 std::uint64_t MasterState::synced_length(const Inode& file, const Chunk& chunk) const {
   if (chunk.sealed) return chunk.sealed_length;
   const std::uint64_t size = file.size;

@@ -105,6 +105,8 @@ class MasterState {
   std::uint64_t epoch() const { return tables_.epoch; }
   // No server that the state knows holds a version of a chunk that only the lost part of the log had.
   bool epoch_confirmed() const { return tables_.confirmed_epoch == tables_.epoch; }
+  // stale_version: the caller relies on the chunks of an earlier epoch. 0 stands for any epoch.
+  Result<> check_epoch(std::uint64_t expected) const;
   // Rises whenever the file may have lost bytes that were not synced.
   bus::Stamp loss_stamp(InodeId file) const { return bus::stamp_of(tables_.epoch, tables_.losses.last_of(file)); }
   // The bytes of a chunk of this file that are on the disks of all members.

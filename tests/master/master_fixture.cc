@@ -33,6 +33,7 @@ void FakeServer::live() {
   endpoint_->serve<&FakeServer::release>(*this);
   endpoint_->serve<&FakeServer::log_seen>(*this);
   endpoint_->serve<&FakeServer::length>(*this);
+  endpoint_->serve<&FakeServer::sync>(*this);
   world_.fakes[id] = this;
   group_.spawn(run());
 }
@@ -182,6 +183,11 @@ Task<bus::ChunkLength::Reply> FakeServer::length(bus::ChunkLength ask, bus::Call
   const std::uint64_t length = cut == lengths_.end() ? 100 : cut->second;
   co_await world_.clock.sleep(length_takes);
   co_return bus::ChunkLength::Reply{length, {}, false};
+}
+
+Task<bus::SyncChunk::Reply> FakeServer::sync(bus::SyncChunk ask, bus::Caller caller) {
+  const bus::ChunkLength how_long{ask.handle};
+  co_return bus::SyncChunk::Reply{(co_await length(how_long, std::move(caller))).length};
 }
 
 Task<bus::Done> FakeServer::release(bus::ReleaseChunk ask, bus::Caller) {

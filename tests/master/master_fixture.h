@@ -60,6 +60,7 @@ class FakeServer {
   Task<bus::Done> truncate(bus::TruncateChunk ask, bus::Caller caller);
   Task<bus::Done> release(bus::ReleaseChunk ask, bus::Caller caller);
   Task<bus::ChunkLength::Reply> length(bus::ChunkLength ask, bus::Caller caller);
+  Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
   Task<bus::ProbeAddress::Reply> probe(bus::ProbeAddress ask, bus::Caller caller);
   Task<bus::Hello::Reply> hello(bus::Hello ask, bus::Caller caller);
   Task<bus::ListHeld::Reply> list_held(bus::ListHeld ask, bus::Caller caller);

@@ -646,12 +646,15 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        [](Plan& plan) { guarantees_with(plan, "one_stays_off"); }},
-      {"survivor_ignores_log",
+      {"survivor_withholds_keys",
        kMaster,
-       "the last master serves only what it knows to be committed",
+       "the last master gives its restarted chunkserver no keys",
        "-",
        {},
-       [](Plan& plan) { guarantees_with(plan, "last_machine"); }},
+       [](Plan& plan) {
+         guarantees_with(plan, "last_machine");
+         plan.keys = true;
+       }},
   };
   return kMutants;
 }

@@ -55,7 +55,9 @@ TEST_F(SiteTest, ForgettingADeadBoardEndsTheWaitForIt) {
   ASSERT_TRUE(world.run(write_unsynced(*filesystem, file), 60s));
   lose_power();
   file.reset();
-  EXPECT_FALSE(readable("/open", 60s)) << "the dead board may have the newest bytes";
+  const auto open = [this](client::Filesystem::Open how) { return world.run(filesystem->open("/open", how), 120s); };
+  EXPECT_TRUE(open(client::Filesystem::Open::read).value()->in_doubt());
+  EXPECT_FALSE(open(client::Filesystem::Open::write)) << "the dead board may have the newest bytes";
   ServerId dead;
   for (const bus::ServerInfo& one : world.run(filesystem->servers(), 60s).value()) {
     if (one.state == "lost") dead = one.server;
@@ -63,6 +65,7 @@ TEST_F(SiteTest, ForgettingADeadBoardEndsTheWaitForIt) {
   const Result<> forgotten = world.run(filesystem->forget_server(dead), 60s);
   ASSERT_TRUE(forgotten) << forgotten.error().text();
   EXPECT_TRUE(readable("/open", 20s));
+  EXPECT_TRUE(open(client::Filesystem::Open::write));
 }
 
 TEST_F(SiteTest, AMirrorSyncsTheBytesOfAnInterruptedCopyToo) {

@@ -1,4 +1,4 @@
-"""Runs each row of the table in docs/design/consistency.md through each interface, on three machines with real disks."""
+"""Runs each row of the table in docs/design/consistency.md through each interface, on three machines."""
 
 import contextlib
 import os
@@ -193,7 +193,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(self.cli("cat", "/d/log"), b"synced\n")
         self.assertEqual(self.client().read("/d/log"), b"synced\n")
         self.assertEqual(Path(self.mount.path, "log").read_bytes(), b"synced\n")
-        wait_for("advice", lambda: b"forget" in self.cli("status", check=False))
+        wait_for("advice", lambda: b"forget" in self.cli("health", "detail", check=False))
         self.cli("get", "-f", "/d/log", f"{self.work}/mirror/log", check=False)
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.cli("mirror", "/d", f"{self.work}/mirror", "--to", "local", "--once", check=False, timeout=3)

@@ -50,7 +50,8 @@ struct TakeRecords {
     std::int64_t tries = -1;       // -1: this master does not count, and ignores `settled`
     std::int64_t since_ms = 0;     // if the range is taken: the master's time before its first attempt; 0: unknown
     std::uint64_t loss_stamp = 0;  // as in ChunkLayout
-    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp);
+    std::uint64_t synced = 0;      // records up to this offset can be taken without a sync
+    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp, synced);
   };
   InodeId inode;
   std::string group;
@@ -65,7 +66,8 @@ struct TakeRecords {
   std::uint32_t tries = 0;  // the new number for `range`; 0: as it is
   // From a reply that came before the records were read. A new range is not taken if the stamp has risen since.
   std::uint64_t loss_stamp = 0;
-  GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries, loss_stamp);
+  std::uint64_t epoch = 0;  // as in SetSize, for the consumer's results
+  GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries, loss_stamp, epoch);
 };
 
 // Asks for all groups, by inode and name; at most 1000.

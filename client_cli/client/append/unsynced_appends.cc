@@ -48,6 +48,24 @@ Result<> UnsyncedAppends::check(std::uint64_t losses) const {
   return fail(Error(loss_));
 }
 
+std::uint64_t UnsyncedAppends::epoch() const {
+  std::uint64_t oldest = 0;
+  for (const auto& [inode, file] : files_) {
+    if (const std::uint64_t one = file.writes->epoch(); one != 0 && (oldest == 0 || one < oldest)) oldest = one;
+  }
+  return oldest;
+}
+
+Task<bool> UnsyncedAppends::check_restore(Error refusal, std::uint64_t sent) {
+  if (!is_epoch_refusal(refusal)) co_return false;
+  const std::uint64_t current = co_await ask_epoch(context_);
+  for (const auto& [inode, file] : std::map(files_)) {
+    const std::uint64_t losses = file.writes->losses();
+    co_await settle(*file.writes, losses, co_await file.writes->check_epoch(current).outcome());
+  }
+  co_return epoch() != sent;
+}
+
 Task<> UnsyncedAppends::sync_path(bus::FileInfo file) {
   std::vector<std::pair<InodeId, Tracked>> matching;
   std::ranges::copy_if(files_, std::back_inserter(matching), [&file](const auto& one) {
@@ -55,6 +73,11 @@ Task<> UnsyncedAppends::sync_path(bus::FileInfo file) {
   });
   for (const auto& [inode, one] : matching) {
     co_await sync_one(one.writes);
+    // No report to the master has covered a file that was synced before it lost its path or its chunks.
+    if (const std::uint64_t losses = one.writes->losses();
+        one.writes->epoch() != 0 && (inode != file.inode || file.chunks == 0))
+      co_await settle(*one.writes, losses, co_await one.writes->check_epoch(co_await ask_epoch(context_)).outcome());
+    if (inode != file.inode && one.writes->chunks() == 0) one.writes->clear();
     files_.at(inode).reported = one.writes->losses();
     co_await one.writes->check(one.reported);
   }
@@ -62,16 +85,21 @@ Task<> UnsyncedAppends::sync_path(bus::FileInfo file) {
 
 Task<> UnsyncedAppends::sync_one(std::shared_ptr<UnsyncedWrites> writes) {
   const std::uint64_t losses = writes->losses();
-  Result<> synced = co_await writes->sync_and_report(context_.deadline()).outcome();
-  if (synced || writes->losses() != losses) co_return;
-  if (synced.error().code == Code::not_found) co_return writes->clear();
-  if (master_may_recover(synced.error().code)) co_await std::move(synced);
-  if (is_temporary(synced.error().code))
-    co_await fail(Error{Code::unavailable, synced.error().message, synced.error().why});
-  (void)writes->lose(synced.error().message);
+  co_await settle(*writes, losses, co_await writes->sync_and_report(context_.deadline()).outcome());
+}
+
+Result<> UnsyncedAppends::settle(UnsyncedWrites& writes, std::uint64_t losses, Result<> result) {
+  if (result || writes.losses() != losses) return {};
+  const Error& error = result.error();
+  if (master_may_recover(error.code)) return result;
+  if (is_temporary(error.code)) return fail(Error{Code::unavailable, error.message, error.why});
+  if (error.code != Code::not_found) (void)writes.lose(error.message);
+  writes.clear();
+  return {};
 }
 
 void UnsyncedAppends::forget_synced() {
+  if (files_.size() < kUnsyncedFilesMax) return;
   std::erase_if(files_, [](const auto& one) {
     const auto& [writes, reported] = one.second;
     return writes.use_count() == 1 && writes->chunks() == 0 && writes->losses() == reported;

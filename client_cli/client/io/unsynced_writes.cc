@@ -99,8 +99,7 @@ Task<> UnsyncedWrites::report(bus::SetSize ask, Instant deadline) {
     Result<bus::Done> saved =
         co_await context_.master.change_aside(ask, "saving the size of " + path_, deadline).outcome();
     if (saved) co_return;
-    const auto is_outdated = [](const Reason& one) { return one.reason.starts_with(name_of(Code::stale_version)); };
-    if (std::ranges::any_of(saved.error().why, is_outdated)) co_await check_epoch(co_await ask_epoch());
+    if (is_epoch_refusal(saved.error())) co_await check_epoch(co_await ask_epoch(context_));
     co_await check(losses);
     if (epoch_ == ask.epoch) co_await fail(std::move(saved));
   }
@@ -131,16 +130,9 @@ Task<> UnsyncedWrites::check_epoch(std::uint64_t epoch) {
   epoch_ = epoch;
 }
 
-Task<std::uint64_t> UnsyncedWrites::ask_epoch() {
-  bus::Hello ask{context_.endpoint.program()};
-  co_return (co_await context_.master.ask(std::move(ask), "sync of " + path_, context_.deadline(),
-                                          MasterClient::AnswerFrom::master))
-      .epoch;
-}
-
 Task<> UnsyncedWrites::fail_with(Error error) {
   const std::uint64_t epoch = epoch_;
-  if (error.code == Code::not_found && epoch != 0 && co_await ask_epoch() > epoch) (void)lose(kLostByRestore);
+  if (error.code == Code::not_found && epoch != 0 && co_await ask_epoch(context_) > epoch) (void)lose(kLostByRestore);
   co_await fail(std::move(error));
 }
 
@@ -162,6 +154,19 @@ void UnsyncedWrites::clear() {
   chunks_.clear();
   handles_.clear();
   epoch_ = 0;
+}
+
+// The code is that of an earlier attempt if that one may have happened.
+bool is_epoch_refusal(const Error& error) {
+  return std::ranges::any_of(error.why,
+                             [](const Reason& one) { return one.reason.starts_with(name_of(Code::stale_version)); });
+}
+
+Task<std::uint64_t> ask_epoch(Context& context) {
+  bus::Hello ask{context.endpoint.program()};
+  const bus::Hello::Reply reply = co_await context.master.ask(std::move(ask), "checking for a restore",
+                                                              context.deadline(), MasterClient::AnswerFrom::master);
+  co_return reply.epoch;
 }
 
 Error joined(std::vector<Error> errors) {

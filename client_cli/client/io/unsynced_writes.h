@@ -55,6 +55,7 @@ class UnsyncedWrites {
   // This client has truncated the file, which keeps the chunks below this index.
   void note_truncated(std::uint32_t chunks) { handles_.erase(handles_.lower_bound(chunks), handles_.end()); }
 
+  std::uint64_t epoch() const { return epoch_; }
   std::size_t chunks() const { return chunks_.size(); }
   const std::string& path() const { return path_; }
 
@@ -66,7 +67,6 @@ class UnsyncedWrites {
   };
   // Returns the length of the chunk, or 0 if it was truncated away.
   Task<std::uint64_t> sync_chunk(std::uint32_t index, Chunk chunk, Instant deadline);
-  Task<std::uint64_t> ask_epoch();
   // Tells a file that a restore has lost from one that was deleted.
   Task<> fail_with(Error error);
 
@@ -87,6 +87,10 @@ class UnsyncedWrites {
   std::uint64_t losses_ = 0;
   Error loss_;
 };
+
+// Whether the master has refused a request because its `epoch` is over.
+bool is_epoch_refusal(const Error& error);
+Task<std::uint64_t> ask_epoch(Context& context);
 
 // One error for several failed parts: the first error, with the reasons of all.
 Error joined(std::vector<Error> errors);

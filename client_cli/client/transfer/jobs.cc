@@ -36,6 +36,7 @@ struct State {
     std::string advice;
   };
   std::vector<Failure> failures;
+  std::vector<std::string> only_synced;
   std::uint64_t not_tried = 0;
   Semaphore bytes{kBytesInFlight};
 
@@ -67,6 +68,7 @@ Task<> run_job(State& state, Filesystem& filesystem, std::size_t index) {
   }
   state.done.files += moved->files;
   state.done.bytes += moved->bytes;
+  if (moved->only_synced) state.only_synced.push_back(job.name);
   for (Error& error : moved->failures) state.fail(std::move(error));
   if (moved->doubt.empty()) co_return;
   state.done.note_failure(Code::conflict);
@@ -111,6 +113,8 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
     }
   }
   for (const State::Failure& failure : state.failures) host.failed(verb, failure.error, failure.advice);
+  for (const std::string& name : state.only_synced)
+    host.warn(name + " was copied as of its last sync; a server that is down may have more of it");
   if (!ran) return ran;
   if (state.not_tried > 0) {
     host.warn(fmt::format("{} more were not tried: {}", state.not_tried,

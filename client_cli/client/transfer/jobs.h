@@ -18,6 +18,7 @@ struct Moved {
   std::string doubt;  // why it may be worthless though it was done
   std::uint64_t files = 1;
   std::vector<Error> failures;  // of others, in a job of several files
+  bool only_synced = false;     // File::in_doubt() of the source
 };
 
 struct FileJob {

@@ -52,6 +52,7 @@ Task<Moved> send(client::File& source, ProgressSink& progress, RemoteTarget& tar
     Task<> stored = piece.hole > 0 ? target.skip(piece.hole) : target.file().append(std::move(piece.bytes));
     co_await std::move(stored);
   }
+  moved.only_synced = source.in_doubt();
   co_await target.finish();
   co_return moved;
 }
@@ -130,7 +131,7 @@ Task<Moved> download(Filesystem& filesystem, ProgressSink& progress, std::string
   }
   co_await target.end();
   arrivals.add(std::move(target));
-  co_return Moved{moved, {}};
+  co_return Moved{.bytes = moved, .only_synced = file->in_doubt()};
 }
 
 Task<Moved> salvage(Filesystem& filesystem, ProgressSink& progress, std::string remote, std::string local,
@@ -165,7 +166,7 @@ Task<Moved> salvage(Filesystem& filesystem, ProgressSink& progress, std::string 
   co_await target.end();
   arrivals.add(std::move(target));
   if (!gone.empty()) (*lost)[remote] = std::move(gone);
-  co_return Moved{moved, {}};
+  co_return Moved{.bytes = moved, .only_synced = file->in_doubt()};
 }
 
 Task<Moved> copy(Filesystem& filesystem, ProgressSink& progress, std::string source, RemoteTarget::Settings settings) {

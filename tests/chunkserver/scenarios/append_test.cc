@@ -338,7 +338,7 @@ TEST_F(AppendScenario, E13_RecordsExpireByTheMastersTime) {
   const RequestId old = next_request();
   ASSERT_TRUE(world.run(append_as(old, 0, 1, "old")));
   const std::int64_t asked = master.now_ms;
-  master.now_ms += 2 * 3600 * 1000;
+  master.now_ms += EvictedAppends::kKeptMs + AppendRecords::kKeptMs;
   world.run_for(3s);  // the server learns the time from a heartbeat
   client_id = ClientId::random(random);
   last_sequence = 0;

@@ -113,6 +113,21 @@ class Commands(ClusterTest):
     def test_a_command_takes_as_many_paths_as_xargs_passes(self):
         self.assertEqual(len(self.run_line("stat" + " /" * 3000).split(b"type")), 3001)
 
+    def test_a_target_with_the_name_of_the_source_is_its_copy(self):
+        Path(self.work, "logs").mkdir()
+        Path(self.work, "logs/today").write_text("new")
+        self.cluster.cli("mkdir", "/logs")
+        self.cluster.cli("put", "-", "/logs/yesterday", stdin=b"old")
+        self.run_line(f"put -r --update --delete {self.work}/logs /logs", REFUSED)
+        self.run_line(f"put -r --update {self.work}/logs /logs")
+        self.assertEqual(self.cluster.cli("ls", "/logs").stdout, b"today\nyesterday\n")
+
+    def test_cp_packs_a_small_file(self):
+        self.cluster.cli("put", "-", "/small", stdin=b"text")
+        chunks = self.cluster.status()["chunks"]
+        self.cluster.cli("cp", "/small", "/copy")
+        self.assertEqual(self.cluster.status()["chunks"], chunks)
+
 
 if __name__ == "__main__":
     main()

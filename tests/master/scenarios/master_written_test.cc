@@ -1,6 +1,8 @@
 // The master learns of written bytes from the chunks' primaries: files get their size, directories their usage, and
 // subscribers an event, though no writer has said anything.
+#include "base/mutant.h"
 #include "bus/codec/codec.h"
+#include "bus/messages/client/group.h"
 #include "bus/messages/client/policy.h"
 #include "bus/messages/cluster/written_chunks.h"
 #include "bus/messages/events.h"
@@ -60,6 +62,33 @@ TEST_F(MasterWrittenTest, FileOfADeadWriterGetsItsSize) {
   EXPECT_THAT(report({{layout.handle, 100}, {{999}, 5}}), IsEmpty());
   EXPECT_THAT(report(secondary(layout), {{layout.handle, 500}}), IsEmpty()) << "it is not the primary";
   EXPECT_EQ(call(bus::ClusterStatus{})->index, index) << "nothing new, so no entry in the log";
+}
+
+TEST_F(MasterWrittenTest, AGroupPassesOnlySyncedRecords) {
+  bus::TakeRecords ask{.inode = file, .group = "workers"};
+  ask.generation = call(ask)->generation;
+  ask.range = {0, 150};
+  EXPECT_FALSE(call(ask)->taken);
+  ask.range = {0, 80};
+  EXPECT_TRUE(call(ask)->taken);
+  EXPECT_EQ(size(), 100u);
+}
+
+TEST_F(MasterWrittenTest, AGroupBeyondTheEndMovesBack) {
+  bus::TakeRecords ask{.inode = file, .group = "workers"};
+  ask.generation = call(ask)->generation;
+  {
+    const ScopedMutant older_release("queue_taken_before_sync");
+    ask.range = {0, 150};
+    ASSERT_TRUE(call(ask)->taken);
+  }
+  ask.range = {};
+  ask.done = {0};
+  ASSERT_EQ(call(ask)->frontier, 150u);
+  restart_master();
+  world.clock.run_for(10s);
+  EXPECT_EQ(call(bus::ListGroups{})->groups.at(0).frontier, 100u);
+  EXPECT_EQ(size(), 100u);
 }
 
 TEST_F(MasterWrittenTest, OverwrittenBytesAreOneEventForTheFile) {

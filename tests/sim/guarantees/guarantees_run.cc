@@ -40,7 +40,13 @@ class Outages {
 
   Task<> cut_power(std::size_t left_off) {
     const std::vector<Daemon*> masters = shuffled_masters();
+    if (stage_.random.chance(0.8)) {
+      stage_.only_user =
+          stage_.random.chance(0.4) ? Stage::kPipeline : static_cast<int>(stage_.random.below(Stage::kWriters));
+      co_await op_.pause(stage_.random.jitter(3s), 4);
+    }
     for (const Daemon* master : masters) site_.power_off(master->machine());
+    stage_.only_user.reset();
     co_await stage_.pause(3s);
     for (std::size_t i = left_off; i < masters.size(); ++i) site_.power_on(masters[i]->machine());
   }

@@ -55,6 +55,7 @@ Task<> Pipeline::work(Filesystem& filesystem) {
   client::JobFeed feed(filesystem, kQueue, {.group = "workers", .lease = 20s});
   while (true) {
     client::Job job = co_await feed.next();
+    co_await stage_.wait_for_turn(Stage::kPipeline);
     co_await store(filesystem, kResults, job.id(), job.bytes.str());
     if (stage_.random.chance(0.02)) co_return;
     if (stage_.random.chance(0.2)) co_await stage_.pause(2s);

@@ -18,10 +18,18 @@ struct Stage {
   Task<> repeat(std::string user, Operator::Command round);
   Task<> pause(Duration about) { co_await site.world().sleep(random.jitter(about)); }
 
+  // A chunkserver has one journal, so any sync also saves the data of all other users. Before a power cut, only one kind of
+  // user therefore continues. The others wait here.
+  Task<> wait_for_turn(int user) {
+    while (only_user && only_user != user) co_await pause(100ms);
+  }
+  static constexpr int kWriters = 7, kPipeline = kWriters;  // the writers are numbered from 0
+
   Operator& op;
   Site& site;
   Random random;
   bool stopping = false;
+  std::optional<int> only_user;
 };
 
 // Reads from the file's position to its end, without gaps.

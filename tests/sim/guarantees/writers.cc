@@ -60,7 +60,7 @@ Task<> Writers::write_with_library(Way way, Filesystem& filesystem) {
       return file->write(offset, Bytes::of(std::move(bytes)));
     };
     calls.sync = [file] { return file->sync(); };
-    co_return co_await write(name, std::move(calls));
+    co_return co_await write(way, name, std::move(calls));
   }
   const auto appender = co_await filesystem.open_appender(path);
   calls.write = [&](std::uint64_t, std::string bytes) -> Task<> {
@@ -71,7 +71,7 @@ Task<> Writers::write_with_library(Way way, Filesystem& filesystem) {
     if (way == Way::by_path) co_await filesystem.sync_appends(path);
     if (way == Way::cursor) (void)co_await filesystem.set_cursor({"writer", bus::ReadFrom::now});
   };
-  co_await write(name, std::move(calls));
+  co_await write(way, name, std::move(calls));
 }
 
 Task<> Writers::write_with_mount(Way way) {
@@ -84,13 +84,16 @@ Task<> Writers::write_with_mount(Way way) {
     return volume_.write(file->handle(), 0, std::move(bytes), {.appends = true, .direct = true, .syncs_data = true});
   };
   if (way != Way::mount_sync_append) calls.sync = [&] { return file->sync(); };
-  co_await write(name, std::move(calls));
+  co_await write(way, name, std::move(calls));
 }
 
-Task<> Writers::write(std::string name, Calls calls) {
+Task<> Writers::write(Way way, std::string name, Calls calls) {
   Written& written = files_[name];
   const std::uint64_t size_max = random_.chance(0.3) ? 40'000 : 200;
-  for (int count = 0; count < 60 && !stage_.stopping; ++count) {
+  // A backup may then have the file without its chunk.
+  if (random_.chance(0.5)) co_await stage_.pause(8s);
+  for (int count = 0; count < 30 && !stage_.stopping; ++count) {
+    co_await stage_.wait_for_turn(std::to_underlying(way));
     const std::string bytes(1 + random_.below(size_max), static_cast<char>('0' + count));
     co_await calls.write(written.bytes.size(), bytes);
     written.bytes += bytes;

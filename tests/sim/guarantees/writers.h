@@ -32,7 +32,7 @@ class Writers {
   };
   Task<> write_with_library(Way way, client::Filesystem& filesystem);
   Task<> write_with_mount(Way way);
-  Task<> write(std::string name, Calls calls);
+  Task<> write(Way way, std::string name, Calls calls);
   Task<> read_slowly(client::Filesystem& filesystem);
   std::string new_name(Way way);
 
