@@ -37,7 +37,7 @@ set_tests_properties(sim_mirror PROPERTIES TIMEOUT 600)
 add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
 set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)
 
-add_test(NAME sim_guarantees COMMAND gfs-sim --guarantees --seed 1 --seeds 8 --minutes 1)
+add_test(NAME sim_guarantees COMMAND gfs-sim --guarantees --seed 1 --seeds 12 --minutes 1)
 set_tests_properties(sim_guarantees PROPERTIES TIMEOUT 600)
 
 # Races that ordinary seeds rarely reach. The settings of their mutants provoke them.

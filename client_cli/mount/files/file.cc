@@ -219,7 +219,20 @@ Task<> File::save(Commit what) {
   co_await Result<>(saved);
 }
 
+Result<> File::check_last_store() {
+  if (!last_store_) return {};
+  const InodeRecord& record = view_.record();
+  const std::uint64_t epoch = bus::epoch_of(node_.stamp);
+  const bool restored = epoch > std::exchange(last_store_->epoch, epoch);
+  if (record.pack == last_store_->pack && record.offset == last_store_->offset) return {};
+  if (restored || record.pack.value == 0) last_store_.reset();
+  if (!restored) return {};
+  return fail(Code::io_error, "acknowledged writes to {} may be missing: the master was restored to an earlier state",
+              view_.info().path);
+}
+
 Task<> File::check_epoch() {
+  co_await check_last_store();
   co_await chunks_.check_epoch(bus::epoch_of(node_.stamp));
   co_await appends_.check_epoch(bus::epoch_of(node_.stamp));
 }
@@ -277,6 +290,7 @@ bool File::fits_in_pack(std::uint64_t size) const {
 Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_size) {
   for (int attempt = 0; attempt < kStoreAttemptsMax; ++attempt) {
     co_await view_.update();
+    co_await check_last_store();
     const InodeRecord base = view_.record();
     if (!fits_in_pack(new_size.value_or(size()))) break;
     const std::optional<DirtyRanges::Range> first = dirty_.next(0);
@@ -308,6 +322,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     const Result<Session::Applied> applied = co_await services_.session.submit(std::move(step)).outcome();
     if (applied) {
       ++stores_;
+      last_store_ = LastStore{applied->record.pack, added->offset, bus::epoch_of(node_.stamp)};
       // The record shows the file after the whole batch, when another mount may have stored it again.
       const bool ours = applied->record.offset == added->offset && applied->record.ctime_ns == time_ns;
       stored_ = closing || !ours ? Stored() : Stored{applied->record.pack, added->offset, bytes};
@@ -387,6 +402,7 @@ Task<> File::truncate(std::uint64_t size) {
   appends_.note_truncated(done->chunks);
   co_await view_.refresh();
   if (size == 0) has_chunks_ = false;
+  if (size == 0) last_store_.reset();
 }
 
 // Only a step is sure not to cut what another mount has just written. Packs and logs need more than a new size.

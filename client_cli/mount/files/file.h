@@ -85,6 +85,8 @@ class File {
   Task<> save(Commit what);
   Task<> try_save(Commit what);
   Task<> check_epoch();
+  // Fails once if a restore may have undone the last store. Later writes would leave zeros in its place.
+  Result<> check_last_store();
   Task<> send_dirty(bool partial_blocks);
   // Returns false if the file needs chunks of its own. `new_size` truncates or extends it.
   Task<bool> store_in_pack(bool closing, std::optional<std::uint64_t> new_size = {});
@@ -121,6 +123,13 @@ class File {
     Bytes bytes;
   };
   Stored stored_;
+  // Where the last store went, as long as the file's content depends on it.
+  struct LastStore {
+    ChunkHandle pack;
+    std::uint64_t offset = 0;
+    std::uint64_t epoch = 0;
+  };
+  std::optional<LastStore> last_store_;
   int stores_ = 0;
   bool has_chunks_ = false;  // this mount has begun to write to chunks of the file
   bool abandoned_ = false;
