@@ -121,13 +121,14 @@ class Network:
 
     def _dialler(self, ends):
         """The name of the node that dials, by (its port, ours). Connections to several places may share its port."""
+        port = f":{ends[0]:04X} "
         try:
             with open("/proc/net/tcp") as table:
-                inode = next((f[9] for f in (line.split() for line in table)
+                inode = next((f[9] for f in (line.split() for line in table if port in line)
                               if tuple(end[-5:] for end in f[1:3]) == tuple(f":{end:04X}" for end in ends)), None)
         except OSError:
             return "client"
-        for node in self.nodes.values():
+        for node in list(self.nodes.values()):
             folder = f"/proc/{node.pid()}/fd"
             try:
                 ends = os.listdir(folder)
@@ -148,7 +149,9 @@ class Network:
             pass
 
     async def _carry(self, node, kind, distance, reader, writer):
-        source = self._dialler([writer.get_extra_info(end)[1] for end in ("peername", "sockname")])
+        ports = [writer.get_extra_info(end)[1] for end in ("peername", "sockname")]
+        # Reading /proc is slow on a busy machine, and must not stall the other connections.
+        source = await asyncio.to_thread(self._dialler, ports)
         try:
             reader_in, writer_in = await asyncio.open_connection("127.0.0.1", node.listen + distance, limit=PIECE)
         except OSError:  # no process listens: the closest thing to a refused connection
