@@ -85,8 +85,11 @@ class Rules(unittest.TestCase):
         self.cluster.master.start(["--restore", f"{self.work}/backup", "--master-is-off"]).wait_ready()
 
     def check_syncs_and_reads(self, fault):
-        """Each writer has a first line in a chunk that the backup lacks, and a second line that is not synced."""
-        self.cli("touch", "/d/cli", "/d/file", "/d/records", "/d/mount", "/d/read")
+        """Each writer has a first line in a chunk that the backup lacks, and a second line that is not synced.
+
+        Returns whether the fault has lost a line."""
+        paths = ("/d/cli", "/d/file", "/d/records", "/d/mount", "/d/read")
+        self.cli("touch", *paths)
         self.cli("backup", f"{self.work}/backup")
         client = self.client()
         file, long_file = (client.open(path, "r+b", buffering=0) for path in ("/d/file", "/d/read"))
@@ -100,6 +103,7 @@ class Rules(unittest.TestCase):
             for process in (tee, rappend):
                 process.stdin.write(line)
                 process.stdout.readline()
+            time.sleep(0.4)  # a sync that these two have started would save the other lines too
             file.write(line)
             client.append("/d/records", line)
         reader = self.client().open("/d/file", "rb", buffering=0)
@@ -110,17 +114,23 @@ class Rules(unittest.TestCase):
                   "records": succeeds(client.sync_appends, "/d/records")}
         stored = {name: all(word in self.cli("cat", f"/d/{name}") for word in (b"first", b"second")) for name in synced}
         self.assertEqual(synced, stored)
-        self.assertIn(False, stored.values(), "the fault has lost nothing")
         succeeds(long_file.close)
         for source in (reader, *(process.stdout for process in readers)):
             with contextlib.suppress(gfs.Error):
                 self.assertEqual(source.read().count(0), 0)
+        if not all(stored.values()):
+            return True
+        self.cli("rm", *paths)
+        (self.work / "backup").unlink()
+        wait_for("the mount to see the removal", lambda: not os.listdir(self.mount.path))
+        return False
 
     def test_syncs_and_reads_across_a_power_cut(self):
-        self.check_syncs_and_reads(self.cut_power)
+        # A periodic sync just before the cut can save all lines.
+        self.assertTrue(any(self.check_syncs_and_reads(self.cut_power) for _ in range(6)), "no cut has lost a line")
 
     def test_syncs_and_reads_across_a_restore(self):
-        self.check_syncs_and_reads(self.restore)
+        self.assertTrue(self.check_syncs_and_reads(self.restore), "the restore has lost no line")
 
     def test_positions_and_acknowledgements(self):
         producer, worker = self.client(), self.client()
