@@ -13,6 +13,7 @@ namespace gfs::client {
 namespace {
 
 constexpr Duration kReportEvery = 50ms;
+constexpr Duration kSyncEvery = 500ms;
 
 }  // namespace
 
@@ -271,9 +272,12 @@ void GroupConsumer::extend_jobs() {
 
 // Jobs that end at nearly the same time are reported together.
 Task<> GroupConsumer::report_soon() {
-  while (!ledger_.all_reported()) {
-    co_await filesystem_.executor().sleep(kReportEvery);
-    Result<> reported = co_await report_all().outcome();
+  for (Duration pause = kReportEvery; !ledger_.all_reported();) {
+    co_await filesystem_.executor().sleep(pause);
+    if (ledger_.all_reported()) break;
+    // A sync delays the appends of the next jobs.
+    pause = filesystem_.parts().appends.all_synced() ? kReportEvery : std::min(kSyncEvery, settings_.lease / 6);
+    const Result<bus::TakeRecords::Reply> reported = co_await ask({}, 0).outcome();
     if (!reported && reported.error().code == Code::not_found) ledger_.clear();  // the file was removed
     if (!reported) co_await filesystem_.executor().sleep(1s);
   }
