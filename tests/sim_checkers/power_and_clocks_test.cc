@@ -58,6 +58,7 @@ TEST_F(SiteTest, ForgettingADeadBoardEndsTheWaitForIt) {
   const auto open = [this](client::Filesystem::Open how) { return world.run(filesystem->open("/open", how), 120s); };
   EXPECT_TRUE(open(client::Filesystem::Open::read).value()->in_doubt());
   EXPECT_FALSE(open(client::Filesystem::Open::write)) << "the dead board may have the newest bytes";
+  world.run_for(120s);  // until it counts as lost
   ServerId dead;
   for (const bus::ServerInfo& one : world.run(filesystem->servers(), 60s).value()) {
     if (one.state == "lost") dead = one.server;
