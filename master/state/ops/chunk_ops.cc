@@ -57,9 +57,7 @@ Decision apply_op(StateUpdate& update, const ReconfigureOp& op) {
   const std::optional<Chunk> before = update.chunks.find(op.handle);
   Result<> done = update.chunks.reconfigure(op.handle, op.from, std::move(next), op.over, !MUTANT("skip_version_bump"));
   if (!done) return refusal(std::move(done).error());
-  // A primary that acknowledges alone may have had bytes that no other member has.
-  if (before && (op.salvage || (!before->configuration.lone.empty() && op.primary != before->configuration.primary)))
-    update.tables.losses.note(before->inode, update.state.index());
+  if (before && op.salvage) update.tables.losses.note(before->inode, update.state.index());
   Decision decision;
   decision.handle = op.handle;
   return decision;
