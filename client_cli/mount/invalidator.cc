@@ -183,7 +183,6 @@ void Invalidator::invalidate_inode(const bus::Event& event, Stamp stamp) {
     services_.kernel.invalidate_pages(node->id, changed ? 0 : std::min(node->record.size, event.size));
   }
   if (changed) shared->file.view().forget_size();
-  shared->file.note_invalidated();
   if (event.kind == "file.removed") files_.keep_if_removed(*shared);
 }
 

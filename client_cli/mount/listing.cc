@@ -26,7 +26,7 @@ Listing::Listing(Services& services, Node& directory, bus::MountList::Reply firs
   note_page("");
 }
 
-Task<> Listing::list(std::uint64_t position, std::function<Status(const Node&)> describe,
+Task<> Listing::list(std::uint64_t position, std::function<Status(Node&)> describe,
                      std::function<bool(const Listed&)> take) {
   const bool old = services_.connection.now() - loaded_ > kPageAgeMax;
   if (position == 0 && (used_ || old || services_.nodes.is_overtaken(directory_, page_.stamp))) {
@@ -83,7 +83,7 @@ Task<> Listing::load_again(std::uint64_t position) {
   loaded_ = asked;
 }
 
-bool Listing::offer(std::uint64_t position, const std::function<Status(const Node&)>& describe,
+bool Listing::offer(std::uint64_t position, const std::function<Status(Node&)>& describe,
                     const std::function<bool(const Listed&)>& take) {
   NodeTable& nodes = services_.nodes;
   Listed listed{.next = position + 1};
@@ -104,7 +104,7 @@ bool Listing::offer(std::uint64_t position, const std::function<Status(const Nod
     listed.status.mode = file_type_of(entry.record);
     return take(listed);
   }
-  const Node& node = nodes.add({directory_, entry.name}, entry.record, page_.stamp);
+  Node& node = nodes.add({directory_, entry.name}, entry.record, page_.stamp);
   listed.status = describe(node);
   if (take(listed)) return true;
   nodes.forget(node.id, 1);

@@ -20,8 +20,7 @@ class Listing {
   Listing(Services& services, Node& directory, bus::MountList::Reply first);
 
   // As Volume::list(). `describe` returns the status of a node, with what this mount has not sent yet.
-  Task<> list(std::uint64_t position, std::function<Status(const Node&)> describe,
-              std::function<bool(const Listed&)> take);
+  Task<> list(std::uint64_t position, std::function<Status(Node&)> describe, std::function<bool(const Listed&)> take);
 
  private:
   static constexpr std::uint64_t kDots = 2;
@@ -37,7 +36,7 @@ class Listing {
   Task<> load_again(std::uint64_t position);
   void note_page(std::string after);
   // Returns false if the name was refused.
-  bool offer(std::uint64_t position, const std::function<Status(const Node&)>& describe,
+  bool offer(std::uint64_t position, const std::function<Status(Node&)>& describe,
              const std::function<bool(const Listed&)>& take);
   std::uint64_t page_end() const { return page_begin_ + page_.entries.size(); }
 

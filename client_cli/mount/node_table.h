@@ -46,6 +46,8 @@ struct Node {
   std::uint32_t users = 0;              // open files; the node is not evicted while it has any
   std::vector<Names::iterator> names;   // the latest one last
   std::optional<ContentVersion> pages;  // that the kernel has cached
+  std::uint64_t kernel_size = 0;        // an upper bound of the size that the kernel has (padding_guard.h)
+  bool padded = false;                  // the kernel may have cached the page with the end of the file
   std::optional<Instant> created;       // by this mount
 };
 

@@ -31,7 +31,7 @@ Task<> wait_for(Future<void> done) { co_await std::move(done); }
 
 Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& its_kernel, Settings given)
     : settings(std::move(given)),
-      kernel(its_kernel),
+      kernel(executor, its_kernel),
       connection(executor, random, bus, settings.client),
       nodes(executor, kernel, settings.nodes_max),
       session(connection, *this, {.host = settings.host, .mountpoint = settings.mountpoint, .path = settings.path}),
@@ -74,6 +74,12 @@ Status Volume::Parts::status_of(const Node& node) const {
   return mount::status_of(node.id, record, settings.owner, valid);
 }
 
+Status Volume::Parts::show(Node& node, ThreadId thread) {
+  Status status = status_of(node);
+  if (S_ISREG(status.mode)) kernel.show(node, status, thread);
+  return status;
+}
+
 Result<> Volume::Parts::check_writable() const {
   if (settings.read_only) return fail(Code::read_only, "this mount is read-only");
   return {};
@@ -90,7 +96,7 @@ Task<Entry> Volume::Parts::add_name(MountStep step) {
     co_await fail(Code::not_found, "{} was deleted as soon as it existed", name.name);
   Node& named = nodes.add(name, applied.record, applied.stamp);
   if (creates) named.created = connection.now();
-  co_return Entry{status_of(named), nodes.had_event(name.directory, last_event) ? Duration::zero() : kCacheTime};
+  co_return Entry{show(named), nodes.had_event(name.directory, last_event) ? Duration::zero() : kCacheTime};
 }
 
 void Volume::Parts::describe_victim(const DirectoryEntry& name, MountStep& step) {
@@ -155,6 +161,8 @@ bus::MountCounters& Volume::counters() {
 
 std::string Volume::describe(NodeId node) const { return parts_->nodes.describe(node); }
 
+void Volume::note_request(ThreadId thread) { parts_->kernel.note_request(thread); }
+
 Task<Entry> Volume::lookup(NodeId directory, std::string name) {
   Parts& parts = *parts_;
   const DirectoryEntry entry = co_await parts.name_in(directory, std::move(name));
@@ -169,13 +177,13 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
     std::erase_if(parts.retries, [&entry](const auto& one) { return one.second.name == entry; });
     co_await fail(Code::not_found, "no such name");
   }
-  const Node& found = parts.nodes.add(entry, reply.record, reply.stamp);
-  co_return Entry{parts.status_of(found), overtaken ? Duration::zero() : kCacheTime};
+  Node& found = parts.nodes.add(entry, reply.record, reply.stamp);
+  co_return Entry{parts.show(found), overtaken ? Duration::zero() : kCacheTime};
 }
 
 void Volume::forget(NodeId node, std::uint64_t lookups) { parts_->nodes.forget(node, lookups); }
 
-Task<Status> Volume::status(NodeId node) {
+Task<Status> Volume::status(NodeId node, ThreadId thread) {
   Parts& parts = *parts_;
   Node* found = node == kRootNode ? parts.nodes.find(node) : co_await parts.node(node);
   if (!parts.nodes.is_fresh(*found)) {
@@ -187,7 +195,10 @@ Task<Status> Volume::status(NodeId node) {
     co_await shared->file.view().update();
     co_await shared->file.view().measure();
   }
-  co_return parts.status_of(*found);
+  const Status status = parts.show(*found, thread);
+  if (!parts.kernel.is_growing(node)) co_return status;
+  co_await parts.kernel.pages_dropped();  // so that the kernel can take the size from its next request
+  co_return parts.show(*found, thread);
 }
 
 Task<bus::MountLook::Space> Volume::space() {

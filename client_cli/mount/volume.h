@@ -50,12 +50,15 @@ class Volume {
   // For log lines: a path that the node has or had, relative to the mount.
   std::string describe(NodeId node) const;
 
+  // The caller announces each request with this, before it starts the call.
+  void note_request(ThreadId thread);
+
   Task<Entry> lookup(NodeId directory, std::string name);
   void forget(NodeId node, std::uint64_t lookups);
   // For the root, this and space() give an old answer rather than wait for the cluster.
-  Task<Status> status(NodeId node);
+  Task<Status> status(NodeId node, ThreadId thread = 0);
   Task<bus::MountLook::Space> space();
-  Task<Status> change(NodeId node, StatusChange change);
+  Task<Status> change(NodeId node, StatusChange change, ThreadId thread = 0);
   Task<std::string> read_link(NodeId node);
   Task<Entry> make(NodeId directory, std::string name, NewInode inode);
   Task<Entry> link(NodeId node, NodeId directory, std::string name);
@@ -70,8 +73,9 @@ class Volume {
   Task<Created> create(NodeId directory, std::string name, NewInode inode, bool exclusive);
   Task<HandleId> open_directory(NodeId node, ThreadId thread);
 
-  // Returns fewer bytes only at the end of the file.
-  Task<Bytes> read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0);
+  // Returns fewer bytes only at the end of the file. `direct`: the read bypasses the kernel's pages. Another read fails
+  // with ESTALE once if the kernel does not know yet that the file has shrunk; the kernel then repeats it.
+  Task<Bytes> read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0, bool direct = false);
   Task<> write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode = {});
   Task<> append(HandleId handle, std::string bytes) {
     return write(handle, 0, std::move(bytes), {.appends = true, .direct = true});

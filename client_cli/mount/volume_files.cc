@@ -12,6 +12,7 @@ namespace gfs::mount {
 namespace {
 
 constexpr Duration kRetryTime = 10s;  // in which the kernel repeats a call that failed with ESTALE
+constexpr int kShortReadAttemptsMax = 3;
 
 // Keeps a file in use during a call that has no handle.
 class TemporaryHandle {
@@ -28,6 +29,12 @@ class TemporaryHandle {
   const HandleId id_;
   const OpenFiles::Handle& handle_;
 };
+
+Task<> change_file(OpenFiles::Shared* shared, StatusChange change) {
+  if (change.size) co_await shared->file.resize(*change.size);
+  shared->file.change(change);
+  if (shared->writers == 0) co_await shared->file.commit(File::Commit::closing);
+}
 
 // The locks must go even if the caller does not wait, or the commit fails: a child may keep the descriptor open.
 Task<> commit_and_unlock(std::shared_ptr<OpenFiles::Shared> shared, HandleId handle, std::uint64_t owner) {
@@ -57,7 +64,7 @@ Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, st
   return fail(Code::stale_version, "the name refers to another file by now");
 }
 
-Task<Status> Volume::change(NodeId node, StatusChange change) {
+Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
   Parts& parts = *parts_;
   co_await parts.check_writable();
   Node* found = co_await parts.node(node);
@@ -66,7 +73,7 @@ Task<Status> Volume::change(NodeId node, StatusChange change) {
     AttributeChange attributes;
     attributes.add(change, parts.connection.time_ns());
     (void)co_await parts.session.submit(attributes.step(found->record.inode));
-    co_return parts.status_of(*found);
+    co_return parts.show(*found);
   }
   if (file_type_of(found->record) != S_IFREG)
     co_await fail(Code::invalid_argument, "only a regular file can be truncated");
@@ -77,12 +84,16 @@ Task<Status> Volume::change(NodeId node, StatusChange change) {
   File& file = handle.shared().file;
   if (change.size) {
     if (!is_open) co_await file.view().refresh();
-    co_await file.resize(*change.size);
     if (!change.mtime) change.mtime = timespec{.tv_nsec = UTIME_NOW};
   }
-  file.change(change);
-  if (handle.shared().writers == 0) co_await file.commit(File::Commit::closing);
-  co_return parts.status_of(*found);
+  Task<> work = change_file(&handle.shared(), change);
+  if (change.size && is_open) work = parts.kernel.truncate(found, *change.size, thread, std::move(work));
+  co_await std::move(work);
+  if (change.size && !is_open) found->kernel_size = *change.size;
+  // The kernel never discards this reply, so it must wait for the padding to go.
+  (void)parts.show(*found);
+  if (parts.kernel.is_growing(node)) co_await parts.kernel.pages_dropped();
+  co_return parts.show(*found);
 }
 
 Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
@@ -103,6 +114,9 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
     if (!parts.session.is_open()) co_await parts.session.open();
     for (const DirectoryEntry& name : names) co_await parts.files.check_not_fenced(name);
   }
+  const std::shared_ptr<OpenFiles::Shared> in_use = parts.files.find(found->record.inode);
+  if (!in_use && found->pages != ContentVersion::of(reply->record)) found->padded = false;  // the open drops all pages
+  co_await parts.kernel.prepare_open(found, std::max(reply->record.size, in_use ? in_use->file.size() : 0), thread);
   const HandleId id = ++parts.last_handle;
   OpenFiles::Shared& shared = *parts.files.open(id, *found, writes).shared;
   shared.file.view().adopt(*reply);
@@ -141,14 +155,40 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   co_return parts.last_handle;
 }
 
-Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread) {
+Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread, bool direct) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   open->shared->has_pages = true;
   open->shared->file.end_write(thread);
-  Bytes bytes = co_await open->shared->file.read(offset, size, open->reader);
+  Task<Bytes> reading =
+      direct ? open->shared->file.read(offset, size, open->reader) : parts_->read_pages(open, offset, size, thread);
+  Bytes bytes = co_await std::move(reading);
   parts_->connection.counters.bytes_read += bytes.size();
   open->shared->has_pages = true;
   co_return bytes;
+}
+
+Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t offset, std::uint64_t size,
+                                      ThreadId thread) {
+  File& file = open->shared->file;
+  Node& read_node = open->shared->node;
+  for (int attempts = 1;;) {
+    Bytes bytes = co_await file.read(offset, size, open->reader);
+    if (bytes.size() == size) co_return bytes;
+    if (kernel.is_settling(read_node.id)) {
+      co_await kernel.settled(read_node.id);
+      continue;
+    }
+    const std::uint64_t end = offset + bytes.size();
+    if (end < read_node.kernel_size && end < file.size() && attempts++ < kShortReadAttemptsMax) {
+      // Either the file has grown during the read, or this mount has not heard of its truncation yet.
+      file.view().forget_size();
+      co_await file.view().refresh();
+      file.view().forget_layouts();
+      continue;
+    }
+    co_await kernel.check(read_node, {.offset = offset, .size = size, .end = end, .thread = thread});
+    co_return bytes;
+  }
 }
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
@@ -158,10 +198,13 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   OpenFiles::Shared& shared = *open->shared;
   File& file = shared.file;
   if (mode.direct && mode.drops_privileges) parts_->drop_privileges(shared);
+  co_await parts_->kernel.prepare_change(shared.node.id);
+  const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
   if (mode.appends) offset = file.size();
   if (!mode.direct) shared.has_pages = true;
   Task<> accepted = mode.appends ? file.append(std::move(bytes), mode.split_by) : file.write(offset, std::move(bytes));
   co_await std::move(accepted);
+  parts_->kernel.note_written(shared.node, kernel_end);
   // The kernel's pages lack these bytes. The last one is padded with zeros, which a reader would see once the size grows.
   if (mode.direct && shared.handles > 1 && (!mode.appends || std::exchange(shared.has_pages, false))) {
     parts_->kernel.invalidate_pages(shared.node.id, offset);
@@ -174,7 +217,7 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   co_await open->check();
 }
 
-void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) const {
+void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {
   const std::uint32_t mode = status_of(shared.node).mode;
   const std::uint32_t dropped = mode & (S_ISUID | ((mode & S_IXGRP) != 0 ? S_ISGID : 0));
   if (dropped == 0) return;
@@ -195,9 +238,12 @@ Task<std::optional<std::uint64_t>> Volume::seek(HandleId handle, std::uint64_t o
 Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   File& file = open->shared->file;
-  if (size <= file.size()) co_return;
-  co_await file.extend(size);
-  file.change({.mtime = timespec{.tv_nsec = UTIME_NOW}});
+  co_await parts_->kernel.prepare_change(open->shared->node.id);
+  if (size > file.size()) {
+    co_await file.extend(size);
+    file.change({.mtime = timespec{.tv_nsec = UTIME_NOW}});
+  }
+  parts_->kernel.note_written(open->shared->node, size);
 }
 
 Task<> Volume::sync(HandleId handle, bool data_only) {
@@ -221,6 +267,8 @@ Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
 }
 
 void Volume::release(HandleId handle) {
+  const Result<OpenFiles::Handle*> open = parts_->files.handle(handle);
+  if (open && (*open)->shared->handles == 1) parts_->kernel.note_closed((*open)->shared->node.id);
   if (!parts_->files.release(handle)) parts_->listings.erase(handle);
 }
 
@@ -238,8 +286,8 @@ Task<> Volume::list(HandleId handle, std::uint64_t position, bool with_status,
                     std::function<bool(const Listed&)> take) {
   const auto found = parts_->listings.find(handle);
   if (found == parts_->listings.end()) co_await fail(Code::invalid_argument, "handle {} is not a directory", handle);
-  std::function<Status(const Node&)> describe;
-  if (with_status) describe = [this](const Node& node) { return parts_->status_of(node); };
+  std::function<Status(Node&)> describe;
+  if (with_status) describe = [this](Node& node) { return parts_->show(node); };
   co_await found->second->list(position, std::move(describe), std::move(take));
 }
 

@@ -9,6 +9,7 @@
 
 #include "client_cli/mount/invalidator.h"
 #include "client_cli/mount/listing.h"
+#include "client_cli/mount/padding_guard.h"
 #include "client_cli/mount/volume.h"
 
 namespace gfs::mount {
@@ -23,8 +24,12 @@ struct Volume::Parts final : Session::Observer {
   // Asks the master about a node, and keeps the record.
   Task<bus::MountLook::Reply> look(Node* node, std::uint32_t wants);
   Status status_of(const Node& node) const;
+  // The same for a reply to the kernel.
+  Status show(Node& node, ThreadId thread = 0);
+  // Reads into the kernel's pages.
+  Task<Bytes> read_pages(OpenFiles::Handle* open, std::uint64_t offset, std::uint64_t size, ThreadId thread);
   Result<> check_writable() const;
-  void drop_privileges(OpenFiles::Shared& shared) const;
+  void drop_privileges(OpenFiles::Shared& shared);
   // Applies a step that gives a name, and counts a lookup.
   Task<Entry> add_name(MountStep step);
   // Marks the file that loses this name as temporary, if this mount has just created it.
@@ -43,7 +48,7 @@ struct Volume::Parts final : Session::Observer {
   void fill_in(bus::MountCounters& counters) const override;
 
   const Settings settings;
-  Kernel& kernel;
+  PaddingGuard kernel;
   Connection connection;
   NodeTable nodes;
   Session session;

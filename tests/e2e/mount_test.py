@@ -3,6 +3,8 @@
 All tests share one cluster and two mounts of it, and each works in a directory of its own.
 """
 
+import collections
+import concurrent.futures
 import errno
 import fcntl
 import mmap
@@ -51,6 +53,15 @@ def kill_mounts():
 def is_blocked(process):
     """Whether the process waits for the reply to a FUSE request."""
     return Path(f"/proc/{process.pid}/wchan").read_text() in ("request_wait_answer", "__fuse_simple_request")
+
+
+def read_unless_stale(descriptor, size, offset):
+    try:
+        return os.pread(descriptor, size, offset)
+    except OSError as error:
+        if error.errno != errno.ESTALE:
+            raise
+        return None
 
 
 def in_parallel(*jobs):
@@ -230,6 +241,39 @@ class SeveralClients(MountTest):
         wait_for("the content", lambda: os.pread(held, 3, 0) == b"two")
         cluster.cli("mv", f"{self.remote}/f", f"{self.remote}/g")
         wait_for("the old name to go", lambda: not (self.b / "f").exists())
+
+    def test_a_truncation_is_seen_without_a_stat(self):
+        (self.a / "f").write_bytes(b"x" * 50_000)
+        held = self.open(self.b / "f", os.O_RDONLY)
+        self.assertEqual(len(os.pread(held, 9000, 0)), 9000)
+        os.truncate(self.a / "f", 5000)
+        wait_for("a short read", lambda: read_unless_stale(held, 9000, 0) == b"x" * 5000)
+
+    def test_reads_that_race_with_truncations_return_no_padding(self):
+        def rotate():
+            with open(self.a / "f", "ab", buffering=0) as file:
+                for _ in range(int(os.environ.get("GFS_E2E_TRUNCATIONS", 30))):
+                    file.truncate(0)
+                    for _ in range(2):
+                        file.write(b"x" * random.randrange(1, 20_000))
+                        os.fsync(file.fileno())
+
+        def read():
+            results = collections.Counter()
+            held = self.open(self.b / "f", os.O_RDONLY)
+            while not rotation.done():
+                data = read_unless_stale(held, random.randrange(1, 20_000), random.randrange(10_000))
+                results["stale" if data is None else "zeros" if 0 in data else "data" if data else "empty"] += 1
+                concurrent.futures.wait([rotation], 0.001)
+            return results
+
+        (self.a / "f").write_bytes(b"x")
+        with ThreadPoolExecutor(1) as pool:
+            rotation = pool.submit(rotate)
+            results = sum(in_parallel(read, read, read), collections.Counter())
+        rotation.result()
+        print(dict(results))
+        self.assertTrue(results["data"] and not results["zeros"], results)
 
     def test_small_files_that_are_read_together_keep_their_own_content(self):
         def check():

@@ -14,9 +14,8 @@ namespace gfs::mount {
 namespace {
 
 constexpr Duration kFlushTime = 1s;
-constexpr Duration kReportTime = 50ms;    // from fdatasync() to the step that sets the mtime
-constexpr int kStoresMax = 4;             // while the file is open; each one wastes the space of the one before
-constexpr Duration kRequestDelay = 10ms;  // for which a request may have waited in the kernel
+constexpr Duration kReportTime = 50ms;  // from fdatasync() to the step that sets the mtime
+constexpr int kStoresMax = 4;           // while the file is open; each one wastes the space of the one before
 constexpr int kStoreAttemptsMax = 4;
 constexpr std::uint64_t kUnsyncedMax = 16384;  // writes; the client keeps a checksum of each
 
@@ -32,8 +31,8 @@ File::File(Services& services, Node& node)
 
 std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), sent_end_, appends_.end()}); }
 
-void File::show_in(InodeRecord& record) {
-  record.size = kernel_size_ = size();
+void File::show_in(InodeRecord& record) const {
+  record.size = size();
   record.holes = dirty_.empty() && sent_end_ == 0 ? view_.holes() : 0;
   pending_.show_in(record);
 }
@@ -62,36 +61,13 @@ Task<> File::wait_for_room() {
 }
 
 Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader) {
-  const std::uint64_t size_before = kernel_size_;
-  const Instant begun = services_.connection.now();
   if (!appends_.idle()) co_await appends_.drain();
   co_await view_.update();
   co_await wait_for_lease();
   Bytes bytes = co_await read_with_unsent(offset, size, reader);
-  if (const std::uint64_t end = offset + bytes.size(); bytes.size() < size && end < std::max(size_before, kernel_size_))
-    co_await accept_shorter(end, begun);
   // A slow read may have seen the writes of the lock's next holder.
   if (!MUTANT("mount_read_outlasts_lease")) co_await wait_for_lease();
   co_return bytes;
-}
-
-// The kernel pads a short reply with zeros, and takes its end as the new size. It keeps the old size, and so shows those
-// zeros, if an invalidation has overlapped the read.
-Task<> File::accept_shorter(std::uint64_t end, Instant begun) {
-  view_.forget_size();
-  co_await services_.catch_up();
-  if (invalidations_ > 0 || invalidated_ + kRequestDelay > begun)
-    co_await fail(Code::stale_version, "the file was truncated during the read");
-  kernel_size_ = std::min(kernel_size_, end);
-}
-
-void File::note_invalidated() {
-  const auto wait = [](Future<void> drained) -> Task<> { co_await std::move(drained); };
-  ++invalidations_;
-  group_.spawn(wait(services_.kernel.pages_drained()), [this](const Result<>&) {
-    --invalidations_;
-    invalidated_ = services_.connection.now();
-  });
 }
 
 // The unsent bytes are collected first: they may arrive, and be forgotten here, while the cluster is being read.
@@ -140,7 +116,6 @@ bool File::may_lack_room() const {
 }
 
 void File::note_written() {
-  kernel_size_ = std::max(kernel_size_, size());
   pending_.touch(services_.connection.time_ns());
   incomplete_ = true;
   node_.pages.reset();

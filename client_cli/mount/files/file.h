@@ -27,10 +27,8 @@ class File {
 
   FileView& view() { return view_; }
   std::uint64_t size() const;
-  // Adds the changes that the master does not have yet. The record is for the kernel.
-  void show_in(InodeRecord& record);
-  // An event has just made the mount invalidate the kernel's caches of this file.
-  void note_invalidated();
+  // Adds the changes that the master does not have yet.
+  void show_in(InodeRecord& record) const;
 
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader);
   Task<> write(std::uint64_t offset, std::string bytes);
@@ -74,8 +72,6 @@ class File {
   Task<> wait_for_lease();
   Task<> wait_for_room();
   Task<Bytes> read_with_unsent(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader);
-  // A read that began at this time has found the end of the file before the size that the kernel has.
-  Task<> accept_shorter(std::uint64_t end, Instant begun);
   // Runs `work` in its turn, even if the caller goes away.
   Task<> in_turn(Task<> work);
   Task<> take_turn(Task<> work);
@@ -133,9 +129,6 @@ class File {
   int stores_ = 0;
   bool has_chunks_ = false;  // this mount has begun to write to chunks of the file
   bool abandoned_ = false;
-  std::uint64_t kernel_size_ = view_.size();
-  int invalidations_ = 0;  // that the kernel has not completed
-  Instant invalidated_{};  // when it completed the last one
   std::uint64_t failures_ = 0;
   Error failure_;
   WriteBudget::Share share_;

@@ -41,7 +41,7 @@ Task<Created> open_own_file(Volume* volume, NodeId directory, std::string name, 
   if (!is_plain_file_of(status, user)) co_await fail(Code::conflict, "the kernel must check the access");
   acquired.file().handle = (co_await volume->open(status.node, (flags & O_ACCMODE) != O_RDONLY, thread)).handle;
   const StatusChange truncation{.size = 0};
-  if ((flags & O_TRUNC) != 0) status = co_await volume->change(status.node, truncation);
+  if ((flags & O_TRUNC) != 0) status = co_await volume->change(status.node, truncation, thread);
   // An invalidation since the lookup has had no effect, because the kernel does not know the file yet.
   status.valid = acquired.file().entry.valid = {};
   co_return acquired.hand_over();

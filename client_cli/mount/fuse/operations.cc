@@ -28,8 +28,11 @@ constexpr std::string_view kUserPrefix = "user.";
 Target& target_of(fuse_req_t req) { return *static_cast<Target*>(fuse_req_userdata(req)); }
 Volume& volume_of(fuse_req_t req) { return target_of(req).volume; }
 
+ThreadId thread_of(fuse_req_t req) { return fuse_req_ctx(req)->pid; }
+
 template <class T, class... Reply>
 void answer(const KernelRequest& request, Task<T> task, Reply... reply) {
+  volume_of(request.handle).note_request(thread_of(request.handle));
   target_of(request.handle).requests.run(request, std::move(task), std::move(reply)...);
 }
 
@@ -69,7 +72,7 @@ void reply_status(fuse_req_t req, const Status& status) {
 }
 
 void on_getattr(fuse_req_t req, fuse_ino_t node, fuse_file_info* /*file*/) {
-  answer({req, "stat", node}, volume_of(req).status(node), reply_status);
+  answer({req, "stat", node}, volume_of(req).status(node, thread_of(req)), reply_status);
 }
 
 void on_setattr(fuse_req_t req, fuse_ino_t node, FileStat* wanted, int fields, fuse_file_info* /*file*/) {
@@ -82,8 +85,8 @@ void on_setattr(fuse_req_t req, fuse_ino_t node, FileStat* wanted, int fields, f
   if (has(FUSE_SET_ATTR_SIZE)) change.size = wanted->st_size;
   if (has(FUSE_SET_ATTR_ATIME)) change.atime = has(FUSE_SET_ATTR_ATIME_NOW) ? kNow : wanted->st_atim;
   if (has(FUSE_SET_ATTR_MTIME)) change.mtime = has(FUSE_SET_ATTR_MTIME_NOW) ? kNow : wanted->st_mtim;
-  answer({req, "setattr", node, change.size ? Call::data : Call::name}, volume_of(req).change(node, change),
-         reply_status);
+  answer({req, "setattr", node, change.size ? Call::data : Call::name},
+         volume_of(req).change(node, change, thread_of(req)), reply_status);
 }
 
 void on_statfs(fuse_req_t req, fuse_ino_t node) {
@@ -220,7 +223,8 @@ void on_create(fuse_req_t req, fuse_ino_t directory, const char* name, mode_t mo
 }
 
 void on_read(fuse_req_t req, fuse_ino_t node, std::size_t size, off_t offset, fuse_file_info* file) {
-  answer({req, "read", node, Call::data}, volume_of(req).read(file->fh, offset, size, fuse_req_ctx(req)->pid),
+  const bool direct = target_of(req).direct.contains(file->fh) || (file->flags & O_DIRECT) != 0;
+  answer({req, "read", node, Call::data}, volume_of(req).read(file->fh, offset, size, thread_of(req), direct),
          [](fuse_req_t done, const Bytes& bytes) { fuse_reply_buf(done, bytes.view().data(), bytes.size()); });
 }
 

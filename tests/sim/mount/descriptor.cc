@@ -8,16 +8,34 @@ namespace {
 
 constexpr std::uint64_t kReadAhead = 128 << 10;
 
+class LockedPages {
+ public:
+  LockedPages(CachedInode& inode, std::uint64_t offset, std::uint64_t size)
+      : inode_(inode), begin_(offset), end_(offset + size) {
+    for (std::uint64_t page = begin_; page < end_; page += kPageSize) inode_.reading.insert(page);
+  }
+  LockedPages(const LockedPages&) = delete;
+  LockedPages& operator=(const LockedPages&) = delete;
+  ~LockedPages() {
+    inode_.reading.erase(inode_.reading.lower_bound(begin_), inode_.reading.lower_bound(end_));
+    inode_.read_ended.tell();
+  }
+
+ private:
+  CachedInode& inode_;
+  const std::uint64_t begin_, end_;
+};
+
 }  // namespace
 
-Descriptor::Descriptor(SystemCalls& calls, InodeRef inode, mount::HandleId handle)
-    : calls_(calls), inode_(std::move(inode)), handle_(handle) {}
+Descriptor::Descriptor(SystemCalls& calls, InodeRef inode, mount::HandleId handle, mount::ThreadId thread)
+    : calls_(calls), inode_(std::move(inode)), thread_(thread), handle_(handle) {}
 
 Descriptor::~Descriptor() {
   if (handle_ != 0) calls_.closing_.spawn(calls_.close_abandoned(inode_, handle_));
 }
 
-Task<mount::Status> Descriptor::status() { return calls_.refresh(inode_); }
+Task<mount::Status> Descriptor::status() { return calls_.refresh(inode_, thread_); }
 
 Task<std::string> Descriptor::read(std::uint64_t offset, std::uint64_t size) {
   if (offset + size > inode_->status.size) (void)co_await status();
@@ -43,20 +61,24 @@ Task<std::string> Descriptor::read_all() {
   }
 }
 
+// After a failed read-ahead, the kernel reads the page that is needed.
 Task<> Descriptor::read_pages(std::uint64_t offset) {
-  const Semaphore::Held busy = co_await inode_->page_lock.take(kShared);
+  if (inode_->reading.contains(offset)) co_return co_await inode_->read_ended.wait();
+  const auto is_missing = [this](std::uint64_t page) {
+    return page < inode_->status.size && !inode_->pages.contains(page) && !inode_->reading.contains(page);
+  };
   std::uint64_t size = kPageSize;
-  while (size < kReadAhead && offset + size < inode_->status.size && !inode_->pages.contains(offset + size))
-    size += kPageSize;
-  std::uint64_t asked = calls_.kernel_.version();
-  const std::uint64_t drops = inode_->page_drops;
-  Result<Bytes> ahead = co_await calls_.volume_.read(handle_, offset, size).outcome();
-  if (!ahead) {  // after a failed read-ahead, the kernel reads the page that is needed
-    asked = calls_.kernel_.version();
-    size = kPageSize;
-    ahead = co_await calls_.volume_.read(handle_, offset, size).outcome();
-  }
-  const Bytes bytes = co_await std::move(ahead);
+  while (size < kReadAhead && is_missing(offset + size)) size += kPageSize;
+  const Result<> ahead = co_await fill_pages(offset, size).outcome();
+  if (!ahead && is_missing(offset)) co_await fill_pages(offset, kPageSize);
+}
+
+Task<> Descriptor::fill_pages(std::uint64_t offset, std::uint64_t size) {
+  const LockedPages locked(*inode_, offset, size);
+  const Semaphore::Held busy = co_await inode_->page_lock.take(kShared);
+  const std::uint64_t asked = calls_.kernel_.version(), drops = inode_->page_drops;
+  const std::uint64_t invalidations = inode_->invalidations;
+  const Bytes bytes = co_await volume().read(handle_, offset, size, thread_);
   if (inode_->page_drops != drops) co_return;
   for (std::uint64_t done = 0; done < size; done += kPageSize) {
     std::string& page = inode_->pages[offset + done];
@@ -65,8 +87,13 @@ Task<> Descriptor::read_pages(std::uint64_t offset) {
   }
   // A short read shows where the file ends.
   const std::uint64_t end = offset + bytes.size();
-  if (bytes.size() < size && end < inode_->status.size && inode_->version <= asked)
-    calls_.kernel_.set_size(*inode_, end);
+  const bool overtaken = inode_->version > asked || inode_->invalidations != invalidations;
+  if (bytes.size() < size && end < inode_->status.size && !overtaken) calls_.kernel_.set_size(*inode_, end);
+}
+
+mount::Volume& Descriptor::volume() {
+  calls_.volume_.note_request(thread_);
+  return calls_.volume_;
 }
 
 Task<> Descriptor::write(std::uint64_t offset, std::string bytes) {
@@ -80,7 +107,7 @@ Task<> Descriptor::write(std::uint64_t offset, std::string bytes) {
     if (size == kPageSize || written.contains(start))
       written[start].replace(from - start, size, bytes, from - offset, size);
   }
-  co_await calls_.volume_.write(handle_, offset, std::move(bytes));
+  co_await volume().write(handle_, offset, std::move(bytes));
   if (inode_->page_drops == drops) inode_->pages.merge(written);
   calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, end));
   inode_->until = {};
@@ -93,39 +120,39 @@ Task<OpenFile> Descriptor::reopen() {
     tried = co_await calls_.volume_.open(inode_->node(), true, thread).outcome();
   const mount::Opened opened = co_await std::move(tried);
   if (!opened.keep_pages) inode_->drop_pages();
-  co_return std::make_unique<Descriptor>(calls_, inode_, opened.handle);
+  co_return std::make_unique<Descriptor>(calls_, inode_, opened.handle, thread);
 }
 
 Task<> Descriptor::append(std::string bytes) {
   const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
   const std::uint64_t end = inode_->status.size + bytes.size();
-  co_await calls_.volume_.append(handle_, std::move(bytes));
+  co_await volume().write(handle_, inode_->status.size, std::move(bytes), {.appends = true, .direct = true});
   calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, end));
   inode_->until = {};
 }
 
-Task<> Descriptor::truncate(std::uint64_t size) { return calls_.change_inode(inode_, {.size = size}); }
+Task<> Descriptor::truncate(std::uint64_t size) { return calls_.change_inode(inode_, {.size = size}, thread_); }
 
 Task<> Descriptor::allocate(std::uint64_t size) {
   const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
-  co_await calls_.volume_.allocate(handle_, size);
+  co_await volume().allocate(handle_, size);
   calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, size));
   inode_->until = {};
 }
 
 Task<> Descriptor::sync() {
   const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
-  co_await calls_.volume_.sync(handle_, false);
+  co_await volume().sync(handle_, false);
 }
 
 Task<> Descriptor::lock(mount::LockRequest request) {
   request.owner = handle_;
-  return calls_.volume_.lock(handle_, request);
+  return volume().lock(handle_, request);
 }
 
 Task<> Descriptor::close() {
   Result<> flushed;
-  if (!S_ISDIR(inode_->status.mode)) flushed = co_await calls_.volume_.flush(handle_, handle_).outcome();
+  if (!S_ISDIR(inode_->status.mode)) flushed = co_await volume().flush(handle_, handle_).outcome();
   calls_.volume_.release(std::exchange(handle_, 0));
   co_await std::move(flushed);
 }

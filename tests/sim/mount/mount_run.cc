@@ -10,6 +10,7 @@
 #include "tests/sim/mount/users/documents.h"
 #include "tests/sim/mount/users/private_tree.h"
 #include "tests/sim/mount/users/removed_files.h"
+#include "tests/sim/mount/users/rotated_log.h"
 #include "tests/sim/mount/users/shared_log.h"
 
 namespace gfs::sim {
@@ -37,7 +38,8 @@ Plan plan_with_mounts(Plan plan) {
   plan.deadline = std::max<Duration>(plan.deadline, 4s);
   if (random.chance(0.2)) plan.events_kept = plan.checkpoint_after = 4 << 10;
   if (!plan.procedures.empty()) return plan;
-  for (const char* user : {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed"}) {
+  for (const char* user :
+       {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed", "truncations"}) {
     if (random.chance(0.55)) plan.procedures.insert(user);
   }
   return plan;
@@ -82,6 +84,7 @@ class MountScenario {
   Documents documents_{scene, random_.next()};
   CommonTree common_{scene, random_.next()};
   RemovedFiles removed_{scene, random_.next()};
+  RotatedLog rotated_{scene, random_.next()};
   std::uint64_t lives_ = 0, cached_items_ = 0;
   Mounts mounts_;
   MountFaults faults_{scene, mounts_};
@@ -126,6 +129,7 @@ Task<> MountScenario::set_up() {
   co_await scene.start();
   for (int i = 0; i < kMounts; ++i) co_await scene.client().make_directory(in_cluster(fmt::format("tree{}", i)));
   co_await scene.client().create(in_cluster(SharedLog::kPath));
+  co_await scene.client().create(in_cluster(RotatedLog::kPath));
   co_await counters_.create();
   co_await documents_.create();
   co_await common_.create();
@@ -139,6 +143,8 @@ void MountScenario::start_mount(int number) {
   if (runs("documents")) process.run("caches", 2s, std::bind_front(&Documents::round, &documents_));
   if (runs("common")) process.run("caches", 1s, std::bind_front(&CommonTree::round, &common_));
   if (runs("removed")) process.run("posix", 3s, std::bind_front(&RemovedFiles::round, &removed_));
+  for (int i = 0; runs("truncations") && i < 2; ++i)
+    process.run("reads", 3s, std::bind_front(&RotatedLog::round, &rotated_));
   // Two programs of the first mount compete with each other, too.
   for (int i = 0; runs("counters") && i < (number == 0 ? 2 : 1); ++i)
     process.run("locks", 3s, std::bind_front(&Counters::round, &counters_));
@@ -148,6 +154,7 @@ void MountScenario::start_client() {
   client_tasks_.cancel();
   if (runs("log")) client_tasks_.spawn(repeat(5s, [this] { return log_.client_round(); }));
   if (runs("documents")) client_tasks_.spawn(repeat(2s, [this] { return documents_.client_round(); }));
+  if (runs("truncations")) client_tasks_.spawn(repeat(1s, [this] { return rotated_.client_round(); }));
   if (runs("snapshots")) client_tasks_.spawn(repeat(20s, [this] { return documents_.snapshot_round(); }));
   if (runs("common")) client_tasks_.spawn(repeat(2s, [this] { return common_.client_round(); }));
   if (runs("races")) client_tasks_.spawn(repeat(3s, [this] { return common_.race(mounts_); }));

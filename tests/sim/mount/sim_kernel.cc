@@ -21,7 +21,10 @@ SimKernel::~SimKernel() {
 }
 
 void SimKernel::invalidate_attributes(mount::NodeId node) {
-  if (const InodeRef inode = find(node)) inode->until = {};
+  const InodeRef inode = find(node);
+  if (!inode) return;
+  inode->until = {};
+  ++inode->invalidations;
 }
 
 void SimKernel::invalidate_pages(mount::NodeId node, std::uint64_t offset) {
@@ -121,7 +124,7 @@ Task<> SimKernel::deliver(const Notice& notice) {
   const InodeRef inode = find(notice.node);
   if (!inode) co_return;
   if (notice.kind == Notice::Kind::pages) {
-    inode->until = {};
+    invalidate_attributes(notice.node);
     const Semaphore::Held idle = co_await inode->page_lock.take(kExclusive);
     inode->drop_pages(notice.offset);
     co_return;

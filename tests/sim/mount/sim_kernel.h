@@ -2,7 +2,7 @@
 //
 // It keeps everything for as long as the Volume allows, unless it forgets an item at random. Like Linux, it delays a
 // queued invalidation while a request about the same directory or the same file's pages waits for its reply. Unlike
-// Linux, it believes a reply that an invalidation has overtaken, so the Volume must notice that itself.
+// Linux, it believes a status that an invalidation has overtaken, so the Volume must notice that itself.
 //
 // Runs on the Volume's thread.
 #pragma once
@@ -10,8 +10,10 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "base/runtime/task_group.h"
+#include "base/runtime/wait_list.h"
 #include "client_cli/mount/volume.h"
 
 namespace gfs::sim::mounts {
@@ -40,6 +42,9 @@ struct CachedInode {
   std::map<std::string, NameRef> names;
   std::map<std::uint64_t, std::string> pages;  // by offset; each is padded to kPageSize
   std::uint64_t page_drops = 0;
+  std::uint64_t invalidations = 0;  // one of these during a short read keeps the size
+  std::set<std::uint64_t> reading;  // the offsets of the pages that a read has locked
+  WaitList<> read_ended;
   Semaphore lock{kExclusive};
   Semaphore page_lock{kExclusive};
 };

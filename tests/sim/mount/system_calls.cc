@@ -160,7 +160,7 @@ Task<OpenFile> SystemCalls::try_open(std::string path, Access access, bool fresh
       const mount::Created created = co_await volume_.create(place.directory->node(), place.name, file, exclusive);
       inode = kernel_.cache_entry(*place.directory, place.name, created.entry, SimKernel::kNewest)->inode;
       place.directory->until = {};
-      co_return std::make_unique<Descriptor>(*this, inode, created.handle);
+      co_return std::make_unique<Descriptor>(*this, inode, created.handle, thread);
     }
     inode = name->inode;
   }
@@ -169,7 +169,7 @@ Task<OpenFile> SystemCalls::try_open(std::string path, Access access, bool fresh
   if (!fresh && open_delay_ > Duration::zero()) co_await executor_.sleep(open_delay_);
   const mount::Opened opened = co_await volume_.open(inode->node(), access != Access::read, thread);
   if (!opened.keep_pages) inode->drop_pages();
-  co_return std::make_unique<Descriptor>(*this, inode, opened.handle);
+  co_return std::make_unique<Descriptor>(*this, inode, opened.handle, thread);
 }
 
 Task<OpenFile> SystemCalls::open_directory(std::string path) {
@@ -177,7 +177,7 @@ Task<OpenFile> SystemCalls::open_directory(std::string path) {
     const InodeRef inode = co_await walk(path, fresh);
     if (!S_ISDIR(inode->status.mode)) co_await fail(Code::not_a_directory, "{} is no directory", path);
     const mount::HandleId handle = co_await volume_.open_directory(inode->node(), thread);
-    co_return std::make_unique<Descriptor>(*this, inode, handle);
+    co_return std::make_unique<Descriptor>(*this, inode, handle, thread);
   });
 }
 
@@ -257,17 +257,19 @@ Task<NameRef> SystemCalls::find(InodeRef directory, std::string name, bool fresh
   co_return nullptr;
 }
 
-Task<mount::Status> SystemCalls::refresh(InodeRef inode) {
+Task<mount::Status> SystemCalls::refresh(InodeRef inode, mount::ThreadId thread) {
   if (kernel_.is_valid(inode->until)) co_return inode->status;
   const std::uint64_t asked = kernel_.version();
-  const mount::Status status = co_await volume_.status(inode->node());
+  volume_.note_request(thread);
+  const mount::Status status = co_await volume_.status(inode->node(), thread);
   kernel_.cache_status(*inode, status, asked);
   co_return status;
 }
 
-Task<> SystemCalls::change_inode(InodeRef inode, mount::StatusChange change) {
+Task<> SystemCalls::change_inode(InodeRef inode, mount::StatusChange change, mount::ThreadId thread) {
   const Semaphore::Held held = co_await inode->lock.take(kExclusive);
-  const mount::Status status = co_await volume_.change(inode->node(), change);
+  volume_.note_request(thread);
+  const mount::Status status = co_await volume_.change(inode->node(), change, thread);
   kernel_.cache_status(*inode, status, SimKernel::kNewest);
 }
 

@@ -17,7 +17,7 @@ class SystemCalls;
 // An open file or directory. If it is destroyed without close(), the kernel closes it in the background.
 class Descriptor {
  public:
-  Descriptor(SystemCalls& calls, InodeRef inode, mount::HandleId handle);
+  Descriptor(SystemCalls& calls, InodeRef inode, mount::HandleId handle, mount::ThreadId thread);
   Descriptor(const Descriptor&) = delete;
   Descriptor& operator=(const Descriptor&) = delete;
   ~Descriptor();
@@ -41,9 +41,13 @@ class Descriptor {
 
  private:
   Task<> read_pages(std::uint64_t offset);
+  Task<> fill_pages(std::uint64_t offset, std::uint64_t size);
+  // Returns the Volume, for a new request of this descriptor's thread.
+  mount::Volume& volume();
 
   SystemCalls& calls_;
   const InodeRef inode_;
+  const mount::ThreadId thread_;
   mount::HandleId handle_;  // 0: closed
 };
 using OpenFile = std::unique_ptr<Descriptor>;
@@ -94,8 +98,8 @@ class SystemCalls {
   Task<Place> lock_place(std::string path, bool fresh);
   // Returns null if there is no such name. `locked`: the caller holds the directory's lock.
   Task<NameRef> find(InodeRef directory, std::string name, bool fresh, bool locked);
-  Task<mount::Status> refresh(InodeRef inode);
-  Task<> change_inode(InodeRef inode, mount::StatusChange change);
+  Task<mount::Status> refresh(InodeRef inode, mount::ThreadId thread = 0);
+  Task<> change_inode(InodeRef inode, mount::StatusChange change, mount::ThreadId thread = 0);
   Task<> try_rename(std::string from, std::string to, mount::RenameMode mode, bool fresh);
   Task<OpenFile> try_open(std::string path, Access access, bool fresh, mount::ThreadId thread);
   Task<OpenFile> open_directory(std::string path);
