@@ -57,7 +57,10 @@ Decision apply_op(StateUpdate& update, const ReconfigureOp& op) {
   const std::optional<Chunk> before = update.chunks.find(op.handle);
   Result<> done = update.chunks.reconfigure(op.handle, op.from, std::move(next), op.over, !MUTANT("skip_version_bump"));
   if (!done) return refusal(std::move(done).error());
-  if (before && op.salvage) update.tables.losses.note(before->inode, update.state.index());
+  // A primary that acknowledges alone may have had bytes that no other member has.
+  const bool replaces_lone = before && !before->configuration.lone.empty() &&
+                             op.primary != before->configuration.primary && !MUTANT("lone_loss_unnoticed");
+  if (before && (op.salvage || replaces_lone)) update.tables.losses.note(before->inode, update.state.index());
   Decision decision;
   decision.handle = op.handle;
   return decision;

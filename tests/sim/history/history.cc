@@ -26,6 +26,7 @@ void History::end(std::uint64_t id, Fate fate, Instant now) {
   WriteOp& op = writes[id - 1];
   if (op.fate != Fate::pending) return;
   // The answer may have been under way during the power cut.
+  op.alone = fate == Fate::ok && lone.contains(op.file);
   if (fate == Fate::ok && (op.invoked <= last_loss || lone.contains(op.file))) fate = Fate::unknown;
   op.fate = fate;
   op.ended = now;
@@ -37,6 +38,18 @@ void History::synced(const std::vector<std::uint64_t>& ids, Instant began) {
   for (std::uint64_t id : ids) {
     WriteOp& op = writes[id - 1];
     if (op.fate == Fate::ok && op.ended <= began) op.synced = true;
+  }
+}
+
+void History::synced_alone(const std::vector<std::uint64_t>& ids, Instant began, Instant now) {
+  for (const std::uint64_t id : ids) {
+    WriteOp& op = writes[id - 1];
+    if (!op.alone || op.synced || op.ended > began || op.invoked <= last_loss) continue;
+    op.fate = Fate::ok;
+    op.ended = now;
+    op.synced = true;
+    --unknown;
+    ++ok;
   }
 }
 

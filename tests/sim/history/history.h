@@ -27,6 +27,7 @@ struct WriteOp {
   Fate fate = Fate::pending;
   std::uint64_t client = 0;  // which life of which client wrote it
   bool synced = false;       // a later sync has succeeded
+  bool alone = false;        // only the primary has acknowledged it, so its fate is unknown until a sync
   std::uint64_t end() const { return offset + size; }
 };
 
@@ -45,6 +46,8 @@ struct History {
   void end(std::uint64_t id, Fate fate, Instant now);
   // A sync or close that began at `began` succeeded. It covers those of these writes that were acknowledged before it.
   void synced(const std::vector<std::uint64_t>& ids, Instant began);
+  // The same for writes that were acknowledged by the primary alone. They count as ending with the sync.
+  void synced_alone(const std::vector<std::uint64_t>& ids, Instant began, Instant now);
   // All replicas of a chunk may have lost unsynced bytes: the outcome of unsynced writes is unknown from now on.
   void power_lost(Instant now);
   void found(const std::string& checker, const std::string& what) { violations.push_back(checker + ": " + what); }

@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "base/log.h"
+#include "base/probe.h"
 #include "tests/sim/checkers/durability.h"
 #include "tests/sim/cluster/cluster.h"
 
@@ -18,6 +19,11 @@ namespace {
 constexpr Duration kRest = 8s;
 
 std::uint64_t cells(std::uint64_t bytes) { return bytes / kCell * kCell; }
+
+Task<bool> is_intact(std::shared_ptr<client::File> file, WriteOp op) {
+  const Bytes found = co_await file->read(op.offset, op.size);
+  co_return found.view() == content_of(op.id, op.offset, op.size).view();
+}
 
 }  // namespace
 
@@ -331,19 +337,38 @@ Task<> Client::writes() {
       const WriteOp last = shared_.history.writes[shared_.history.by_file[number].back() - 1];
       co_await read_back(number, last.offset, last.size);
     }
-    if (choices_.chance(0.4)) {
-      const std::uint64_t size = end_of(mine);
-      const Instant began = world_.now();
-      co_await file->sync();
-      note_size(number, size, began);
-      shared_.history.synced(mine, began);
-    }
+    if (choices_.chance(0.4) && !co_await sync_writes(file->sync(), number, mine)) co_return;
   }
+  (void)co_await sync_writes(file->close(), number, mine);
+}
+
+Task<bool> Client::sync_writes(Task<> sync, std::size_t file, std::vector<std::uint64_t> mine) {
   const std::uint64_t size = end_of(mine);
   const Instant began = world_.now();
-  co_await file->close();
-  note_size(number, size, began);
+  Result<> synced = co_await std::move(sync).outcome();
+  if (!synced && synced.error().code == Code::io_error && co_await may_be_lost(file, mine)) {
+    PROBE("a sync reported writes that were lost");
+    co_return false;
+  }
+  co_await std::move(synced);
+  note_size(file, size, began);
   shared_.history.synced(mine, began);
+  shared_.history.synced_alone(mine, began, world_.now());
+  co_return true;
+}
+
+// Only a primary that acknowledges alone or a power cut loses writes. Even then, the report is wrong if each write can
+// still be read.
+Task<bool> Client::may_be_lost(std::size_t file, std::vector<std::uint64_t> mine) {
+  const History& history = shared_.history;
+  if (!history.lone.contains(file) && history.last_loss < history.writes[mine.front() - 1].invoked) co_return false;
+  const auto opened = co_await filesystem_.open(data_path(file), client::Filesystem::Open::read).outcome();
+  if (!opened) co_return true;
+  std::vector<Task<bool>> checks;
+  checks.reserve(mine.size());
+  for (const std::uint64_t id : mine) checks.push_back(is_intact(*opened, history.writes[id - 1]));
+  const std::vector<Result<bool>> intact = co_await all_of(std::move(checks));
+  co_return !std::ranges::all_of(intact, [](const Result<bool>& one) { return one.value_or(false); });
 }
 
 Task<> Client::appends() {
@@ -387,6 +412,7 @@ Task<> Client::appends() {
   if (!good) co_return;
   note_size(number, end, closing);
   shared_.history.synced(begun, world_.now());
+  shared_.history.synced_alone(begun, world_.now(), world_.now());
 }
 
 Task<> Client::reads() {

@@ -42,6 +42,10 @@ class Client {
   Task<> writes();
   // Adds its id to `mine`.
   Task<> one_write(std::shared_ptr<client::File> file, std::size_t number, std::vector<std::uint64_t>& mine);
+  // Runs a sync or a close that covers these writes, and records its result. Returns false if it reports a loss.
+  Task<bool> sync_writes(Task<> sync, std::size_t file, std::vector<std::uint64_t> mine);
+  // Whether a sync is right to report that these writes may be lost.
+  Task<bool> may_be_lost(std::size_t file, std::vector<std::uint64_t> mine);
   Task<> appends();
   Task<> reads();
   Task<> read_back(std::size_t file, std::uint64_t offset, std::uint64_t size);
