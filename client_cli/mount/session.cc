@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/scoped_timer.h"
 
 namespace gfs::mount {
 
@@ -65,13 +66,22 @@ Task<> Session::close() {
   if (!done && done.error().code != Code::not_found) co_await fail(Error(done.error()));
 }
 
-Task<Session::Applied> Session::submit(MountStep step) {
+Task<Session::Applied> Session::submit(MountStep step, Duration delay) {
   if (step.time_ns == 0) step.time_ns = connection_.time_ns();
   std::erase_if(waiting_, [](const Waiting& one) { return one.promise.abandoned(); });
   waiting_.push_back({std::move(step), {}});
   Future<Applied> applied = waiting_.back().promise.future();
-  if (!std::exchange(sending_, true)) group_.spawn(send_batches());
+  std::optional<ScopedTimer> due;
+  if (delay > Duration::zero()) {
+    due.emplace(connection_.executor(), connection_.now() + delay, [this] { start_sending(); });
+  } else {
+    start_sending();
+  }
   co_return co_await std::move(applied);
+}
+
+void Session::start_sending() {
+  if (!waiting_.empty() && !std::exchange(sending_, true)) group_.spawn(send_batches());
 }
 
 Task<> Session::send_batches() {

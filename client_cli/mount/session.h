@@ -51,7 +51,8 @@ class Session {
   // Cancels its tasks, which may refer to the observer.
   void stop() { group_.cancel(); }
   // A step whose caller goes away is dropped, unless it has been sent.
-  Task<Applied> submit(MountStep step);
+  // For up to `delay`, it waits for another step to share a batch with.
+  Task<Applied> submit(MountStep step, Duration delay = {});
   // Waits for the batch in flight. Steps that are still waiting have callers that wait for them.
   Task<> barrier();
 
@@ -71,6 +72,7 @@ class Session {
   };
 
   Task<> begin();
+  void start_sending();
   Task<> send_batches();
   std::vector<Waiting> take_batch();
   Task<> send(std::vector<Waiting>* batch);

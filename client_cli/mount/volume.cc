@@ -99,6 +99,12 @@ Task<Entry> Volume::Parts::add_name(MountStep step) {
   co_return Entry{show(named), nodes.had_event(name.directory, last_event) ? Duration::zero() : kCacheTime};
 }
 
+Task<std::uint32_t> Volume::Parts::commit_for_new_name(InodeId inode) const {
+  const std::shared_ptr<OpenFiles::Shared> shared = files.find(inode);
+  if (shared) co_await shared->file.commit(File::Commit::all);
+  co_return shared && shared->file.incomplete() ? MountStep::kUnfinished : MountStep::kFinished;
+}
+
 void Volume::Parts::describe_victim(const DirectoryEntry& name, MountStep& step) {
   const Node* victim = nodes.find(name);
   if (victim == nullptr) return;
@@ -223,8 +229,7 @@ Task<Entry> Volume::link(NodeId node, NodeId directory, std::string name) {
   Parts& parts = *parts_;
   MountStep step = step_of(MountStep::Kind::link, co_await parts.name_in(directory, std::move(name)));
   step.inode = (co_await parts.node(node))->record.inode;
-  if (const std::shared_ptr<OpenFiles::Shared> shared = parts.files.find(step.inode))
-    co_await shared->file.commit(File::Commit::all);
+  step.flags = co_await parts.commit_for_new_name(step.inode);
   co_return co_await parts.add_name(std::move(step));
 }
 
@@ -245,13 +250,11 @@ Task<> Volume::rename(NodeId directory, std::string name, NodeId new_directory, 
   step.to = co_await parts.name_in(new_directory, std::move(new_name));
   // A program that replaces a file without syncing the new one must not lose both.
   const Node* moved = parts.nodes.find(step.entry);
-  if (const std::shared_ptr<OpenFiles::Shared> shared =
-          moved != nullptr ? parts.files.find(moved->record.inode) : nullptr)
-    co_await shared->file.commit(File::Commit::all);
+  step.flags = co_await parts.commit_for_new_name(moved != nullptr ? moved->record.inode : InodeId());
   co_await parts.files.check_not_fenced(step.entry);
   co_await parts.files.check_not_fenced(step.to);
   if (mode != RenameMode::replace)
-    step.flags = mode == RenameMode::exchange ? MountStep::kExchange : MountStep::kNoReplace;
+    step.flags |= mode == RenameMode::exchange ? MountStep::kExchange : MountStep::kNoReplace;
   parts.describe_victim(step.to, step);
   (void)co_await parts.session.submit(std::move(step));
 }

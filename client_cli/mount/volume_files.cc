@@ -38,7 +38,7 @@ Task<> change_file(OpenFiles::Shared* shared, StatusChange change) {
 
 // The locks must go even if the caller does not wait, or the commit fails: a child may keep the descriptor open.
 Task<> commit_and_unlock(std::shared_ptr<OpenFiles::Shared> shared, HandleId handle, std::uint64_t owner) {
-  (void)co_await shared->file.commit(File::Commit::closing).outcome();
+  (void)co_await shared->file.commit(File::Commit::all).outcome();
   const LockRequest unlock{.owner = owner, .unlock = true};
   co_await shared->locks.set(handle, unlock);
 }
@@ -192,7 +192,7 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
 }
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
-  const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   co_await open->check();
   parts_->connection.counters.bytes_written += bytes.size();
   OpenFiles::Shared& shared = *open->shared;
@@ -201,6 +201,7 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   co_await parts_->kernel.prepare_change(shared.node.id);
   const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
   if (mode.appends) offset = file.size();
+  if (!mode.appends) open->note_write();
   if (!mode.direct) shared.has_pages = true;
   Task<> accepted = mode.appends ? file.append(std::move(bytes), mode.split_by) : file.write(offset, std::move(bytes));
   co_await std::move(accepted);
@@ -261,7 +262,7 @@ Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
   if (open->shared->locks.held().has_owner(owner)) {
     co_await detached(parts_->group, commit_and_unlock(open->shared, handle, owner));
   } else if (open->writes) {
-    co_await open->shared->file.commit(File::Commit::closing);
+    co_await open->shared->file.commit(File::Commit::all);
   }
   if (open->writes) co_await open->check();
 }

@@ -7,6 +7,7 @@ import collections
 import concurrent.futures
 import errno
 import fcntl
+import json
 import mmap
 import os
 import random
@@ -205,6 +206,40 @@ class OneMount(MountTest):
         self.assertEqual((os.pread(here, 10, 0), os.fstat(here).st_nlink), (b"older", 0))
         with open(f"/proc/self/fd/{here}", "rb") as reopened:  # the mount answers ESTALE once, and the kernel retries
             self.assertEqual(reopened.read(), b"older")
+
+    def test_a_file_is_announced_once_when_it_is_finished(self):
+        scripts = {  # the final name: how it is written, and the sizes of its file.complete events
+            "children": ("exec 3>children; printf 12 >&3; /bin/true; printf 345 >&3", [5]),
+            "large": ("exec 3>large; head -c 300000 /dev/zero >&3; head -c 300000 /dev/zero >&3", [600_000]),
+            "replaced": ("head -c 7 /dev/zero >replaced", [7]),
+            "empty": ("touch empty", [0]),
+            "log": ("echo 1 >>log; echo 2 >>log", []),
+            "moved": ("printf 123 >.moved; mv .moved moved", [3]),
+            "moved_open": ("exec 3>.open; printf 12 >&3; mv .open moved_open; printf 34 >&3", [4]),
+            "renamed_open": ("exec 3>.open; printf 12 >&3; mv .open over; printf 34 >&3; mv over renamed_open", [4]),
+            "over": ("", []),
+            "held": ("printf 12 >held", [2]),
+        }
+        for name in ("replaced", "over", "held"):
+            cluster.cli("put", "-", f"{self.remote}/{name}", stdin=b"old")
+        self.open(self.a / "held")  # a descriptor that never writes
+        cluster.cli("cursor", "set", "finished", "now")
+        for script, _ in scripts.values():
+            subprocess.run(["bash", "-ec", script], cwd=self.a, check=True)
+        watcher = self.spawn(*cluster.command("watch", self.remote, "--name", "finished", "--kind", "file.complete",
+                                              "--json"), stdout=subprocess.PIPE)
+        self.addCleanup(watcher.stdout.close)
+        sizes = {name: [] for name in scripts}
+        ended = False
+        for event in map(json.loads, watcher.stdout):
+            name = event["path"].rsplit("/", 1)[1]
+            if name == "end":
+                break
+            if name in sizes:
+                sizes[name].append(event.get("size", 0))
+            if all(sizes[name] for name, (_, wanted) in scripts.items() if wanted) and not ended:
+                ended = (self.a / "end").write_text("end")
+        self.assertEqual(sizes, {name: wanted for name, (_, wanted) in scripts.items()})
 
     def test_git(self):
         def git(directory, *words):

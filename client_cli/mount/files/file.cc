@@ -97,6 +97,7 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
   if (!has_grown()) growth_due_ = services_.connection.now() + kFlushTime / 2;
   if (since_store_) since_store_->write(offset, bytes);
   dirty_.write(offset, std::move(bytes));
+  incomplete_ = true;
   note_written();
   if (ends_block && !std::exchange(streaming_, true)) group_.spawn(take_turn(flush(false)));
 }
@@ -105,6 +106,7 @@ Task<> File::append(std::string bytes, std::optional<ThreadId> split_by) {
   if (!dirty_.empty() || sent_end_ > 0) co_await commit(Commit::all);
   co_await wait_for_room();
   has_chunks_ = true;
+  only_created_ = false;
   appends_.add(std::move(bytes), split_by);
   note_written();
 }
@@ -117,7 +119,6 @@ bool File::may_lack_room() const {
 
 void File::note_written() {
   pending_.touch(services_.connection.time_ns());
-  incomplete_ = true;
   node_.pages.reset();
   view_.note_write();
   account();
@@ -138,12 +139,14 @@ Task<> File::commit(Commit what) {
   if (!clean()) co_await in_turn(save(what));
 }
 
-Task<> File::announce_complete() {
-  if (!std::exchange(incomplete_, false) || abandoned_) co_return;
+Task<> File::announce_complete(Duration delay) {
+  if (!incomplete() || abandoned_) co_return;
+  incomplete_ = only_created_ = false;
+  stores_ = 0;
   MountStep step = AttributeChange().step(view_.inode());
   step.flags = MountStep::kComplete;
   step.time_ns = view_.record().ctime_ns;
-  (void)co_await services_.session.submit(std::move(step));
+  (void)co_await services_.session.submit(std::move(step), delay);
 }
 
 void File::flush_within(Duration delay) {
@@ -328,7 +331,7 @@ Task<std::string> File::packed_content(InodeRecord base) {
 Task<> File::report(bool closing) {
   co_await check_epoch();  // the size must not cover chunks that a restore has lost
   MountStep step = pending_.step(view_.inode());
-  if (closing && incomplete_) step.flags |= MountStep::kComplete;
+  if (closing && incomplete()) step.flags |= MountStep::kComplete;
   if (unreported_) {
     step.flags |= MountStep::kWritten;
     step.offset = unreported_->from;
@@ -347,7 +350,7 @@ void File::note_reported(std::int64_t time_ns, bool closing) {
   if (pending_.time_ns != time_ns || chunks_.unsynced() > 0 || appends_.unsynced() || !dirty_.empty()) return;
   pending_ = {};
   changed_by_user_ = false;
-  if (closing) incomplete_ = false;
+  if (closing) incomplete_ = only_created_ = false;
 }
 
 Task<> File::truncate(std::uint64_t size) {
@@ -406,7 +409,7 @@ void File::note_result(const Result<>& result) {
     sent_end_ = 0;
     unreported_.reset();
     pending_ = {};
-    changed_by_user_ = incomplete_ = false;
+    changed_by_user_ = incomplete_ = only_created_ = false;
     node_.expires = {};
     view_.forget_layouts();
     services_.kernel.invalidate_pages(node_.id, 0);

@@ -53,11 +53,12 @@ class File {
   bool clean() const;
   // Sends what is unsent after this time at the latest, without syncing it.
   void flush_within(Duration delay);
-  // The file has been created or changed since its last file.complete event.
-  bool incomplete() const { return incomplete_; }
-  void note_created() { incomplete_ = true; }
-  // Causes that event. It does not wait for unsent data.
-  Task<> announce_complete();
+  // The file has been created or changed since its last file.complete event. Appends do not count, and a file that
+  // has got nothing else since its creation is a log, which is never complete.
+  bool incomplete() const { return incomplete_ || only_created_; }
+  void note_created() { only_created_ = true; }
+  // Causes that event within this time. It does not wait for unsent data.
+  Task<> announce_complete(Duration delay);
 
   // Drops everything that is unsent, permanently: the locks that protected it are lost.
   void abandon();
@@ -111,7 +112,7 @@ class File {
   std::optional<ChunkWrites::Synced> unreported_;  // synced, but the master does not know
   AttributeChange pending_;
   bool changed_by_user_ = false;  // pending_ has more than the mtime of a write
-  bool incomplete_ = false;
+  bool incomplete_ = false, only_created_ = false;
   // The content that this mount has stored last, so that the next store need not read it.
   struct Stored {
     ChunkHandle pack;

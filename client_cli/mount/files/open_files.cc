@@ -11,11 +11,17 @@ namespace gfs::mount {
 namespace {
 
 constexpr Duration kKeepAgain = std::chrono::milliseconds(MountStep::kKeepMs / 4);
-// A journal or a lock file is removed right after it is closed, so no subscriber needs a file.complete event for it.
+// An announcement waits this long for a batch to share. An empty file, such as a lock file, gets none if it is removed
+// within this time.
 constexpr Duration kCompleteDelay = 20ms;
 
 bool is_companion(const DirectoryEntry& name, const DirectoryEntry& of) {
   return name.directory == of.directory && name.name.size() > of.name.size() && name.name.starts_with(of.name);
+}
+
+// Whether the release of a handle ends the writing of the file. The kernel does not say which handle has truncated it.
+bool is_finished(const OpenFiles::Shared& shared, bool was_author) {
+  return was_author ? shared.authors == 0 : shared.writers == 0;
 }
 
 }  // namespace
@@ -50,12 +56,14 @@ bool OpenFiles::release(HandleId id) {
   const std::shared_ptr<Shared> shared = found->second->shared;
   --shared->handles;
   if (found->second->writes) --shared->writers;
+  const bool was_author = found->second->is_author;
+  if (was_author) --shared->authors;
   handles_.erase(found);
   if (shared->handles == 0) fenced_.erase(shared.get());
   const File& file = shared->file;
   const bool locked = shared->locks.granted() || shared->locks.busy() || !shared->locks.held().empty();
-  if (!file.abandoned() && (locked || (shared->writers == 0 && (!file.clean() || file.incomplete())))) {
-    finishing_.spawn(finish(shared, id));
+  if (!file.abandoned() && (locked || (is_finished(*shared, was_author) && (!file.clean() || file.incomplete())))) {
+    finishing_.spawn(finish(shared, id, was_author));
   } else {
     retire_if_unused(shared);
   }
@@ -63,18 +71,20 @@ bool OpenFiles::release(HandleId id) {
 }
 
 // Errors have been logged, and there is no handle left to report them.
-Task<> OpenFiles::finish(std::shared_ptr<Shared> shared, HandleId handle) {
+Task<> OpenFiles::finish(std::shared_ptr<Shared> shared, HandleId handle, bool was_author) {
   File& file = shared->file;
+  // A writer that opens the file meanwhile may have truncated it already.
+  const auto is_due = [&shared, was_author, writers = shared->writers] {
+    return shared->writers <= writers && is_finished(*shared, was_author);
+  };
   if (shared->locks.held().has_handle(handle) || shared->locks.busy())
     (void)co_await shared->locks.release(handle).outcome();
   do {
-    if (shared->writers == 0) (void)co_await file.commit(File::Commit::closing).outcome();
+    if (is_due()) (void)co_await file.commit(File::Commit::closing).outcome();
     if (shared->handles == 0 && !(co_await shared->locks.give_back().outcome())) break;
   } while (shared->handles == 0 && !file.clean() && !file.abandoned());
-  if (shared->writers == 0 && file.incomplete()) {
-    co_await services_.connection.executor().sleep(kCompleteDelay);
-    if (shared->writers == 0 && shared->node.record.links > 0) (void)co_await file.announce_complete().outcome();
-  }
+  if (file.incomplete() && file.size() == 0) co_await services_.connection.executor().sleep(kCompleteDelay);
+  if (is_due() && shared->node.record.links > 0) (void)co_await file.announce_complete(kCompleteDelay).outcome();
   retire_if_unused(shared);
 }
 
@@ -83,7 +93,7 @@ void OpenFiles::retire_if_unused(const std::shared_ptr<Shared>& shared) {
   const auto found = files_.find(shared->file.view().inode());
   if (found == files_.end() || found->second != shared || shared->handles > 0) return;
   if (!shared->file.clean() || shared->locks.busy()) {
-    finishing_.spawn(finish(shared, 0));
+    finishing_.spawn(finish(shared, 0, false));
     return;
   }
   services_.connection.context.lock_holders.erase(found->first);

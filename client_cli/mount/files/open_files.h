@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "client_cli/mount/files/file_locks.h"
 
@@ -28,6 +29,7 @@ class OpenFiles {
     File file;
     FileLocks locks;
     std::size_t handles = 0, writers = 0;
+    std::size_t authors = 0;  // the handles that have written, other than by appending
     bool keeping = false;
     bool has_pages = false;  // the kernel may have cached some since the last append
     TaskGroup group;
@@ -37,6 +39,8 @@ class OpenFiles {
     bool writes = false;
     std::uint64_t failures = 0;  // of the file, before it was opened
     client::RangeReader reader;
+    bool is_author = false;
+    void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
     Result<> check() const { return shared->file.check_failures(failures); }
   };
 
@@ -69,7 +73,7 @@ class OpenFiles {
 
  private:
   Task<> keep(Shared* shared);
-  Task<> finish(std::shared_ptr<Shared> shared, HandleId handle);
+  Task<> finish(std::shared_ptr<Shared> shared, HandleId handle, bool was_author);
   void abandon(const std::shared_ptr<Shared>& shared);
   void retire_if_unused(const std::shared_ptr<Shared>& shared);
 

@@ -43,6 +43,8 @@ class MountBatch {
   Applied exchange(const Entry& one, const Entry& other);
   // Checks that an entry can move to the other one's place, as far as the shape of the tree is concerned.
   Result<> check_move(const Entry& from, const Entry& to) const;
+  // Whether a file that gets a new name by this step has a file.complete event.
+  bool announces(const Step& step) const;
   TrashPeriod trash_period(const Step& step, const Entry& entry) const;
 
   Applied set(const Step& step);

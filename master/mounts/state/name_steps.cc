@@ -47,7 +47,7 @@ MountBatch::Applied MountBatch::link(const Step& step) {
   draft_created(*entry, step.inode);
   if (const Inode& file = *names_.inode(step.inode); file.is_regular()) {
     if (file.size > 0) draft("file.grown", entry->path, step.inode).size = file.size;
-    draft("file.complete", entry->path, step.inode).size = file.size;
+    if (announces(step)) draft("file.complete", entry->path, step.inode).size = file.size;
   }
   return bus::MountApply::StepResult{.inode = step.inode};
 }
@@ -92,7 +92,7 @@ MountBatch::Applied MountBatch::rename(const Step& step) {
   bus::Event& event = draft_of_entry(kind_of(from->inode, "renamed"), *from, from->inode);
   event.target = to->path;
   event.target_parent = to->directory;
-  if (const Inode& file = *names_.inode(from->inode); file.is_regular() && (step.flags & Step::kNoReplace) == 0)
+  if (const Inode& file = *names_.inode(from->inode); file.is_regular() && announces(step))
     draft("file.complete", to->path, from->inode).size = file.size;
   return bus::MountApply::StepResult{.inode = from->inode, .replaced = to->inode};
 }
@@ -117,6 +117,12 @@ Result<> MountBatch::check_move(const Entry& from, const Entry& to) const {
   Result<> fits = check_path_lengths(names_, from.inode, from.path, to.path, kDeepPathMax);
   if (!fits) fits.error().code = Code::too_large;
   return fits;
+}
+
+bool MountBatch::announces(const Step& step) const {
+  if ((step.flags & (Step::kFinished | Step::kUnfinished)) != 0 && update_.state.has_level(kLevelOfLosses))
+    return (step.flags & Step::kFinished) != 0;
+  return step.kind == Step::Kind::link || (step.flags & Step::kNoReplace) == 0;
 }
 
 TrashPeriod MountBatch::trash_period(const Step& step, const Entry& entry) const {

@@ -298,6 +298,22 @@ TEST_F(MountStepsTest, AnExchangeSwapsNamesWithinQuotas) {
   EXPECT_EQ(find("/d/f"), tree);
 }
 
+TEST_F(MountStepsTest, ANewNameAnnouncesOnlyAFinishedFile) {
+  const InodeId file = make(kTop, "a");
+  ASSERT_EQ(rename({kTop, "a"}, {kTop, "b"}, Step::kNoReplace | Step::kFinished), Code::ok);
+  EXPECT_THAT(events, ElementsAre("file.renamed /a")) << "an older master may still apply this log";
+  ASSERT_TRUE(run(SetLevelOp{kLevelOfLosses}).ok());
+  const std::vector<std::pair<std::uint32_t, bool>> cases = {
+      {0, true}, {Step::kNoReplace, false}, {Step::kNoReplace | Step::kFinished, true}, {Step::kUnfinished, false}};
+  for (const auto& [flags, announced] : cases) {
+    ASSERT_EQ(rename({kTop, "b"}, {kTop, "c"}, flags), Code::ok);
+    EXPECT_EQ(events.back() == "file.complete /c", announced) << flags;
+    ASSERT_EQ(rename({kTop, "c"}, {kTop, "b"}), Code::ok);
+  }
+  ASSERT_EQ(apply({.kind = Kind::link, .flags = Step::kUnfinished, .inode = file, .entry = {kTop, "d"}}), Code::ok);
+  EXPECT_THAT(events, ElementsAre("file.created /d"));
+}
+
 TEST_F(MountStepsTest, PathsStayWithinTheirLimits) {
   const std::string name(255, 'n');
   InodeId deepest = make_directory(kTop, "d");
