@@ -191,6 +191,13 @@ Call call_with(Handler handler, const gfs_call& call, std::size_t from_size) {
 }  // namespace gfs::c
 
 struct gfs_calls {
+  // The child of a fork() shares the descriptor, so it could take the parent's wake-ups or cause false ones.
+  Result<> check_use() const {
+    if (process == ::getpid()) return {};
+    return fail(Code::refused, "this completion queue was opened before fork(): the child needs its own");
+  }
+
+  const pid_t process = ::getpid();
   std::shared_ptr<Results> results = std::make_shared<Results>();
   std::shared_ptr<LongCalls> long_calls = std::make_shared<LongCalls>(results);
 };
@@ -206,6 +213,7 @@ gfs_calls* gfs_calls_open(void) {
 
 int gfs_calls_start(gfs_calls* calls, const gfs_call* call) {
   return c::guarded([&]() -> int {
+    if (Result<> here = calls->check_use(); !here) return c::note(std::move(here).error());
     Result<c::Call> found = call_of(*call);
     if (!found) return c::note(std::move(found).error());
     c::Call& made = *found;
@@ -221,13 +229,16 @@ int gfs_calls_start(gfs_calls* calls, const gfs_call* call) {
   });
 }
 
-void gfs_calls_cancel(gfs_calls* calls, std::uint64_t id) { calls->long_calls->cancel(id); }
+void gfs_calls_cancel(gfs_calls* calls, std::uint64_t id) {
+  if (calls->check_use()) calls->long_calls->cancel(id);
+}
 
 int gfs_calls_next(gfs_calls* calls, gfs_result* result) {
   return c::guarded([&]() -> int {
     // What the latest result of this thread points to.
     thread_local Finished last;
     thread_local std::vector<gfs_entry> entries;
+    if (Result<> here = calls->check_use(); !here) return c::note(std::move(here).error());
     if (!calls->results->take(last)) return 0;
     *result = {};
     result->id = last.id;
@@ -245,4 +256,7 @@ int gfs_calls_next(gfs_calls* calls, gfs_result* result) {
 }
 
 int gfs_calls_fd(gfs_calls* calls) { return calls->results->descriptor(); }
-void gfs_calls_close(gfs_calls* calls) { delete calls; }
+
+void gfs_calls_close(gfs_calls* calls) {
+  if (calls != nullptr && calls->check_use()) delete calls;
+}

@@ -16,7 +16,8 @@
  * thread's next call to such a function.
  *
  * Signals are delivered only to the application's threads. After fork(), the child must create its own client. Clients,
- * files and streams inherited from the parent fail with GFS_REFUSED in the child. Handles may be closed in any order.
+ * files, streams and completion queues inherited from the parent fail with GFS_REFUSED in the child, and using or closing
+ * them there does not affect the parent. Handles may be closed in any order.
  *
  * The ABI is stable: new struct fields use the reserved space, and existing functions never change. */
 #ifndef GFS_H
@@ -317,7 +318,7 @@ typedef enum gfs_what {
   GFS_CUT = 2,     /* the file was truncated to `offset`, and the stream continues from there */
   GFS_REMOVED = 3, /* the file was removed, and the stream ends */
   GFS_EVENT = 4,
-  GFS_END = 5 /* with GFS_TO_END: everything has been delivered, and the stream ends */
+  GFS_END = 5 /* the stream ends, because of gfs_stop() or because GFS_TO_END has delivered everything */
 } gfs_what;
 
 typedef struct gfs_message {
@@ -343,6 +344,10 @@ typedef struct gfs_message {
 GFS_API int gfs_next(gfs_stream* stream, gfs_message* message, int wait_ms);
 /* Interrupts the gfs_next() calls that are currently waiting on this stream. */
 GFS_API void gfs_wake(gfs_stream* stream);
+/* Stops the stream gracefully. Waiting and later gfs_next() calls return GFS_END, and records that were fetched ahead go
+ * to other consumers. Delivered messages keep their leases, so finish and acknowledge them before gfs_close(). This
+ * function is async-signal-safe, and does nothing if `stream` is NULL. */
+GFS_API void gfs_stop(gfs_stream* stream);
 /* Acknowledges a consumed record or, on a watch with a cursor, this event and all earlier events. Acknowledgements of
  * records reach the cluster a few milliseconds later. A stream that waits through outages delivers acknowledgements when
  * the cluster is available again. */

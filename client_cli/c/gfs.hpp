@@ -179,8 +179,8 @@ class Stream {
  public:
   explicit Stream(gfs_stream* stream) : stream_(check(stream)) {}
 
-  // Waits for the next message, indefinitely if `wait` is negative. Returns nullopt on timeout, after wake(),
-  // and at the end of a stream with GFS_TO_END.
+  // Waits for the next message, indefinitely if `wait` is negative. Returns nullopt on timeout, after wake() or
+  // stop(), and at the end of a stream with GFS_TO_END.
   std::optional<Message> next(std::chrono::milliseconds wait = std::chrono::milliseconds(-1)) {
     gfs_message got;
     if (check(gfs_next(stream_.get(), &got, static_cast<int>(wait.count()))) == 0 || got.what == GFS_END)
@@ -217,6 +217,9 @@ class Stream {
   void flush() { check(gfs_flush(stream_.get())); }
   // Interrupts the next() calls that are currently waiting, on any thread.
   void wake() { gfs_wake(stream_.get()); }
+  // Stops the stream gracefully: it delivers no more messages, but done() and again() still work. A signal handler may
+  // call this.
+  void stop() noexcept { gfs_stop(stream_.get()); }
   // Returns a descriptor that is readable when a message is available. Call next() until it returns nullopt before you
   // poll.
   int fd() const { return gfs_fd(stream_.get()); }

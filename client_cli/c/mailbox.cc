@@ -1,6 +1,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 
 #include "client_cli/c/stream.h"
@@ -12,6 +13,8 @@ namespace {
 std::size_t size_of(const Result<Message>& message) {
   return message ? message->bytes.size() + message->text.size() : 0;
 }
+
+int new_eventfd() { return ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }
 
 }  // namespace
 
@@ -25,10 +28,11 @@ gfs_message Message::show() const {
   return out;
 }
 
-Mailbox::Mailbox() : descriptor_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+Mailbox::Mailbox() : descriptor_(new_eventfd()), stop_descriptor_(new_eventfd()) {}
 
 Mailbox::~Mailbox() {
   if (descriptor_ >= 0) ::close(descriptor_);
+  if (stop_descriptor_ >= 0) ::close(stop_descriptor_);
 }
 
 void Mailbox::show() {
@@ -56,7 +60,7 @@ void Mailbox::end(Result<Message> last) {
 
 std::optional<Result<Message>> Mailbox::take(int wait_ms, const std::function<void()>& ask) {
   std::unique_lock lock(mutex_);
-  if (messages_.empty() && !end_) {
+  if (messages_.empty() && !end_ && !stopped_) {
     ++waiting_;
     lock.unlock();
     ask();
@@ -69,6 +73,7 @@ std::optional<Result<Message>> Mailbox::take(int wait_ms, const std::function<vo
     }
     --waiting_;
   }
+  if (stopped_) return end_of_stream();
   if (messages_.empty()) {
     if (end_) return end_;
     polled_ = true;  // who polls next wants to hear of the next one
@@ -90,6 +95,13 @@ void Mailbox::wake() {
   const std::lock_guard lock(mutex_);
   ++woken_;
   come_.notify_all();
+}
+
+void Mailbox::stop() {
+  static_assert(std::atomic<bool>::is_always_lock_free, "signal handlers use it");
+  const int before = errno;
+  if (!stopped_.exchange(true)) (void)::eventfd_write(stop_descriptor_, 1);
+  errno = before;
 }
 
 bool Mailbox::has_room() const {

@@ -33,8 +33,6 @@ bool is_awaited(const StreamRequest& request, const Result<T>& opened) {
   return request.waits_for_file && !opened && opened.error().code == Code::not_found;
 }
 
-Message end_of_stream() { return {.shown = {.what = GFS_END}}; }
-
 // The records of a file, which are not acknowledged.
 class RecordSource : public Source {
  public:
@@ -153,6 +151,7 @@ class QueueSource final : public Source {
     found->second.give_back();
     jobs_.erase(found);
   }
+  void stop() override { feed_.stop(); }
   Task<> flush() override { return feed_.report(); }
   Task<> leave() override {
     for (auto& [id, job] : jobs_) job.again();  // somebody has begun them

@@ -1,6 +1,9 @@
 // gfs_follow(), gfs_consume() and gfs_watch(), and what takes their messages.
 #include "client_cli/c/stream.h"
 
+#include <unistd.h>
+
+#include "base/runtime/event_loop.h"
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
 #include "client_cli/c/calls.h"
@@ -20,11 +23,29 @@ struct Pump {
   c::Mailbox& mailbox;
   const c::StreamRequest request;
   const std::unique_ptr<c::Source> source;
+  EventLoop& loop;
+  const EventLoop::WatchId stop_watch;
   WaitList<> asked;
   TaskGroup tasks;
 
-  Pump(Filesystem& filesystem, c::Mailbox& to, c::StreamRequest wanted)
-      : mailbox(to), request(std::move(wanted)), source(c::make_source(filesystem, request)) {}
+  Pump(client::Blocking& core, c::Mailbox& to, c::StreamRequest wanted)
+      : mailbox(to),
+        request(std::move(wanted)),
+        source(c::make_source(core.filesystem(), request)),
+        loop(core.loop()),
+        stop_watch(loop.watch(mailbox.stop_descriptor(), true, [this] { stop(); })) {}
+  Pump(const Pump&) = delete;
+  Pump& operator=(const Pump&) = delete;
+  ~Pump() { loop.unwatch(stop_watch); }
+
+  // Fetches no more messages, and releases those that the application has not taken.
+  void stop() {
+    tasks.cancel();
+    const std::uint64_t left_over = mailbox.oldest();
+    if (left_over != 0 && mailbox.recall(left_over)) source->untaken(left_over);
+    source->stop();
+    mailbox.end(c::end_of_stream());
+  }
 
   Task<> run(Executor& executor) {
     for (bool failed = false;;) {
@@ -68,7 +89,11 @@ struct gfs_stream {
     core->executor().post_from_any_thread([to = pump] { to->asked.tell(); });
   }
 
+  // In the child of a fork(), the descriptors are shared with the parent, and the mutex may be locked forever.
+  bool is_inherited() const { return process != ::getpid(); }
+
   const c::Core core;
+  const pid_t process = ::getpid();
   c::Mailbox mailbox;
   Pump* pump = nullptr;  // made and ended on the client's thread
   c::HandleUses uses;
@@ -79,9 +104,9 @@ namespace {
 Task<c::Returned> begin(Filesystem& filesystem, c::Core core, Result<c::StreamRequest> checked) {
   c::StreamRequest request = co_await std::move(checked);
   auto stream = std::make_unique<gfs_stream>(std::move(core));
-  if (stream->mailbox.descriptor() < 0)
+  if (stream->mailbox.descriptor() < 0 || stream->mailbox.stop_descriptor() < 0)
     co_await fail(Code::overloaded, "there is no file descriptor left for a stream");
-  auto pump = std::make_unique<Pump>(filesystem, stream->mailbox, std::move(request));
+  auto pump = std::make_unique<Pump>(*stream->core, stream->mailbox, std::move(request));
   co_await pump->source->begin();
   pump->tasks.spawn(pump->run(filesystem.executor()));
   if (!pump->source->ahead()) pump->tasks.spawn(pump->keep(filesystem.executor()));
@@ -98,9 +123,7 @@ gfs_stream* open(const gfs_call& call) {
 Task<> leave(Filesystem& filesystem, gfs_stream* stream) {
   co_await stream->uses.ended();
   const std::unique_ptr<Pump> pump(std::exchange(stream->pump, nullptr));
-  pump->tasks.cancel();
-  const std::uint64_t left_over = stream->mailbox.oldest();
-  if (left_over != 0 && stream->mailbox.recall(left_over)) pump->source->untaken(left_over);
+  pump->stop();
   const Instant until =
       filesystem.executor().now() + (filesystem.parts().appends.all_synced() ? kLeaveTime : kLeaveTimeWithSync);
   Task<> left = with_deadline(filesystem.executor(), until, "leaving a stream", pump->source->leave());
@@ -150,7 +173,13 @@ int gfs_next(gfs_stream* stream, gfs_message* message, int wait_ms) {
   });
 }
 
-void gfs_wake(gfs_stream* stream) { stream->mailbox.wake(); }
+void gfs_wake(gfs_stream* stream) {
+  if (!stream->is_inherited()) stream->mailbox.wake();
+}
+
+void gfs_stop(gfs_stream* stream) {
+  if (stream != nullptr && !stream->is_inherited()) stream->mailbox.stop();
+}
 
 int gfs_done(gfs_stream* stream, const gfs_message* message) {
   return c::run_for_code({.on = stream, .offset = message->id, .what = GFS_CALL_DONE});

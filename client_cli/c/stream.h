@@ -6,6 +6,7 @@
 // somebody asks for it, and goes to others if nobody takes it within a second.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -34,6 +35,8 @@ struct Message {
   gfs_message show() const;
 };
 
+inline Message end_of_stream() { return {.shown = {.what = GFS_END}}; }
+
 // Lives on the client's thread, and ends there.
 class Source {
  public:
@@ -48,6 +51,8 @@ class Source {
   virtual bool ahead() const { return true; }
   // Nobody has taken this message.
   virtual void untaken(std::uint64_t) {}
+  // The stream was stopped: next() is not called again, but messages are still settled.
+  virtual void stop() {}
   // Done when the cluster knows what became of the messages.
   virtual Task<> flush() { co_return; }
   // Before it ends.
@@ -86,6 +91,9 @@ class Mailbox {
   // Nothing: none came in time, or wake() was called. `ask` is called if more messages are wanted.
   std::optional<Result<Message>> take(int wait_ms, const std::function<void()>& ask);
   void wake();
+  // From now on take() returns the end of the stream. This is async-signal-safe, so it cannot wake the callers that are
+  // waiting. It makes stop_descriptor() readable instead, and the client's thread then calls end().
+  void stop();
   // Whether there is room for messages that nobody has asked for; whether somebody asks for one.
   bool has_room() const;
   bool is_asked() const;
@@ -94,13 +102,15 @@ class Mailbox {
   // Takes it back. False: somebody has taken it. Those who poll still see one, so that they come and ask for the next.
   bool recall(std::uint64_t id);
   int descriptor() const { return descriptor_; }
+  int stop_descriptor() const { return stop_descriptor_; }
 
  private:
   static constexpr std::size_t kMessagesMax = 64, kBytesMax = 4 << 20;
 
   void show();  // to those who poll
 
-  const int descriptor_;
+  const int descriptor_, stop_descriptor_;
+  std::atomic<bool> stopped_ = false;
   mutable std::mutex mutex_;
   std::condition_variable come_;
   std::deque<Result<Message>> messages_;

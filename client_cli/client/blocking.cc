@@ -93,6 +93,7 @@ bool Blocking::is_on_its_thread() const { return parts_->thread.get_id() == std:
 
 Filesystem& Blocking::filesystem() { return *parts_->filesystem; }
 Executor& Blocking::executor() { return parts_->loop; }
+EventLoop& Blocking::loop() { return parts_->loop; }
 TaskGroup& Blocking::group() { return *parts_->group; }
 void Blocking::post(Callback callback) { parts_->loop.post_from_any_thread(std::move(callback)); }
 

@@ -24,6 +24,10 @@
 #include "base/runtime/task_group.h"
 #include "client_cli/client/filesystem.h"
 
+namespace gfs {
+class EventLoop;
+}
+
 namespace gfs::client {
 
 class Blocking {
@@ -72,6 +76,7 @@ class Blocking {
 
   Filesystem& filesystem();
   Executor& executor();
+  EventLoop& loop();  // the same object, for watching descriptors
   // Whether run() can end here.
   Result<> check_use() const;
   bool is_on_its_thread() const;

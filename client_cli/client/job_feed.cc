@@ -39,10 +39,16 @@ Task<> JobFeed::fetch() {
   fetched_ = jobs.size();
   since_ = executor_.now();
   for (Job& job : jobs) waiting_.push_back(std::move(job));
+  if (stopped_) give_back();
 }
 
 void JobFeed::give_back() {
   for (Job& job : std::exchange(waiting_, {})) job.give_back();
+}
+
+void JobFeed::stop() {
+  stopped_ = true;
+  give_back();
 }
 
 Task<> JobFeed::keep() {

@@ -27,6 +27,8 @@ class JobFeed {
   Task<Job> next();
   // Other consumers get the jobs that next() has not given yet.
   void give_back();
+  // Does the same, also with the jobs of a request that is still in flight. Do not call next() afterwards.
+  void stop();
   // Done when the master knows what became of the jobs so far.
   Task<> report() { return consumer_.report(); }
   // Before the feed ends: other consumers get at once what is not settled. Cancel other calls first.
@@ -46,6 +48,7 @@ class JobFeed {
   std::size_t fetched_ = 0;  // jobs that came together the last time
   Instant since_{};          // and when
   bool kept_ = false;
+  bool stopped_ = false;
   std::optional<SingleFlight<int>> fetching_;
   TaskGroup tasks_;
 };

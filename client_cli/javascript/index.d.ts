@@ -234,6 +234,11 @@ export interface RecordId {
 export interface SubscriptionOptions {
   /** Fails while the cluster is unavailable. By default an open subscription waits through any outage. */
   reportOutages?: boolean;
+  /**
+   * An abort stops the subscription as stop() does, so the running job can still be acknowledged. The loop then ends
+   * with the signal's reason. The subscription closes when the loop has ended and its jobs are settled, or at the
+   * latest one lease after the end of the loop.
+   */
   signal?: AbortSignal;
 }
 
@@ -395,8 +400,8 @@ export interface WriteStreamOptions {
 
 /**
  * A stream of records or events for `for await`. `break` closes it. After an error it stays open, and you can iterate
- * again. Iteration ends when the subscription is closed or its file is removed. If `signal` is aborted, it ends with
- * the signal's reason. A subscription keeps the process alive only while a loop is waiting on it.
+ * again. Iteration ends when the subscription is stopped or closed, or its file is removed. If `signal` is aborted, it
+ * ends with the signal's reason. A subscription keeps the process alive only while a loop is waiting on it.
  */
 export class Subscription<Message> implements AsyncIterableIterator<Message>, AsyncDisposable {
   private constructor();
@@ -406,6 +411,11 @@ export class Subscription<Message> implements AsyncIterableIterator<Message>, As
   return(): Promise<IteratorResult<Message, undefined>>;
   /** Resolves when the cluster has recorded all earlier done() and again() calls. */
   flush(): Promise<void>;
+  /**
+   * Stops the subscription gracefully. Iteration ends, and records that were fetched ahead go to other consumers.
+   * Delivered messages can still be acknowledged until close().
+   */
+  stop(): void;
   /** Closes the subscription. Unacknowledged records are redelivered to the group. */
   close(): Promise<void>;
   [Symbol.asyncIterator](): this;

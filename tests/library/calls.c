@@ -2,6 +2,7 @@
 #include <gfs.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -149,6 +150,61 @@ static void workers(gfs_client *gfs) {
   gfs_wake(second);
   pthread_join(thread, NULL);
   gfs_close(second);
+}
+
+static gfs_stream *stopped_by_signal;
+static void on_signal(int number) {
+  (void)number;
+  gfs_stop(stopped_by_signal);
+}
+
+/* A stopped worker gets no more jobs, but can finish the job that it has. */
+static void stopping(gfs_client *gfs) {
+  gfs_message job, got;
+  CHECK(gfs_append(gfs, "/c/stop", "running", 7) == 0);
+  gfs_stream *first = stopped_by_signal = gfs_consume(gfs, "/c/stop", "g"), *second = gfs_consume(gfs, "/c/stop", "g");
+  CHECK(gfs_next(first, &job, 10000) == 1);
+  signal(SIGALRM, on_signal);
+  ualarm(50000, 0);
+  CHECK(gfs_next(first, &got, 10000) == 1 && got.what == GFS_END);
+  CHECK(gfs_append(gfs, "/c/stop", "later", 5) > 0 && gfs_next(first, &got, -1) == 1 && got.what == GFS_END);
+  CHECK(gfs_next(second, &got, 10000) == 1 && got.size == 5 && got.tries == 1 && gfs_done(second, &got) == 0);
+  CHECK(gfs_done(first, &job) == 0);
+  gfs_close(first);
+  CHECK(gfs_next(second, &got, 100) == 0);
+  gfs_close(second);
+}
+
+/* A child that uses and closes the inherited handles does not affect its parent. */
+static void forked(gfs_client *gfs, const char *masters) {
+  gfs_message message;
+  gfs_result result;
+  gfs_stream *events = gfs_watch(gfs, "/c/forked", NULL);
+  gfs_calls *calls = gfs_calls_open();
+  gfs_call call = {.on = gfs, .what = GFS_CALL_STAT, .path = "/c"};
+  struct pollfd ready = {gfs_calls_fd(calls), POLLIN, 0};
+  CHECK(events && gfs_calls_start(calls, &call) == 0 && poll(&ready, 1, 10000) == 1);
+  const pid_t child = fork();
+  if (child == 0) {
+    gfs_info info;
+    CHECK(gfs_stat(gfs, "/c", &info) == -GFS_REFUSED && gfs_next(events, &message, 0) == -GFS_REFUSED);
+    gfs_client *own = call.on = gfs_connect(masters, NULL);
+    CHECK(own && gfs_stat(own, "/c", &info) == 0);
+    CHECK(gfs_calls_next(calls, &result) == -GFS_REFUSED && gfs_calls_start(calls, &call) == -GFS_REFUSED);
+    gfs_wake(events);
+    gfs_stop(events);
+    gfs_close(events);
+    gfs_calls_close(calls);
+    gfs_disconnect(gfs);
+    gfs_disconnect(own);
+    _exit(0);
+  }
+  int status = 0;
+  CHECK(waitpid(child, &status, 0) == child && status == 0);
+  CHECK(poll(&ready, 1, 0) == 1 && gfs_calls_next(calls, &result) == 1);
+  CHECK(gfs_mkdir(gfs, "/c/forked") == 0 && gfs_next(events, &message, 10000) == 1 && message.what == GFS_EVENT);
+  gfs_calls_close(calls);
+  gfs_close(events);
 }
 
 static void streams(gfs_client *gfs) {
@@ -320,24 +376,14 @@ int main(int argc, char **argv) {
   char cut[7];
   CHECK(gfs_metrics(gfs, NULL, 0) > 1000 && gfs_metrics(gfs, cut, sizeof cut) > 1000 && strcmp(cut, "# HELP") == 0);
 
-  const pid_t child = fork();
-  if (child == 0) {
-    gfs_info info;
-    CHECK(gfs_stat(gfs, "/c", &info) == -GFS_REFUSED);
-    gfs_client *own = gfs_connect(argv[1], NULL);
-    CHECK(own && gfs_stat(own, "/c", &info) == 0);
-    gfs_disconnect(gfs);
-    gfs_disconnect(own);
-    _exit(0);
-  }
-  int status = 0;
-  CHECK(waitpid(child, &status, 0) == child && status == 0);
+  forked(gfs, argv[1]);
 
   gfs_client *other = gfs_connect(argv[1], NULL);
   moved(gfs, other);
   rotated(gfs, other);
   gfs_disconnect(other);
   workers(gfs);
+  stopping(gfs);
   without_waiting(gfs);
   streams(gfs);
 

@@ -189,9 +189,11 @@ void failed_records_become_dead_letters(gfs::Client& gfs) {
       const gfs::Message job = queue.next().value();
       CHECK(job.data == "poison" && job.tries == tries && job.job.size() == 36);
       ids.insert(job.job);
+      if (tries == 3) queue.stop();
       tries == 2 ? queue.again(job, 0ms) : queue.again(job);
     }
     queue.flush();
+    CHECK(!queue.next());
     CHECK(ids.size() == 1 && records(gfs, "/dead") == Texts({"poison"}));
 
     // The last attempt of this record ends with its consumer.

@@ -13,6 +13,7 @@ import multiprocessing
 import os
 import pickle
 import shutil
+import select
 import signal
 import site
 import subprocess
@@ -606,6 +607,19 @@ class Calls(unittest.TestCase):
         threading.Timer(0.1, stream.close).start()
         self.assertEqual(list(stream), [])
 
+    def test_a_stopped_worker_finishes_its_job(self):
+        for data in b"running", b"waiting":
+            client.append(self.path, data)
+        with client.consume(self.path, "g") as jobs:
+            self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: jobs.stop()))
+            for job in jobs:
+                signal.raise_signal(signal.SIGTERM)
+                jobs.done(job)
+        jobs.stop()
+        with client.consume(self.path, "g") as jobs:
+            threading.Timer(0.5, jobs.stop).start()
+            self.assertEqual([(job.data, job.tries) for job in jobs], [(b"waiting", 1)])
+
     def test_interrupt(self):
         client.append(self.path, b"")
         stream = client.follow(self.path, 1)
@@ -648,7 +662,7 @@ class Calls(unittest.TestCase):
         for method in ("fork", "spawn"):
             with self.subTest(method=method), multiprocessing.get_context(method).Pool(2) as pool:
                 self.assertEqual(pool.map(client.read, [self.path] * 4), [b"here"] * 4)
-        with client.open(self.path, "rb", 0) as file, client.watch() as events:
+        with client.open(self.path, "rb", 0) as file, client.watch(self.folder + "/quiet") as events:
             child = os.fork()
             if child == 0:
                 said = []
@@ -657,9 +671,12 @@ class Calls(unittest.TestCase):
                         call()
                     except gfs.Error as error:
                         said.append("fork" in str(error))
+                events.stop()
+                events.close()
                 os._exit(0 if said == [True, True] and client.read(self.path) == b"here" else 1)
             self.assertEqual(os.waitpid(child, 0)[1], 0)
             self.assertEqual(file.read(), b"here")
+            self.assertEqual(select.select([events], [], [], 0)[0], [], "the parent's loop would spin")
 
 
 class Asyncio(unittest.IsolatedAsyncioTestCase):

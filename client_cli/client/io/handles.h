@@ -2,6 +2,8 @@
 // before the Filesystem ends or after it; they end on the Filesystem's own thread, and never outlive it.
 #pragma once
 
+#include <unistd.h>
+
 #include <map>
 #include <memory>
 #include <mutex>
@@ -40,10 +42,12 @@ class Handles {
     std::mutex mutex;
     Executor* executor = nullptr;  // null: the Filesystem has ended, and the handles with it
     const std::thread::id thread = std::this_thread::get_id();
+    const pid_t process = ::getpid();
     std::map<void*, std::shared_ptr<void>> all;
   };
 
   static void let_go(const std::shared_ptr<Shared>& shared, void* handle) {
+    if (shared->process != ::getpid()) return;  // after a fork(), the handle and the executor are the parent's
     std::shared_ptr<void> ended;  // its end may let go of others: without the lock
     const std::lock_guard lock(shared->mutex);
     const auto found = shared->all.find(handle);

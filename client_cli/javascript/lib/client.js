@@ -271,7 +271,8 @@ export class Client {
   }
   #subscribe(what, given, signal) {
     const opening = this.#call(`${what}With`, { ...given, signal }).then(({ opened }) => opened);
-    const made = new Subscription(`${what} ${given.path}`, opening, signal, () => this.#subscriptions.delete(made));
+    const settings = { signal, leaseMs: given.from.leaseMs };
+    const made = new Subscription(`${what} ${given.path}`, opening, settings, () => this.#subscriptions.delete(made));
     this.#subscriptions.add(made);
     return made;
   }

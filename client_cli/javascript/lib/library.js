@@ -162,6 +162,7 @@ function load() {
       callsNext: gfs.func("gfs_calls_next", "int", [pointer, pointer]),
       callsFd: gfs.func("gfs_calls_fd", "int", [pointer]),
       next: gfs.func("gfs_next", "int", [pointer, pointer, "int"]),
+      stop: gfs.func("gfs_stop", "void", [pointer]),
       fd: gfs.func("gfs_fd", "int", [pointer]),
     };
   } catch (cause) {

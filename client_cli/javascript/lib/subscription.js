@@ -2,9 +2,10 @@
 import { setImmediate } from "node:timers/promises";
 
 import { sizeOf } from "./arguments.js";
-import { Readiness, Running, call, forgotten, takeMessage } from "./library.js";
+import { Readiness, Running, call, forgotten, gfs, takeMessage } from "./library.js";
 
 const IN_A_ROW = 64; // messages before others on the event loop get their turn
+const LEASE_MS = 30_000; // the default of libgfs
 
 class Message {
   #subscription;
@@ -43,26 +44,35 @@ export class Subscription {
   #closed;
   #signal;
   #running = new Running();
-  #abort = () => this.close();
+  #leaseMs;
+  #unsettled = new Set(); // the ids of the delivered jobs without done() or again(), or that of the latest event
+  #settles = false; // it has delivered a job or an event, so it stays open after an abort until its loop ends
+  #abandoned; // the timer that closes an aborted subscription whose messages are never settled
+  #abort = () => {
+    this.stop();
+    if (!this.#settles) this.close();
+  };
 
   // `opening`: a promise of the stream. `closed` is called in the end.
-  constructor(name, opening, signal, closed) {
+  constructor(name, opening, { signal, leaseMs }, closed) {
     this.name = name;
+    this.#leaseMs = leaseMs || LEASE_MS;
     this.#closed = closed;
     this.#signal = signal;
     this.#opening = opening.then((stream) => {
       this.#stream = stream;
       this.#readiness = new Readiness(stream, () => this.#wake());
       forgotten.register(this, { what: "close", handle: stream, running: this.#running }, this);
+      if (this.#ended) gfs().stop(stream);
     });
     this.#opening.catch(() => closed()); // next() says it
     if (signal?.aborted) this.close();
     else signal?.addEventListener("abort", this.#abort, { once: true });
   }
 
-  // Resolves when it is open, or closed meanwhile.
+  // Resolves when it is open, or stopped or closed meanwhile.
   async ready() {
-    if (this.#stream || this.#closing) return;
+    if (this.#stream || this.#ended || this.#closing) return;
     const closed = new Promise((resolve) => this.#waiting.add(resolve));
     try {
       await Promise.race([this.#opening, closed]);
@@ -77,7 +87,6 @@ export class Subscription {
   }
 
   async next() {
-    this.#signal?.throwIfAborted();
     await this.ready();
     while (!this.#ended && !this.#closing) {
       if (++this.#taken % IN_A_ROW === 0) {
@@ -88,13 +97,25 @@ export class Subscription {
       if (message) return { value: message, done: false };
       if (!this.#ended) await this.#readable();
     }
-    this.#signal?.throwIfAborted();
+    if (this.#signal?.aborted) await this.#endAborted();
     return { value: undefined, done: true };
+  }
+  // The loop ends here. Jobs that it has left running get one more lease, because they may never be settled.
+  async #endAborted() {
+    if (this.#unsettled.size === 0) {
+      if (this.#settles) await this.close(); // sends the acknowledgements, in case process.exit() follows
+    } else if (!this.#closing) {
+      this.#abandoned ??= setTimeout(() => this.close(), this.#leaseMs).unref();
+    }
+    throw this.#signal.reason;
   }
   #take() {
     while (!this.#ended) {
       const message = takeMessage(this.#stream);
       if (!message) return null;
+      if (message.what === "event") this.#unsettled.clear();
+      if (message.id !== 0) this.#unsettled.add(message.id);
+      this.#settles ||= message.id !== 0;
       if (message.what === "event") return new Event(this, message);
       if (message.what === "record") {
         message.fields.cut = this.#cut;
@@ -118,12 +139,23 @@ export class Subscription {
 
   async settle(what, id, delayMs = 0) {
     if (this.#closing) throw new Error(`${this.name} is closed: it is too late for ${what}()`);
-    await call(what, this.#stream, { offset: id, size: delayMs }, this.#running);
+    try {
+      await call(what, this.#stream, { offset: id, size: delayMs }, this.#running);
+    } finally {
+      this.#unsettled.delete(id);
+      if (this.#abandoned && this.#unsettled.size === 0) this.close();
+    }
   }
 
   async flush() {
     await this.ready();
-    await this.settle("flush", 0);
+    if (this.#stream || this.#closing) await this.settle("flush", 0);
+  }
+
+  stop() {
+    if (this.#stream && !this.#closing) gfs().stop(this.#stream);
+    this.#ended = true;
+    this.#wake();
   }
 
   async return(value) {
@@ -135,6 +167,7 @@ export class Subscription {
   }
   async #close() {
     this.#signal?.removeEventListener("abort", this.#abort);
+    clearTimeout(this.#abandoned);
     await null; // #closing is set
     this.#wake();
     try {

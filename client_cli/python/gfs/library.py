@@ -88,6 +88,7 @@ FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "file_close": (c_int, [c_void_p]),
     "file_drop": (c_int, [c_void_p]),
     "next": (c_int, [c_void_p, POINTER(CMessage), c_int]),
+    "stop": (None, [c_void_p]),
     "done": (c_int, [c_void_p, POINTER(CMessage)]),
     "again": (c_int, [c_void_p, POINTER(CMessage)]),
     "again_after": (c_int, [c_void_p, POINTER(CMessage), c_uint32]),

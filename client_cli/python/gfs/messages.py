@@ -12,6 +12,7 @@ from typing import Any, Callable, Generic, TypeVar
 from .arguments import text_of
 from .calls import Handle, call
 from .errors import Error
+from .library import functions
 from .structs import CMessage
 
 CUT, REMOVED, END = 2, 3, 5  # gfs_what
@@ -102,7 +103,7 @@ class Inbox(Generic[Message]):
         self.name = name
         self.handle: Handle | None = handle
         self.readiness = Readiness(call("fd", handle, waits=False))
-        self.ended = False  # the file was removed, or everything has been delivered
+        self.ended = False  # the file was removed, the stream was stopped, or everything has been delivered
         self._make = make
         self._cut = False
 
@@ -112,9 +113,12 @@ class Inbox(Generic[Message]):
             raise ValueError(f"the stream is closed: {self.name}")
         return handle.here()
 
+    def stop(self) -> None:
+        functions()["stop"](self.handle)
+
     def close(self) -> None:
         handle, self.handle = self.handle, None
-        if handle:
+        if handle and handle.process == os.getpid():  # a forked child shares the pipe with its parent
             self.readiness.close()  # threads that wait leave now; the last one that holds the handle closes it
 
     def take(self) -> Message | None:

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import functools
+import os
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from types import TracebackType
@@ -46,9 +47,9 @@ class Acknowledgement:
 class Stream(Generic[Message]):
     """A thread-safe stream of messages, for use with `for` and `async for`.
 
-    Iteration ends when any thread closes the stream, when its file is removed, or with to_end=True after the existing
-    messages. After an error, you can iterate again. Cancelling a task that is waiting for a message does not lose the
-    message.
+    Iteration ends when any thread stops or closes the stream, when its file is removed, or with to_end=True after the
+    existing messages. After an error, you can iterate again. Cancelling a task that is waiting for a message does not
+    lose the message.
 
     Within `async for`, done() and again() do not block the event loop. They return an awaitable. If you do not await
     it, the next iteration, flush() or close() waits for the call and raises its error.
@@ -59,6 +60,7 @@ class Stream(Generic[Message]):
         self._looping_thread: int | None = None  # the thread that iterates with `async for`
         self._background = ThreadPoolExecutor(1, "gfs acknowledgements")  # its thread starts with the first call
         self._unreported: list[Future[None]] = []
+        self._process = os.getpid()
 
     def __repr__(self) -> str:
         return f"<gfs.Stream {self._inbox.name}{', closed' if self.closed else ''}>"
@@ -114,6 +116,11 @@ class Stream(Generic[Message]):
         self._report()
         call("flush", self._inbox.use())
 
+    def stop(self) -> None:
+        """Stop the stream gracefully, from a signal handler or any thread. Iteration ends, and records that were
+        fetched ahead go to other consumers. Delivered messages can still be acknowledged until close()."""
+        self._inbox.stop()
+
     def close(self) -> None:
         """Close the stream. Unacknowledged records are redelivered to the group."""
         try:
@@ -140,12 +147,14 @@ class Stream(Generic[Message]):
         return Acknowledgement(future, self._unreported)
 
     def _report(self) -> None:
+        if self._process != os.getpid():  # the thread that runs the acknowledgements stayed in the parent
+            return
         for future in self._unreported.copy():
             Acknowledgement(future, self._unreported).report()
 
 
 class AsyncStream(Generic[Message]):
-    """A stream of messages for `async for`. It behaves like Stream, but its methods are coroutines."""
+    """A stream of messages for `async for`. It behaves like Stream, but its methods except stop() are coroutines."""
 
     def __init__(self, inbox: Inbox[Message]) -> None:
         inbox.use().asynchronous = True
@@ -196,6 +205,10 @@ class AsyncStream(Generic[Message]):
     async def flush(self) -> None:
         """Wait until the cluster has recorded all earlier done() and again() calls."""
         await self._calls.call(Request(Function.FLUSH, nothing))
+
+    def stop(self) -> None:
+        """Stop the stream gracefully. See Stream.stop(). It can be passed to loop.add_signal_handler()."""
+        self._inbox.stop()
 
     async def close(self) -> None:
         """Close the stream. Unacknowledged records are redelivered to the group."""

@@ -66,6 +66,40 @@ await Promise.all([worker(), worker()]);
 assert.equal(done.size, 42);
 assert(refused && done.get("job 7") > 1);
 
+// After an abort, the running job can still be acknowledged, whether the loop waits for it or not.
+for (const waits of [true, false]) {
+  const queue = `/s/aborted ${waits}`;
+  await gfs.append(queue, "running");
+  const stop = new AbortController();
+  let running;
+  await assert.rejects(
+    async () => {
+      for await (const job of gfs.consume(queue, "g", { signal: stop.signal })) {
+        stop.abort();
+        running = gfs.append(queue, "later").then(() => job.done());
+        if (waits) await running;
+      }
+    },
+    { name: "AbortError" },
+  );
+  await running;
+  const rest = gfs.consume(queue, "g");
+  for await (const job of rest) {
+    assert.deepEqual([`${job}`, job.tries], ["later", 1]);
+    rest.stop();
+    await job.done();
+  }
+  await rest.close();
+}
+
+// A job that an aborted loop never settles goes to another worker.
+const abandon = new AbortController();
+const abandoned = gfs.consume("/s/more", "abandoned", { signal: abandon.signal, leaseMs: 200 });
+await abandoned.next();
+abandon.abort();
+await assert.rejects(abandoned.next(), { name: "AbortError" });
+for await (const job of gfs.consume("/s/more", "abandoned")) if (job.tries === 2) break;
+
 // A cursor goes on where done() was called.
 const events = gfs.watch("/s", { cursor: "me" });
 await events.ready();

@@ -57,7 +57,7 @@ Result<> JobWorkers::run() {
   while (!changed_.wait_for(lock, 50ms, ended) && !interrupted()) {
   }
   lock.unlock();
-  if (interrupted()) on_client([this] { feed_->give_back(); });
+  if (interrupted()) on_client([this] { feed_->stop(); });
   for (std::thread& one : workers) one.join();
   (void)session_.run_to_end<void>([this](Filesystem&) { return leave(feed_, session_.executor()); });
   if (interrupted()) return fail(Code::cancelled, "interrupted");
