@@ -127,8 +127,9 @@ typedef enum gfs_flag {
   GFS_UPDATE = 8,     /* copy only the entries whose type, size or modification time differs */
   GFS_DELETE = 16,    /* with GFS_UPDATE: finally remove the entries that the source lacks, unless it has no files */
   GFS_TO_END = 32,    /* end the stream after the existing records or events, instead of waiting for more */
-  GFS_WAIT_FOR_FILE = 64,  /* if the file does not exist yet, let gfs_next() wait for it */
-  GFS_REPORT_OUTAGES = 128 /* let gfs_next() fail while the cluster is unavailable, instead of waiting */
+  GFS_WAIT_FOR_FILE = 64,   /* if the file does not exist yet, let gfs_next() wait for it */
+  GFS_REPORT_OUTAGES = 128, /* let gfs_next() fail while the cluster is unavailable, instead of waiting */
+  GFS_REPORT_UNFRAMED = 256 /* deliver GFS_UNFRAMED when the stream skips bytes that are not records */
 } gfs_flag;
 
 /* ---- Namespace */
@@ -301,7 +302,8 @@ typedef struct gfs_stream_options {
   uint32_t delay_ms;       /* consume: the delay after the first failure, which doubles each time. Default: 1 s */
   uint32_t max_delay_ms;   /* consume: the longest delay. Default: 5 minutes */
   uint32_t lease_ms;       /* consume: the records of a dead consumer are redelivered after this time. Default: 30 s */
-  uint32_t flags;          /* GFS_REPORT_OUTAGES, GFS_TO_END (follow, watch), GFS_WAIT_FOR_FILE (follow, consume) */
+  uint32_t flags;          /* GFS_REPORT_OUTAGES; follow, watch: GFS_TO_END; follow, consume: GFS_WAIT_FOR_FILE and
+                            * GFS_REPORT_UNFRAMED */
   uint32_t reserved;       /* must be 0 */
 } gfs_stream_options;
 /* These functions open the same streams with options, which may be NULL. Opening needs a reachable cluster. After that,
@@ -318,7 +320,8 @@ typedef enum gfs_what {
   GFS_CUT = 2,     /* the file was truncated to `offset`, and the stream continues from there */
   GFS_REMOVED = 3, /* the file was removed, and the stream ends */
   GFS_EVENT = 4,
-  GFS_END = 5 /* the stream ends, because of gfs_stop() or because GFS_TO_END has delivered everything */
+  GFS_END = 5,     /* the stream ends, because of gfs_stop() or because GFS_TO_END has delivered everything */
+  GFS_UNFRAMED = 6 /* with GFS_REPORT_UNFRAMED: the bytes from `offset` to `after` were skipped; needs no gfs_done() */
 } gfs_what;
 
 typedef struct gfs_message {

@@ -99,13 +99,13 @@ struct RecordId {
 
 // gfs_stream_options describes the fields of these three structs. Zero and "" are the defaults.
 struct FollowOptions {
-  int flags = 0;  // GFS_TO_END, GFS_WAIT_FOR_FILE, GFS_REPORT_OUTAGES
+  int flags = 0;  // GFS_TO_END, GFS_WAIT_FOR_FILE, GFS_REPORT_OUTAGES, GFS_REPORT_UNFRAMED
 };
 struct ConsumeOptions {
   std::string dead_letter = {};
   std::uint32_t max_tries = 0;
   std::chrono::milliseconds delay{}, max_delay{}, lease{};
-  int flags = 0;  // GFS_WAIT_FOR_FILE, GFS_REPORT_OUTAGES
+  int flags = 0;  // GFS_WAIT_FOR_FILE, GFS_REPORT_OUTAGES, GFS_REPORT_UNFRAMED
 };
 struct WatchOptions {
   std::string start = {};

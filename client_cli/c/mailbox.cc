@@ -1,6 +1,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 
@@ -13,6 +14,8 @@ namespace {
 std::size_t size_of(const Result<Message>& message) {
   return message ? message->bytes.size() + message->text.size() : 0;
 }
+
+std::uint64_t id_of(const Result<Message>& message) { return message ? message->shown.id : 0; }
 
 int new_eventfd() { return ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }
 
@@ -49,6 +52,17 @@ void Mailbox::put(Result<Message> message) {
   polled_ = false;
   show();
   come_.notify_one();
+}
+
+void Mailbox::put_unframed(std::uint64_t offset, std::uint64_t size) {
+  if (const std::lock_guard lock(mutex_); !messages_.empty() && messages_.back()) {
+    gfs_message& latest = messages_.back()->shown;
+    if (latest.what == GFS_UNFRAMED && latest.after == offset) {
+      latest.after += size;
+      return;
+    }
+  }
+  put(Message{.shown = {.what = GFS_UNFRAMED, .offset = offset, .after = offset + size}});
 }
 
 void Mailbox::end(Result<Message> last) {
@@ -116,14 +130,16 @@ bool Mailbox::is_asked() const {
 
 std::uint64_t Mailbox::oldest() const {
   const std::lock_guard lock(mutex_);
-  return messages_.empty() || !messages_.front() ? 0 : messages_.front()->shown.id;
+  const auto found = std::ranges::find_if(messages_, [](const auto& one) { return id_of(one) != 0; });
+  return found == messages_.end() ? 0 : id_of(*found);
 }
 
 bool Mailbox::recall(std::uint64_t id) {
   const std::lock_guard lock(mutex_);
-  if (messages_.empty() || !messages_.front() || messages_.front()->shown.id != id) return false;
-  bytes_ -= size_of(messages_.front());
-  messages_.pop_front();
+  const auto found = std::ranges::find(messages_, id, id_of);
+  if (found == messages_.end()) return false;
+  bytes_ -= size_of(*found);
+  messages_.erase(found);
   recalled_ = true;
   show();
   return true;

@@ -66,6 +66,7 @@ class ExistingRecords final : public RecordSource {
     std::shared_ptr<client::File> file = co_await filesystem_.open(request_.path, client::Filesystem::Open::read);
     end_ = file->size();
     reader_.emplace(std::move(file), filesystem_.chunk_size(), request_.offset);
+    reader_->on_unframed(request_.group.on_unframed);
   }
 
   client::Filesystem& filesystem_;
@@ -77,7 +78,9 @@ class ExistingRecords final : public RecordSource {
 class FollowSource final : public RecordSource {
  public:
   FollowSource(client::Filesystem& filesystem, StreamRequest request)
-      : filesystem_(filesystem), request_(std::move(request)), follower_(filesystem, request_.path, request_.offset) {}
+      : filesystem_(filesystem), request_(std::move(request)), follower_(filesystem, request_.path, request_.offset) {
+    follower_.on_unframed(request_.group.on_unframed);
+  }
 
   Task<> begin() override {
     Result<> opened = co_await follower_.begin().outcome();

@@ -106,6 +106,8 @@ Task<c::Returned> begin(Filesystem& filesystem, c::Core core, Result<c::StreamRe
   auto stream = std::make_unique<gfs_stream>(std::move(core));
   if (stream->mailbox.descriptor() < 0 || stream->mailbox.stop_descriptor() < 0)
     co_await fail(Code::overloaded, "there is no file descriptor left for a stream");
+  if (request.reports_unframed)
+    request.group.on_unframed = std::bind_front(&c::Mailbox::put_unframed, &stream->mailbox);
   auto pump = std::make_unique<Pump>(*stream->core, stream->mailbox, std::move(request));
   co_await pump->source->begin();
   pump->tasks.spawn(pump->run(filesystem.executor()));

@@ -65,10 +65,10 @@ struct StreamRequest {
   Kind kind = Kind::follow;
   std::string path;
   std::uint64_t offset = 0;
-  client::GroupSettings group;
+  client::GroupSettings group;  // its on_unframed is also that of a follower
   client::RetryRules retries;
   client::Subscription subscription;
-  bool to_end = false, waits_for_file = false, waits_through_outages = false;
+  bool to_end = false, waits_for_file = false, waits_through_outages = false, reports_unframed = false;
 
   // Whether the stream tries again after this error, instead of reporting it.
   bool waits_after(const Error& error) const;
@@ -86,6 +86,8 @@ class Mailbox {
   ~Mailbox();
 
   void put(Result<Message> message);
+  // Adds a GFS_UNFRAMED message, or extends the latest one.
+  void put_unframed(std::uint64_t offset, std::uint64_t size);
   // No more messages will come: from now on take() repeats this one.
   void end(Result<Message> last);
   // Nothing: none came in time, or wake() was called. `ask` is called if more messages are wanted.
@@ -97,7 +99,7 @@ class Mailbox {
   // Whether there is room for messages that nobody has asked for; whether somebody asks for one.
   bool has_room() const;
   bool is_asked() const;
-  // The oldest message that nobody has taken; 0: there is none.
+  // The id of the oldest job or event that the application has not taken; 0: there is none.
   std::uint64_t oldest() const;
   // Takes it back. False: somebody has taken it. Those who poll still see one, so that they come and ask for the next.
   bool recall(std::uint64_t id);

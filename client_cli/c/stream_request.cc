@@ -48,11 +48,12 @@ Result<> read_options(const void* given, StreamRequest& to) {
   gfs_stream_options options{};
   if (Result<> known = copy_options(given, &options, sizeof options); !known) return known;
   const int accepted = GFS_REPORT_OUTAGES | (to.kind == Kind::consume ? 0 : GFS_TO_END) |
-                       (to.kind == Kind::watch ? 0 : GFS_WAIT_FOR_FILE);
+                       (to.kind == Kind::watch ? 0 : GFS_WAIT_FOR_FILE | GFS_REPORT_UNFRAMED);
   if (Result<> known = check_flags(static_cast<int>(options.flags), accepted); !known) return known;
   if (options.reserved != 0) return fail(Code::invalid_argument, "the reserved field of the options must be 0");
   to.to_end = (options.flags & GFS_TO_END) != 0;
   to.waits_for_file = (options.flags & GFS_WAIT_FOR_FILE) != 0;
+  to.reports_unframed = (options.flags & GFS_REPORT_UNFRAMED) != 0;
   to.waits_through_outages = (options.flags & (GFS_REPORT_OUTAGES | GFS_TO_END)) == 0;
   if (to.kind != Kind::watch && (options.start != nullptr || options.kinds != nullptr))
     return fail(Code::invalid_argument, "only a watch has a start and kinds");

@@ -339,6 +339,7 @@ void RecordFollower::seek(std::uint64_t offset) {
 
 void RecordFollower::forget() {
   follower_.forget();
+  reported_to_ = 0;
   reader_.reset();
   end_.reset();
 }
@@ -346,6 +347,12 @@ void RecordFollower::forget() {
 void RecordFollower::begin_at(std::uint64_t offset) {
   auto source = [this](std::uint64_t) { return more(); };
   reader_.emplace(filesystem_.executor(), std::move(source), filesystem_.chunk_size(), offset);
+  reader_->on_unframed([this](std::uint64_t from, std::uint64_t size) {
+    const std::uint64_t end = from + size;
+    if (!on_unframed_ || end <= reported_to_) return;
+    from = std::max(from, std::exchange(reported_to_, end));
+    on_unframed_(from, end - from);
+  });
 }
 
 Task<std::optional<Followed>> RecordFollower::now() {
@@ -358,7 +365,10 @@ Task<std::optional<Followed>> RecordFollower::now() {
     co_return Followed{Followed::What::bytes, record->offset, record->after, std::move(record->bytes), record->missed};
   }
   std::optional<Followed> end = std::exchange(end_, std::nullopt);
-  if (end && end->what == Followed::What::cut) begin_at(end->offset);
+  if (end && end->what == Followed::What::cut) {
+    reported_to_ = std::min(reported_to_, end->offset);
+    begin_at(end->offset);
+  }
   co_return end;
 }
 

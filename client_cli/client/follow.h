@@ -137,6 +137,8 @@ class RecordFollower {
   void forget();
   const std::string& path() const { return follower_.path(); }
   InodeId inode() const { return follower_.inode(); }
+  // As RecordReader::on_unframed(). Bytes that are read again after seek() are not reported again.
+  void on_unframed(UnframedHandler handler) { on_unframed_ = std::move(handler); }
 
  private:
   Task<Written> more();
@@ -147,6 +149,8 @@ class RecordFollower {
   std::uint64_t offset_;  // where the next reader begins
   std::optional<RecordReader> reader_;
   std::optional<Followed> end_;  // news that ended the bytes for the reader
+  UnframedHandler on_unframed_;
+  std::uint64_t reported_to_ = 0;  // the end of the unframed bytes that were reported
 };
 
 }  // namespace gfs::client

@@ -28,6 +28,10 @@ GroupConsumer::GroupConsumer(Filesystem& filesystem, std::string path, GroupSett
 Task<> GroupConsumer::begin() {
   if (reader_) co_return;
   auto reader = std::make_unique<RecordFollower>(filesystem_, path_);
+  const UnframedHandler logged = [this](std::uint64_t offset, std::uint64_t size) {
+    log::warn("unframed_bytes", {{"path", reader_->path()}, {"offset", offset}, {"size", size}});
+  };
+  reader->on_unframed(settings_.on_unframed ? settings_.on_unframed : logged);
   co_await reader->begin();
   reader_ = std::move(reader);
   tasks_.spawn(renew());

@@ -33,9 +33,10 @@ namespace gfs::client {
 
 struct GroupSettings {
   std::string group;
-  Duration lease = 30s;         // a dead consumer's records go to another one after this time
-  std::size_t records = 256;    // taken at a time, at most
-  std::size_t bytes = 1 << 20;  // of the records taken at a time, at most; but always one record
+  Duration lease = 30s;              // a dead consumer's records go to another one after this time
+  std::size_t records = 256;         // taken at a time, at most
+  std::size_t bytes = 1 << 20;       // of the records taken at a time, at most; but always one record
+  UnframedHandler on_unframed = {};  // by default, bytes that are not records are logged as a warning
 };
 
 class GroupConsumer {

@@ -20,13 +20,13 @@ Task<std::optional<Record>> RecordReader::next() {
       Bytes bytes = Bytes::copy_of(buffered().data() + kRecordHeader, found.size - kRecordHeader);
       Record record{begin_, begin_ + found.size, std::move(bytes), std::exchange(missed_, 0)};
       drop(found.size);
+      report_unframed();
       co_return record;
     }
     if (!buffered().empty() && found.what == RecordFound::What::nothing) {
       std::size_t nothing = next_magic(buffered(), 1);
       co_await looked_at(nothing);
-      skipped_ += nothing;
-      drop(nothing);
+      skip(nothing);
       continue;
     }
     Written piece = co_await more();
@@ -37,9 +37,11 @@ Task<std::optional<Record>> RecordReader::next() {
     if (at_end || (chunk_ended && !buffered().empty())) {
       // Appends are atomic: an unfinished record is no record if another one follows it, or if its chunk has ended.
       std::size_t hidden = buffered().empty() ? 0 : co_await later_record();
-      if (at_end && hidden == buffered().size()) co_return std::optional<Record>();
-      skipped_ += hidden;
-      drop(hidden);
+      if (at_end && hidden == buffered().size()) {
+        report_unframed();
+        co_return std::optional<Record>();
+      }
+      skip(hidden);
       continue;
     }
     if (buffered().empty()) begin_ = piece.offset;
@@ -56,6 +58,7 @@ bool RecordReader::skip_to(std::uint64_t offset) {
   if (offset < first || offset - first > buffer_.size()) return false;
   used_ = offset - first;
   begin_ = offset;
+  report_unframed();
   return true;
 }
 
@@ -81,6 +84,19 @@ Task<> RecordReader::looked_at(std::size_t bytes) {
   if (looked_ < kTurn) co_return;
   looked_ = 0;
   co_await executor_.sleep(Duration::zero());
+}
+
+void RecordReader::skip(std::size_t size) {
+  if (unframed_at_ + unframed_ != begin_) report_unframed();
+  if (unframed_ == 0) unframed_at_ = begin_;
+  unframed_ += size;
+  skipped_ += size;
+  drop(size);
+}
+
+void RecordReader::report_unframed() {
+  const std::uint64_t size = std::exchange(unframed_, 0);
+  if (size > 0 && on_unframed_) on_unframed_(unframed_at_, size);
 }
 
 void RecordReader::drop(std::size_t size) {

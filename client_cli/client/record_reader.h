@@ -1,7 +1,8 @@
 // RecordReader: reads the records of a file in order, from an offset on, across its chunks.
 //
 // It gives exactly the committed records that a RecordWriter appended. It skips gaps after sealed chunks and bytes that
-// are no record, by searching for the next magic. A record never spans two chunks.
+// are no record, by searching for the next magic, and reports such bytes to on_unframed(). A record never spans two
+// chunks.
 //
 // At the committed end it gives nothing; a later call continues with the records that were appended since.
 //
@@ -28,6 +29,9 @@ struct Record {
   std::uint64_t missed = 0;  // as many bytes before it were not read, because the file does not keep them any more
 };
 
+// Receives the position of bytes that were skipped because they are not a record, such as a line written with `>>`.
+using UnframedHandler = std::function<void(std::uint64_t offset, std::uint64_t size)>;
+
 class RecordReader {
  public:
   // `chunk_size`: Filesystem::chunk_size().
@@ -45,11 +49,16 @@ class RecordReader {
   // Continues from `offset`, the start of a record, forwards or back, if its bytes are still buffered; else false.
   bool skip_to(std::uint64_t offset);
   std::uint64_t skipped() const { return skipped_; }  // bytes so far that were no record, without gaps
+  // next() calls the handler for each run of skipped bytes, when it reaches the next record or the end of the file.
+  void on_unframed(UnframedHandler handler) { on_unframed_ = std::move(handler); }
 
  private:
   std::string_view buffered() const { return std::string_view(buffer_).substr(used_); }
   // Drops the first `size` buffered bytes.
   void drop(std::size_t size);
+  // Does the same with bytes that are not a record.
+  void skip(std::size_t size);
+  void report_unframed();
   // The bytes after the buffered ones; empty at the end.
   Task<Written> more();
   // The distance to the next whole record after the first buffered byte; to the buffer's end if there is none.
@@ -65,6 +74,8 @@ class RecordReader {
   std::uint64_t begin_;   // where buffer_[used_] is in the file
   Written later_;         // bytes of a later chunk, read while some of this one are still buffered
   std::uint64_t skipped_ = 0;
+  std::uint64_t unframed_at_ = 0, unframed_ = 0;  // the run of skipped bytes that is not reported yet
+  UnframedHandler on_unframed_;
   std::uint64_t missed_ = 0;  // not reported yet
   std::size_t looked_ = 0;    // bytes searched since other tasks could run
 };

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <sstream>
 
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "tests/cli/cli_fixture.h"
@@ -53,6 +54,31 @@ TEST_F(CliConsume, AFailedRecordComesAgainAndIsSetAsideOnce) {
   EXPECT_THAT(ok({"group", "ls"}), HasSubstr(remote("dead") + "\tdefault\t19\t0\n")) << "it is there once";
 }
 
+// One child stays in the command's process group, and `timeout` creates its own group.
+TEST_F(CliConsume, AHungJobIsKilledWithItsChildrenAndFails) {
+  ok({"rappend", remote("q")}, "hangs\nquick\n");
+  const std::string command = "grep -q quick && exit; trap 'exit 0' TERM; exec >" + local("children") +
+                              "; (sleep 60 & echo $!); timeout 60 sleep 60 & echo $!; wait";
+  const Said said = gfs({"consume", remote("q"), "--exec", command, "--job-timeout", "1s", "-n", "2", "--tries", "1",
+                         "--dead", remote("dead")});
+  EXPECT_THAT(said.err, HasSubstr("attempt 1 of the record at 0 failed: the command was killed after 1"));
+  EXPECT_EQ(ok({"records", remote("dead")}), "hangs\n");
+  std::istringstream children(read_file(local("children")));
+  int count = 0;
+  for (std::string child; children >> child; ++count) EXPECT_EQ(read_file("/proc/" + child + "/cmdline"), "");
+  EXPECT_EQ(count, 2);
+}
+
+TEST_F(CliConsume, BytesThatAreNotRecordsAreReported) {
+  ok({"append", remote("q")}, "a line\n");
+  ok({"rappend", remote("q")}, "job\n");
+  ok({"append", remote("q")}, "the last line\n");
+  const std::string first = "skipped 7 bytes at offset 0", last = "skipped 14 bytes at offset 26";
+  EXPECT_THAT(gfs({"records", remote("q")}).err, testing::AllOf(HasSubstr(first), HasSubstr(last)));
+  EXPECT_THAT(gfs({"consume", remote("q"), "-n", "1"}).err, HasSubstr(first));
+  EXPECT_THAT(gfs({"consume", remote("q"), "-n", "1", "--group", "g", "--exec", "true"}).err, HasSubstr(first));
+}
+
 TEST_F(CliConsume, OptionsOfCommandsAreChecked) {
   ok({"rappend", remote("q")}, "a\n");
   for (const std::vector<std::string>& more :
@@ -61,6 +87,8 @@ TEST_F(CliConsume, OptionsOfCommandsAreChecked) {
                                              {"--exec", "true", "--tries", "2"},
                                              {"--exec", "true", "--dead", remote("q")},
                                              {"--exec", ""},
+                                             {"--job-timeout", "1s"},
+                                             {"--exec", "true", "--job-timeout", "0s"},
                                              {"--exec", "true", "--jobs", "0"}}) {
     std::vector<std::string> words{"consume", remote("q"), "-n", "1"};
     words.insert(words.end(), more.begin(), more.end());

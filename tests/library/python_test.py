@@ -607,6 +607,13 @@ class Calls(unittest.TestCase):
         threading.Timer(0.1, stream.close).start()
         self.assertEqual(list(stream), [])
 
+    def test_bytes_that_are_not_records_are_reported(self):
+        client.put(self.path, b"a line\n")
+        for stream in client.consume(self.path, "g"), client.follow(self.path), client.follow(self.path, to_end=True):
+            with stream, self.assertLogs("gfs") as logs:
+                wait_for("the warning", lambda: stream.next(0.01) or logs.output)
+            self.assertRegex("".join(logs.output), "^WARNING.*skipped 7 bytes at offset 0 ")
+
     def test_a_stopped_worker_finishes_its_job(self):
         for data in b"running", b"waiting":
             client.append(self.path, data)

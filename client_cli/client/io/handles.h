@@ -48,7 +48,7 @@ class Handles {
 
   static void let_go(const std::shared_ptr<Shared>& shared, void* handle) {
     if (shared->process != ::getpid()) return;  // after a fork(), the handle and the executor are the parent's
-    std::shared_ptr<void> ended;  // its end may let go of others: without the lock
+    std::shared_ptr<void> ended;                // its end may let go of others: without the lock
     const std::lock_guard lock(shared->mutex);
     const auto found = shared->all.find(handle);
     if (found == shared->all.end()) return;

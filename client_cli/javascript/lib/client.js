@@ -255,13 +255,15 @@ export class Client {
   }
   follow(path, options) {
     const { offset = 0, signal, ...rest } = optionsOf(options, ["offset", "toEnd", "waitForFile", ...OF_STREAMS]);
-    const given = { path: pathOf(path), offset: sizeOf(offset, "offset"), from: streamOptionsOf(rest) };
+    const from = streamOptionsOf({ ...rest, reportUnframed: true });
+    const given = { path: pathOf(path), offset: sizeOf(offset, "offset"), from };
     return this.#subscribe("follow", given, signal);
   }
   consume(path, group, options) {
     const { signal, ...rest } = optionsOf(options, [...OF_RETRIES, "leaseMs", "waitForFile", ...OF_STREAMS]);
     if (OF_RETRIES.every((name) => rest[name] === undefined)) rest.maxDelayMs = 1000;
-    const given = { path: pathOf(path), other: pathOf(group, "group"), from: streamOptionsOf(rest) };
+    const from = streamOptionsOf({ ...rest, reportUnframed: true });
+    const given = { path: pathOf(path), other: pathOf(group, "group"), from };
     return this.#subscribe("consume", given, signal);
   }
   watch(path = "/", options = undefined) {

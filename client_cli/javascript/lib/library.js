@@ -69,7 +69,7 @@ export const CALLS = {
 // gfs_flag
 export const FLAGS = {
   ...{ noFollow: 1, noReplace: 2, parents: 4, update: 8, delete: 16 },
-  ...{ toEnd: 32, waitForFile: 64, reportOutages: 128 },
+  ...{ toEnd: 32, waitForFile: 64, reportOutages: 128, reportUnframed: 256 },
 };
 
 // The structs that calls take in `from`.
@@ -363,7 +363,7 @@ export const forgotten = new FinalizationRegistry(async ({ what, handle, running
 
 // ---- Messages
 
-const WHAT = { 1: "record", 2: "cut", 3: "removed", 4: "event", 5: "end" };
+const WHAT = { 1: "record", 2: "cut", 3: "removed", 4: "event", 5: "end", 6: "unframed" };
 const message = Buffer.alloc(MESSAGE.bytes);
 
 // The next message of a stream, without waiting: {what, id, fields}. null: there is none now.

@@ -123,9 +123,14 @@ export class Subscription {
         return new Record(this, message);
       }
       if (message.what === "cut") this.#cut = true;
+      else if (message.what === "unframed") this.#warnOfUnframed(message.fields);
       else this.#ended = true; // the file is gone, or toEnd has reached the end
     }
     return null;
+  }
+  #warnOfUnframed({ offset, after }) {
+    const skipped = `skipped ${after - offset} bytes at offset ${offset} that are not records`;
+    process.emitWarning(`${this.name}: ${skipped}; write records with append()`, { code: "GFS_UNFRAMED" });
   }
   #readable() {
     this.#readiness.start();

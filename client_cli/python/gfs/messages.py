@@ -3,6 +3,7 @@
 import asyncio
 import ctypes
 import json
+import logging
 import os
 import select
 import time
@@ -15,7 +16,7 @@ from .errors import Error
 from .library import functions
 from .structs import CMessage
 
-CUT, REMOVED, END = 2, 3, 5  # gfs_what
+CUT, REMOVED, END, UNFRAMED = 2, 3, 5, 6  # gfs_what
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,6 +128,10 @@ class Inbox(Generic[Message]):
         while call("next", handle, given, 0, waits=False):  # and so on this thread, which has the message
             if given.what == CUT:
                 self._cut = True
+            elif given.what == UNFRAMED:
+                logging.getLogger("gfs").warning("%s: skipped %d bytes at offset %d that are not records; write "
+                                                 "records with append()", self.name, given.after - given.offset,
+                                                 given.offset)
             elif given.what in (REMOVED, END):
                 self.ended = True
                 if given.what == END:

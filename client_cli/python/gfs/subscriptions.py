@@ -6,7 +6,7 @@ from typing import Any, Iterable
 from .arguments import Path, encoded, flags_of, given, milliseconds_of, number_of, path_of, text_of
 from .calls import Handle
 from .completions import Request
-from .library import REPORT_OUTAGES, TO_END, WAIT_FOR_FILE, Function
+from .library import REPORT_OUTAGES, REPORT_UNFRAMED, TO_END, WAIT_FOR_FILE, Function
 from .messages import Event, Inbox, Record, event_of, record_of
 from .structs import CResult, CStreamOptions
 
@@ -23,7 +23,7 @@ def follow(path: Path, offset: int, to_end: bool, wait_for_file: bool, report_ou
     name = path_of(path)
     flags = flags_of((TO_END, to_end), (WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages))
     return Request(Function.FOLLOW_WITH, lambda result: Inbox(f"follow {text_of(name)}", record_of, handle_of(result)),
-                   name, offset=number_of(offset, "offset"), data=options_of(flags=flags))
+                   name, offset=number_of(offset, "offset"), data=options_of(flags=flags | REPORT_UNFRAMED))
 
 
 def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | None, delay: float | None,
@@ -37,8 +37,8 @@ def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | N
         max_delay = 1
     times = {f"{what}_ms": milliseconds_of(seconds, what)
              for what, seconds in (("delay", delay), ("max_delay", max_delay), ("lease", lease)) if seconds is not None}
-    options = options_of(dead_letter=given(dead_letter), max_tries=max_tries or 0, **times,
-                         flags=flags_of((WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages)))
+    flags = flags_of((WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages)) | REPORT_UNFRAMED
+    options = options_of(dead_letter=given(dead_letter), max_tries=max_tries or 0, flags=flags, **times)
     shown = f"consume {text_of(path_of(path))} as {group}"
     return Request(Function.CONSUME_WITH, lambda result: Inbox(shown, record_of, handle_of(result)), path_of(path),
                    encoded(group), data=options)

@@ -1,5 +1,6 @@
 // follow(), consume() and watch(): how they begin, wait and end.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "gfs";
 
@@ -99,6 +100,14 @@ await abandoned.next();
 abandon.abort();
 await assert.rejects(abandoned.next(), { name: "AbortError" });
 for await (const job of gfs.consume("/s/more", "abandoned")) if (job.tries === 2) break;
+
+// Bytes that are not records cause a warning.
+await gfs.put("/s/lines", "a line\n");
+const lines = gfs.consume("/s/lines", "g");
+const nothing = lines.next();
+assert.match((await once(process, "warning"))[0].message, /skipped 7 bytes at offset 0 /);
+lines.stop();
+assert((await nothing).done);
 
 // A cursor goes on where done() was called.
 const events = gfs.watch("/s", { cursor: "me" });

@@ -62,12 +62,20 @@ Result<> consume(Consuming& consuming, std::uint64_t count, bool length_prefixed
 Result<JobOptions> job_options(const Session& session, const Arguments& arguments) {
   Result<ExecOptions> exec = exec_options(session, arguments);
   if (!exec) return fail(std::move(exec));
-  if (arguments.has("jobs") && !arguments.has("exec")) return fail(Code::invalid_argument, "--jobs: only with --exec");
+  for (const std::string_view one : {"jobs", "job-timeout"}) {
+    if (arguments.has(one) && !arguments.has("exec"))
+      return fail(Code::invalid_argument, "--{}: only with --exec", one);
+  }
   JobOptions options{.command = std::move(exec->command), .retries = std::move(exec->retries)};
   Result<std::uint64_t> workers = arguments.number("jobs", 1, 1, 256);
   if (!workers) return fail(std::move(workers));
   options.workers = *workers;
   options.length_prefixed = arguments.has("length-prefixed");
+  if (!arguments.has("job-timeout")) return options;
+  const Result<Duration> timeout = parse_duration(arguments.value("job-timeout"));
+  if (!timeout || *timeout < 1ms)
+    return fail(Code::invalid_argument, "--job-timeout: must be a time such as 30s or 2h");
+  options.timeout = *timeout;
   return options;
 }
 
@@ -79,6 +87,7 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (jobs->retries.dead_letter == *path) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
   Consuming consuming{session, *path, {}, {}};
   consuming.settings.group = arguments.value("group", "default");
+  consuming.settings.on_unframed = warning_of_unframed(session, *path);
   Result<Duration> lease = parse_duration(arguments.value("lease", "30s"));
   if (!lease || *lease < 100ms || *lease > 1h) return fail(Code::invalid_argument, "--lease: must be from 100ms to 1h");
   consuming.settings.lease = *lease;
@@ -153,7 +162,8 @@ const Command kConsume{
         "acknowledged when the command exits with status 0. Otherwise it is retried after\n"
         "one second, and then after longer delays of up to five minutes. GFS_TRIES is the\n"
         "number of the attempt, starting at 1. GFS_JOB identifies the record and is the\n"
-        "same in every attempt.\n"
+        "same in every attempt. A command that exceeds --job-timeout is killed with its\n"
+        "child processes, and the attempt counts as failed.\n"
         "Example: consume /queue --group workers --exec './resize.sh' --dead /failed",
     .options = {{0, "group", "NAME", "name of the consumer group (default: default)"},
                 {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
@@ -162,6 +172,8 @@ const Command kConsume{
                  "exit after N records, or slightly more, because a dead consumer's records arrive together"},
                 {0, "exec", "CMD", "pass each record to this command, run with sh -c"},
                 {0, "jobs", "N", "with --exec: number of concurrent commands (default 1)"},
+                {0, "job-timeout", "TIME",
+                 "with --exec: kill a command that runs longer than this (default: no limit)"},
                 {0, "dead", "PATH", "with --exec: dead-letter file for records that fail too often"},
                 {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"},
                 {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -16,6 +17,13 @@ namespace gfs::cli {
 inline void warn_of_missed(Session& session, const std::string& path, std::uint64_t offset, std::uint64_t missed) {
   if (missed == 0) return;
   session.warn(fmt::format("{}: left out {} bytes before offset {}: they have expired", path, missed, offset));
+}
+
+inline client::UnframedHandler warning_of_unframed(Session& session, std::string path) {
+  return [&session, path = std::move(path)](std::uint64_t offset, std::uint64_t size) {
+    session.warn(fmt::format("{}: skipped {} bytes at offset {} that are not records; write records with `rappend`",
+                             path, size, offset));
+  };
 }
 
 // F is client::Follower or client::RecordFollower; it lives on the client's thread. Used on the calling thread.
@@ -67,7 +75,11 @@ class Following {
   // Waits for the first news, then takes what is available, up to about 1 MiB.
   static Task<std::vector<client::Followed>> some(Following& following, Filesystem& filesystem) {
     std::shared_ptr<F>& follower = following.follower_;
-    if (!follower) follower = std::make_shared<F>(filesystem, following.path_, following.offset_);
+    if (!follower) {
+      follower = std::make_shared<F>(filesystem, following.path_, following.offset_);
+      if constexpr (std::is_same_v<F, client::RecordFollower>)
+        follower->on_unframed(warning_of_unframed(following.session_, following.path_));
+    }
     std::vector<client::Followed> news;
     news.push_back(co_await follower->next());
     following.begun_ = true;

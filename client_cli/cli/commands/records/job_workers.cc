@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/commands/records/shell_job.h"
 #include "client_cli/client/cluster/retry_policy.h"
@@ -17,6 +18,7 @@ namespace {
 using client::Job;
 
 constexpr Duration kLeaveWithin = 2s;
+constexpr int kTimedOut = 124;  // the exit status that timeout(1) uses
 
 Task<Job> next_of(client::JobFeed& feed) { co_return co_await feed.next(); }
 
@@ -72,17 +74,8 @@ void JobWorkers::work() {
       stop(std::move(job).error());
       break;
     }
-    if (options_.retries.is_exhausted(*job)) {
-      settle(*job, 1);
-      continue;
-    }
-    const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job->since_ms(); };
-    const std::int64_t since_ms = job->tries() > 1 ? session_.run_to_end<std::int64_t>(since).value_or(0) : 0;
-    const Environment variables{{"GFS_TRIES", std::to_string(job->tries())},
-                                {"GFS_JOB", job->id().text()},
-                                {"GFS_JOB_SINCE", std::to_string(since_ms)}};
-    const std::string input = record_text(options_.path, *job, session_.options().json, options_.length_prefixed);
-    settle(*job, run_shell_job(options_.command, input, session_.out().streams(), variables));
+    warn_of_missed(session_, options_.path, job->offset, job->missed);
+    settle(*job, options_.retries.is_exhausted(*job) ? Result<int>(1) : execute(*job));
   }
   const std::lock_guard lock(mutex_);
   --working_;
@@ -98,6 +91,20 @@ Result<Job> JobWorkers::next() {
     if (job && away_.exchange(false)) session_.warn("the master answers again");
     if (!waits) return job;
   }
+}
+
+Result<int> JobWorkers::execute(Job& job) {
+  const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job.since_ms(); };
+  const std::int64_t since_ms = job.tries() > 1 ? session_.run_to_end<std::int64_t>(since).value_or(0) : 0;
+  const Environment variables{{"GFS_TRIES", std::to_string(job.tries())},
+                              {"GFS_JOB", job.id().text()},
+                              {"GFS_JOB_SINCE", std::to_string(since_ms)}};
+  const std::string input = record_text(options_.path, job, session_.options().json, options_.length_prefixed);
+  Result<int> status = run_shell_job(options_.command, input, session_.out().streams(), variables, options_.timeout);
+  if (status || status.error().code != Code::deadline) return status;
+  session_.warn(
+      fmt::format("attempt {} of the record at {} failed: {}", job.tries(), job.offset, status.error().message));
+  return kTimedOut;
 }
 
 void JobWorkers::settle(Job& job, Result<int> exit_code) {

@@ -26,6 +26,7 @@ struct JobOptions {
   std::size_t workers = 1;           // commands at the same time
   std::uint64_t count = UINT64_MAX;  // end after this many records are done
   bool length_prefixed = false;
+  std::optional<Duration> timeout = {};  // of one command
 };
 
 class JobWorkers {
@@ -39,6 +40,8 @@ class JobWorkers {
  private:
   void work();
   Result<client::Job> next();
+  // Returns the exit status of the command.
+  Result<int> execute(client::Job& job);
   void settle(client::Job& job, Result<int> exit_code);
   // The record has failed too often.
   Result<> set_aside(client::Job& job);

@@ -27,6 +27,7 @@ Task<std::vector<Record>> some_records(Reading& reading, Filesystem& filesystem)
     Filesystem::Open how = Filesystem::Open::read;
     std::shared_ptr<client::File> file = co_await filesystem.open(reading.path, how);
     reading.reader = std::make_shared<RecordReader>(std::move(file), filesystem.chunk_size(), reading.from);
+    reading.reader->on_unframed(warning_of_unframed(reading.session, reading.path));
   }
   std::vector<Record> records;
   for (std::size_t bytes = 0; bytes < kAtOnce;) {
@@ -87,9 +88,9 @@ const Command kRecords{
     .usage = "PATH [--from OFFSET] [--follow] ...",
     .summary = "read the records that rappend wrote",
     .help =
-        "Prints one record per line, and skips gaps between chunks and any data that is\n"
-        "not a record. With --json, a record that is not valid UTF-8 is encoded as base64\n"
-        "and marked with \"base64\":true.\n"
+        "Prints one record per line. Data that is not a record is skipped with a warning.\n"
+        "With --json, a record that is not valid UTF-8 is encoded as base64 and marked\n"
+        "with \"base64\":true.\n"
         "With --follow, the command keeps printing new records until you press Ctrl-C or\n"
         "the file is removed.\n"
         "Example: records /logs/today --from 65536",

@@ -10,6 +10,9 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/units.h"
+#include "client_cli/cli/commands/records/process_tree.h"
+
 namespace gfs::cli {
 
 namespace {
@@ -51,9 +54,7 @@ std::vector<std::string> variables(const Environment& extra) {
   return all;
 }
 
-}  // namespace
-
-Result<pid_t> start_shell(const std::string& command, Streams streams, const Environment& extra) {
+Result<pid_t> spawn_shell(const std::string& command, Streams streams, const Environment& extra, bool own_group) {
   posix_spawn_file_actions_t files;
   posix_spawnattr_t attributes;
   posix_spawn_file_actions_init(&files);
@@ -71,7 +72,8 @@ Result<pid_t> start_shell(const std::string& command, Streams streams, const Env
   for (const int one : {SIGPIPE, SIGINT, SIGTERM}) sigaddset(&usual, one);
   posix_spawnattr_setsigmask(&attributes, &none);
   posix_spawnattr_setsigdefault(&attributes, &usual);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  constexpr short kSignals = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF;
+  posix_spawnattr_setflags(&attributes, own_group ? kSignals | POSIX_SPAWN_SETPGROUP : kSignals);
   std::string shell = "sh", option = "-c", text = command;
   char* const words[] = {shell.data(), option.data(), text.data(), nullptr};
   std::vector<std::string> texts = variables(extra);
@@ -89,17 +91,26 @@ Result<pid_t> start_shell(const std::string& command, Streams streams, const Env
   return process;
 }
 
-Result<int> run_shell_job(const std::string& command, std::string_view input, Streams streams,
-                          const Environment& extra) {
+}  // namespace
+
+Result<pid_t> start_shell(const std::string& command, Streams streams, const Environment& extra) {
+  return spawn_shell(command, streams, extra, false);
+}
+
+Result<int> run_shell_job(const std::string& command, std::string_view input, Streams streams, const Environment& extra,
+                          std::optional<Duration> timeout) {
   const Input file(input);
   if (file.failed() != 0) return fail(Code::no_space, "the command's input: {}", std::strerror(file.failed()));
   streams.input = file.descriptor();
-  Result<pid_t> process = start_shell(command, streams, extra);
+  Result<pid_t> process = spawn_shell(command, streams, extra, timeout.has_value());
   if (!process) return fail(std::move(process));
+  const bool late = timeout && !exits_within(*process, *timeout);
+  if (late) kill_process_tree(*process);
   int status = 0;
   while (waitpid(*process, &status, 0) < 0) {
     if (errno != EINTR) return fail(Code::internal, "the command's exit status is not known: {}", std::strerror(errno));
   }
+  if (late) return fail(Code::deadline, "the command was killed after {}", format_duration(*timeout));
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
