@@ -155,7 +155,7 @@ static void workers(gfs_client *gfs) {
 static gfs_stream *stopped_by_signal;
 static void on_signal(int number) {
   (void)number;
-  gfs_stop(stopped_by_signal);
+  gfs_stop(stopped_by_signal); /* NOLINT(bugprone-signal-handler): gfs.h promises that it is async-signal-safe */
 }
 
 /* A stopped worker gets no more jobs, but can finish the job that it has. */

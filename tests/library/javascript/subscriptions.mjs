@@ -1,4 +1,5 @@
 // follow(), consume() and watch(): how they begin, wait and end.
+/* global AbortController */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
