@@ -120,7 +120,7 @@ Result<> MountBatch::check_move(const Entry& from, const Entry& to) const {
 }
 
 bool MountBatch::announces(const Step& step) const {
-  if ((step.flags & (Step::kFinished | Step::kUnfinished)) != 0 && update_.state.has_level(kLevelOfLosses))
+  if ((step.flags & (Step::kFinished | Step::kUnfinished)) != 0 && update_.state.level() >= kLevelOfLosses)
     return (step.flags & Step::kFinished) != 0;
   return step.kind == Step::Kind::link || (step.flags & Step::kNoReplace) == 0;
 }
