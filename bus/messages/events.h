@@ -189,8 +189,11 @@ struct ReadEvents {
 //
 // A key that is limited to a directory can see and change only the cursors that were created by keys for that directory
 // or for directories in it.
+//
+// A cursor belongs to the first `path` that it is set with, because acknowledging the events of another path would skip
+// its own. A request that has neither `path` nor `advance` and sets the position releases the cursor from its path.
 //   not_found: `advance` of a cursor that does not exist
-//   already_exists: the cursor is outside the scope of the caller's key
+//   already_exists: the cursor is outside the scope of the caller's key, or belongs to another path
 //   events_lapsed
 //   too_large: there are already 1000 cursors, or 100 for the caller's directory
 struct SetCursor {
@@ -214,7 +217,8 @@ struct SetCursor {
   std::string note = {};    // the consumer's status, at most 1024 bytes; the master does not interpret it
   bool allow = false;       // an operator confirms the work that the consumer is holding back
   std::uint64_t epoch = 0;  // as in SetSize, for the consumer's results
-  GFS_FIELDS(name, from, at, advance, due_ms, caught_up, has_note, note, allow, epoch);
+  std::string path = {};    // the path that the consumer watches, "/" for all events. Ignored below log level 7
+  GFS_FIELDS(name, from, at, advance, due_ms, caught_up, has_note, note, allow, epoch, path);
 };
 
 // Deletes a cursor. not_found.
@@ -242,7 +246,8 @@ struct ListCursors {
     std::int64_t behind_ms = 0;   // with `due_ms`: the time since the last `caught_up`, or since `due_ms` was first set
     std::string note = {};        // as in SetCursor
     std::int64_t allowed_ms = 0;  // when `allow` was last sent; it increases each time. 0: never
-    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms);
+    std::string path = {};        // as in SetCursor; empty: the cursor belongs to no path yet
+    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms, path);
   };
   struct Reply {
     std::vector<Cursor> cursors;  // by name

@@ -289,7 +289,7 @@ GFS_API gfs_stream* gfs_follow(gfs_client* client, const char* path, uint64_t of
 GFS_API gfs_stream* gfs_consume(gfs_client* client, const char* path, const char* group);
 /* Opens a stream of the events at or below `path`, or of all events if `path` is NULL. `cursor` is a name under which
  * the cluster stores the position acknowledged with gfs_done(), so that a later watch resumes there. If `cursor` is
- * NULL, the stream has only new events. */
+ * NULL, the stream has only new events. A cursor belongs to one path; for another, this fails with GFS_ALREADY_EXISTS. */
 GFS_API gfs_stream* gfs_watch(gfs_client* client, const char* path, const char* cursor);
 
 /* Zero is the default of every field but `size`. A field that does not apply to the kind of stream must be zero. */

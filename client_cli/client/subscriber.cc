@@ -41,9 +41,14 @@ Task<> Subscriber::begin() {
     if (one.name != subscription_.cursor) continue;
     there = true;
     subscription_.after = one.at;
+    if (one.path.empty() || one.path == path()) continue;
+    // The master refuses this, unless the paths differ only in spelling.
+    bus::SetCursor ask{.name = one.name, .from = bus::ReadFrom::cursor, .path = path()};
+    (void)co_await filesystem_.set_cursor(std::move(ask));
   }
   if (!there) {
     bus::SetCursor ask{subscription_.cursor, subscription_.from, subscription_.after};
+    ask.path = path();
     const bus::SetCursor::Reply set = co_await filesystem_.set_cursor(std::move(ask));
     subscription_.after = set.at;
   }
@@ -74,6 +79,7 @@ Task<> Subscriber::acknowledge(bus::EventPosition through) {
   if (subscription_.cursor.empty() || !begun_ || through <= acknowledged_) co_return;
   co_await filesystem_.parts().appends.check(losses_);
   bus::SetCursor ask{subscription_.cursor, bus::ReadFrom::position, through, true};
+  ask.path = path();
   (void)co_await filesystem_.set_cursor(std::move(ask));
   acknowledged_ = through;
 }

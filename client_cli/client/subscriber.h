@@ -19,6 +19,7 @@ struct Subscription {
   bus::ReadFrom from = bus::ReadFrom::now;  // or `after`, the oldest, the cursor
   bus::EventPosition after;
   // The cursor of this name is used if it exists, else created where `from` says. Empty: no cursor.
+  // Calls fail with already_exists if the cursor belongs to another path than that of the filter.
   std::string cursor;
   std::uint32_t bytes = 1 << 20;  // of events in one answer, at most; but always one event
   Duration wait = 5s;             // next() gives nothing if there was no event for this long; at most 30 s
@@ -44,6 +45,8 @@ class Subscriber {
 
  private:
   Task<> begin();
+  // The path that the cursor belongs to.
+  std::string path() const { return subscription_.filter.path.empty() ? "/" : subscription_.filter.path; }
 
   Filesystem& filesystem_;
   Subscription subscription_;

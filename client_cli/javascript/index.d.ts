@@ -268,7 +268,10 @@ export interface ConsumeOptions extends SubscriptionOptions {
 }
 
 export interface WatchOptions extends SubscriptionOptions {
-  /** A name under which the cluster stores the position acknowledged with done(). A later watch resumes there. */
+  /**
+   * A name under which the cluster stores the position acknowledged with done(). A later watch resumes there. A cursor
+   * belongs to one path, and using it for another fails with `already_exists`.
+   */
   cursor?: string;
   /** "now" (the default), "beginning", or the position after which to start. It is ignored if the cursor exists. */
   start?: string;

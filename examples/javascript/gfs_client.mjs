@@ -179,22 +179,26 @@ export class Client {
   // The position is fixed when the promise resolves: every event after that moment is delivered.
   async subscribe({ start = "now", cursor, silence = Infinity, ...filter } = {}) {
     const log = await this.ask("cursor.list", {});
-    let at = cursor && log.cursors.find((one) => one.name === cursor)?.at;
+    const path = filter.path || "/"; // the master refuses the cursor of another path
+    const kept = log.cursors.find((one) => one.name === cursor);
+    if (kept?.path && kept.path !== path) await this.change("cursor.set", { name: cursor, path, from: 3 });
+    let at = kept?.at;
     if (!at) {
       at = { now: log.last, beginning: log.oldest }[start] ?? start;
-      if (cursor) await this.change("cursor.set", { name: cursor, at });
+      if (cursor) await this.change("cursor.set", { name: cursor, path, at });
     }
     return this.#follow(at, filter, silence, cursor);
   }
 
   async *#follow(after, filter, silence, cursor) {
+    const path = filter.path || "/";
     let moved = Date.now(); // when the cursor did
     let news = false; // an event was delivered since then
     for (let heard = Date.now(); Date.now() - heard < silence; ) {
       // Each move is an entry in the master's log. The cursor moves in a long silence, too: otherwise the events
       // after it would be dropped some day.
       if (cursor && Date.now() - moved >= (news ? 1000 : 600_000)) {
-        await this.change("cursor.set", { name: cursor, at: after, advance: true });
+        await this.change("cursor.set", { name: cursor, path, at: after, advance: true });
         [moved, news] = [Date.now(), false];
       }
       const wait = Math.max(Math.floor(Math.min(heard + silence - Date.now(), 5000)), 0);
@@ -213,7 +217,7 @@ export class Client {
       }
       after = reply.body.next;
     }
-    if (cursor && news) await this.change("cursor.set", { name: cursor, at: after, advance: true });
+    if (cursor && news) await this.change("cursor.set", { name: cursor, path, at: after, advance: true });
   }
 
   // {topic, event} of what the master publishes from now on. May be lost. ("@head" comes every second.)

@@ -70,6 +70,7 @@ FrozenState::FrozenState(const MasterState& state)
     put_text(masters_, one.address);
   }
   cursor_statuses_ = state.tables_.cursors.freeze_statuses();
+  cursor_paths_ = state.tables_.cursors.freeze_paths();
   if (state.level() >= kLevelOfLosses) losses_ = state.tables_.losses.freeze();
   if (state.tables_.confirmed_epoch > 1) put(confirmed_epoch_, state.tables_.confirmed_epoch);
   if (state.tables_.level < 3) return;  // the program before is to read it
@@ -174,6 +175,9 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::confirmed_epoch:
       piece = std::exchange(confirmed_epoch_, {});
       return !piece.empty();
+    case PieceKind::cursor_paths:
+      piece = std::exchange(cursor_paths_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -268,6 +272,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.losses.load(piece);
     case PieceKind::confirmed_epoch:
       return add_confirmed_epoch(piece);
+    case PieceKind::cursor_paths:
+      return state_.tables_.cursors.load_paths(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }

@@ -50,9 +50,10 @@ enum class PieceKind : std::uint8_t {
   expired_gaps = 30,
   mounts = 31,
   losses = 32,
-  confirmed_epoch = 33
+  confirmed_epoch = 33,
+  cursor_paths = 34
 };
-inline constexpr PieceKind kLastPiece = PieceKind::confirmed_epoch;
+inline constexpr PieceKind kLastPiece = PieceKind::cursor_paths;
 
 class FrozenState {
  public:
@@ -67,7 +68,7 @@ class FrozenState {
 
   std::uint64_t index_;
   PieceKind at_ = PieceKind::head;
-  std::string cursor_statuses_;
+  std::string cursor_statuses_, cursor_paths_;
   std::string head_, servers_;
   InodeTable::Frozen inodes_;
   EntryMap::Frozen entries_;

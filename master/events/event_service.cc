@@ -21,8 +21,9 @@ constexpr std::size_t kBytesMax = 1 << 20;   // of events in one answer
 constexpr std::uint32_t kEventsMax = 16384;  // in one answer
 constexpr std::size_t kPackedMin = 2048;     // bytes: smaller answers are not compressed
 constexpr std::size_t kBlocksAtOnce = 16;    // that one call searches; then it answers with the position it reached
-constexpr std::size_t kCursorTextsMax = 512 << 10;  // bytes of scopes and notes in a list, so that it fits in a message
-constexpr std::int64_t kDeliveriesPerMs = 40;       // up to this rate the shortest pause is kept
+constexpr std::size_t kCursorTextsMax = 512
+                                        << 10;  // bytes of scopes, notes and paths, so that a list fits in a message
+constexpr std::int64_t kDeliveriesPerMs = 40;   // up to this rate the shortest pause is kept
 
 // The first bytes of a bus::EventList with `count` events.
 std::string list_header(std::uint32_t count) {
@@ -335,6 +336,11 @@ Task<bus::SetCursor::Reply> EventService::set_cursor(bus::SetCursor ask, bus::Ca
   SetCursorOp op{ask.name, ask.at, ask.advance};
   op.report = {directory_of(caller), ask.due_ms, ask.caught_up, ask.allow, ask.has_note, std::move(ask.note)};
   const std::uint32_t digest = digest_of(op);  // of the request, not of the position that `now` means
+  if (!ask.path.empty() && state_.has_level(kLevelOfCursorPaths)) {
+    bus::EventFilter watched{.path = std::move(ask.path)};
+    watched = co_await normal(std::move(watched));
+    op.path = watched.path.empty() ? "/" : std::move(watched.path);
+  }
   if (ask.from == bus::ReadFrom::cursor) {
     op.at = {};  // advancing to the lowest position leaves the cursor where it is
     op.advance = true;
@@ -361,10 +367,11 @@ Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::
   for (const auto& [name, cursor] : state_.cursors().all()) {
     if (!in_scope(cursor, directory)) continue;
     const CursorStatus& status = cursor.status;
-    text_bytes += status.scope.size() + status.note.size();
+    text_bytes += status.scope.size() + status.note.size() + cursor.path.size();
     const bool fits = text_bytes <= kCursorTextsMax;
     reply.cursors.push_back({name, cursor.at, cursor.moved, cursor.at < events_.oldest(), fits ? status.scope : "",
-                             status.due, status.behind(journal_.now()), fits ? status.note : "", status.allowed});
+                             status.due, status.behind(journal_.now()), fits ? status.note : "", status.allowed,
+                             fits ? cursor.path : ""});
   }
   reply.oldest = events_.oldest();
   reply.last = events_.last();

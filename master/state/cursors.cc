@@ -49,6 +49,13 @@ Result<> Cursors::check_scope(std::string_view name, std::string_view directory)
   return fail(Code::too_large, "the keys for {} already have {} cursors, which is the limit", directory, own);
 }
 
+Result<> Cursors::check_path(std::string_view name, std::string_view path) const {
+  const Cursor* cursor = find(name);
+  if (path.empty() || cursor == nullptr || cursor->path.empty() || cursor->path == path) return {};
+  return fail(Code::already_exists, "cursor {} tracks the events of {}; use a different cursor name for {}", name,
+              cursor->path, path);
+}
+
 Result<> Cursors::set(std::string_view name, Cursor cursor, bool advance) {
   Result<> possible = check(name, advance);
   if (!possible) return possible;
@@ -123,10 +130,33 @@ Result<> Cursors::load_statuses(std::string_view piece) {
   return {};
 }
 
+std::string Cursors::freeze_paths() const {
+  std::string text;
+  for (const auto& [name, cursor] : cursors_) {
+    if (cursor.path.empty()) continue;
+    put_text(text, name);
+    put_text(text, cursor.path);
+  }
+  return text;
+}
+
+Result<> Cursors::load_paths(std::string_view piece) {
+  ByteReader taker(piece);
+  while (!taker.done()) {
+    const auto cursor = cursors_.find(taker.text());
+    const std::string_view path = taker.text();
+    if (taker.failed() || cursor == cursors_.end() || !path.starts_with('/'))
+      return fail(Code::malformed, "the path of a cursor is damaged, or its cursor does not exist");
+    cursor->second.path = path;
+  }
+  return {};
+}
+
 std::string Cursors::dump() const {
   std::string text;
   for (const auto& [name, cursor] : cursors_) {
     text += fmt::format("cursor {} {} {}\n", name, cursor.at.text(), cursor.moved);
+    if (!cursor.path.empty()) text += fmt::format("  path {}\n", cursor.path);
     const CursorStatus& status = cursor.status;
     if (status == CursorStatus()) continue;
     text += fmt::format("  scope {} due {} caught up {} allowed {} note {}\n", status.scope, status.due,

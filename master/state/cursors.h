@@ -31,6 +31,7 @@ struct Cursor {
   bus::EventPosition at;  // the last event that was processed
   WallMs moved = 0;       // the last time it was set
   CursorStatus status = {};
+  std::string path = {};  // whose events it tracks; empty: not known yet
   bool operator==(const Cursor&) const = default;
 };
 
@@ -52,6 +53,8 @@ class Cursors {
   Result<> check(std::string_view name, bool advance) const;
   // Whether a key that is limited to `directory` may set the cursor: already_exists, too_large.
   Result<> check_scope(std::string_view name, std::string_view directory) const;
+  // Whether a consumer that watches `path` may set the cursor: already_exists.
+  Result<> check_path(std::string_view name, std::string_view path) const;
   // `advance`: moves an existing cursor, and only forwards.
   Result<> set(std::string_view name, Cursor cursor, bool advance);
   // False: it did not exist.
@@ -63,6 +66,9 @@ class Cursors {
   // The statuses have their own piece, which is empty if no cursor has one. It is loaded after the cursors.
   std::string freeze_statuses() const;
   Result<> load_statuses(std::string_view piece);
+  // The same holds for the paths.
+  std::string freeze_paths() const;
+  Result<> load_paths(std::string_view piece);
   std::string dump() const;
 
  private:

@@ -77,7 +77,11 @@ TEST_F(CliEvents, ACursorContinuesWhereItWas) {
   const ordered_json row = rows(ok({"--json", "cursor", "ls"})).at(0);
   EXPECT_EQ(row["name"], "reader");
   EXPECT_EQ(row["state"], "ok");
+  const std::vector<std::string> elsewhere{"watch", remote("3"), "--name", "reader", "--count", "1"};
+  EXPECT_EQ(gfs(elsewhere).code, 4) << "the cursor belongs to the path of its first acknowledgement";
   EXPECT_EQ(next(), remote("3"));
+  ok({"cursor", "set", "reader", "beginning"});
+  ok(elsewhere);
   ok({"cursor", "rm", "reader"});
   EXPECT_EQ(gfs({"cursor", "rm", "reader"}).code, 3);
 }

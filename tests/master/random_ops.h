@@ -274,6 +274,7 @@ class RandomOps {
       case 29: {
         SetCursorOp op{snapshot(), {1, random_.below(1000), 0}, random_.chance(0.5)};
         if (op.at.index % 4 == 0) op.report = {"/a", 1000, op.advance, !op.advance, true, "note"};
+        if (op.at.index % 3 == 0) op.path = op.at.index % 2 == 0 ? "/a" : "/b";
         return op;
       }
       case 30:

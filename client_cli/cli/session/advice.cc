@@ -51,6 +51,8 @@ constexpr Subject kSubjects[] = {
     {Code::not_found, "no machine", "`machine ls` lists the machines"},
     {Code::not_found, "no key", "`key ls` lists the keys"},
     {Code::not_found, "no snapshot", "`snapshot ls` lists the snapshots"},
+    {Code::already_exists, "tracks the events of",
+     "choose another --name, or release the cursor from its path with `cursor set`"},
     {Code::not_found, "no cursor", "`cursor ls` lists the cursors"},
     {Code::not_found, "no group", "`group ls PATH` lists the consumer groups"},
     {Code::not_found, "the trash", "`trash ls` lists what can be restored"},

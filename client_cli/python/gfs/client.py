@@ -248,7 +248,8 @@ class Client(Connection):
         """Return a stream of the events at or below `path`.
 
         cursor  A name under which the cluster stores the position acknowledged with done(), so that a later watch
-                resumes there. An existing cursor takes precedence over `start`.
+                resumes there. An existing cursor takes precedence over `start`. It belongs to one path, and
+                using it for another raises FileExistsError.
         start   "now", "beginning", or the `position` of the event after which to start.
         kinds   The kinds to deliver, such as "file.created", or families, such as "chunk.". The default is all kinds.
 

@@ -61,16 +61,19 @@ class Subscription:
         self.client = client
         self.filter = {"path": path, "kinds": list(kinds), **wanted}
         self.cursor = cursor
+        self.names = {"name": cursor, "path": path or "/"}  # the master refuses the cursor of another path
         self.silence = silence
         log = client.ask("cursor.list", {})
         kept = next((one for one in log["cursors"] if one["name"] == cursor), None)
         self.at: Body
         if kept:
             self.at = kept["at"]
+            if kept.get("path", "") not in ("", self.names["path"]):
+                client.change("cursor.set", self.names | {"from": 3})
         else:
             self.at = {"now": log["last"], "beginning": log["oldest"]}[start] if isinstance(start, str) else start
             if cursor:
-                self.at = client.change("cursor.set", {"name": cursor, "at": self.at})["at"]
+                self.at = client.change("cursor.set", self.names | {"at": self.at})["at"]
         self.acknowledged = self.looked_at = self.at
         self.waiting: deque[Event] = deque()  # received, not delivered yet
         self.news = False                     # an event was delivered since the cursor moved
@@ -109,7 +112,7 @@ class Subscription:
         """Moves the cursor after the last delivered event: all of them were handled."""
         if self.cursor is None or self.at == self.acknowledged:
             return
-        self.client.change("cursor.set", {"name": self.cursor, "at": self.at, "advance": True})
+        self.client.change("cursor.set", self.names | {"at": self.at, "advance": True})
         self.acknowledged, self.moved, self.news = self.at, time.monotonic(), False
 
     def _acknowledge_if_due(self) -> None:

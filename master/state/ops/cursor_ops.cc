@@ -20,12 +20,14 @@ void apply_report(CursorStatus& status, const SetCursorOp::Report& report, const
 }  // namespace
 
 std::uint32_t needed_level(const SetCursorOp& op) {
+  if (!op.path.empty()) return kLevelOfCursorPaths;
   return op.report == SetCursorOp::Report() ? SetCursorOp::traits.level : 6;
 }
 
 Result<> precheck(const MasterState& state, const SetCursorOp& op) {
   Result<> possible = state.cursors().check(op.name, op.advance);
-  return possible ? state.cursors().check_scope(op.name, op.report.scope) : std::move(possible);
+  if (possible) possible = state.cursors().check_scope(op.name, op.report.scope);
+  return possible ? state.cursors().check_path(op.name, op.path) : std::move(possible);
 }
 
 Decision apply_op(StateUpdate& update, const SetCursorOp& op) {
@@ -33,6 +35,7 @@ Decision apply_op(StateUpdate& update, const SetCursorOp& op) {
   if (!possible) return refusal(std::move(possible).error());
   const Cursor* before = update.tables.cursors.find(op.name);
   Cursor cursor{op.at, update.shown, before != nullptr ? before->status : CursorStatus{.scope = op.report.scope}};
+  cursor.path = op.path.empty() && op.advance && before != nullptr ? before->path : op.path;
   apply_report(cursor.status, op.report, update);
   Result<> set = update.tables.cursors.set(op.name, std::move(cursor), op.advance);
   return set ? Decision() : refusal(std::move(set).error());

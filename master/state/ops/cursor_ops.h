@@ -6,6 +6,9 @@
 
 namespace gfs::master {
 
+// The log level at which a cursor belongs to a path.
+inline constexpr std::uint32_t kLevelOfCursorPaths = 7;
+
 // Sets the named position of an event consumer. `advance`: only forwards, and only if the cursor exists.
 struct SetCursorOp {
   static constexpr OpTraits traits{"set_cursor", 1};
@@ -22,16 +25,22 @@ struct SetCursorOp {
     GFS_FIELDS(scope, due, caught_up, allow, has_note, note);
   };
   Report report = {};
+  std::string path = {};  // as in bus::SetCursor
 
-  // Without an empty report, so that an older master can read the op and computes the same digest.
+  // Without an empty report or path, so that an older master can read the op and computes the same digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (!path.empty()) {
+      return bus::named_fields<Packer>("name", name, "at", at, "advance", advance, "report", report, "path", path)
+          .pack(packer);
+    }
     if (report == Report()) return bus::named_fields<Packer>("name", name, "at", at, "advance", advance).pack(packer);
     bus::named_fields<Packer>("name", name, "at", at, "advance", advance, "report", report).pack(packer);
   }
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("name", name, "at", at, "advance", advance, "report", report).unpack(in);
+    return bus::named_fields<Later>("name", name, "at", at, "advance", advance, "report", report, "path", path)
+        .unpack(in);
   }
 };
 std::uint32_t needed_level(const SetCursorOp& op);

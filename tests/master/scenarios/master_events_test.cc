@@ -183,6 +183,22 @@ TEST_F(MasterEventsTest, AcknowledgementsMoveACursorOnlyForwards) {
   EXPECT_EQ(call(bus::SetCursor{"a\nb"}).error().code, Code::invalid_argument);
 }
 
+TEST_F(MasterEventsTest, ACursorBelongsToItsFirstPath) {
+  const auto acknowledge = [this](const std::string& path) {
+    return call(bus::SetCursor{.name = "c", .from = ReadFrom::now, .advance = true, .path = path});
+  };
+  ASSERT_TRUE(call(bus::SetCursor{"c", ReadFrom::now}));
+  ASSERT_TRUE(acknowledge("/yard/"));
+  ASSERT_TRUE(acknowledge("")) << "an older client";
+  kill_master(true);
+  ASSERT_TRUE(start_master());
+  EXPECT_EQ(call_until_ok(bus::ListCursors{}).value().cursors.at(0).path, "/yard");
+  EXPECT_EQ(acknowledge("/").error().code, Code::already_exists);
+  EXPECT_EQ(call(bus::SetCursor{.name = "c", .from = ReadFrom::now, .path = "/gate"}).error().code,
+            Code::already_exists);
+  EXPECT_TRUE(acknowledge("/yard"));
+}
+
 TEST_F(MasterEventsTest, AMissingOrForeignPositionIsAnError) {
   kill_master();
   settings.events_kept = settings.events_kept_for_cursors = 0;

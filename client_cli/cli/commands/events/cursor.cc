@@ -27,6 +27,7 @@ Result<int> list(Session& session, const Arguments&) {
       json["behind"] = comparable ? Json(behind) : Json(nullptr);
       json["state"] = state;
       json["moved_ms"] = one.moved_ms;
+      if (!one.path.empty()) json["path"] = one.path;
       out.object(std::move(json));
     } else {
       table.add({out.name(one.name), one.at.text(), comparable ? std::to_string(behind) : "-", std::string(state)});
@@ -75,7 +76,10 @@ const Command kCursorSet{
     .group = "Events",
     .usage = "NAME now|beginning|POSITION",
     .summary = "create or move a cursor",
-    .help = "Example: cursor set camera beginning",
+    .help =
+        "This also releases the cursor from the path that it belongs to, so that the\n"
+        "next watch can use it for another path.\n"
+        "Example: cursor set camera beginning",
     .options = {},
     .arguments_min = 2,
     .arguments_max = 2,

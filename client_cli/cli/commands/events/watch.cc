@@ -148,6 +148,7 @@ const Command kWatch{
         "Prints changes at or below PATH until you press Ctrl-C. Changes are printed in\n"
         "order, and none is missed if the connection or the master fails. With --name,\n"
         "the master stores the position, and the next watch with that name resumes there.\n"
+        "A cursor belongs to one PATH, and a watch of another path with it is refused.\n"
         "Piped output is tab-separated: position, time in milliseconds, kind, path and\n"
         "details. docs/guide/events.md lists the kinds of events.\n"
         "With --exec, the command runs once for each event, in order, and reads the event\n"
