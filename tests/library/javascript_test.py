@@ -1,5 +1,6 @@
 """The JavaScript package as its users have it: installed by npm into a fresh folder, against a real cluster."""
 
+import json
 import os
 import shutil
 import signal
@@ -36,10 +37,10 @@ class JavaScript(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.close)
 
     @classmethod
-    def install(cls, *packages: str) -> None:
+    def install(cls, *packages: str, project: str = "app") -> None:
         done = subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--fetch-timeout=30000",
                                "--fetch-retry-maxtimeout=10000", *packages],
-                              cwd=cls.folder / "app", capture_output=True, text=True, timeout=300)
+                              cwd=cls.folder / project, capture_output=True, text=True, timeout=300)
         if done.returncode != 0:
             raise AssertionError(f"npm could not install {', '.join(packages)}:\n{done.stderr}")
 
@@ -57,6 +58,23 @@ class JavaScript(unittest.TestCase):
             process.kill()
         self.assertEqual(process.returncode, code, f"{command}:\n{said}{errors}")
         return said, errors
+
+    def test_installs_from_a_git_url(self) -> None:
+        """npm needs a manifest at the top of a repository, so there are two."""
+        repository, project = self.folder / "repository", self.folder / "from_git"
+        shutil.copytree(PACKAGE, repository / "client_cli/javascript", ignore=shutil.ignore_patterns("node_modules"))
+        top = Path(shutil.copy(Path(SOURCE) / "package.json", repository)).read_text()
+        inner = json.loads((PACKAGE / "package.json").read_text())
+        del inner["scripts"]
+        self.assertEqual(json.loads(top.replace("client_cli/javascript/", "")), inner)
+        for command in ["init"], ["add", "."], ["commit", "--message", "The package"]:
+            subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *command],
+                           cwd=repository, check=True, capture_output=True)
+        project.mkdir()
+        (project / "package.json").write_text('{"private": true}\n')
+        self.install("--prefer-offline", f"git+file://{repository}", project=project.name)
+        (project / "app.mjs").write_text('import { Client } from "gfs"; await new Client().stat("/");')
+        self.run_program(str(project / "app.mjs"))
 
     def test_every_call(self) -> None:
         self.run_program("calls.mjs")

@@ -4,7 +4,6 @@ and interpreters. It has no build of gfs: only a clone for pip, and the folder o
 scripts/package makes the packages first.
 """
 
-import shutil
 import subprocess
 import sys
 import unittest
@@ -33,11 +32,10 @@ class Programs(unittest.TestCase):
             machine.install(packages(), *TOOLS)
             home = machine.root / "root"
             subprocess.run(["git", "clone", "--quiet", ROOT.as_uri(), home / "gfs"], check=True)
-            shutil.copytree(ROOT / "client_cli/javascript", home / "javascript",
-                            ignore=shutil.ignore_patterns("node_modules"))
+            (tarball,) = (ROOT / "build/packages").glob("gfs-*.tgz")
             (home / "app").mkdir()
             # From outside: the machine does not reach the npm registry.
-            subprocess.run(["npm", "install", "--silent", "--prefix=.", "../javascript"], cwd=home / "app", check=True)
+            subprocess.run(["npm", "install", "--silent", "--prefix=.", tarball], cwd=home / "app", check=True)
             machine.boot()
             machine.connect("10.77.0.1/24", switch)
             machine.run("gfs-cli", "setup", "master", "--chunkserver")
