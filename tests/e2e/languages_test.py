@@ -230,7 +230,7 @@ class Vectors(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         with open(os.path.join(SOURCE, "docs/reference/protocol.md")) as file:
-            code = re.search(r"```python\n(.*?\n)\n", file.read(), re.S).group(1)
+            code = re.search(r"## Test vectors.*?```python\n(.*?\n)\n", file.read(), re.S).group(1)
         import msgpack
         names = {"msgpack": msgpack}
         exec(code.replace("tests/bus", os.path.join(SOURCE, "tests/bus")), names)

@@ -7,12 +7,15 @@ GFS_E2E_FAILOVERS is the number of leaders that go (default 5; the campaign uses
 import json
 import os
 import random
+import re
 import signal
 import subprocess
+import sys
 import threading
 import time
+from pathlib import Path
 
-from harness import ClusterTest, Daemon, free_ports, main, program, wait_for
+from harness import SOURCE, ClusterTest, Daemon, free_ports, main, program, wait_for
 
 
 class GroupCase(ClusterTest):
@@ -69,6 +72,17 @@ class Failover(GroupCase):
         time.sleep(0.5)
         master.start().wait_ready()
 
+    def start_notices(self, prefix):
+        """Starts the SUB program of the protocol page, and returns the path of its output."""
+        with open(f"{SOURCE}/docs/reference/protocol.md", encoding="utf-8") as file:
+            program = re.search(r"#### A SUB socket.*?```python\n(.*?)```", file.read(), re.S)[1]
+        key = self.cluster.new_key("reader", "dashboard")
+        with open(f"{self.cluster.root}/notices", "wb") as out:
+            process = subprocess.Popen([sys.executable, "-c", program, key, prefix], stdout=out)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return Path(out.name)
+
     def test_nothing_is_lost_when_leaders_go(self):
         times = int(os.environ.get("GFS_E2E_FAILOVERS", "5"))
         clients = 3
@@ -80,6 +94,7 @@ class Failover(GroupCase):
             self.cluster.cli("mkdir", f"/c{i}")
         watcher, seen = self.start_cli("watched", "--json", "watch", "/c0", "--kind", "dir.created")
         consumer, consumed = self.start_cli("consumed", "--json", "consume", "/log", "--group", "g")
+        notices = self.start_notices("/noticed/")
         writer, written = self.start_cli("written", "--timeout", "60s", "rappend", "/log", stdin=subprocess.PIPE)
         time.sleep(0.5)
 
@@ -138,6 +153,12 @@ class Failover(GroupCase):
         wait_for("the watcher to have all events", lambda: any(row.get("path") == last for row in lines(seen)), 60)
         paths = [row["path"] for row in lines(seen)]
         self.assertEqual(paths, sorted(set(paths)), "each event once, in order")
+
+        def noticed():  # a notice is lost if the subscriber has not reconnected yet
+            self.cluster.cli("mkdir", "-p", f"/noticed/{time.monotonic_ns()}")
+            return "dir.created /noticed/" in notices.read_text()
+
+        wait_for("a notice from the last leader", noticed)
         self.assertLessEqual({f"/c0/{name}" for name in acknowledged[0]}, set(paths))
         for process in (watcher, consumer):
             process.send_signal(signal.SIGINT)
