@@ -21,9 +21,8 @@ constexpr std::size_t kBytesMax = 1 << 20;   // of events in one answer
 constexpr std::uint32_t kEventsMax = 16384;  // in one answer
 constexpr std::size_t kPackedMin = 2048;     // bytes: smaller answers are not compressed
 constexpr std::size_t kBlocksAtOnce = 16;    // that one call searches; then it answers with the position it reached
-constexpr std::size_t kCursorTextsMax = 512
-                                        << 10;  // bytes of scopes, notes and paths, so that a list fits in a message
-constexpr std::int64_t kDeliveriesPerMs = 40;   // up to this rate the shortest pause is kept
+constexpr std::size_t kCursorTextsMax = 512 << 10;  // bytes of text in a list, so that it fits in a message
+constexpr std::int64_t kDeliveriesPerMs = 40;       // up to this rate the shortest pause is kept
 
 // The first bytes of a bus::EventList with `count` events.
 std::string list_header(std::uint32_t count) {

@@ -34,6 +34,8 @@ Result<> check_form(const T& op) {
   }
 }
 
+Result<> check_form(const SetCursorOp& op) { return op.path.empty() ? Result<>() : check_path(op.path); }
+
 Result<> check_form(const TruncateOp& op) { return op.by_inode() ? Result<>() : check_path(op.path); }
 
 template <class T>
