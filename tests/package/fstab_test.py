@@ -13,7 +13,7 @@ from package_test import packages
 
 FUSE = "/dev/fuse"
 GUIDE = (ROOT / "docs/guide/mount.md").read_text(encoding="utf-8")
-FSTAB = re.findall(r"^/cameras .* fuse\.gfs .*\n", GUIDE, re.MULTILINE)[0]
+FSTAB = re.findall(r"^gfs:/cameras .* fuse\.gfs .*\n", GUIDE, re.MULTILINE)[0]
 UNIT = re.findall(r"```ini\n(.*?\[Mount].*?)```", GUIDE, re.DOTALL)[0]
 MOUNT = "mnt-cameras.mount"
 
