@@ -122,8 +122,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       orphans_(state_, servers_, settings_.orphans_kept),
       masters_(state_, journal_, replica.checkpointer, *replica.group,
                [&replica](std::uint64_t checkpoint) { return replica.leave_alone(checkpoint); }),
-      health_(executor_,
-              {state_, servers_, *replica.group, census_, admin_, masters_, [&replica] { return page_url(replica); }}),
+      health_(executor_, {state_, servers_, *replica.group, census_, admin_, masters_, groups_.monitor(),
+                          [&replica] { return page_url(replica); }}),
       alerts_(executor_, state_, journal_, health_, alert_settings(settings_)),
       overview_(endpoint_,
                 {state_, census_, collector_, admin_, health_, operations_, masters_, replica.node, replica.history,
@@ -138,6 +138,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   journal_.on_applied([this] {
     const std::vector<bus::Event> events = replica_.events.follow();
     events_.note(events);
+    groups_.note_applied();
     if (settings_.history) replica_.history.events().note(events, state_);
   });
   guard();
@@ -181,6 +182,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     return layout_.freezer.wait_until_writable(exists ? state_.names().directory_of(file) : file);
   });
   admin_.watch_schedules([this] { return scheduler_.failing(); });
+  admin_.watch_groups([this] { return groups_.monitor().any_stalled(); });
   admin_.watch_disk(replica.disk_watch);
   admin_.show_group(*replica.group);
   trash_.give_way([this] { return admin_.space().due_from_trash; });

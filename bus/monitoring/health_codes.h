@@ -89,6 +89,10 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_MIRROR_BEHIND",
                "a mirror has not caught up within its due time; `mirror ls` shows the reason, and `cursor rm` removes "
                "the cursor of a mirror that you no longer run"},
+    HealthCode{
+        "GFS_GROUP_STALLED",
+        "a consumer group has consumers and work, but its jobs hang or keep failing; find it with `group ls`, and "
+        "check the output of its workers"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
     HealthCode{"GFS_SNAPSHOTS_FAILING", "a scheduled snapshot has failed; `snapshot schedule` shows the reason"},

@@ -285,7 +285,8 @@ GFS_API int gfs_append_sync(gfs_client* client, const char* path);
 /* Opens a stream of a file's existing and future records, starting at `offset` (0, or the `after` of a message). */
 GFS_API gfs_stream* gfs_follow(gfs_client* client, const char* path, uint64_t offset);
 /* Opens a file as a work queue. Each record is delivered to one consumer of `group`, and can be redelivered to any of
- * them until it is acknowledged with gfs_done(). */
+ * them until it is acknowledged with gfs_done(). If `path` is a directory, each complete file that arrives below it
+ * is a job, whose message has the path of the file in `path` and in `data`. */
 GFS_API gfs_stream* gfs_consume(gfs_client* client, const char* path, const char* group);
 /* Opens a stream of the events at or below `path`, or of all events if `path` is NULL. `cursor` is a name under which
  * the cluster stores the position acknowledged with gfs_done(), so that a later watch resumes there. If `cursor` is
@@ -295,7 +296,8 @@ GFS_API gfs_stream* gfs_watch(gfs_client* client, const char* path, const char* 
 /* Zero is the default of every field but `size`. A field that does not apply to the kind of stream must be zero. */
 typedef struct gfs_stream_options {
   size_t size;       /* sizeof(gfs_stream_options) */
-  const char* start; /* watch: "now" (default), "beginning", or start after this position. An existing cursor wins */
+  const char* start; /* watch: "now" (default), "beginning", or start after this position. An existing cursor wins.
+                      * consume on a directory: "beginning" (default) or "now". An existing group wins */
   const char* kinds; /* watch: comma-separated kinds ("file.created") or families ("chunk."). Default: all */
   const char* dead_letter; /* consume: the file that receives a record whose last attempt has failed */
   uint32_t max_tries;      /* consume, with `dead_letter`: the number of attempts. Default: 10 */
@@ -305,6 +307,7 @@ typedef struct gfs_stream_options {
   uint32_t flags;          /* GFS_REPORT_OUTAGES; follow, watch: GFS_TO_END; follow, consume: GFS_WAIT_FOR_FILE and
                             * GFS_REPORT_UNFRAMED */
   uint32_t reserved;       /* must be 0 */
+  const char* match;       /* consume on a directory: a shell pattern for the names of the files that are jobs */
 } gfs_stream_options;
 /* These functions open the same streams with options, which may be NULL. Opening needs a reachable cluster. After that,
  * the streams wait through an outage of any length and miss nothing. A stream with GFS_TO_END reports outages. */
@@ -335,7 +338,7 @@ typedef struct gfs_message {
   uint64_t missed;      /* record: the number of preceding bytes that are no longer retained */
   int64_t time_ms;      /* event: its time, since the Unix epoch */
   const char* kind;     /* event: its kind, such as "file.created" */
-  const char* path;     /* event: its path, or "" if it has none */
+  const char* path;     /* event: its path, or "" if it has none. Job of a directory: the path of its file */
   const char* position; /* event: its position in the cluster's log, such as "1:905:0". Consumed record: a UUID that is
                          * the same in every attempt, which can serve as gfs_record.writer */
   uint64_t reserved[8];

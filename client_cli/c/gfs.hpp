@@ -78,7 +78,7 @@ struct Message {
   std::string data;  // the record, or all fields of the event as JSON
   std::uint64_t offset = 0, after = 0, missed = 0;
   std::uint32_t tries = 0;
-  std::string kind, path, position;  // events only
+  std::string kind, path, position;  // events only, but a job of a directory has the path of its file
   std::chrono::milliseconds time{};  // events only; since the Unix epoch
   std::string job;                   // consumed records only: a UUID that is the same in every attempt
 };
@@ -106,6 +106,8 @@ struct ConsumeOptions {
   std::uint32_t max_tries = 0;
   std::chrono::milliseconds delay{}, max_delay{}, lease{};
   int flags = 0;  // GFS_WAIT_FOR_FILE, GFS_REPORT_OUTAGES, GFS_REPORT_UNFRAMED
+  std::string match = {};  // directories: a shell pattern for the names of the files that are jobs
+  std::string start = {};  // directories: "beginning" (default) or "now", for a new group
 };
 struct WatchOptions {
   std::string start = {};
@@ -398,6 +400,8 @@ class Client {
   Stream consume(const std::string& path, const std::string& group, const ConsumeOptions& options) {
     gfs_stream_options given = detail::stream_options(options.flags);
     given.dead_letter = detail::or_null(options.dead_letter);
+    given.match = detail::or_null(options.match);
+    given.start = detail::or_null(options.start);
     given.max_tries = options.max_tries;
     given.delay_ms = detail::milliseconds_of(options.delay);
     given.max_delay_ms = detail::milliseconds_of(options.max_delay);

@@ -117,10 +117,9 @@ class QueueSource final : public Source {
       : filesystem_(filesystem), request_(std::move(request)), feed_(filesystem, request_.path, request_.group) {}
 
   Task<> begin() override {
-    Result<std::shared_ptr<client::File>> opened =
-        co_await filesystem_.open(request_.path, client::Filesystem::Open::read).outcome();
+    Result<> opened = co_await feed_.begin().outcome();
     missing_ = is_awaited(request_, opened);
-    if (!missing_) (void)co_await std::move(opened);
+    if (!missing_) co_await std::move(opened);
     if (request_.retries.max_tries == UINT32_MAX) co_return;
     const std::string dead = co_await filesystem_.real_path(request_.retries.dead_letter, true);
     if (dead == co_await filesystem_.real_path(request_.path, true))
@@ -138,6 +137,7 @@ class QueueSource final : public Source {
     Message out = of_record(job);
     out.shown.id = next_id();
     out.shown.tries = job.tries();
+    out.path = job.path;
     out.position = job.id().text();
     jobs_.emplace(out.shown.id, std::move(job));
     co_return out;

@@ -32,6 +32,12 @@ Result<> read_queue(const gfs_stream_options& options, StreamRequest& to) {
   } else if (options.max_tries > 0) {
     return fail(Code::invalid_argument, "a limit of attempts needs a dead-letter file for the records that reach it");
   }
+  if (options.match != nullptr) to.group.match = options.match;
+  if (options.start != nullptr) {
+    to.group.from_now = options.start == std::string_view("now");
+    if (!to.group.from_now && options.start != std::string_view("beginning"))
+      return fail(Code::invalid_argument, R"(a group starts at "beginning" or "now", not at "{}")", options.start);
+  }
   if (options.delay_ms > 0) retries.delay = milliseconds(options.delay_ms);
   retries.max_delay =
       options.max_delay_ms > 0 ? milliseconds(options.max_delay_ms) : std::max(retries.max_delay, retries.delay);
@@ -55,12 +61,14 @@ Result<> read_options(const void* given, StreamRequest& to) {
   to.waits_for_file = (options.flags & GFS_WAIT_FOR_FILE) != 0;
   to.reports_unframed = (options.flags & GFS_REPORT_UNFRAMED) != 0;
   to.waits_through_outages = (options.flags & (GFS_REPORT_OUTAGES | GFS_TO_END)) == 0;
-  if (to.kind != Kind::watch && (options.start != nullptr || options.kinds != nullptr))
-    return fail(Code::invalid_argument, "only a watch has a start and kinds");
+  if (to.kind != Kind::watch && options.kinds != nullptr) return fail(Code::invalid_argument, "only a watch has kinds");
+  if (to.kind == Kind::follow && options.start != nullptr)
+    return fail(Code::invalid_argument, "only a watch or a consumer has a start");
   if (to.kind == Kind::consume) return read_queue(options, to);
-  if (options.dead_letter != nullptr ||
+  if (options.dead_letter != nullptr || options.match != nullptr ||
       (options.max_tries | options.delay_ms | options.max_delay_ms | options.lease_ms) != 0)
-    return fail(Code::invalid_argument, "only a consumer has attempts, delays, a lease and a dead-letter file");
+    return fail(Code::invalid_argument,
+                "only a consumer has attempts, delays, a lease, a pattern and a dead-letter file");
   return read_watch(options, to.subscription);
 }
 

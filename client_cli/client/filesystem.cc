@@ -200,7 +200,7 @@ Task<> Filesystem::sync_appends(std::string path) {
 }
 
 Task<FileInfo> Filesystem::create(std::string path, std::uint32_t replicas) {
-  bus::CreateFile ask{path, replicas};
+  bus::CreateFile ask{path, replicas, true};
   co_return co_await change_path(parts_->context.master, std::move(ask), "create " + path, parts_->context.deadline());
 }
 

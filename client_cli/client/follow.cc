@@ -37,7 +37,7 @@ Task<> wait_for_file(Filesystem& filesystem, std::string path) {
     Subscriber events(filesystem, std::move(wanted));
     (void)co_await events.next(Duration::zero());
     Result<std::shared_ptr<File>> file = co_await filesystem.open(path, Filesystem::Open::read).outcome();
-    if (file) co_return;
+    if (file || file.error().code == Code::is_a_directory) co_return;
     if (file.error().code != Code::not_found) co_await fail(std::move(file));
     (void)co_await events.next();
   }

@@ -45,7 +45,7 @@ struct Followed {
   std::uint64_t missed = 0;  // before `bytes`: as many were not given, because the file does not keep them any more
 };
 
-// Waits until there is a file at `path`. The errors are those of opening it, except not_found.
+// Waits until there is a file or directory at `path`. The errors are those of opening it, except not_found.
 Task<> wait_for_file(Filesystem& filesystem, std::string path);
 
 class Follower {

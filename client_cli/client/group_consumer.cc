@@ -12,82 +12,68 @@ namespace gfs::client {
 
 namespace {
 
-constexpr Duration kReportEvery = 50ms;
-constexpr Duration kSyncEvery = 500ms;
+// A consumer that stands by looks for records this often, in case the one that watches the file has died.
+constexpr Duration kStandbyWait = 3s;
 
 }  // namespace
 
 GroupConsumer::GroupConsumer(Filesystem& filesystem, std::string path, GroupSettings settings)
-    : filesystem_(filesystem),
-      settings_(std::move(settings)),
-      member_(filesystem.new_client()),
-      path_(std::move(path)),
-      losses_(filesystem.parts().appends.losses()) {}
+    : JobSource(filesystem, std::move(path), std::move(settings)) {}
 
 // The consumer keeps one reader for its whole life. The reader follows the file, even if it is renamed.
 Task<> GroupConsumer::begin() {
   if (reader_) co_return;
-  auto reader = std::make_unique<RecordFollower>(filesystem_, path_);
+  auto reader = std::make_unique<RecordFollower>(filesystem(), path());
   const UnframedHandler logged = [this](std::uint64_t offset, std::uint64_t size) {
     log::warn("unframed_bytes", {{"path", reader_->path()}, {"offset", offset}, {"size", size}});
   };
-  reader->on_unframed(settings_.on_unframed ? settings_.on_unframed : logged);
+  reader->on_unframed(settings().on_unframed ? settings().on_unframed : logged);
   co_await reader->begin();
   reader_ = std::move(reader);
-  tasks_.spawn(renew());
+  tasks().spawn(renew());
 }
 
 // A report that is sent twice must not hit records that this consumer took again in between.
-Task<bus::TakeRecords::Reply> GroupConsumer::ask(bus::RecordRange range, std::uint32_t tries) {
+Task<bus::TakeRecords::Reply> GroupConsumer::ask(bus::RecordRange range, std::uint32_t tries, bool watch) {
   const Semaphore::Held turn = co_await turn_.take(1);
-  bus::TakeRecords ask{reader_->inode(), settings_.group, member_, {}, range};
-  ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings_.lease));
+  bus::TakeRecords ask{reader_->inode(), settings().group, member(), {}, range};
+  ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings().lease));
   ask.generation = generation_;
   ask.loss_stamp = loss_stamp_;
   ask.tries = tries;
-  UnsyncedAppends& appends = filesystem_.parts().appends;
+  ask.watch = watch;
   while (true) {
-    // One sync covers all the work that was done before it. Later work waits for the next request.
-    ask.settled = ledger_.report();
     ask.done.clear();
     for (const bus::RecordRange& one : done_) ask.done.push_back(one.from);
-    const bool acknowledges =
-        !ask.done.empty() || std::ranges::count(ask.settled, bus::Fate::done, &bus::SettledRecords::fate) > 0;
-    if (acknowledges && !MUTANT("job_done_before_sync")) co_await appends.sync_all();
-    if (note_lost_appends()) continue;
-    ask.epoch = acknowledges ? appends.epoch() : 0;
-    Result<bus::TakeRecords::Reply> reply = co_await filesystem_.take_records(ask).outcome();
-    if (!reply && co_await appends.check_restore(reply.error(), ask.epoch)) continue;
+    std::optional<Report> prepared = co_await prepare_report(!ask.done.empty());
+    if (!prepared) {
+      redeliver_records();
+      continue;
+    }
+    ask.settled = std::move(prepared->settled);
+    ask.epoch = prepared->epoch;
+    Result<bus::TakeRecords::Reply> reply = co_await filesystem().take_records(ask).outcome();
+    if (!reply && co_await must_repeat(reply.error(), ask.epoch)) continue;
     if (reply) {
       done_.erase(done_.begin(), done_.begin() + std::ssize(ask.done));
-      ledger_.reported(ask.settled);
+      ledger().reported(ask.settled);
     }
     co_return std::move(reply);
   }
 }
 
-bool GroupConsumer::note_lost_appends() {
-  const UnsyncedAppends& appends = filesystem_.parts().appends;
-  const Result<> kept = appends.check(std::exchange(losses_, appends.losses()));
-  if (kept) return false;
-  log::warn("results_lost",
-            {{"queue", reader_->path()}, {"why", kept.error().message}, {"then", "the jobs are redelivered"}});
-  ledger_.distrust_results();
+Task<> GroupConsumer::send_report() { (void)co_await ask({}, 0); }
+
+void GroupConsumer::redeliver_records() {
   redone_ = redone_ || !held_.empty() || !done_.empty();
-  for (const bus::RecordRange& one : std::exchange(held_, {})) ledger_.note({one, bus::Fate::again, 1});
-  for (const bus::RecordRange& one : std::exchange(done_, {})) ledger_.note({one, bus::Fate::again, 1});
-  return true;
+  for (const bus::RecordRange& one : std::exchange(held_, {})) ledger().note({one, bus::Fate::again, 1});
+  for (const bus::RecordRange& one : std::exchange(done_, {})) ledger().note({one, bus::Fate::again, 1});
 }
 
-Result<> GroupConsumer::check_redone(bool redone) const {
-  if (!redone) return {};
-  return fail(Code::io_error, "records of {} will be redelivered, because appends of this client were lost", path_);
-}
-
-Task<bus::TakeRecords::Reply> GroupConsumer::take(bus::RecordRange range, std::uint32_t tries) {
+Task<bus::TakeRecords::Reply> GroupConsumer::take(bus::RecordRange range, std::uint32_t tries, bool watch) {
   const bool takes = range.from < range.to;
   if (takes) taking_ = {range, bus::Fate::again, tries == 0 ? 1 : tries - 1};
-  const bus::TakeRecords::Reply reply = co_await ask(range, tries);
+  const bus::TakeRecords::Reply reply = co_await ask(range, tries, watch);
   const std::uint64_t before = std::exchange(generation_, reply.generation);
   const bool lost = std::exchange(loss_stamp_, reply.loss_stamp) < reply.loss_stamp;
   if (before != 0 && (before != reply.generation || lost)) {
@@ -107,26 +93,25 @@ Task<std::vector<Record>> GroupConsumer::next(std::size_t most) {
   co_return std::move(taken.records);
 }
 
-Task<std::vector<Job>> GroupConsumer::jobs(std::size_t most) {
+Task<std::vector<Job>> GroupConsumer::take_jobs(std::size_t most) {
   Taken taken = co_await some(most, As::jobs);
-  std::vector<Job> jobs;
+  std::vector<Job> opened;
   bus::RecordRange range = taken.range;
   for (Record& record : taken.records) {
     const bool last = &record == &taken.records.back();
     range.to = last ? taken.range.to : record.after;
-    const std::uint64_t number = ledger_.open(range, taken.tries);
-    jobs.emplace_back(std::move(record), range, taken.tries, number, *this);
-    if (taken.tries > 1) filesystem_.parts().context.jobs.note(jobs.back().id(), taken.since_ms);
+    const ClientId id = job_id(record.offset);
+    opened.push_back(open_job(std::move(record), range, taken.tries, id, taken.since_ms));
     range.from = range.to;
   }
-  co_return jobs;
+  co_return opened;
 }
 
 // Records that come again and new ones take turns, so that many failing ones do not hold back the others.
 Task<GroupConsumer::Taken> GroupConsumer::some(std::size_t most, As as) {
   co_await begin();
-  while (true) {
-    bus::TakeRecords::Reply seen = co_await take({});
+  for (bool stood_by = false;;) {
+    bus::TakeRecords::Reply seen = co_await take({}, 0, true);
     if (as == As::jobs && seen.tries < 0)
       co_await fail(Code::wrong_version, "the master is too old to hand out single records; update it first");
     if (seen.again.to != 0 && !new_first_) {
@@ -137,12 +122,17 @@ Task<GroupConsumer::Taken> GroupConsumer::some(std::size_t most, As as) {
         taking_.reset();
         co_return std::move(*left);
       }
-      seen = co_await take({});
+      seen = co_await take({}, 0, true);
     }
-    std::vector<Record> records = co_await read_new(seen.frontier, std::min(settings_.records, most));
+    // The consumer that watches the file takes what is appended. The others help with a backlog that the master knows of.
+    std::vector<Record> records;
+    if (stood_by) read_to_.reset();
+    if (std::exchange(stood_by, false) || !seen.standby || seen.synced > seen.frontier)
+      records = co_await read_new(seen.frontier, std::min(settings().records, most));
     const bool again = std::exchange(new_first_, false) && seen.again.to != 0;
     if (records.empty()) {
-      if (!again) co_await wait(seen.over_ms);
+      stood_by = !again && seen.standby;
+      if (!again) co_await (stood_by ? stand_by() : wait(seen.over_ms));
       continue;
     }
     // Synced records need not wait for a sync of later ones, which is impossible while the cluster cannot write.
@@ -172,7 +162,7 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
   const bus::TakeRecords::Reply taken = co_await take(range);
   if (!taken.taken) co_return std::nullopt;
   if (as == As::records) most = SIZE_MAX;
-  if (as == As::jobs) most = taken.tries > 0 ? 1 : std::min(most, settings_.records);
+  if (as == As::jobs) most = taken.tries > 0 ? 1 : std::min(most, settings().records);
   Result<std::vector<Record>> records = co_await read(range, most).outcome();
   if (records && !records->empty()) {
     Taken mine{range, 1, std::move(*records), taken.since_ms};
@@ -180,7 +170,7 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
       const auto tries = static_cast<std::uint32_t>(taken.tries);
       mine.tries = tries + 1;
       mine.range.to = std::min(range.to, mine.records.back().after);
-      if (mine.range.to < range.to) ledger_.note({{mine.range.to, range.to}, bus::Fate::again, tries});
+      if (mine.range.to < range.to) ledger().note({{mine.range.to, range.to}, bus::Fate::again, tries});
     }
     const bus::TakeRecords::Reply still = co_await take(mine.range, as == As::jobs ? mine.tries : 0);
     if (!still.taken) co_return std::nullopt;
@@ -202,12 +192,12 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
 Task<std::vector<Record>> GroupConsumer::read(bus::RecordRange range, std::size_t most) {
   reader_->seek(range.from);
   read_to_.reset();
-  const Instant until = filesystem_.executor().now() + settings_.lease;
+  const Instant until = filesystem().executor().now() + settings().lease;
   std::vector<Record> records;
   while (records.empty() || (records.back().after < range.to && records.size() < most)) {
     std::optional<Followed> one = co_await reader_->now();
     if (!one) {
-      co_await with_deadline(filesystem_.executor(), until, "read the records of another consumer", reader_->wait());
+      co_await with_deadline(filesystem().executor(), until, "read the records of another consumer", reader_->wait());
       continue;
     }
     if (one->what == Followed::What::removed) co_await fail(Code::not_found, "{} was removed", reader_->path());
@@ -226,7 +216,7 @@ Task<std::vector<Record>> GroupConsumer::read_new(std::uint64_t frontier, std::s
   read_to_ = frontier;
   std::vector<Record> records;
   std::size_t bytes = 0;
-  while (records.size() < most && bytes < settings_.bytes) {
+  while (records.size() < most && bytes < settings().bytes) {
     Result<std::optional<Followed>> one = co_await reader_->now().outcome();
     if (!one && records.empty()) co_await fail(std::move(one));
     if (!one || !*one) break;
@@ -246,10 +236,17 @@ Task<std::vector<Record>> GroupConsumer::read_new(std::uint64_t frontier, std::s
 // Waits until records are appended, or another consumer's lease ends. While others have records, it looks every second
 // whether they gave some back.
 Task<> GroupConsumer::wait(std::uint64_t over_ms) {
-  const Duration longest = over_ms == 0 ? settings_.lease : std::min<Duration>(1s, over_ms * 1ms + 1ms);
-  const Instant until = filesystem_.executor().now() + longest;
-  Task<> more = with_deadline(filesystem_.executor(), until, "wait for records", reader_->wait());
+  const Duration longest = over_ms == 0 ? settings().lease : std::min<Duration>(1s, over_ms * 1ms + 1ms);
+  const Instant until = filesystem().executor().now() + longest;
+  Task<> more = with_deadline(filesystem().executor(), until, "wait for records", reader_->wait());
   (void)co_await std::move(more).outcome();
+}
+
+// The next request reports an error.
+Task<> GroupConsumer::stand_by() {
+  const Duration longest = std::min(kStandbyWait, settings().lease);
+  const Result<bool> turn = co_await wait_for_turn(reader_->inode(), longest).outcome();
+  if (!turn) co_await wait(static_cast<std::uint64_t>(to_ms(longest)));
 }
 
 Task<> GroupConsumer::acknowledge() {
@@ -259,63 +256,31 @@ Task<> GroupConsumer::acknowledge() {
 }
 
 ClientId GroupConsumer::job_id(std::uint64_t offset) const {
-  std::string text = settings_.group;
+  std::string text = settings().group;
   for (const std::uint64_t number : {reader_->inode().value, generation_, offset}) put(text, number);
   return job_id_of(std::move(text));
 }
 
-void GroupConsumer::settle(std::uint64_t job, bus::SettledRecords settled) {
-  ledger_.settle(job, settled);
-  if (!ledger_.all_reported() && !std::exchange(reporting_, true)) tasks_.spawn(report_soon());
-}
-
-void GroupConsumer::extend_jobs() {
-  ledger_.extend_all();
-  if (!ledger_.all_reported() && !std::exchange(reporting_, true)) tasks_.spawn(report_soon());
-}
-
-// Jobs that end at nearly the same time are reported together.
-Task<> GroupConsumer::report_soon() {
-  for (Duration pause = kReportEvery; !ledger_.all_reported();) {
-    co_await filesystem_.executor().sleep(pause);
-    if (ledger_.all_reported()) break;
-    // A sync delays the appends of the next jobs.
-    pause = filesystem_.parts().appends.all_synced() ? kReportEvery : std::min(kSyncEvery, settings_.lease / 6);
-    const Result<bus::TakeRecords::Reply> reported = co_await ask({}, 0).outcome();
-    if (!reported && reported.error().code == Code::not_found) ledger_.clear();  // the file was removed
-    if (!reported) co_await filesystem_.executor().sleep(1s);
-  }
-  reporting_ = false;
-}
-
-Task<> GroupConsumer::report() {
-  co_await report_all();
-  co_await check_redone(ledger_.take_redone());
-}
-
-Task<> GroupConsumer::report_all() {
-  while (!ledger_.all_reported()) (void)co_await ask({}, 0);
-}
-
 Task<> GroupConsumer::leave() {
   if (!reader_) co_return;
-  for (const bus::RecordRange& one : std::exchange(held_, {})) ledger_.note({one, bus::Fate::again, 1});
-  if (taking_) ledger_.note(*std::exchange(taking_, {}));
-  ledger_.give_back_all();
-  if (!done_.empty() || !ledger_.all_reported()) (void)co_await ask({}, 0);
+  for (const bus::RecordRange& one : std::exchange(held_, {})) ledger().note({one, bus::Fate::again, 1});
+  if (taking_) ledger().note(*std::exchange(taking_, {}));
+  ledger().give_back_all();
+  if (!done_.empty() || !ledger().all_reported()) (void)co_await ask({}, 0);
   co_await report_all();
+  co_await announce_leaving(reader_->inode());
 }
 
 // If a lease cannot be renewed in time, another consumer takes the records: they are processed twice, but never lost.
 Task<> GroupConsumer::renew() {
   while (true) {
-    co_await filesystem_.executor().sleep(settings_.lease / 3);
+    co_await filesystem().executor().sleep(settings().lease / 3);
     const std::vector<bus::RecordRange> held = held_;
     for (const bus::RecordRange& one : held) {
       if (std::ranges::find(held_, one) == held_.end()) continue;  // acknowledged meanwhile
-      bus::TakeRecords ask{reader_->inode(), settings_.group, member_, {}, one};
-      ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings_.lease));
-      (void)co_await filesystem_.take_records(std::move(ask)).outcome();
+      bus::TakeRecords ask{reader_->inode(), settings().group, member(), {}, one};
+      ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings().lease));
+      (void)co_await filesystem().take_records(std::move(ask)).outcome();
     }
   }
 }

@@ -27,21 +27,14 @@
 #include "base/runtime/task_group.h"
 #include "bus/messages/client/group.h"
 #include "client_cli/client/follow.h"
-#include "client_cli/client/job.h"
+#include "client_cli/client/job_source.h"
 
 namespace gfs::client {
 
-struct GroupSettings {
-  std::string group;
-  Duration lease = 30s;              // a dead consumer's records go to another one after this time
-  std::size_t records = 256;         // taken at a time, at most
-  std::size_t bytes = 1 << 20;       // of the records taken at a time, at most; but always one record
-  UnframedHandler on_unframed = {};  // by default, bytes that are not records are logged as a warning
-};
-
-class GroupConsumer {
+class GroupConsumer : public JobSource {
  public:
   GroupConsumer(Filesystem& filesystem, std::string path, GroupSettings settings);
+  ~GroupConsumer() override { tasks().cancel(); }
 
   // Waits for the next records of this consumer, at most `most`; but records that another consumer left come together,
   // as that one had taken them. not_found: the file was removed.
@@ -50,23 +43,11 @@ class GroupConsumer {
   // io_error: some of those were lost, so the records are redelivered.
   Task<> acknowledge();
 
-  // Waits for the next records, as jobs; at most `most`. One that may have been begun before comes alone: if it ends
-  // its consumer, no other record is counted as tried. wrong_version: the master is too old for single records.
-  Task<std::vector<Job>> jobs(std::size_t most = SIZE_MAX);
-  // The leases of all jobs begin anew.
-  void extend_jobs();
-  // Done when the master knows what became of the jobs so far. io_error: jobs that were done are redelivered,
-  // because appends of this client were lost.
-  Task<> report();
-  std::size_t open_jobs() const { return ledger_.size(); }
+  // jobs() fails with wrong_version if the master is too old for single records.
 
-  // Before the consumer ends: other consumers get at once what is neither acknowledged nor settled. Cancel other calls
-  // first.
-  Task<> leave();
+  Task<> leave() override;
 
  private:
-  friend class Job;
-
   // Records of one range that this consumer has.
   struct Taken {
     bus::RecordRange range;
@@ -76,19 +57,17 @@ class GroupConsumer {
   };
   enum class As : std::uint8_t { records, jobs };
 
+  Task<std::vector<Job>> take_jobs(std::size_t most) override;
+  Task<> send_report() override;
   ClientId job_id(std::uint64_t offset) const;
-  void settle(std::uint64_t job, bus::SettledRecords settled);
-  Task<> report_soon();
-  Task<> report_all();
-  // Returns true if appends of this client were lost since the previous call. The work so far is then redelivered.
-  bool note_lost_appends();
-  Result<> check_redone(bool redone) const;
+  // Appends of this client were lost, so the records of next() so far are redelivered.
+  void redeliver_records();
   Task<> begin();
   Task<Taken> some(std::size_t most, As as);
   // One request at a time.
-  Task<bus::TakeRecords::Reply> ask(bus::RecordRange range, std::uint32_t tries);
+  Task<bus::TakeRecords::Reply> ask(bus::RecordRange range, std::uint32_t tries, bool watch = false);
   // Reports finished ranges, and takes `range` if it is still free. `tries`: as in bus::TakeRecords.
-  Task<bus::TakeRecords::Reply> take(bus::RecordRange range, std::uint32_t tries = 0);
+  Task<bus::TakeRecords::Reply> take(bus::RecordRange range, std::uint32_t tries = 0, bool watch = false);
   // Takes a range that another consumer left, or the first records of it. Nothing: another one was faster. Empty: it
   // cannot be read at the moment.
   Task<std::optional<Taken>> take_over(bus::RecordRange range, std::size_t most, As as);
@@ -97,15 +76,9 @@ class GroupConsumer {
   // Up to `most` records from the frontier on; empty if there are none yet.
   Task<std::vector<Record>> read_new(std::uint64_t frontier, std::size_t most);
   Task<> wait(std::uint64_t over_ms);
+  Task<> stand_by();
   Task<> renew();
 
-  // Set once.
-  Filesystem& filesystem_;
-  const GroupSettings settings_;
-  const ClientId member_;
-
-  // State.
-  std::string path_;
   std::unique_ptr<RecordFollower> reader_;     // after begin()
   std::optional<std::uint64_t> read_to_;       // the reader's position, if it is known
   std::uint64_t generation_ = 0;               // of the group, in the master's latest answer
@@ -113,13 +86,9 @@ class GroupConsumer {
   std::vector<bus::RecordRange> done_;         // finished ranges that the master does not know of yet
   std::optional<bus::SettledRecords> taking_;  // perhaps this consumer's already, but not given to the caller yet
   bool new_first_ = false;                     // the latest records came again: now it is the turn of new ones
-  JobLedger ledger_;
-  bool reporting_ = false;
-  bus::Stamp loss_stamp_ = 0;  // of the queue, before the reader got its bytes
-  std::uint64_t losses_;       // of appends, as far as they are dealt with
-  bool redone_ = false;        // records of next() are redelivered for that reason
+  bus::Stamp loss_stamp_ = 0;                  // of the queue, before the reader got its bytes
+  bool redone_ = false;                        // records of next() are redelivered because appends were lost
   Semaphore turn_{1};
-  TaskGroup tasks_;
 };
 
 }  // namespace gfs::client

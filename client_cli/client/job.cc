@@ -5,7 +5,7 @@
 #include "base/encoding/hash64.h"
 #include "base/encoding/little_endian.h"
 #include "client_cli/client/filesystem_parts.h"
-#include "client_cli/client/group_consumer.h"
+#include "client_cli/client/job_source.h"
 
 namespace gfs::client {
 
@@ -33,7 +33,6 @@ ClientId job_id_of(std::string text) {
   return job;
 }
 
-ClientId Job::id() const { return consumer_->job_id(offset); }
 std::int64_t Job::since_ms() const { return consumer_->filesystem_.parts().context.jobs.since_ms(id()).value_or(0); }
 
 void Job::done() { consumer_->settle(number_, {range_, Fate::done}); }

@@ -1,4 +1,4 @@
-// Job: a record that a GroupConsumer has taken, and that is settled by itself.
+// Job: a record that a GroupConsumer has taken, or a file that a DirectoryConsumer has taken. It is settled by itself.
 //
 //   for (client::Job& job : co_await consumer.jobs()) {
 //     if (work(job.bytes)) job.done(); else job.again(10s);
@@ -22,21 +22,22 @@
 
 namespace gfs::client {
 
-class GroupConsumer;
+class JobSource;
 
 // Derives a stable id from a text that identifies a piece of work.
 ClientId job_id_of(std::string text);
 
 class Job : public Record {
  public:
-  Job(Record record, bus::RecordRange range, std::uint32_t tries, std::uint64_t number, GroupConsumer& consumer)
-      : Record(std::move(record)), tries_(tries), range_(range), number_(number), consumer_(&consumer) {}
+  Job(Record record, bus::RecordRange range, std::uint32_t tries, std::uint64_t number, JobSource& consumer,
+      ClientId id = {})
+      : Record(std::move(record)), tries_(tries), range_(range), number_(number), id_(id), consumer_(&consumer) {}
 
   // 1: nobody has begun it before. Tries whose consumer died count, too.
   std::uint32_t tries() const { return tries_; }
   // The same in every try, whichever consumer has it. What is appended under this id (AppendOptions::client) is there
   // once, though the job may be done twice.
-  ClientId id() const;
+  ClientId id() const { return id_; }
   // The master's time before the first attempt, for AppendOptions::asked_ms in another client; 0: this is the first
   // attempt, or the time is not known.
   std::int64_t since_ms() const;
@@ -50,11 +51,14 @@ class Job : public Record {
   // Its lease begins anew.
   void extend();
 
+  std::string path;  // of the file, in a group on a directory; otherwise empty
+
  private:
   std::uint32_t tries_;
   bus::RecordRange range_;
   std::uint64_t number_;  // in the consumer's ledger
-  GroupConsumer* consumer_;
+  ClientId id_;
+  JobSource* consumer_;
 };
 
 class JobLedger {

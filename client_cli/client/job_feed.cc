@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "client_cli/client/directory_consumer.h"
+
 namespace gfs::client {
 
 namespace {
@@ -13,10 +15,31 @@ constexpr Duration kHold = 1s;      // for longer no job waits for a worker here
 }  // namespace
 
 JobFeed::JobFeed(Filesystem& filesystem, std::string path, GroupSettings settings)
-    : executor_(filesystem.executor()),
-      settings_(settings),
-      consumer_(filesystem, std::move(path), std::move(settings)),
+    : filesystem_(filesystem),
+      executor_(filesystem.executor()),
+      path_(std::move(path)),
+      settings_(std::move(settings)),
       fetching_(std::in_place) {}
+
+Task<> JobFeed::begin() {
+  if (consumer_) co_return;
+  const FileInfo info = co_await filesystem_.stat_at_master(co_await filesystem_.real_path(path_, true));
+  std::unique_ptr<JobSource> consumer;
+  if (info.type == bus::FileType::directory) {
+    auto of_directory = std::make_unique<DirectoryConsumer>(filesystem_, path_, settings_);
+    co_await of_directory->begin();
+    consumer = std::move(of_directory);
+  } else if (settings_.match.empty() && !settings_.from_now) {
+    consumer = std::make_unique<GroupConsumer>(filesystem_, path_, settings_);
+  } else {
+    co_await fail(Code::not_a_directory, "{} is not a directory, so its group cannot have a pattern or a start", path_);
+  }
+  if (!consumer_) consumer_ = std::move(consumer);
+}
+
+Task<> JobFeed::report() {
+  if (consumer_) co_await consumer_->report();
+}
 
 Task<Job> JobFeed::next() {
   if (!std::exchange(kept_, true)) tasks_.spawn(keep());
@@ -30,12 +53,13 @@ Task<Job> JobFeed::next() {
 }
 
 Task<> JobFeed::fetch() {
+  co_await begin();
   std::size_t most = 1;
   if (fetched_ > 0) {
     const auto took = static_cast<std::size_t>(std::max<std::int64_t>(to_ms(executor_.now() - since_), 1));
     most = std::clamp<std::size_t>(fetched_ * static_cast<std::size_t>(to_ms(kAhead)) / took, 1, settings_.records);
   }
-  std::vector<Job> jobs = co_await consumer_.jobs(most);
+  std::vector<Job> jobs = co_await consumer_->jobs(most);
   fetched_ = jobs.size();
   since_ = executor_.now();
   for (Job& job : jobs) waiting_.push_back(std::move(job));
@@ -58,14 +82,14 @@ Task<> JobFeed::keep() {
     if (executor_.now() - since_ >= kHold) give_back();
     if (executor_.now() - extended < settings_.lease / 3) continue;
     extended = executor_.now();
-    consumer_.extend_jobs();
+    if (consumer_) consumer_->extend_jobs();
   }
 }
 
 Task<> JobFeed::leave() {
   fetching_.emplace();
   give_back();
-  co_await consumer_.leave();
+  if (consumer_) co_await consumer_->leave();
 }
 
 }  // namespace gfs::client

@@ -1,4 +1,5 @@
-// JobFeed: gives the records of a queue one by one, to one or several workers of this process.
+// JobFeed: gives the records of a file, or the files that arrive in a directory, one by one to the workers of this
+// process.
 //
 //   JobFeed feed(filesystem, "/queue", {.group = "workers"});
 //   Job job = co_await feed.next();
@@ -12,6 +13,7 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <optional>
 
 #include "base/runtime/single_flight.h"
@@ -23,6 +25,8 @@ class JobFeed {
  public:
   JobFeed(Filesystem& filesystem, std::string path, GroupSettings settings);
 
+  // Finds out what the path names. For a directory, it creates the group. next() does so, too.
+  Task<> begin();
   // Waits for the next job. Errors: those of GroupConsumer::jobs().
   Task<Job> next();
   // Other consumers get the jobs that next() has not given yet.
@@ -30,7 +34,7 @@ class JobFeed {
   // Does the same, also with the jobs of a request that is still in flight. Do not call next() afterwards.
   void stop();
   // Done when the master knows what became of the jobs so far.
-  Task<> report() { return consumer_.report(); }
+  Task<> report();
   // Before the feed ends: other consumers get at once what is not settled. Cancel other calls first.
   Task<> leave();
 
@@ -39,11 +43,13 @@ class JobFeed {
   Task<> keep();
 
   // Set once.
+  Filesystem& filesystem_;
   Executor& executor_;
+  const std::string path_;
   const GroupSettings settings_;
 
   // State.
-  GroupConsumer consumer_;
+  std::unique_ptr<JobSource> consumer_;  // after begin()
   std::deque<Job> waiting_;
   std::size_t fetched_ = 0;  // jobs that came together the last time
   Instant since_{};          // and when

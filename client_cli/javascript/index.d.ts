@@ -161,7 +161,10 @@ export class Client implements AsyncDisposable {
   syncAppends(path: string): Promise<void>;
   /** Subscribes to a file's existing and future records. */
   follow(path: string, options?: FollowOptions): Subscription<Record>;
-  /** Consumes a file as a work queue. Each record is delivered to one consumer of `group`. */
+  /**
+   * Consumes a file as a work queue. Each record is delivered to one consumer of `group`. If `path` is a directory,
+   * each complete file that arrives below it is a job.
+   */
   consume(path: string, group: string, options?: ConsumeOptions): Subscription<Job>;
   /** Subscribes to the events at or below `path`. */
   watch(path?: string, options?: WatchOptions): Subscription<Event>;
@@ -265,6 +268,10 @@ export interface ConsumeOptions extends SubscriptionOptions {
   leaseMs?: number;
   /** Waits for a file that does not exist yet, so that a consumer can start before the first producer. */
   waitForFile?: boolean;
+  /** For a directory, a shell pattern for the names of the files that are jobs, such as "*.jpg". */
+  match?: string;
+  /** For a directory, "now" makes a new group leave out the existing files. */
+  start?: "beginning" | "now";
 }
 
 export interface WatchOptions extends SubscriptionOptions {
@@ -440,6 +447,8 @@ export interface Record {
 }
 
 export interface Job extends Record {
+  /** In a group on a directory, the file that has arrived. `data` has the same text. */
+  path?: string;
   /** The number of this attempt, starting at 1. */
   tries: number;
   /** Acknowledges the record. An unacknowledged record is redelivered. */

@@ -21,6 +21,7 @@ class Listing {
 
   // As Volume::list(). `describe` returns the status of a node, with what this mount has not sent yet.
   Task<> list(std::uint64_t position, std::function<Status(Node&)> describe, std::function<bool(const Listed&)> take);
+  InodeId directory() const { return directory_; }
 
  private:
   static constexpr std::uint64_t kDots = 2;

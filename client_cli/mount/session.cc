@@ -54,7 +54,10 @@ Task<> Session::begin() {
 }
 
 Task<> Session::barrier() {
-  for (const std::uint64_t batch = last_batch_; finished_batch_ < batch;) co_await changed_.wait();
+  const std::size_t queued = (waiting_.size() + bus::MountApply::kStepsMax - 1) / bus::MountApply::kStepsMax;
+  const std::uint64_t batch = last_batch_ + queued;
+  start_sending();
+  while (sending_ && finished_batch_ < batch) co_await changed_.wait();
 }
 
 Task<> Session::close() {

@@ -53,7 +53,7 @@ class Session {
   // A step whose caller goes away is dropped, unless it has been sent.
   // For up to `delay`, it waits for another step to share a batch with.
   Task<Applied> submit(MountStep step, Duration delay = {});
-  // Waits for the batch in flight. Steps that are still waiting have callers that wait for them.
+  // Sends the delayed steps, and waits for all steps that have been submitted.
   Task<> barrier();
 
   bool is_open() const { return term_ != 0; }

@@ -99,9 +99,12 @@ Task<Entry> Volume::Parts::add_name(MountStep step) {
   co_return Entry{show(named), nodes.had_event(name.directory, last_event) ? Duration::zero() : kCacheTime};
 }
 
-Task<std::uint32_t> Volume::Parts::commit_for_new_name(InodeId inode) const {
+Task<std::uint32_t> Volume::Parts::commit_for_new_name(InodeId inode) {
   const std::shared_ptr<OpenFiles::Shared> shared = files.find(inode);
-  if (shared) co_await shared->file.commit(File::Commit::all);
+  if (shared) {
+    co_await shared->file.commit(File::Commit::all);
+    co_await detached(group, OpenFiles::announce_if_closed(shared));
+  }
   co_return shared && shared->file.incomplete() ? MountStep::kUnfinished : MountStep::kFinished;
 }
 

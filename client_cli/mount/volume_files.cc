@@ -249,7 +249,11 @@ Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
 
 Task<> Volume::sync(HandleId handle, bool data_only) {
   // A change of a name is durable when its call returns, but that call may have been cancelled.
-  if (parts_->listings.contains(handle)) co_return co_await parts_->session.barrier();
+  // The files that were closed before are complete afterwards, even if the mount then loses power.
+  if (const auto listing = parts_->listings.find(handle); listing != parts_->listings.end()) {
+    co_await detached(parts_->group, parts_->files.announce_closed_in(listing->second->directory()));
+    co_return co_await parts_->session.barrier();
+  }
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   open->shared->file.end_write();
   co_await open->shared->file.commit(data_only ? File::Commit::data : File::Commit::all);

@@ -33,7 +33,7 @@ struct Volume::Parts final : Session::Observer {
   // Applies a step that gives a name, and counts a lookup.
   Task<Entry> add_name(MountStep step);
   // Commits a file that is about to be linked or renamed, and returns the flags for that step.
-  Task<std::uint32_t> commit_for_new_name(InodeId inode) const;
+  Task<std::uint32_t> commit_for_new_name(InodeId inode);
   // Marks the file that loses this name as temporary, if this mount has just created it.
   void describe_victim(const DirectoryEntry& name, MountStep& step);
   // Fails with stale_version if a name by which the kernel may have found the node has moved.

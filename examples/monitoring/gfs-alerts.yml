@@ -164,6 +164,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A mirror has not caught up within its due time"}
+      - alert: GfsGroupStalled
+        expr: max by (code) (gfs_health_check{code="GFS_GROUP_STALLED"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A consumer group has consumers and work, but finishes no jobs"}
       - alert: GfsTrashFull
         expr: max by (code) (gfs_health_check{code="GFS_TRASH_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1h

@@ -36,7 +36,8 @@ FrozenState::FrozenState(const MasterState& state)
       details_(state.tables_.names.inodes().freeze_details()),
       xattrs_(frozen_if_used(state.tables_.names.xattrs())),
       expired_gaps_(state.tables_.names.retention().freeze_gaps()),
-      mounts_(state.tables_.mounts.freeze()) {
+      mounts_(state.tables_.mounts.freeze()),
+      directory_groups_(state.tables_.directory_groups.freeze()) {
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
   put(head_, static_cast<std::uint64_t>(state.last_time_));
@@ -175,6 +176,10 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::confirmed_epoch:
       piece = std::exchange(confirmed_epoch_, {});
       return !piece.empty();
+    case PieceKind::directory_groups:
+      if (next_of_directory_groups_ == directory_groups_.size()) return false;
+      piece = std::move(directory_groups_[next_of_directory_groups_++]);
+      return true;
     case PieceKind::cursor_paths:
       piece = std::exchange(cursor_paths_, {});
       return !piece.empty();
@@ -274,6 +279,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return add_confirmed_epoch(piece);
     case PieceKind::cursor_paths:
       return state_.tables_.cursors.load_paths(piece);
+    case PieceKind::directory_groups:
+      return state_.tables_.directory_groups.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }

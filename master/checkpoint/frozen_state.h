@@ -51,9 +51,10 @@ enum class PieceKind : std::uint8_t {
   mounts = 31,
   losses = 32,
   confirmed_epoch = 33,
-  cursor_paths = 34
+  cursor_paths = 34,
+  directory_groups = 35
 };
-inline constexpr PieceKind kLastPiece = PieceKind::cursor_paths;
+inline constexpr PieceKind kLastPiece = PieceKind::directory_groups;
 
 class FrozenState {
  public:
@@ -89,6 +90,8 @@ class FrozenState {
   std::vector<std::string> mounts_;
   std::size_t next_of_mounts_ = 0;
   std::string losses_, confirmed_epoch_;
+  std::vector<std::string> directory_groups_;
+  std::size_t next_of_directory_groups_ = 0;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

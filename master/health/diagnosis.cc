@@ -50,6 +50,7 @@ class HealthFindings {
     for (const HealthFacts::Master& one : facts.masters) look_at(one);
     for (const HealthFacts::Chunkserver& one : facts.servers) look_at(one);
     look_at(facts.overdue);
+    look_at(facts.groups);
   }
 
   const std::vector<Diagnosis::Finding>& all() const { return all_; }
@@ -132,6 +133,20 @@ class HealthFindings {
     const std::string text = "the cursor " + list_of_names(clauses);
     all_.push_back({code, {}, text});
     first_.try_emplace(code, HealthCause{text, "`gfs-cli mirror ls` shows the reason."});
+  }
+
+  void look_at(const std::vector<bus::ListGroups::Group>& groups) {
+    const std::string code = "GFS_GROUP_STALLED";
+    std::vector<std::string> clauses;
+    for (const bus::ListGroups::Group& one : groups) {
+      if (one.stalled_ms == 0) continue;
+      clauses.push_back(fmt::format("{} on {} has finished no job for {}", one.name, one.path,
+                                    spoken_time(std::chrono::milliseconds(one.stalled_ms))));
+    }
+    if (clauses.empty() || !has_code(facts_, code)) return;
+    const std::string text = "the consumer group " + list_of_names(clauses);
+    all_.push_back({code, {}, text});
+    first_.try_emplace(code, HealthCause{text, "`gfs-cli group ls` shows its backlog and retries."});
   }
 
   const HealthFacts& facts_;

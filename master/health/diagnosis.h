@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "bus/messages/client/group.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/monitoring.h"
 
@@ -52,6 +53,7 @@ struct HealthFacts {
   std::uint64_t last_replicas = 0;     // chunks that have one replica and should have more
   std::vector<OverdueCursor> overdue = {};
   std::uint64_t only_in_doubt = 0, withheld = 0;  // chunks, as in ChunkCounts
+  std::vector<bus::ListGroups::Group> groups = {};
 };
 
 struct Diagnosis {

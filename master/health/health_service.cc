@@ -32,6 +32,7 @@ Task<HealthService::Report> HealthService::report() {
     if (cursor.status.overdue(now))
       facts.overdue.push_back({name, std::chrono::milliseconds(cursor.status.behind(now))});
   }
+  facts.groups = from_.groups.list();
   report.diagnosis = diagnose(facts);
   co_return report;
 }

@@ -9,6 +9,7 @@
 #include "bus/machines.h"
 #include "master/consensus/masters_service.h"
 #include "master/health/diagnosis.h"
+#include "master/queues/group_monitor.h"
 #include "master/services/admin_service.h"
 
 namespace gfs::master {
@@ -22,6 +23,7 @@ class HealthService {
     ChunkCensus& census;
     AdminService& admin;
     MastersService& masters;
+    GroupMonitor& groups;
     std::function<std::string()> page;  // the URL of this master's web page
   };
   // The cluster at one moment.

@@ -9,6 +9,7 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kServersMax = 60;  // with series of their own
+constexpr std::size_t kGroupsMax = 60;   // likewise
 
 }  // namespace
 
@@ -52,6 +53,31 @@ void add_repairs(Sheet& sheet, const bus::ListRepairs::Reply& repairs) {
   sheet.counter("gfs_repair_chunks_total", "Replicas that were copied.", repairs.copied_chunks);
   sheet.counter("gfs_repair_bytes_total", "Bytes that were copied.", repairs.copied_bytes);
   sheet.counter("gfs_repair_failures_total", "Copies that failed.", repairs.failed);
+}
+
+void add_groups(Sheet& sheet, std::span<const bus::ListGroups::Group> groups) {
+  using Group = bus::ListGroups::Group;
+  const auto each = [&](std::string_view name, std::string_view help, auto value) {
+    std::size_t shown = 0;
+    for (const Group& one : groups) {
+      if (one.path.empty() || ++shown > kGroupsMax) continue;
+      if (const std::optional<double> number = value(one))
+        sheet.gauge(name, help, *number, {{"path", one.path}, {"group", one.name}});
+    }
+  };
+  const auto backlog = [](bool of_directory) {
+    return [of_directory](const Group& one) {
+      return one.of_directory == of_directory ? std::optional(static_cast<double>(one.backlog)) : std::nullopt;
+    };
+  };
+  each("gfs_group_backlog_files", "Files that a group on a directory has not delivered yet.", backlog(true));
+  each("gfs_group_backlog_bytes", "Bytes that a group on a file has not delivered yet.", backlog(false));
+  each("gfs_group_oldest_job_seconds", "The age of the group's oldest job that is not done.",
+       [](const Group& one) { return static_cast<double>(one.oldest_ms) / 1000; });
+  each("gfs_group_retries", "Jobs that have failed and wait for their next attempt.",
+       [](const Group& one) { return static_cast<double>(one.retries); });
+  each("gfs_group_consumers", "Consumers of the group.",
+       [](const Group& one) { return static_cast<double>(one.consumers); });
 }
 
 void add_servers(Sheet& sheet, const bus::ListServers::Reply& reply) {

@@ -243,6 +243,7 @@ std::string dump_names(const Namespace& names) {
       more += fmt::format("  ctime {} special {} atime {} {}\n", found.ctime_ns, static_cast<int>(found.special),
                           found.has_atime, found.atime_ns);
     }
+    if (found.incomplete) more += "  incomplete\n";
     if (const std::string xattrs = names.xattrs().find(id); !xattrs.empty())
       more += fmt::format("  xattrs {} {:08x}\n", xattrs.size(), crc32c(xattrs));
     return more;

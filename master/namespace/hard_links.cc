@@ -59,6 +59,7 @@ Result<> link_entry(Namespace& names, InodeId file, const Namespace::Place& to, 
   const InodeId name = names.inodes().add(Inode{.special = Special::further_name, .size = file.value});
   names.further_names().add(file, name);
   names.attach(to, name, now);
+  names.notify(&NamespaceObserver::after_create, to, name);
   return {};
 }
 

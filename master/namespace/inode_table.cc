@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint16_t kNoMode = 0xffff;
 constexpr std::uint32_t kTimed = 1u << 31;
-constexpr std::uint8_t kHasAtime = 0x80;
+constexpr std::uint8_t kHasAtime = 0x80, kIncomplete = 0x40;
 constexpr std::size_t kPieceMin = 16 << 10;  // of attributes, in bytes
 
 }  // namespace
@@ -193,8 +193,8 @@ bool InodeTable::FrozenDetails::next(std::string& piece) {
       const Inode* inode = page->find(i);
       if (inode == nullptr || !inode->has_details()) continue;
       put(piece, number * kPage + i);
-      put(piece,
-          static_cast<std::uint8_t>(static_cast<std::uint8_t>(inode->special) | (inode->has_atime ? kHasAtime : 0)));
+      put(piece, static_cast<std::uint8_t>(static_cast<std::uint8_t>(inode->special) |
+                                           (inode->has_atime ? kHasAtime : 0) | (inode->incomplete ? kIncomplete : 0)));
       put(piece, static_cast<std::uint64_t>(inode->ctime_ns));
       if (inode->has_atime) put(piece, static_cast<std::uint64_t>(inode->atime_ns));
     }
@@ -207,7 +207,7 @@ Result<> InodeTable::load_details(std::string_view piece) {
   while (!reader.done()) {
     const InodeId id{reader.u64()};
     const std::uint8_t flags = reader.u8();
-    const auto special = static_cast<Special>(flags & ~kHasAtime);
+    const auto special = static_cast<Special>(flags & ~(kHasAtime | kIncomplete));
     const auto ctime_ns = static_cast<std::int64_t>(reader.u64());
     const bool has_atime = (flags & kHasAtime) != 0;
     const auto atime_ns = has_atime ? static_cast<std::int64_t>(reader.u64()) : 0;
@@ -218,6 +218,7 @@ Result<> InodeTable::load_details(std::string_view piece) {
     inode->special = special;
     inode->ctime_ns = ctime_ns;
     inode->has_atime = has_atime;
+    inode->incomplete = (flags & kIncomplete) != 0;
     inode->atime_ns = atime_ns;
   }
   return {};

@@ -35,6 +35,7 @@ struct Inode {
   WallMs mtime : 44 = 0;     // until the year 2248
   bool appends : 1 = false;  // files: takes record appends
   FileType type : 2 = FileType::file;
+  bool incomplete : 1 = false;  // files, from log level 7 on: its writer has not closed it yet
   bus::AckMode ack : 2 = bus::AckMode::all;
   bool has_mode : 1 = false;
   bool timed : 1 = false;  // a user has set mtime since the last change
@@ -62,7 +63,7 @@ struct Inode {
   // Whether it has what InodeTable::FrozenAttributes stores.
   bool has_attributes() const { return has_mode || timed || mtime_ns != 0 || owner != 0; }
   // Whether it has what InodeTable::FrozenDetails stores.
-  bool has_details() const { return ctime_ns != 0 || has_atime || special != Special::none; }
+  bool has_details() const { return ctime_ns != 0 || has_atime || special != Special::none || incomplete; }
   bool is_regular() const { return type == FileType::file && special == Special::none; }
   // The size as clients see it.
   std::uint64_t bytes() const { return special == Special::none ? size : 0; }
@@ -139,8 +140,8 @@ class InodeTable {
     std::size_t next_ = 0;
   };
   FrozenAttributes freeze_attributes() const;
-  // The fields of log level 6: rows of {inode u64, special u8 (the top bit: `has_atime`), ctime u64, and atime u64 if it
-  // has one}, only of inodes that have some.
+  // The fields of log level 6: rows of {inode u64, special u8 (the top bits: `has_atime`, `incomplete`), ctime u64, and
+  // atime u64 if it has one}, only of inodes that have some.
   class FrozenDetails {
    public:
     bool next(std::string& piece);

@@ -9,15 +9,6 @@ namespace gfs::master {
 
 namespace {
 
-bool entry_is_within(const Namespace& names, InodeId name, InodeId top) {
-  while (name != top) {
-    const Inode* found = names.inode(name);
-    if (found == nullptr || found->parent.value == 0) return false;
-    name = found->parent;
-  }
-  return true;
-}
-
 // Returns the path of a name below the head of its tree, and sets `name` to that head.
 std::string path_below_head(const Namespace& names, InodeId& name) {
   std::vector<std::string_view> components;  // from the last one up
@@ -284,6 +275,7 @@ void Namespace::erase(InodeId id) {
   if (inode(id)->type == FileType::directory) {
     usage_.erase(id.value);
     policies_.erase(id);
+    notify(&NamespaceObserver::after_erase_directory, id);
   }
   retention_.erase(id);
   if (inode(id)->type == FileType::link) links_.erase(id);
@@ -291,6 +283,20 @@ void Namespace::erase(InodeId id) {
 }
 
 bool is_live(const Namespace& names, InodeId name) { return entry_is_within(names, name, Namespace::kRoot); }
+
+bool entry_is_within(const Namespace& names, InodeId name, InodeId top) {
+  while (name != top) {
+    const Inode* found = names.inode(name);
+    if (found == nullptr || found->parent.value == 0) return false;
+    name = found->parent;
+  }
+  return true;
+}
+
+std::string_view entry_name(const Namespace& names, InodeId name) {
+  const Inode& inode = *names.inode(name);
+  return names.entries().name_of(inode.parent, name, inode.page);
+}
 
 std::string entry_path(const Namespace& names, InodeId name) {
   if (name == Namespace::kRoot) return "/";

@@ -51,7 +51,14 @@ struct Usage {
   bool operator==(const Usage&) const = default;
 };
 
-// Hears of changes to existing inodes before they are made.
+// The directory and the name of a path's last component, which need not exist.
+struct NamePlace {
+  InodeId parent;
+  std::string_view name;       // points into the path
+  std::string_view path = {};  // for messages, events and the trash
+};
+
+// Hears of changes to the namespace. A `name` is the inode of an entry, so it may be a further name of a file.
 class NamespaceObserver {
  public:
   virtual ~NamespaceObserver() = default;
@@ -59,6 +66,15 @@ class NamespaceObserver {
   virtual void before_change(InodeId id) = 0;
   // The inode, which has no name, is about to get one in this directory.
   virtual void before_attach(InodeId directory, InodeId id) = 0;
+
+  // A new inode or hard link has this name now.
+  virtual void after_create(const NamePlace& at, InodeId name) = 0;
+  // A copy of a tree, or a tree from the trash, has this name now.
+  virtual void after_graft(InodeId name) = 0;
+  virtual void after_rename(const NamePlace& from, const NamePlace& to, InodeId name) = 0;
+  virtual void after_exchange(const NamePlace& one, const NamePlace& other) = 0;
+  virtual void before_remove(const NamePlace& at, InodeId name, bool replaced) = 0;
+  virtual void after_erase_directory(InodeId id) = 0;
 };
 
 inline constexpr std::int64_t kNsPerMs = 1'000'000;
@@ -91,12 +107,7 @@ class Namespace {
   using Visit = std::function<bool(std::string_view name, InodeId inode)>;
   void list(InodeId directory, std::string_view after, const Visit& visit) const;
 
-  // The directory and the name of a path's last component, which need not exist.
-  struct Place {
-    InodeId parent;
-    std::string_view name;       // points into the path
-    std::string_view path = {};  // for messages and for the trash
-  };
+  using Place = NamePlace;
   Result<Place> place(std::string_view path) const;
   // The nearest existing directory on the way to a path, and the number of missing components after it.
   struct Nearest {
@@ -159,6 +170,10 @@ class Namespace {
   void announce_attach(InodeId directory, InodeId id) {
     if (observer_ != nullptr) observer_->before_attach(directory, id);
   }
+  template <class... Parameters, class... Arguments>
+  void notify(void (NamespaceObserver::*call)(Parameters...), const Arguments&... arguments) {
+    if (observer_ != nullptr) (observer_->*call)(arguments...);
+  }
   // Sets the time for the ctimes of the following changes. With 0 they stay as they are.
   void set_clock(std::int64_t time_ns) { clock_ns_ = time_ns; }
 
@@ -213,6 +228,9 @@ class Namespace {
 
 // These are about one name of a file, and ignore its others. A live name is in the tree below the root.
 bool is_live(const Namespace& names, InodeId name);
+bool entry_is_within(const Namespace& names, InodeId name, InodeId top);
+// The last component of the path. The inode must have a parent.
+std::string_view entry_name(const Namespace& names, InodeId name);
 // As Namespace::path_of() and Namespace::last_path_of().
 std::string entry_path(const Namespace& names, InodeId name);
 std::string last_entry_path(const Namespace& names, InodeId name);

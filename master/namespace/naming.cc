@@ -29,7 +29,7 @@ Result<> make_way(Namespace& names, const Namespace::Place& to, FileType type, c
   }
   Result<> room = check_quota(names, to.parent, more, replaced, from);
   if (!room || there.value == 0) return room;
-  const RemovedTree removed = discard_entry(names, to, is_directory ? TrashPeriod() : replace.kept, now);
+  const RemovedTree removed = discard_entry(names, to, is_directory ? TrashPeriod() : replace.kept, now, true);
   dropped.insert(dropped.end(), removed.files.begin(), removed.files.end());
   return {};
 }
@@ -65,7 +65,9 @@ Result<InodeId> create_inode(Namespace& names, const Namespace::Place& at, Inode
     return fail(Code::already_exists, "{} exists already", at.path);
   Result<> room = check_quota(names, at.parent, {.files = 1});
   if (!room) return fail(std::move(room));
-  return names.add(at, inode, now);
+  const InodeId made = names.add(at, inode, now);
+  names.notify(&NamespaceObserver::after_create, at, made);
+  return made;
 }
 
 Result<InodeId> make_directory(Namespace& names, std::string_view path, bool parents, WallMs now) {
@@ -125,6 +127,7 @@ Result<NamedInode> rename_entry(Namespace& names, const Namespace::Place& from, 
   if (!free) return fail(std::move(free));
   names.detach(from, moved, now);
   names.attach(to, moved, now);
+  names.notify(&NamespaceObserver::after_rename, from, to, moved);
   return renamed;
 }
 
@@ -140,6 +143,7 @@ Result<> exchange_entries(Namespace& names, const Namespace::Place& one, const N
   names.detach(other, second, now);
   names.attach(other, first, now);
   names.attach(one, second, now);
+  names.notify(&NamespaceObserver::after_exchange, one, other);
   return {};
 }
 
@@ -151,6 +155,7 @@ Result<NamedInode> make_link(Namespace& names, const Namespace::Place& at, std::
   if (!free) return fail(std::move(free));
   made.inode = names.add(at, Inode{.type = FileType::link, .size = target.size()}, now);
   names.links().add(made.inode, target);
+  names.notify(&NamespaceObserver::after_create, at, made.inode);
   return made;
 }
 

@@ -48,8 +48,9 @@ Result<RemovedTree> remove_entry(Namespace& names, std::string_view path, bool r
   return discard_entry(names, *at, kept, now);
 }
 
-RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPeriod kept, WallMs now) {
+RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPeriod kept, WallMs now, bool replaced) {
   InodeId gone = names.entries().find(at.parent, at.name);
+  names.notify(&NamespaceObserver::before_remove, at, gone, replaced);
   RemovedTree removed;
   removed.what = names.whole(gone);
   const bool lingers = kept.since == kLingering;
@@ -108,6 +109,7 @@ Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view pa
   names.trash().erase(item);
   names.shrink({}, names.whole(item));
   names.attach(*names.place(path), item, now);
+  names.notify(&NamespaceObserver::after_graft, item);
   return item;
 }
 

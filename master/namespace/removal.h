@@ -23,7 +23,8 @@ struct RemovedTree {
 
 Result<RemovedTree> remove_entry(Namespace& names, std::string_view path, bool recursive, TrashPeriod kept, WallMs now);
 // Removes an existing entry without any check. A file that has another live name does not use the trash.
-RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPeriod kept, WallMs now);
+RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPeriod kept, WallMs now,
+                          bool replaced = false);
 // Keeps an inode without a live name at least until then. stale_version: it was due for deletion at `due`.
 Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until);
 // Moves an item out of the trash to a free path. `parents`: creates missing directories. not_found: the item is gone, or

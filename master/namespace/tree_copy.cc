@@ -89,6 +89,7 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
     }
   }
   names.attach(to, copied.head, now);
+  names.notify(&NamespaceObserver::after_graft, copied.head);
   if (named) names.snapshots().add(copied.head, {std::string(source), now});
   return copied;
 }
@@ -146,6 +147,7 @@ Result<> name_copy(Namespace& names, InodeId head, const CopyRequest& request, W
   }
   prepare_place(names, *to, now);
   names.attach(*to, head, now);
+  names.notify(&NamespaceObserver::after_graft, head);
   if (request.named) names.snapshots().add(head, {request.source, taken});
   return {};
 }

@@ -36,8 +36,11 @@ Result<NamedInode> finish_file(Namespace& names, InodeId file, std::string_view 
       clear_place(names, path, FileType::file, {.files = 1, .bytes = most}, {}, replace, finished.dropped, now);
   if (!to) return fail(std::move(to));
   names.unfinished().erase(file);
-  names.change(file)->size = most;
+  Inode* inode = names.change(file);
+  inode->size = most;
+  inode->incomplete = false;
   names.attach(*to, file, now);
+  names.notify(&NamespaceObserver::after_create, *to, file);
   return finished;
 }
 
@@ -56,6 +59,7 @@ Result<NamedInode> add_packed(Namespace& names, std::string_view path, Inode fil
       clear_place(names, path, FileType::file, {.files = 1, .bytes = file.size}, {}, replace, made.dropped, now);
   if (!to) return fail(std::move(to));
   made.inode = names.add(*to, file, now);
+  names.notify(&NamespaceObserver::after_create, *to, made.inode);
   return made;
 }
 

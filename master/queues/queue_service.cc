@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "master/namespace/path.h"
+#include "master/queues/state/arrivals.h"
 
 namespace gfs::master {
 
@@ -11,27 +13,39 @@ namespace {
 constexpr std::size_t kSettledMax = 1024;
 constexpr std::uint32_t kLeaseMin = 100, kLeaseMax = 3'600'000;
 constexpr Duration kRecoverAgain = 100ms, kRecoverAgainMax = 10s;
+constexpr Duration kTurnWaitMax = 30s;
+constexpr Duration kMemberSlack = 5s;  // for a member's next request, after its lease or its wait has ended
+
+Result<> check_take(std::uint32_t lease_ms, const std::vector<bus::SettledRecords>& settled) {
+  if (lease_ms < kLeaseMin || lease_ms > kLeaseMax)
+    return fail(Code::invalid_argument, "a lease of {} ms: it lasts from {} ms to an hour", lease_ms, kLeaseMin);
+  if (settled.size() > kSettledMax)
+    return fail(Code::too_large, "{} parts of ranges: at most {} are possible at once", settled.size(), kSettledMax);
+  return {};
+}
+
+bool any_done(const std::vector<bus::SettledRecords>& settled) {
+  return std::ranges::count(settled, bus::Fate::done, &bus::SettledRecords::fate) > 0;
+}
 
 }  // namespace
 
 void QueueService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&QueueService::take>(*this);
+  endpoint.serve<&QueueService::take_files>(*this);
+  endpoint.serve<&QueueService::wait>(*this);
   endpoint.serve<&QueueService::list>(*this);
   endpoint.serve<&QueueService::remove>(*this);
 }
 
 Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Caller caller) {
-  if (ask.lease_ms < kLeaseMin || ask.lease_ms > kLeaseMax)
-    co_await fail(Code::invalid_argument, "a lease of {} ms: it lasts from {} ms to an hour", ask.lease_ms, kLeaseMin);
+  co_await check_take(ask.lease_ms, ask.settled);
   if (ask.done.size() > ConsumerGroups::kTakenMax)
     co_await fail(Code::too_large, "{} finished ranges: at most {} are possible at once", ask.done.size(),
                   ConsumerGroups::kTakenMax);
-  if (ask.settled.size() > kSettledMax)
-    co_await fail(Code::too_large, "{} parts of ranges: at most {} are possible at once", ask.settled.size(),
-                  kSettledMax);
   co_await state_.check_epoch(ask.epoch);
   const bool only_looks = ask.done.empty() && ask.settled.empty() && ask.range.from == ask.range.to;
-  if (only_looks && state_.groups().find(ask.inode, ask.group) != nullptr) co_return see(ask);
+  if (only_looks && state_.groups().find(ask.inode, ask.group) != nullptr) co_return conclude(ask);
   TakeRecordsOp op{ask.inode, ask.group, ask.member, ask.done, ask.range, 0, ask.generation, ask.settled, ask.tries};
   const std::uint32_t digest = digest_of(op);
   const ConsumerGroup* group = state_.groups().find(ask.inode, ask.group);
@@ -40,7 +54,73 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
   op.until = journal_.now() + ask.lease_ms;
   Result<Decision> taken = co_await journal_.commit(std::move(op), caller.request, digest, caller.index).outcome();
   if (!taken && taken.error().code != Code::conflict) co_await fail(std::move(taken));
+  co_return conclude(ask);
+}
+
+bus::TakeRecords::Reply QueueService::conclude(const bus::TakeRecords& ask) {
+  const ConsumerGroups::Key key{ask.inode, ask.group};
+  const Duration lasts = std::chrono::milliseconds(ask.lease_ms) + kMemberSlack;
+  bus::TakeRecords::Reply reply = see(ask);
+  monitor_.note_member(key, ask.member, lasts);
+  if (!ask.done.empty() || any_done(ask.settled)) monitor_.note_progress(key);
+  if (reply.taken) turns_.pass_on(key, ask.member);
+  if (ask.watch) reply.standby = !turns_.claim(key, ask.member, executor_.now() + lasts);
+  return reply;
+}
+
+Task<bus::TakeFiles::Reply> QueueService::take_files(bus::TakeFiles ask, bus::Caller caller) {
+  co_await check_take(ask.lease_ms, ask.settled);
+  co_await state_.check_epoch(ask.epoch);
+  const ConsumerGroups::Key key{ask.inode, ask.group};
+  TakeFilesOp op{ask.inode,   ask.group, ask.member, ask.match, ask.from_now, journal_.now() + ask.lease_ms,
+                 ask.settled, ask.first, ask.count};
+  co_await precheck(state_, op);
+  if (!monitor_.note_first_number(key, ask.member, ask.first)) op.count = 0;
+  // A report to a group that was removed does not create it again.
+  const bool exists = state_.directory_groups().find(key) != nullptr;
+  const bool changes =
+      exists ? !op.settled.empty() || (op.count > 0 && has_file_job(key)) : op.settled.empty() || op.count > 0;
+  if (changes) (void)co_await journal_.commit(std::move(op), {}, 0, caller.index);
+  monitor_.note_member(key, ask.member, std::chrono::milliseconds(ask.lease_ms) + kMemberSlack);
+  (void)monitor_.note_first_number(key, ask.member, ask.first);
+  if (any_done(ask.settled)) monitor_.note_progress(key);
+  if (ask.count > 0) turns_.pass_on(key, ask.member);
   co_return see(ask);
+}
+
+bool QueueService::has_file_job(const ConsumerGroups::Key& key) const {
+  const DirectoryGroup* group = state_.directory_groups().find(key);
+  return group != nullptr && group->next_due().value_or(INT64_MAX) <= journal_.now();
+}
+
+// A job whose file has changed since it was taken has no path. The member only settles it.
+bus::TakeFiles::Reply QueueService::see(const bus::TakeFiles& ask) const {
+  const ConsumerGroups::Key key{ask.inode, ask.group};
+  bus::TakeFiles::Reply reply{.more = has_file_job(key)};
+  const DirectoryGroup* group = state_.directory_groups().find(key);
+  if (group == nullptr) return reply;
+  for (const InodeId file : group->held_by(ask.member, {ask.first, ask.first + bus::TakeFiles::kCountMax})) {
+    const FileJob& job = group->jobs().at(file);
+    std::string path;
+    if (job.state == FileJob::State::current) path = covered_path(state_.names(), ask.inode, *group, file);
+    if (path.size() > kPathMax) path = shorten_path(path);
+    reply.jobs.push_back({job.number, std::move(path), file, job.version, job.tries, job.since});
+  }
+  return reply;
+}
+
+Task<bus::WaitForTurn::Reply> QueueService::wait(bus::WaitForTurn ask, bus::Caller) {
+  const ConsumerGroups::Key key{ask.inode, ask.group};
+  if (ask.leaving) {
+    monitor_.note_left(key, ask.member);
+    turns_.leave(key, ask.member);
+    co_return bus::WaitForTurn::Reply{};
+  }
+  if (state_.directory_groups().find(key) == nullptr && state_.groups().find(ask.inode, ask.group) == nullptr)
+    co_return bus::WaitForTurn::Reply{true};
+  const Duration longest = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kTurnWaitMax);
+  monitor_.note_member(key, ask.member, longest + kMemberSlack);
+  co_return bus::WaitForTurn::Reply{co_await turns_.wait(key, ask.member, executor_.now() + longest)};
 }
 
 Task<bool> QueueService::make_durable(bus::TakeRecords ask) {
@@ -119,12 +199,7 @@ bus::TakeRecords::Reply QueueService::see(const bus::TakeRecords& ask) const {
 }
 
 Task<bus::ListGroups::Reply> QueueService::list(bus::ListGroups, bus::Caller) {
-  bus::ListGroups::Reply reply;
-  for (const auto& [key, group] : state_.groups().all()) {
-    reply.groups.push_back({key.first, state_.names().path_of(key.first), key.second, group.frontier,
-                            static_cast<std::uint32_t>(group.taken.size())});
-  }
-  co_return reply;
+  co_return bus::ListGroups::Reply{monitor_.list()};
 }
 
 Task<bus::Done> QueueService::remove(bus::RemoveGroup ask, bus::Caller caller) {

@@ -1,4 +1,5 @@
-// QueueService: gives the records of a file to the consumers of a group (bus/messages/client/group.h).
+// QueueService: gives the records of a file, or the files of a directory, to the consumers of a group
+// (bus/messages/client/group.h).
 //
 // A group's frontier is durable, so it only passes records that are durable, too.
 //
@@ -10,19 +11,31 @@
 #include "bus/messages/client/group.h"
 #include "master/journal/journal.h"
 #include "master/layout/file_syncer.h"
+#include "master/queues/group_monitor.h"
+#include "master/queues/group_turns.h"
 
 namespace gfs::master {
 
 class QueueService {
  public:
   QueueService(const MasterState& state, Journal& journal, FileSyncer& syncer, Executor& executor)
-      : state_(state), journal_(journal), syncer_(syncer), executor_(executor) {}
+      : state_(state),
+        journal_(journal),
+        syncer_(syncer),
+        executor_(executor),
+        turns_(state, executor),
+        monitor_(state, executor) {}
 
   void serve(bus::Endpoint& endpoint);
   // Moves back the groups that an older release has left beyond the end of their files. Ends when there are none.
   Task<> recover_groups();
+  // Call this after each batch of the log.
+  void note_applied() { turns_.update(); }
+  GroupMonitor& monitor() { return monitor_; }
 
   Task<bus::TakeRecords::Reply> take(bus::TakeRecords ask, bus::Caller caller);
+  Task<bus::TakeFiles::Reply> take_files(bus::TakeFiles ask, bus::Caller caller);
+  Task<bus::WaitForTurn::Reply> wait(bus::WaitForTurn ask, bus::Caller caller);
   Task<bus::ListGroups::Reply> list(bus::ListGroups ask, bus::Caller caller);
   Task<bus::Done> remove(bus::RemoveGroup ask, bus::Caller caller);
 
@@ -35,11 +48,17 @@ class QueueService {
   Task<> recover_group(ConsumerGroups::Key key);
   // The state of the group, as the caller sees it.
   bus::TakeRecords::Reply see(const bus::TakeRecords& ask) const;
+  bus::TakeFiles::Reply see(const bus::TakeFiles& ask) const;
+  // The same, and tells the monitor and the other members of the request.
+  bus::TakeRecords::Reply conclude(const bus::TakeRecords& ask);
+  bool has_file_job(const ConsumerGroups::Key& key) const;
 
   const MasterState& state_;
   Journal& journal_;
   FileSyncer& syncer_;
   Executor& executor_;
+  GroupTurns turns_;
+  GroupMonitor monitor_;
   SingleFlight<InodeId> syncs_;
 };
 

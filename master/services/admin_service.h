@@ -54,6 +54,7 @@ class AdminService {
   // Outlives this.
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
+  void watch_groups(std::function<bool()> stalled) { group_stalled_ = std::move(stalled); }
   // The number of servers that a new chunk needs.
   std::size_t needed_for_writing() const;
   // Of the servers that are up.
@@ -88,7 +89,7 @@ class AdminService {
   const Settings settings_;
   const DiskWatch* disk_ = nullptr;
   const RaftDriver* group_ = nullptr;
-  std::function<bool()> schedule_fails_;
+  std::function<bool()> schedule_fails_, group_stalled_;
   std::string address_;
   std::string host_;
   const gossip::GossipService* members_ = nullptr;

@@ -61,7 +61,10 @@ void FileService::fill_in_trash(auto& op) const {
 Task<bus::FileInfo> FileService::create(bus::CreateFile ask, bus::Caller caller) {
   co_await check_replicas(ask.replicas);
   CreateFileOp op{ask.path, ask.replicas};
-  auto fill_in = [this](CreateFileOp& one) { fill_in_replicas(one); };
+  auto fill_in = [this, complete = ask.complete](CreateFileOp& one) {
+    fill_in_replicas(one);
+    one.complete = complete && state_.level() >= kLevelOfFileJobs;
+  };
   co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);
 }
 
@@ -148,6 +151,8 @@ Task<bus::Done> FileService::set_size(bus::SetSize ask, bus::Caller caller) {
   const std::uint64_t known = file == nullptr ? 0 : file->size;
   // An older client does not say where it wrote. If the file is not longer, something in it may have changed.
   op.changed = ask.has_from ? ask.from < known : ask.size <= known;
+  op.writing =
+      ask.has_from && ask.from != bus::SetSize::kNowhere && !ask.complete && state_.level() >= kLevelOfFileJobs;
   (void)co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
   co_return bus::Done{};
 }

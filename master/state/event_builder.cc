@@ -9,17 +9,12 @@ namespace gfs::master {
 
 namespace {
 
-constexpr std::size_t kEventBytes = 256;  // without its paths
-
 bool is_of_content(std::string_view kind) {
-  return kind == "file.grown" || kind == "file.changed" || kind == "file.complete" || kind == "file.truncated" ||
-         kind == "file.let_go" || kind == "file.attributes";
+  return kind == "file.changed" || kind == "file.truncated" || kind == "file.let_go";
 }
 
 bool is_of_name(std::string_view kind) {
-  return (kind.starts_with("file.") || kind.starts_with("dir.")) &&
-         (kind.ends_with(".created") || kind.ends_with(".removed") || kind.ends_with(".renamed") ||
-          kind.ends_with(".restored"));
+  return kind == "dir.created" || kind == "dir.restored" || kind == "file.restored" || kind == "snapshot.removed";
 }
 
 }  // namespace
@@ -35,8 +30,10 @@ void EventBuilder::before(const Op& op) {
       op.body);
 }
 
-void EventBuilder::after(const Op& op, const Decision& decision) {
-  first_ = events_.size();
+void EventBuilder::after(const Op& op, const Decision& decision, std::vector<bus::Event> drafts) {
+  const std::size_t first = events_.size();
+  for (bus::Event& draft : drafts) add_draft(std::move(draft));
+  const std::size_t reported = events_.size();
   std::visit(
       [&](const auto& one) {
         if constexpr (requires { report(*this, one, decision); }) {
@@ -45,25 +42,24 @@ void EventBuilder::after(const Op& op, const Decision& decision) {
         if (decision.code == Code::quota_exceeded) report_quota(one, decision);
       },
       op.body);
-  // The steps of a batch complete their own events, each in the state of its moment.
-  if (!std::holds_alternative<MountBatchOp>(op.body)) complete_events(std::holds_alternative<RenameOp>(op.body));
-  for (std::size_t i = first_; i < events_.size(); ++i) {
-    events_[i].sub = static_cast<std::uint32_t>(i - first_);
+  complete_events(reported);
+  for (std::size_t i = first; i < events_.size(); ++i) {
+    events_[i].sub = static_cast<std::uint32_t>(i - first);
     for (std::string* path : {&events_[i].path, &events_[i].target}) {
       if (path->size() > kPathMax && path->starts_with('/')) *path = shorten_path(*path);
     }
   }
 }
 
-void EventBuilder::complete_events(bool of_rename) {
-  const auto first = events_.begin() + static_cast<std::ptrdiff_t>(first_);
+void EventBuilder::complete_events(std::size_t from) {
+  const auto first = events_.begin() + static_cast<std::ptrdiff_t>(from);
   std::vector<bus::Event> own(std::make_move_iterator(first), std::make_move_iterator(events_.end()));
-  events_.resize(first_);
+  events_.resize(from);
   std::size_t budget = kRepeatedBytesMax;
   for (bus::Event& event : own) {
     fill_in_parents(event);
     events_.push_back(std::move(event));
-    if (!of_rename && is_of_content(events_.back().kind)) repeat_for_other_names(state_.names(), events_, budget);
+    if (is_of_content(events_.back().kind)) repeat_for_other_names(state_.names(), events_, budget);
   }
 }
 
@@ -71,9 +67,8 @@ void EventBuilder::fill_in_parents(bus::Event& event) const {
   const auto directory = [this](std::string_view path) {
     return parent_of(path).empty() ? Namespace::kRoot : find(parent_of(path));
   };
-  if (is_of_name(event.kind) || event.kind == "snapshot.removed") event.parent = directory(event.path);
-  if (event.kind.ends_with(".renamed") || event.kind == "snapshot.created")
-    event.target_parent = directory(event.target);
+  if (is_of_name(event.kind)) event.parent = directory(event.path);
+  if (event.kind == "snapshot.created") event.target_parent = directory(event.target);
   // The first snapshot also adds an entry to the root.
   if (!had_snapshots_ && state_.names().snapshots().directory().value != 0) event.parent = Namespace::kRoot;
 }
@@ -85,12 +80,6 @@ std::optional<Chunk> EventBuilder::chunk(ChunkHandle handle) const { return stat
 std::string_view EventBuilder::parent_of(std::string_view path) {
   const std::size_t slash = path.rfind('/');
   return slash == path.npos ? std::string_view() : path.substr(0, slash);
-}
-
-std::string EventBuilder::kind_of(InodeId inode, std::string_view what) const {
-  const Inode* found = state_.names().inode(inode);
-  const bool is_directory = found != nullptr && found->type == FileType::directory;
-  return std::string(is_directory ? "dir." : "file.") += what;
 }
 
 bus::Event& EventBuilder::add(std::string kind) {
@@ -107,6 +96,7 @@ void EventBuilder::add_draft(bus::Event draft) {
   draft.epoch = state_.epoch();
   draft.index = state_.index();
   draft.time_ms = state_.shown_time();
+  if (draft.mount == 0) draft.by = by_;
   events_.push_back(std::move(draft));
 }
 
@@ -149,29 +139,6 @@ void EventBuilder::report_made_directories(std::string_view path) {
   }
 }
 
-void EventBuilder::remember_replaced(std::string_view path) {
-  before_.inode = find(path);
-  if (before_.inode.value != 0) before_.inode_kind = kind_of(before_.inode, "removed");
-}
-
-void EventBuilder::report_replaced(const std::string& path) {
-  if (before_.inode.value == 0) return;
-  bus::Event& gone = add(before_.inode_kind);
-  gone.path = path;
-  gone.inode = before_.inode;
-  gone.reason = "replaced";
-}
-
-// A complete file has this name now.
-void EventBuilder::report_whole(const std::string& path) {
-  report_replaced(path);
-  const InodeId inode = find(path);
-  const Inode& file = *state_.names().inode(inode);
-  add_of_file("file.created", inode).replicas = file.replicas;
-  if (file.size > 0) add_of_file("file.grown", inode);
-  add_of_file("file.complete", inode);
-}
-
 void EventBuilder::report_lease(ChunkHandle handle) {
   const std::optional<Chunk> found = chunk(handle);
   if (!found || found->configuration.primary.nil()) return;
@@ -192,20 +159,6 @@ void EventBuilder::report_quota(const T& op, const Decision& decision) {
     event.inode = op.inode;
   }
   event.reason = decision.text;
-}
-
-void repeat_for_other_names(const Namespace& names, std::vector<bus::Event>& events, std::size_t& budget) {
-  const std::size_t original = events.size() - 1;
-  if (names.further_names().of(events[original].inode).empty()) return;
-  for (const InodeId name : names.names_of(events[original].inode)) {
-    if (budget == 0) return;
-    std::string path = entry_path(names, name);
-    if (path.empty() || path == events[original].path) continue;
-    budget -= std::min(budget, kEventBytes + path.size());
-    bus::Event repeated = events[original];
-    repeated.path = std::move(path);
-    events.push_back(std::move(repeated));
-  }
 }
 
 }  // namespace gfs::master

@@ -8,7 +8,7 @@
 //   Result<> precheck(const MasterState&, const Op&)             refuses an op that is not worth a log entry
 //   std::optional<Decision> already_done(const MasterState&, const Op&)   answers an op that would change nothing
 //   void remember(EventBuilder&, const Op&)                      saves what its events need of the earlier state
-//   void report(EventBuilder&, const Op&, const Decision&)       adds the events of an op that succeeded
+//   void report(EventBuilder&, const Op&, const Decision&)       adds its events, other than those of file_events.h
 //   std::uint32_t needed_level(const Op&)                        overrides `traits.level` if that depends on the fields
 #pragma once
 
@@ -35,6 +35,8 @@ struct Decision;
 inline constexpr std::uint32_t kLevelOfMounts = 6;
 // The log level that has confirmed epochs, and whose checkpoints have loss stamps and the start times of jobs.
 inline constexpr std::uint32_t kLevelOfLosses = 7;
+// The log level that has consumer groups on directories, incomplete files, and room for many retries in a group.
+inline constexpr std::uint32_t kLevelOfFileJobs = 7;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -74,7 +74,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   Decision decision = std::visit([&](const auto& one) { return apply_op(update, one); }, op.body);
   decision.index = index;
   tables_.names.inodes().compact();
-  if (observer_ != nullptr) observer_->after(op, decision);
+  if (observer_ != nullptr) observer_->after(op, decision, update.events.take());
   // A lost race is not recorded: it decides nothing about the request, and the master tries again under the same id.
   if (decision.code != Code::conflict) tables_.sessions.add(op.header.request, op.header.digest, decision, last_time_);
   return decision;
@@ -188,7 +188,8 @@ std::string MasterState::dump() const {
   if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
   if (tables_.confirmed_epoch > 1) text += fmt::format("confirmed epoch {}\n", tables_.confirmed_epoch);
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
-         tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump();
+         tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump() +
+         tables_.directory_groups.dump();
 }
 
 }  // namespace gfs::master

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "bus/messages/events.h"
 #include "master/state/op.h"
 #include "master/state/state_tables.h"
 
@@ -33,7 +34,8 @@ class StateObserver {
  public:
   virtual ~StateObserver() = default;
   virtual void before(const Op& op) = 0;
-  virtual void after(const Op& op, const Decision& decision) = 0;
+  // `drafts`: those of FileEvents.
+  virtual void after(const Op& op, const Decision& decision, std::vector<bus::Event> drafts) = 0;
 };
 
 class MasterState {
@@ -70,6 +72,7 @@ class MasterState {
   // Positions of event consumers.
   const Cursors& cursors() const { return tables_.cursors; }
   const ConsumerGroups& groups() const { return tables_.groups; }
+  const DirectoryGroups& directory_groups() const { return tables_.directory_groups; }
   const MountSessions& mounts() const { return tables_.mounts; }
   // The masters of the group, by id. None: this master never had another one.
   const std::vector<bus::MasterInfo>& masters() const { return tables_.masters; }

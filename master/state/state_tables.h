@@ -13,6 +13,7 @@
 #include "master/mounts/state/mount_sessions.h"
 #include "master/namespace/namespace.h"
 #include "master/queues/state/consumer_groups.h"
+#include "master/queues/state/directory_groups.h"
 #include "master/state/alerts.h"
 #include "master/state/client_sessions.h"
 #include "master/state/cursors.h"
@@ -47,6 +48,7 @@ struct StateTables {
   SnapshotSchedules schedules;
   Cursors cursors;
   ConsumerGroups groups;
+  DirectoryGroups directory_groups;
   MountSessions mounts;
   std::vector<bus::MasterInfo> masters;
   KeyTable keys;

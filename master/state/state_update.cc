@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/tree_copy.h"
 #include "master/namespace/uploads.h"
@@ -22,6 +23,12 @@ Inode StateUpdate::new_file(InodeId directory, std::uint32_t replicas, bool unas
   const bus::Policy policy = effective_policy(names, directory);
   if (unasked && policy.replicas > 0) file.replicas = static_cast<std::uint8_t>(policy.replicas);
   if (policy.ack > 0) file.ack = static_cast<bus::AckMode>(policy.ack);
+  return file;
+}
+
+Inode StateUpdate::new_empty_file(InodeId directory, std::uint32_t replicas, bool unasked) const {
+  Inode file = new_file(directory, replicas, unasked);
+  file.incomplete = tables.level >= kLevelOfFileJobs && !MUTANT("new_file_is_job");
   return file;
 }
 
@@ -46,6 +53,33 @@ Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attri
   Decision decision;
   decision.info = state.info(renamed->inode, {});
   return decision;
+}
+
+void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten) {
+  const std::uint64_t before = names.inode(file)->size;
+  names.resize(file, size);
+  if (names.is_unfinished(file)) return;
+  if (overwritten) events.changed(file, "changed");
+  if (size > before) events.changed(file, "grown");
+}
+
+void StateUpdate::begin_writing(InodeId file) {
+  if (tables.level < kLevelOfFileJobs || !names.inode(file)->is_regular()) return;
+  set_incomplete(file, true);
+  arrivals().note_incomplete(file);
+}
+
+void StateUpdate::complete_file(InodeId file) {
+  if (names.is_unfinished(file)) return;
+  events.changed(file, "complete");
+  set_incomplete(file, false);
+  arrivals().note_complete(file);
+}
+
+void StateUpdate::set_incomplete(InodeId file, bool incomplete) {
+  if (names.inode(file)->incomplete == incomplete) return;
+  names.announce_change(file);
+  names.inodes().change(file)->incomplete = incomplete;
 }
 
 std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end) {
@@ -84,6 +118,37 @@ void StateUpdate::before_attach(InodeId directory, InodeId id) {
   StepwiseCopy(names, chunks).note_attach(directory, id);
   if (attached_) attached_(directory, names.resolve(id));
 }
+
+void StateUpdate::after_create(const NamePlace& at, InodeId name) {
+  events.created(at, name);
+  arrivals().note_added(name);
+}
+
+void StateUpdate::after_graft(InodeId name) { arrivals().note_added(name); }
+
+void StateUpdate::after_rename(const NamePlace& from, const NamePlace& to, InodeId name) {
+  const InodeId inode = names.resolve(name);
+  events.renamed(from, to, inode);
+  arrivals().note_moved(name, from);
+  // No writer ever closes a log. It is complete when it is rotated.
+  if (const Inode& moved = *names.inode(inode); moved.appends && moved.incomplete) {
+    set_incomplete(inode, false);
+    arrivals().note_complete(inode);
+  }
+}
+
+void StateUpdate::after_exchange(const NamePlace& one, const NamePlace& other) {
+  events.exchanged(one, other);
+  arrivals().note_moved(names.entries().find(other.parent, other.name), one);
+  arrivals().note_moved(names.entries().find(one.parent, one.name), other);
+}
+
+void StateUpdate::before_remove(const NamePlace& at, InodeId name, bool replaced) {
+  events.removed(at, names.resolve(name), replaced);
+  arrivals().note_leaving(name);
+}
+
+void StateUpdate::after_erase_directory(InodeId id) { tables.directory_groups.remove_all(id); }
 
 InodeId StateUpdate::policy_directory(std::string_view path) const {
   if (names.policies().empty()) return {};

@@ -1,6 +1,7 @@
 // StateUpdate: write access to the master's state while one op is applied, and the steps that several ops share.
 //
-// It observes the namespace, so that a pending copy keeps each inode as it was (stepwise_copy.h).
+// It observes the namespace, so that a pending copy keeps each inode as it was (stepwise_copy.h), and so that every change
+// of a name gives its events and its jobs, whichever op makes it.
 //
 // Pure. Lives during MasterState::apply().
 #pragma once
@@ -9,6 +10,8 @@
 #include <vector>
 
 #include "master/namespace/naming.h"
+#include "master/queues/state/arrivals.h"
+#include "master/state/file_events.h"
 #include "master/state/state.h"
 
 namespace gfs::master {
@@ -23,6 +26,7 @@ class StateUpdate : private NamespaceObserver {
         chunks(writable.chunks),
         now(of.last_time()),
         shown(of.shown_time()),
+        events(writable.names),
         dropped_(dropped),
         attached_(attached) {
     names.observe(this);
@@ -41,6 +45,8 @@ class StateUpdate : private NamespaceObserver {
   // A new file, with the policy of the directory that it will be in. `unasked`: `replicas` is only the cluster's default.
   Inode new_file(std::string_view path, std::uint32_t replicas, bool unasked) const;
   Inode new_file(InodeId directory, std::uint32_t replicas, bool unasked) const;
+  // The same for a file that has its name before it has its content.
+  Inode new_empty_file(InodeId directory, std::uint32_t replicas, bool unasked) const;
   // How long the trash keeps the inode that loses this name. `keep`: as in RemoveOp. While mounts exist, a file that skips
   // the trash lingers there, so that they can ask to keep it.
   TrashPeriod trash_period(std::string_view path, WallMs keep) const;
@@ -48,6 +54,12 @@ class StateUpdate : private NamespaceObserver {
   std::int64_t shown_ns() const { return std::clamp<WallMs>(shown, 1, MasterState::kShownMax) * kNsPerMs; }
   // Completes an op that gives a name: drops the chunks of replaced files, and sets the attributes.
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
+  // Sets the size of a file that has been written to. `overwritten`: some of its existing bytes have changed.
+  void resize_written(InodeId file, std::uint64_t size, bool overwritten);
+  // A writer has begun to change the file, and will call complete_file() when it closes it.
+  void begin_writing(InodeId file);
+  void complete_file(InodeId file);
+  Arrivals arrivals() { return {names, tables.directory_groups, now}; }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
   // Drops a pack if no file has a part of it, and no backup needs it.
@@ -63,9 +75,18 @@ class StateUpdate : private NamespaceObserver {
   ChunkTable& chunks;
   const WallMs now;    // the master's time, for ages
   const WallMs shown;  // the wall clock's time, for times that people read
+  FileEvents events;
 
  private:
   void before_attach(InodeId directory, InodeId id) override;
+  void after_create(const NamePlace& at, InodeId name) override;
+  void after_graft(InodeId name) override;
+  void after_rename(const NamePlace& from, const NamePlace& to, InodeId name) override;
+  void after_exchange(const NamePlace& one, const NamePlace& other) override;
+  void before_remove(const NamePlace& at, InodeId name, bool replaced) override;
+  void after_erase_directory(InodeId id) override;
+  // Leaves the ctime alone, because programs take a new one for a change of the file.
+  void set_incomplete(InodeId file, bool incomplete);
   // The directory whose policy applies to the path's last name; {0} if there is none.
   InodeId policy_directory(std::string_view path) const;
 

@@ -22,11 +22,6 @@ bool is_left_out(const Namespace& names, InodeId id) {
   return id >= copy.head || copy.moved.contains(id) || id == names.snapshots().directory();
 }
 
-std::string_view name_in_parent(const Namespace& names, InodeId id) {
-  const Inode& inode = *names.inode(id);
-  return names.entries().name_of(inode.parent, id, inode.page);
-}
-
 // Returns the inode and those of its ancestors that are not copied yet, from the inode upwards. The parent of the last one
 // is open. Empty: the inode is copied already, or is not in the source.
 std::vector<InodeId> missing_inodes(const Namespace& names, InodeId id) {
@@ -39,7 +34,7 @@ std::vector<InodeId> missing_inodes(const Namespace& names, InodeId id) {
   }
   // A directory that is copied and not open is complete.
   const bool copied =
-      !missing.empty() && names.child(copy.open.at(id).copy, name_in_parent(names, missing.back())).value != 0;
+      !missing.empty() && names.child(copy.open.at(id).copy, entry_name(names, missing.back())).value != 0;
   if (copied) missing.clear();
   return missing;
 }
@@ -84,7 +79,7 @@ void StepwiseCopy::preserve(InodeId id) {
     const std::vector<InodeId> missing = missing_inodes(names_, one);
     for (auto at = missing.rbegin(); at != missing.rend(); ++at) {
       PROBE("an inode was copied for a snapshot just before it changed");
-      const std::string name(name_in_parent(names_, *at));
+      const std::string name(entry_name(names_, *at));
       (void)copy_entry(*at, name, pending().open.at(names_.inode(*at)->parent).copy);
     }
   }

@@ -189,6 +189,7 @@ Task<std::string> OverviewService::present() {
 Task<> OverviewService::observe(Sheet& sheet) {
   const HealthService::Report report = co_await from_.health.report();
   add_status(sheet, report.facts.status);
+  add_groups(sheet, report.facts.groups);
   add_servers(sheet, co_await from_.admin.list_servers({}, {}));
   const bus::ListRepairs::Reply repair = co_await repairs();
   add_repairs(sheet, repair);

@@ -491,6 +491,19 @@ void each_example_message(Visit&& visit) {
                                   {{{8192, 9000}, Fate::again, 2, 500}},
                                   4});
   visit("group.take.reply", TakeRecords::Reply{true, 8192, {0, 4096}, 500, 3, 4});
+  visit("group.take_files", TakeFiles{inode,
+                                      "workers",
+                                      example_id<ClientId>(0xc0),
+                                      "*.jpg",
+                                      true,
+                                      1000,
+                                      {{{3, 5}, Fate::again, 2, 500}},
+                                      5,
+                                      64,
+                                      2});
+  visit("group.take_files.reply", TakeFiles::Reply{{{5, "/a/b.jpg", inode, 77, 2, 1767225600123}}, true});
+  visit("group.wait", WaitForTurn{inode, "workers", example_id<ClientId>(0xc0), 25000, true});
+  visit("group.wait.reply", WaitForTurn::Reply{true});
   visit("group.list", ListGroups{1});
   visit("group.list.reply", ListGroups::Reply{{ListGroups::Group{inode, "/a/b", "workers", 8192, 2}}});
   visit("group.remove", RemoveGroup{inode, "workers"});

@@ -38,7 +38,15 @@ def library(folder, name, text):
     return made
 
 
+def without_appended_options(released, now):
+    """A struct that begins with its size may grow at its end: the library reads only what a program knows of it."""
+    for fields in re.findall(r"typedef struct \w+ \{\n  size_t size;\n[^}]*", released):
+        now = re.sub(re.escape(fields) + "[^}]*", lambda _: fields, now)
+    return now
+
+
 def differences(released, now, *options):
+    now = without_appended_options(released, now)
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         done = subprocess.run(["abidiff", "--non-reachable-types", "--no-show-locs", *options,
@@ -67,6 +75,9 @@ class Abi(unittest.TestCase):
                 ("a function is gone", "GFS_API const char* gfs_version(void);", ""),
                 ("a parameter has another type", "path, uint64_t size);", "path, uint32_t size);"),
                 ("a field has moved", "  uint64_t inode;", "  uint64_t first;\n  uint64_t inode;"),
+                ("an option has moved", "  const char* start;", "  const char* first;\n  const char* start;"),
+                ("an option has another type", "  uint32_t lease_ms;", "  float lease_ms;"),
+                ("a struct without a size has grown", "} gfs_group;", "  uint64_t more;\n} gfs_group;"),
                 ("a constant has another value", "GFS_CUT = 2", "GFS_CUT = 5"),
                 ("a function has another version", "GFS_0.1", "GFS_0.2")):
             with self.subTest(what):

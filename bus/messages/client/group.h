@@ -1,5 +1,5 @@
 // Client -> master: consumer groups. The consumers of a group share the records of a file as a queue: each record goes
-// to one of them.
+// to one of them. A group on a directory shares the files that arrive below it (TakeFiles).
 //
 // A group has a frontier: everything before it was given out, in ranges that start and end between records. A consumer
 // has a lease on the range it took, and reports when it is done. When a lease ends before that, another consumer gets
@@ -51,7 +51,8 @@ struct TakeRecords {
     std::int64_t since_ms = 0;     // if the range is taken: the master's time before its first attempt; 0: unknown
     std::uint64_t loss_stamp = 0;  // as in ChunkLayout
     std::uint64_t synced = 0;      // records up to this offset can be taken without a sync
-    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp, synced);
+    bool standby = false;  // with `watch`: another member waits for the file to grow, so use WaitForTurn instead
+    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp, synced, standby);
   };
   InodeId inode;
   std::string group;
@@ -61,16 +62,73 @@ struct TakeRecords {
   std::uint32_t lease_ms = 30'000;  // from 100 ms to an hour
   std::uint64_t generation = 0;     // from the answer that gave the range; not needed to renew a lease
   // Parts of this member's ranges, ascending, at most 1024. What is left of a range stays the member's. A group has room
-  // for 2048 pieces of ranges: a part that would need more stays as it is until its lease ends.
+  // for 17,408 pieces of ranges (2048 below log level 7): a part that would need more stays as it is until its lease ends.
   std::vector<SettledRecords> settled;
   std::uint32_t tries = 0;  // the new number for `range`; 0: as it is
   // From a reply that came before the records were read. A new range is not taken if the stamp has risen since.
   std::uint64_t loss_stamp = 0;
   std::uint64_t epoch = 0;  // as in SetSize, for the consumer's results
-  GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries, loss_stamp, epoch);
+  bool watch = false;       // with an empty range: if there are no records, the member will wait for the file to grow
+  GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries, loss_stamp, epoch, watch);
 };
 
-// Asks for all groups, by inode and name; at most 1000.
+// Settles jobs of a group on a directory, and takes more. It creates the group if it does not exist.
+//
+// A member numbers the jobs that it gets. The reply lists those from `first` on, and no more are taken while it has any
+// of them. A request can therefore be repeated, and needs no request id.
+//   not_found: the directory was removed · invalid_argument: the group has another pattern
+//   too_large: too many groups · unknown_kind: the log level is below 7
+struct TakeFiles {
+  static constexpr std::string_view kind = "group.take_files";
+  static constexpr Roles senders = kWriters;
+  static constexpr std::uint32_t kCountMax = 128;
+  Places places() const { return {.inodes = {inode}}; }
+  struct Job {
+    std::uint64_t number = 0;
+    std::string path;  // the file's current path. Empty: it has changed or left since; just report the job as done
+    InodeId inode;
+    std::uint64_t version = 0;  // together with the inode and the group's name, it identifies the job in every attempt
+    std::uint32_t tries = 0;    // including this one
+    std::int64_t since_ms = 0;  // as in TakeRecords
+    GFS_FIELDS(number, path, inode, version, tries, since_ms);
+  };
+  struct Reply {
+    std::vector<Job> jobs;
+    bool more = false;  // another job can be taken now
+    GFS_FIELDS(jobs, more);
+  };
+  InodeId inode;
+  std::string group;
+  ClientId member;
+  std::string match;      // a shell pattern for the last component of a file's path; empty: all files
+  bool from_now = false;  // a new group leaves out the files that already exist
+  std::uint32_t lease_ms = 30'000;
+  std::vector<SettledRecords> settled;  // as in TakeRecords, but the ranges are of job numbers
+  std::uint64_t first = 0;              // higher than the numbers of all jobs that the member has received
+  std::uint32_t count = 0;              // the most jobs to take
+  std::uint64_t epoch = 0;              // as in SetSize, for the consumer's results
+  GFS_FIELDS(inode, group, member, match, from_now, lease_ms, settled, first, count, epoch);
+};
+
+// Waits until it is this member's turn to look for work. One idle member is woken at a time, so that they do not race.
+// Turns are only a hint: a member may take work at any time.
+struct WaitForTurn {
+  static constexpr std::string_view kind = "group.wait";
+  static constexpr Roles senders = kWriters;
+  Places places() const { return {.inodes = {inode}}; }
+  struct Reply {
+    bool turn = false;  // false: the time is over
+    GFS_FIELDS(turn);
+  };
+  InodeId inode;
+  std::string group;
+  ClientId member;
+  std::uint32_t wait_ms = 0;  // at most 30 s
+  bool leaving = false;       // the member ends; this request does not wait
+  GFS_FIELDS(inode, group, member, wait_ms, leaving);
+};
+
+// Asks for all groups, by inode and name; at most 1000 on files, followed by at most 1000 on directories.
 struct ListGroups {
   static constexpr std::string_view kind = "group.list";
   static constexpr Roles senders = kAnyClient;
@@ -80,7 +138,15 @@ struct ListGroups {
     std::string name;
     std::uint64_t frontier = 0;
     std::uint32_t under_way = 0;  // ranges that are taken and not done
-    GFS_FIELDS(inode, path, name, frontier, under_way);
+    bool of_directory = false;    // `frontier` is then 0, and each range is one job
+    std::string match = {};
+    std::uint64_t backlog = 0;    // not delivered yet: files, or bytes as of the queue's last sync
+    std::uint64_t oldest_ms = 0;  // a lower bound for the age of the oldest job that is not done
+    std::uint32_t retries = 0;    // the part of `under_way` that has failed, and waits for its next attempt
+    std::uint32_t consumers = 0;
+    std::uint64_t stalled_ms = 0;  // if the group raises GFS_GROUP_STALLED: the time without progress
+    GFS_FIELDS(inode, path, name, frontier, under_way, of_directory, match, backlog, oldest_ms, retries, consumers,
+               stalled_ms);
   };
   struct Reply {
     std::vector<Group> groups;

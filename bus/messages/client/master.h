@@ -41,7 +41,8 @@ struct CreateFile {
   using Reply = FileInfo;
   std::string path;
   std::uint32_t replicas = 0;  // 0: the cluster's default
-  GFS_FIELDS(path, replicas);
+  bool complete = false;       // no writer will close it, so it is a job for groups on directories at once
+  GFS_FIELDS(path, replicas, complete);
 };
 
 // Creates a directory. already_exists; not_found for a missing parent.

@@ -190,6 +190,7 @@ struct MountStep {
   static constexpr std::uint32_t kComplete = 256;  // set, store: the writer has closed the file
   // link, rename: whether the file is still being written, which decides about its file.complete event. Without either
   // flag, and below log level 7, only a rename with kNoReplace has no such event.
+  // set, store with kUnfinished: the file is no job until a step with kComplete follows.
   static constexpr std::uint32_t kUnfinished = 512, kFinished = 1024;
   static constexpr std::uint32_t kLinksMax = 1000;
   static constexpr std::size_t kLocksMax = 1024;

@@ -260,7 +260,8 @@ export class Client {
     return this.#subscribe("follow", given, signal);
   }
   consume(path, group, options) {
-    const { signal, ...rest } = optionsOf(options, [...OF_RETRIES, "leaseMs", "waitForFile", ...OF_STREAMS]);
+    const known = [...OF_RETRIES, "leaseMs", "waitForFile", "match", "start", ...OF_STREAMS];
+    const { signal, ...rest } = optionsOf(options, known);
     if (OF_RETRIES.every((name) => rest[name] === undefined)) rest.maxDelayMs = 1000;
     const from = streamOptionsOf({ ...rest, reportUnframed: true });
     const given = { path: pathOf(path), other: pathOf(group, "group"), from };

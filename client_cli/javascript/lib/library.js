@@ -80,6 +80,7 @@ const STREAM_OPTIONS = {
   size: "size_t",
   ...typed("const char *", "start", "kinds", "deadLetter"),
   ...typed("uint32_t", "maxTries", "delayMs", "maxDelayMs", "leaseMs", "flags", "reserved"),
+  match: "const char *",
 };
 export const STREAM_OPTIONS_SIZE = 56;
 export const POLICY = ["replicas", "minReplicas", "ack", "trashMs", "quotaFiles", "quotaBytes", "keepMs", "keepBytes"];
@@ -391,6 +392,8 @@ export function takeMessage(stream) {
           tries: message.readUInt32LE(MESSAGE.tries),
           ...(id === 0 ? {} : { id: textAt(message, MESSAGE.position) }),
         };
+  const path = what === "record" && id !== 0 ? textAt(message, MESSAGE.path) : "";
+  if (path !== "") fields.path = path;
   return { what, id, fields };
 }
 

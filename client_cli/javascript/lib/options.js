@@ -10,7 +10,8 @@ export function flagsOf(given) {
   return Object.entries(given).reduce((all, [name, value]) => all | (flagOf(value, name) ? FLAGS[name] : 0), 0);
 }
 
-export function streamOptionsOf({ start, kinds, deadLetter, maxTries, delayMs, maxDelayMs, leaseMs, ...flags }) {
+export function streamOptionsOf(options) {
+  const { start, kinds, match, deadLetter, maxTries, delayMs, maxDelayMs, leaseMs, ...flags } = options;
   const positive = (value, what) => {
     if (value === undefined) return 0;
     if (sizeOf(value, what) >= 1 && value <= UINT32_MAX) return value;
@@ -29,6 +30,7 @@ export function streamOptionsOf({ start, kinds, deadLetter, maxTries, delayMs, m
     leaseMs: positive(leaseMs, "leaseMs"),
     flags: flagsOf(flags),
     reserved: 0,
+    match: match === undefined ? null : pathOf(match, "match"),
   };
 }
 

@@ -16,6 +16,7 @@ namespace {
 constexpr Duration kFlushTime = 1s;
 constexpr Duration kReportTime = 50ms;  // from fdatasync() to the step that sets the mtime
 constexpr int kStoresMax = 4;           // while the file is open; each one wastes the space of the one before
+constexpr int kAnnounceAttemptsMax = 3;
 constexpr int kStoreAttemptsMax = 4;
 constexpr std::uint64_t kUnsyncedMax = 16384;  // writes; the client keeps a checksum of each
 
@@ -146,7 +147,13 @@ Task<> File::announce_complete(Duration delay) {
   MountStep step = AttributeChange().step(view_.inode());
   step.flags = MountStep::kComplete;
   step.time_ns = view_.record().ctime_ns;
-  (void)co_await services_.session.submit(std::move(step), delay);
+  // A step also fails if the mount loses its locks or its session. Without this one, the file would never become a job.
+  for (int attempt = 1; attempt < kAnnounceAttemptsMax; ++attempt) {
+    const Result<Session::Applied> sent = co_await services_.session.submit(step, delay).outcome();
+    if (sent || incomplete() || abandoned_) co_return;
+    if (sent.error().code != Code::refused && sent.error().code != Code::io_error) co_await fail(Error(sent.error()));
+  }
+  (void)co_await services_.session.submit(std::move(step));
 }
 
 void File::flush_within(Duration delay) {
@@ -289,7 +296,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     const auto added = co_await services_.connection.persist<std::optional<client::PackWriter::Added>>(add);
     if (!added) break;
     step.kind = MountStep::Kind::store;
-    step.flags = closing ? MountStep::kComplete : 0;
+    step.flags = closing ? MountStep::kComplete : MountStep::kUnfinished;
     step.pack = added->pack;
     step.offset = added->offset;
     step.size = bytes.size();
@@ -332,6 +339,7 @@ Task<> File::report(bool closing) {
   co_await check_epoch();  // the size must not cover chunks that a restore has lost
   MountStep step = pending_.step(view_.inode());
   if (closing && incomplete()) step.flags |= MountStep::kComplete;
+  if (!closing && incomplete_) step.flags |= MountStep::kUnfinished;
   if (unreported_) {
     step.flags |= MountStep::kWritten;
     step.offset = unreported_->from;

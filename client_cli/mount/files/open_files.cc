@@ -58,6 +58,7 @@ bool OpenFiles::release(HandleId id) {
   if (found->second->writes) --shared->writers;
   const bool was_author = found->second->is_author;
   if (was_author) --shared->authors;
+  if (was_author && !found->second->check()) shared->file.abandon_completion();
   handles_.erase(found);
   if (shared->handles == 0) fenced_.erase(shared.get());
   const File& file = shared->file;
@@ -86,6 +87,20 @@ Task<> OpenFiles::finish(std::shared_ptr<Shared> shared, HandleId handle, bool w
   if (file.incomplete() && file.size() == 0) co_await services_.connection.executor().sleep(kCompleteDelay);
   if (is_due() && shared->node.record.links > 0) (void)co_await file.announce_complete(kCompleteDelay).outcome();
   retire_if_unused(shared);
+}
+
+Task<> OpenFiles::announce_if_closed(std::shared_ptr<Shared> shared) {
+  if (shared->writers == 0 && shared->file.clean() && shared->node.record.links > 0)
+    co_await shared->file.announce_complete({});
+}
+
+Task<> OpenFiles::announce_closed_in(InodeId directory) {
+  std::vector<Task<>> announcements;
+  for (const auto& [inode, shared] : files_) {
+    if (shared->file.incomplete() && shared->node.record.parent == directory)
+      announcements.push_back(announce_if_closed(shared));
+  }
+  for (Result<>& sent : co_await all_of(std::move(announcements))) co_await std::move(sent);
 }
 
 // If the file has been opened and released again meanwhile, the task of that release retires it.

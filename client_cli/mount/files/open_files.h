@@ -68,6 +68,10 @@ class OpenFiles {
   Result<> check_not_fenced(const DirectoryEntry& name) const;
   // Fails while handles of this file have lost their locks. The kernel does not say which handle truncates a file.
   Result<> check_not_abandoned(const Node& node) const;
+  // Sends the file.complete event of a closed file now, instead of a moment later.
+  static Task<> announce_if_closed(std::shared_ptr<Shared> shared);
+  // Does so for the files in a directory.
+  Task<> announce_closed_in(InodeId directory);
   // Commits all files, and waits for those that are being closed.
   Task<> commit_all();
 

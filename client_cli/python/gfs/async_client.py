@@ -147,10 +147,11 @@ class AsyncClient(Connection, Operations):
 
     def consume(self, path: Path, group: str, *, dead_letter: Path | None = None, max_tries: int | None = None,
                 delay: float | None = None, max_delay: float | None = None, lease: float | None = None,
-                wait_for_file: bool = False, report_outages: bool = False) -> OpeningStream[Record]:
-        """Consume a file as a work queue. See Client.consume()."""
+                wait_for_file: bool = False, report_outages: bool = False, match: str | None = None,
+                start: str | None = None) -> OpeningStream[Record]:
+        """Consume a file or directory as a work queue. See Client.consume()."""
         return self._stream(subscriptions.consume(path, group, dead_letter, max_tries, delay, max_delay, lease,
-                                                  wait_for_file, report_outages))
+                                                  wait_for_file, report_outages, match, start))
 
     def watch(self, path: Path = "/", cursor: str | None = None, *, start: str = "now",
               kinds: str | Iterable[str] | None = None, to_end: bool = False,

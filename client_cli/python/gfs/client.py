@@ -225,10 +225,15 @@ class Client(Connection):
 
     def consume(self, path: Path, group: str, *, dead_letter: Path | None = None, max_tries: int | None = None,
                 delay: float | None = None, max_delay: float | None = None, lease: float | None = None,
-                wait_for_file: bool = False, report_outages: bool = False) -> Stream[Record]:
+                wait_for_file: bool = False, report_outages: bool = False, match: str | None = None,
+                start: str | None = None) -> Stream[Record]:
         """Consume a file as a work queue. Each record is delivered to one consumer of `group`, and can be redelivered
         to any of them until it is acknowledged with done().
 
+        If `path` is a directory, each complete file that arrives below it is a job, whose `path` names the file.
+
+        match        For a directory, a shell pattern for the names of the files that are jobs, such as "*.jpg".
+        start        For a directory, "now" makes a new group leave out the existing files.
         dead_letter  The file that receives a record whose last attempt has failed.
         max_tries    With `dead_letter`, the number of attempts. The default is 10.
         delay        The seconds between again() and the second attempt. The default is 1.
@@ -239,7 +244,7 @@ class Client(Connection):
         See follow() for `wait_for_file` and `report_outages`.
         """
         request = subscriptions.consume(path, group, dead_letter, max_tries, delay, max_delay, lease, wait_for_file,
-                                        report_outages)
+                                        report_outages, match, start)
         return Stream(wait(self._use(), request))
 
     def watch(self, path: Path = "/", cursor: str | None = None, *, start: str = "now",

@@ -54,7 +54,7 @@ class CRecord(ctypes.Structure):
 
 class CStreamOptions(ctypes.Structure):
     _fields_ = [("size", c_size_t), *fields(c_char_p, "start kinds dead_letter"),
-                *fields(c_uint32, "max_tries delay_ms max_delay_ms lease_ms flags reserved")]
+                *fields(c_uint32, "max_tries delay_ms max_delay_ms lease_ms flags reserved"), ("match", c_char_p)]
 
 
 class CCursor(ctypes.Structure):

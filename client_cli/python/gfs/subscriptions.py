@@ -28,7 +28,7 @@ def follow(path: Path, offset: int, to_end: bool, wait_for_file: bool, report_ou
 
 def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | None, delay: float | None,
             max_delay: float | None, lease: float | None, wait_for_file: bool,
-            report_outages: bool) -> Request[Inbox[Record]]:
+            report_outages: bool, match: str | None, start: str | None) -> Request[Inbox[Record]]:
     if not group:
         raise ValueError("a group needs a name")
     if max_tries is not None and not 0 < number_of(max_tries, "number of attempts") < 1 << 32:
@@ -38,7 +38,8 @@ def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | N
     times = {f"{what}_ms": milliseconds_of(seconds, what)
              for what, seconds in (("delay", delay), ("max_delay", max_delay), ("lease", lease)) if seconds is not None}
     flags = flags_of((WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages)) | REPORT_UNFRAMED
-    options = options_of(dead_letter=given(dead_letter), max_tries=max_tries or 0, flags=flags, **times)
+    options = options_of(dead_letter=given(dead_letter), max_tries=max_tries or 0, flags=flags, match=given(match),
+                         start=given(start), **times)
     shown = f"consume {text_of(path_of(path))} as {group}"
     return Request(Function.CONSUME_WITH, lambda result: Inbox(shown, record_of, handle_of(result)), path_of(path),
                    encoded(group), data=options)

@@ -26,19 +26,16 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     if (Result<> room = reserves ? check_growth(names_, step.inode, before, step.size) : Result<>(); !room)
       return fail(std::move(room));
     touch(step.inode);
-    names_.resize(step.inode, std::max(before, step.size));
-    if (step.offset < before) draft_change(step.inode, "changed");
-    if (step.size > before) draft_change(step.inode, "grown");
+    update_.resize_written(step.inode, std::max(before, step.size), step.offset < before);
   }
   // An announcement alone must not change the ctime: programs take that for a change of the file.
   const bool only_announces = step.flags == Step::kComplete && step.attributes == bus::Attributes() &&
                               step.atime_ns == bus::InodeRecord::kNoTime;
   if (!only_announces) {
     set_given_attributes(step.inode, step);
-    draft_change(step.inode, "attributes");
+    update_.events.changed(step.inode, "attributes");
   }
-  if ((step.flags & Step::kComplete) != 0 && names_.inode(step.inode)->is_regular())
-    draft_change(step.inode, "complete");
+  note_progress(step);
   return bus::MountApply::StepResult{.inode = step.inode};
 }
 
@@ -64,15 +61,21 @@ MountBatch::Applied MountBatch::store(const Step& step) {
       update_.tables.pack_holds.note_move(old->inode, old->begun, update_.now);
     update_.release_pack(step.base_pack);
   }
-  names_.resize(file, step.size);
+  update_.resize_written(file, step.size, step.base_size > 0);
   if (step.size < step.base_size) update_.tables.groups.cut(file, step.size, update_.state.index());
   set_given_attributes(file, step);
-
-  if (step.base_size > 0) draft_change(file, "changed");
-  if (step.size > step.base_size) draft_change(file, "grown");
-  if (step.base_size == 0 && step.size == 0) draft_change(file, "attributes");
-  if ((step.flags & Step::kComplete) != 0) draft_change(file, "complete");
+  if (step.base_size == 0 && step.size == 0) update_.events.changed(file, "attributes");
+  note_progress(step);
   return bus::MountApply::StepResult{.inode = file};
+}
+
+void MountBatch::note_progress(const Step& step) {
+  if (!names_.inode(step.inode)->is_regular()) return;
+  if ((step.flags & Step::kComplete) != 0) {
+    update_.complete_file(step.inode);
+  } else if ((step.flags & Step::kUnfinished) != 0) {
+    update_.begin_writing(step.inode);
+  }
 }
 
 Result<> MountBatch::check_base(const Step& step) const {
@@ -120,7 +123,7 @@ MountBatch::Applied MountBatch::set_xattr(const Step& step) {
     return fail(Code::missing_data, "{} has no attribute {}", names_.name_of(step.inode), name);
   if ((step.flags & Step::kRemove) == 0) xattrs->emplace(name, step.target);
   if (Result<> written = write_xattrs(names_, step.inode, *xattrs); !written) return fail(std::move(written));
-  draft_change(step.inode, "attributes");
+  update_.events.changed(step.inode, "attributes");
   return bus::MountApply::StepResult{.inode = step.inode};
 }
 

@@ -40,14 +40,16 @@ BatchOutcome MountBatch::apply() && {
     if (error.code == Code::quota_exceeded) {
       const bus::DirectoryEntry& entry = step.kind == Step::Kind::rename ? step.to : step.entry;
       const bool of_file = step.kind == Step::Kind::store;
-      std::string path = of_file ? names_.path_of(step.inode) : join_path(names_.path_of(entry.directory), entry.name);
-      draft("quota.exceeded", std::move(path), of_file ? step.inode : InodeId{}).reason =
+      const std::string path =
+          of_file ? names_.path_of(step.inode) : join_path(names_.path_of(entry.directory), entry.name);
+      update_.events.add("quota.exceeded", path, of_file ? step.inode : InodeId{}).reason =
           error.message.substr(0, kPathMax);
     }
     std::string text = error.message;
     if (text.size() > kResultTextMax) text.replace(0, text.size() - kResultTextMax, "...");  // the reason is at the end
     outcome_.results.push_back({.code = static_cast<std::uint16_t>(error.code), .text = std::move(text)});
   }
+  update_.events.attribute_to(op_.mount, op_.key);
   return std::move(outcome_);
 }
 
@@ -116,38 +118,6 @@ void MountBatch::set_given_attributes(InodeId id, const Step& step) {
   Inode* inode = names_.change(id);
   inode->has_atime = true;
   inode->atime_ns = step.atime_ns;
-}
-
-bus::Event& MountBatch::draft(std::string kind, std::string path, InodeId inode) {
-  bus::Event& event = outcome_.events.emplace_back();
-  event.kind = std::move(kind);
-  event.path = std::move(path);
-  event.inode = inode;
-  event.by = op_.key;
-  event.mount = op_.mount;
-  return event;
-}
-
-std::string MountBatch::kind_of(InodeId inode, std::string_view what) const {
-  return std::string(names_.inode(inode)->type == FileType::directory ? "dir." : "file.") += what;
-}
-
-bus::Event& MountBatch::draft_of_entry(std::string kind, const Entry& entry, InodeId inode) {
-  bus::Event& event = draft(std::move(kind), entry.path, inode);
-  event.parent = entry.directory;
-  return event;
-}
-
-void MountBatch::draft_created(const Entry& entry, InodeId inode) {
-  bus::Event& event = draft_of_entry(kind_of(inode, "created"), entry, inode);
-  event.replicas = names_.inode(inode)->replicas;
-  if (names_.inode(inode)->type == FileType::link) event.target = names_.links().find(inode);
-}
-
-void MountBatch::draft_change(InodeId inode, std::string_view what) {
-  bus::Event& event = draft(kind_of(inode, what), names_.path_of(inode), inode);
-  if (what != "attributes") event.size = names_.inode(inode)->bytes();
-  repeat_for_other_names(names_, outcome_.events, repeat_budget_);
 }
 
 }  // namespace gfs::master

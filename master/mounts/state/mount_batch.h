@@ -1,7 +1,6 @@
-// MountBatch: applies the steps of one batch (bus::MountStep), and drafts their events.
+// MountBatch: applies the steps of one batch (bus::MountStep).
 //
-// A step checks everything before it changes anything, so a refused step has no effect. Its events are those of the
-// equivalent op by path, with the paths that were valid right after the step.
+// A step checks everything before it changes anything, so a refused step has no effect.
 //
 // Pure. Lives during MasterState::apply(). mount_batch.cc has the shared parts, name_steps.cc the steps on entries, and
 // inode_steps.cc those on inodes.
@@ -10,7 +9,6 @@
 #include <string>
 
 #include "master/mounts/state/mount_ops.h"
-#include "master/state/event_builder.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
@@ -50,6 +48,8 @@ class MountBatch {
   Applied set(const Step& step);
   Applied store(const Step& step);
   Result<> check_base(const Step& step) const;
+  // Applies the flags that say whether the writer has closed the file.
+  void note_progress(const Step& step);
   Applied keep(const Step& step);
   Applied lock(const Step& step);
   Applied set_xattr(const Step& step);
@@ -63,14 +63,6 @@ class MountBatch {
   void touch(InodeId id);
   void set_given_attributes(InodeId id, const Step& step);
 
-  bus::Event& draft(std::string kind, std::string path, InodeId inode);
-  // `what` follows "file." or "dir.". The inode must exist.
-  std::string kind_of(InodeId inode, std::string_view what) const;
-  bus::Event& draft_of_entry(std::string kind, const Entry& entry, InodeId inode);
-  void draft_created(const Entry& entry, InodeId inode);
-  // Drafts one event for each live name of the inode.
-  void draft_change(InodeId inode, std::string_view what);
-
   StateUpdate& update_;
   Namespace& names_;
   const MountBatchOp& op_;
@@ -78,7 +70,6 @@ class MountBatch {
   std::int64_t time_ns_ = 0;  // of the current step
   WallMs time_ms_ = 0;
   BatchOutcome outcome_;
-  std::size_t repeat_budget_ = kRepeatedBytesMax;
 };
 
 }  // namespace gfs::master

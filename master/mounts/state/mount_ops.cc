@@ -74,7 +74,7 @@ std::optional<Decision> already_done(const MasterState& state, const MountBatchO
   if (!session || op.number == 0 || (*session)->number != op.number || MUTANT("mount_batch_applied_twice"))
     return std::nullopt;
   Decision decision;
-  decision.batch = std::make_shared<BatchOutcome>(BatchOutcome{(*session)->results, {}});
+  decision.batch = std::make_shared<BatchOutcome>(BatchOutcome{(*session)->results});
   return decision;
 }
 
@@ -100,10 +100,6 @@ Decision apply_op(StateUpdate& update, const MountBatchOp& op) {
   update.tables.mounts.record_batch(op.mount, op.number, decision.batch->results);
   update.tables.mounts.renew(op.mount, update.now);
   return decision;
-}
-
-void report(EventBuilder& events, const MountBatchOp&, const Decision& decision) {
-  for (const bus::Event& draft : decision.batch->events) events.add_draft(draft);
 }
 
 Decision apply_op(StateUpdate& update, const RevokeLocksOp& op) {

@@ -48,12 +48,10 @@ struct MountBatchOp {
 };
 struct BatchOutcome {
   std::vector<bus::MountApply::StepResult> results;
-  std::vector<bus::Event> events;  // without positions and times; none for a repeat
 };
 std::optional<Decision> already_done(const MasterState& state, const MountBatchOp& op);
 Result<> precheck(const MasterState& state, const MountBatchOp& op);
 Decision apply_op(StateUpdate& update, const MountBatchOp& op);
-void report(EventBuilder& events, const MountBatchOp& op, const Decision& decision);
 
 // The first step of a fence (lock_fence.h): begins the session's next term, unless its locks are revoked already.
 struct RevokeLocksOp {

@@ -16,7 +16,6 @@ MountBatch::Applied MountBatch::create(const Step& step) {
   if (!made) return fail(std::move(made));
   touch(*made);
   set_given_attributes(*made, step);
-  draft_created(*entry, *made);
   return bus::MountApply::StepResult{.inode = *made};
 }
 
@@ -24,7 +23,7 @@ Result<InodeId> MountBatch::create_inode_of(const Step& step, const Entry& entry
   const bool special = step.special != bus::SpecialFile::none;
   if (step.type == FileType::file && step.special <= bus::SpecialFile::block_device) {
     Inode file = special ? Inode{.special = static_cast<Special>(step.special), .size = step.device}
-                         : update_.new_file(entry.directory, op_.replicas, true);
+                         : update_.new_empty_file(entry.directory, op_.replicas, true);
     return create_inode(names_, entry.place(), file, time_ms_);
   }
   if (step.type == FileType::directory && !special)
@@ -44,11 +43,7 @@ MountBatch::Applied MountBatch::link(const Step& step) {
   if (Result<> writable = check_writable(step.inode); !writable) return fail(std::move(writable));
   if (Result<> linked = link_entry(names_, step.inode, entry->place(), time_ms_); !linked)
     return fail(std::move(linked));
-  draft_created(*entry, step.inode);
-  if (const Inode& file = *names_.inode(step.inode); file.is_regular()) {
-    if (file.size > 0) draft("file.grown", entry->path, step.inode).size = file.size;
-    if (announces(step)) draft("file.complete", entry->path, step.inode).size = file.size;
-  }
+  if (names_.inode(step.inode)->is_regular() && announces(step)) update_.events.completed_as(entry->path, step.inode);
   return bus::MountApply::StepResult{.inode = step.inode};
 }
 
@@ -63,7 +58,6 @@ MountBatch::Applied MountBatch::remove(const Step& step) {
   if (!is_directory && step.type == FileType::directory)
     return fail(Code::not_a_directory, "{} is not a directory", entry->path);
   if (is_directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", entry->path);
-  draft_of_entry(kind_of(entry->inode, "removed"), *entry, entry->inode);
   const TrashPeriod kept = is_directory ? TrashPeriod() : trash_period(step, *entry);
   for (const InodeId gone : discard_entry(names_, entry->place(), kept, time_ms_).files)
     (void)update_.drop_chunks(gone, 0);
@@ -83,31 +77,19 @@ MountBatch::Applied MountBatch::rename(const Step& step) {
   if (Result<> possible = check_move(*from, *to); !possible) return fail(std::move(possible));
   if ((step.flags & Step::kExchange) != 0) return exchange(*from, *to);
 
-  std::string removal = replaces ? kind_of(to->inode, "removed") : std::string();
   Result<NamedInode> renamed =
       rename_entry(names_, from->place(), to->place(), {true, trash_period(step, *to)}, time_ms_);
   if (!renamed) return fail(std::move(renamed));
   for (const InodeId gone : renamed->dropped) (void)update_.drop_chunks(gone, 0);
-  if (replaces) draft_of_entry(std::move(removal), *to, to->inode).reason = "replaced";
-  bus::Event& event = draft_of_entry(kind_of(from->inode, "renamed"), *from, from->inode);
-  event.target = to->path;
-  event.target_parent = to->directory;
-  if (const Inode& file = *names_.inode(from->inode); file.is_regular() && announces(step))
-    draft("file.complete", to->path, from->inode).size = file.size;
+  if (names_.inode(from->inode)->is_regular() && announces(step)) update_.events.completed_as(to->path, from->inode);
   return bus::MountApply::StepResult{.inode = from->inode, .replaced = to->inode};
 }
 
-// Two rename events would each claim that the other inode was replaced. A removal and a restore make a subscriber look at
-// both names again, with everything below them.
 MountBatch::Applied MountBatch::exchange(const Entry& one, const Entry& other) {
   if (other.inode.value == 0) return fail(Code::not_found, "{} does not exist", other.path);
   if (Result<> possible = check_move(other, one); !possible) return fail(std::move(possible));
   if (Result<> done = exchange_entries(names_, one.place(), other.place(), time_ms_); !done)
     return fail(std::move(done));
-  for (const Entry* entry : {&one, &other})
-    draft_of_entry(kind_of(entry->inode, "removed"), *entry, entry->inode).reason = "exchanged";
-  draft_of_entry(kind_of(one.inode, "restored"), other, one.inode).reason = "exchanged";
-  draft_of_entry(kind_of(other.inode, "restored"), one, other.inode).reason = "exchanged";
   return bus::MountApply::StepResult{.inode = one.inode, .replaced = other.inode};
 }
 

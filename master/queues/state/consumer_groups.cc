@@ -59,16 +59,22 @@ void ConsumerGroups::settle(InodeId inode, std::string_view name, ClientId membe
   });
 }
 
-void ConsumerGroups::settle(InodeId inode, std::string_view name, const SettledParts& settled, WallMs now) {
+void ConsumerGroups::settle(InodeId inode, std::string_view name, const SettledParts& settled, WallMs now,
+                            Limits limits) {
   auto group = groups_.find({inode, std::string(name)});
   if (settled.parts.empty() || group == groups_.end()) return;
   std::vector<TakenRange>& taken = group->second.taken;
+  const std::size_t most = limits == Limits::wide ? kRangesMax + kTakenMax : kPiecesMax;
   std::vector<TakenRange> after;
+  after.reserve(taken.size());
   for (std::size_t i = 0; i < taken.size(); ++i) {
-    std::vector<TakenRange> pieces{taken[i]};
-    if (taken[i].member == settled.member) pieces = split(taken[i], settled, now);
+    if (taken[i].member != settled.member) {
+      after.push_back(taken[i]);
+      continue;
+    }
+    std::vector<TakenRange> pieces = split(taken[i], settled, now);
     const std::size_t later = taken.size() - i - 1;
-    if (pieces.size() > 1 && after.size() + pieces.size() + later > kPiecesMax) pieces = {taken[i]};
+    if (pieces.size() > 1 && after.size() + pieces.size() + later > most) pieces = {taken[i]};
     after.insert(after.end(), pieces.begin(), pieces.end());
   }
   taken = std::move(after);
@@ -84,7 +90,7 @@ Result<> ConsumerGroups::make(InodeId inode, std::string_view name, std::uint64_
 }
 
 Result<> ConsumerGroups::take(InodeId inode, std::string_view name, TakenRange wanted, std::uint64_t generation,
-                              WallMs now) {
+                              WallMs now, Limits limits) {
   auto at = groups_.find({inode, std::string(name)});
   if (at == groups_.end()) return fail(Code::conflict, "the group {} was removed", name);
   ConsumerGroup& group = at->second;
@@ -100,7 +106,9 @@ Result<> ConsumerGroups::take(InodeId inode, std::string_view name, TakenRange w
   }
   if (there != group.taken.end() || wanted.range.from != group.frontier)
     return fail(Code::conflict, "the records from {} on were given to another consumer", wanted.range.from);
-  if (group.taken.size() >= kTakenMax)
+  const auto is_counted = [limits](const TakenRange& one) { return limits == Limits::released || !one.member.nil(); };
+  if (group.taken.size() >= kRangesMax ||
+      std::cmp_greater_equal(std::ranges::count_if(group.taken, is_counted), kTakenMax))
     return fail(Code::too_large, "{} ranges of records are already in flight", group.taken.size());
   wanted.tries = std::max(wanted.tries, 1u);
   wanted.since = now;
@@ -167,7 +175,7 @@ Result<> ConsumerGroups::load(std::string_view piece) {
       one.tries = (number & kWithTries) == 0 ? 1 : taker.number<std::uint32_t>();
       if ((number & kWithSince) != 0) one.since = static_cast<WallMs>(taker.number<std::uint64_t>());
     }
-    const bool sound = !taker.failed() && check(name, {}) && count <= kPiecesMax;
+    const bool sound = !taker.failed() && check(name, {}) && count <= kRangesMax + kTakenMax;
     if (!sound || !groups_.emplace(Key{inode, std::string(name)}, std::move(group)).second)
       return fail(Code::malformed, "a consumer group is damaged, or comes twice");
   }

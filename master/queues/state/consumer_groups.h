@@ -46,6 +46,9 @@ class ConsumerGroups {
   static constexpr std::size_t kMost = 1000, kTakenMax = 1024, kNameMax = 255;
   // Ranges are split when a part of them is settled. New ones are taken only up to kTakenMax.
   static constexpr std::size_t kPiecesMax = 2048;
+  // From log level 7 on, there is room for this many instead, and those that wait for a retry do not count for kTakenMax.
+  static constexpr std::size_t kRangesMax = 16'384;
+  enum class Limits : std::uint8_t { released, wide };
   static constexpr std::uint64_t kWaitMax = 86'400'000;
   using Key = std::pair<InodeId, std::string>;
 
@@ -59,14 +62,16 @@ class ConsumerGroups {
   // The member has finished the ranges that begin at these offsets.
   void settle(InodeId inode, std::string_view name, ClientId member, const std::vector<std::uint64_t>& done);
   // The same for parts of ranges. A range stays as it is if there is no room for its pieces.
-  void settle(InodeId inode, std::string_view name, const SettledParts& settled, WallMs now);
+  void settle(InodeId inode, std::string_view name, const SettledParts& settled, WallMs now,
+              Limits limits = Limits::released);
   // Makes the group, with this generation, if it does not exist. too_large. When there are too many groups, those of
   // deleted files are dropped; `is_file` tells which files exist.
   Result<> make(InodeId inode, std::string_view name, std::uint64_t generation,
                 const std::function<bool(InodeId)>& is_file);
   // `tries` 0: a new range counts as begun, another one keeps its number.
   // conflict: another member took the range, or the group has another generation by now; too_large.
-  Result<> take(InodeId inode, std::string_view name, TakenRange wanted, std::uint64_t generation, WallMs now);
+  Result<> take(InodeId inode, std::string_view name, TakenRange wanted, std::uint64_t generation, WallMs now,
+                Limits limits = Limits::released);
   bool remove(InodeId inode, std::string_view name);
   // The file was cut to `size`. Records that come after it are new, and the file's groups get this generation. A range
   // that was cut is given out again, as far as it still exists.

@@ -43,6 +43,23 @@ std::uint32_t needed_level(const TakeRecordsOp& op);
 Result<> precheck(const MasterState& state, const TakeRecordsOp& op);
 Decision apply_op(StateUpdate& update, const TakeRecordsOp& op);
 
+// See bus::TakeFiles.
+struct TakeFilesOp {
+  static constexpr OpTraits traits{"take_files", kLevelOfFileJobs};
+  InodeId inode;
+  std::string group;
+  ClientId member;
+  std::string match;
+  bool from_now = false;
+  WallMs until = 0;
+  std::vector<bus::SettledRecords> settled;
+  std::uint64_t first = 0;
+  std::uint32_t count = 0;
+  GFS_FIELDS(inode, group, member, match, from_now, until, settled, first, count);
+};
+Result<> precheck(const MasterState& state, const TakeFilesOp& op);
+Decision apply_op(StateUpdate& update, const TakeFilesOp& op);
+
 struct RemoveGroupOp {
   static constexpr OpTraits traits{"remove_group", 1};
   InodeId inode;

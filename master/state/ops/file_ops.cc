@@ -22,20 +22,11 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   if (overtaken && !op.changed) return {};
   Inode* inode = update.names.change(op.inode);
   if (!overtaken) inode->touch(update.shown);
-  update.names.resize(op.inode, std::max(inode->size, std::min(op.size, update.state.size_max())));
+  const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));
+  update.resize_written(op.inode, size, op.changed && inode->size > 0);
+  if (op.writing) update.begin_writing(op.inode);
+  if (op.complete) update.complete_file(op.inode);
   return {};
-}
-
-void remember(EventBuilder& events, const SetSizeOp& op) {
-  const Inode* file = events.state().names().inode(op.inode);
-  if (file != nullptr) events.earlier().value = file->size;
-}
-
-void report(EventBuilder& events, const SetSizeOp& op, const Decision&) {
-  if (events.state().names().is_unfinished(op.inode)) return;
-  if (op.changed && events.earlier().value > 0) events.add_of_file("file.changed", op.inode);
-  if (events.state().names().inode(op.inode)->size > events.earlier().value) events.add_of_file("file.grown", op.inode);
-  if (op.complete) events.add_of_file("file.complete", op.inode);
 }
 
 Result<> precheck(const MasterState& state, const TruncateOp& op) {
@@ -88,6 +79,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.names.retention().cut(op.inode, inode->chunks);
   update.names.resize(op.inode, length);
   update.tables.groups.cut(op.inode, length, update.state.index());
+  if (op.size == 0 && !inode->appends) update.begin_writing(op.inode);
   Decision decision;
   decision.info = update.state.info(op.inode, {});
   return decision;
@@ -139,13 +131,12 @@ Decision apply_op(StateUpdate& update, const FinishFileOp& op) {
   const std::uint64_t size = std::min(op.size, update.state.size_max());
   Result<NamedInode> finished = finish_file(update.names, op.inode, op.path, size,
                                             {op.replace, update.trash_period(op.path, op.keep)}, update.shown);
-  if (finished) update.names.change(op.inode)->touch(update.shown);
+  if (finished) {
+    update.names.change(op.inode)->touch(update.shown);
+    update.events.completed_as(op.path, op.inode);
+  }
   return update.finish_naming(std::move(finished), op.attributes);
 }
-
-void remember(EventBuilder& events, const FinishFileOp& op) { events.remember_replaced(op.path); }
-
-void report(EventBuilder& events, const FinishFileOp& op, const Decision&) { events.report_whole(op.path); }
 
 Decision apply_op(StateUpdate& update, const DropFileOp& op) {
   Result<std::vector<InodeId>> dropped = drop_unfinished(update.names, op.inode, update.shown);

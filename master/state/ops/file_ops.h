@@ -14,11 +14,15 @@ struct SetSizeOp {
   // For a report of a chunkserver: a writer that has set the size and the mtime at this ctime or later has overtaken the
   // report, and its mtime stays. 0: the mtime always changes.
   std::int64_t overtaken_at_ns = 0;
+  bool writing = false;  // its writer has synced it, and will report `complete` later
 
   // Without the fields that came later if they are not set: a request that an older master has logged keeps its
   // digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (writing)
+      return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "writing", writing)
+          .pack(packer);
     if (overtaken_at_ns != 0) {
       return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete,
                                        "overtaken_at_ns", overtaken_at_ns)
@@ -30,17 +34,16 @@ struct SetSizeOp {
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
     return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete,
-                                    "overtaken_at_ns", overtaken_at_ns)
+                                    "overtaken_at_ns", overtaken_at_ns, "writing", writing)
         .unpack(in);
   }
 };
 inline std::uint32_t needed_level(const SetSizeOp& op) {
+  if (op.writing) return kLevelOfFileJobs;
   return op.overtaken_at_ns != 0 ? kLevelOfMounts : SetSizeOp::traits.level;
 }
 Result<> precheck(const MasterState& state, const SetSizeOp& op);
 Decision apply_op(StateUpdate& update, const SetSizeOp& op);
-void remember(EventBuilder& events, const SetSizeOp& op);
-void report(EventBuilder& events, const SetSizeOp& op, const Decision& decision);
 
 // A chunk whose primary accepts nothing more in this version.
 struct EndedChunk {
@@ -115,8 +118,6 @@ struct FinishFileOp {
   GFS_FIELDS(inode, path, size, replace, keep, attributes);
 };
 Decision apply_op(StateUpdate& update, const FinishFileOp& op);
-void remember(EventBuilder& events, const FinishFileOp& op);
-void report(EventBuilder& events, const FinishFileOp& op, const Decision& decision);
 
 struct DropFileOp {
   static constexpr OpTraits traits{"drop_file", 2};

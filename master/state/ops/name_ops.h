@@ -9,12 +9,28 @@ struct CreateFileOp {
   static constexpr OpTraits traits{"create", 1};
   std::string path;
   std::uint32_t replicas = 0;
-  bool unasked = false;  // `replicas` is the cluster's default: a rule of the directory overrides it
-  GFS_FIELDS(path, replicas, unasked);
+  bool unasked = false;   // `replicas` is the cluster's default: a rule of the directory overrides it
+  bool complete = false;  // as in bus::CreateFile
+
+  // Without `complete` if it is not set, so that an older master computes the same digest.
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    if (!complete)
+      return bus::named_fields<Packer>("path", path, "replicas", replicas, "unasked", unasked).pack(packer);
+    bus::named_fields<Packer>("path", path, "replicas", replicas, "unasked", unasked, "complete", complete)
+        .pack(packer);
+  }
+  template <typename Later = bus::Unpacker>
+  bool unpack_fields(Later& in) {
+    return bus::named_fields<Later>("path", path, "replicas", replicas, "unasked", unasked, "complete", complete)
+        .unpack(in);
+  }
 };
+inline std::uint32_t needed_level(const CreateFileOp& op) {
+  return op.complete ? kLevelOfFileJobs : CreateFileOp::traits.level;
+}
 Result<> precheck(const MasterState& state, const CreateFileOp& op);
 Decision apply_op(StateUpdate& update, const CreateFileOp& op);
-void report(EventBuilder& events, const CreateFileOp& op, const Decision& decision);
 
 struct MakeDirectoryOp {
   static constexpr OpTraits traits{"mkdir", 1};
@@ -49,8 +65,6 @@ struct RenameOp {
 };
 Result<> precheck(const MasterState& state, const RenameOp& op);
 Decision apply_op(StateUpdate& update, const RenameOp& op);
-void remember(EventBuilder& events, const RenameOp& op);
-void report(EventBuilder& events, const RenameOp& op, const Decision& decision);
 
 struct RemoveOp {
   static constexpr OpTraits traits{"remove", 1};
@@ -61,8 +75,6 @@ struct RemoveOp {
 };
 Result<> precheck(const MasterState& state, const RemoveOp& op);
 Decision apply_op(StateUpdate& update, const RemoveOp& op);
-void remember(EventBuilder& events, const RemoveOp& op);
-void report(EventBuilder& events, const RemoveOp& op, const Decision& decision);
 
 // `link`: where it points. `keep` as above.
 struct MakeLinkOp {
@@ -75,8 +87,6 @@ struct MakeLinkOp {
 };
 Result<> precheck(const MasterState& state, const MakeLinkOp& op);
 Decision apply_op(StateUpdate& update, const MakeLinkOp& op);
-void remember(EventBuilder& events, const MakeLinkOp& op);
-void report(EventBuilder& events, const MakeLinkOp& op, const Decision& decision);
 
 struct SetAttributesOp {
   static constexpr OpTraits traits{"set_attributes", 2};
@@ -86,7 +96,5 @@ struct SetAttributesOp {
 };
 Result<> precheck(const MasterState& state, const SetAttributesOp& op);
 Decision apply_op(StateUpdate& update, const SetAttributesOp& op);
-void remember(EventBuilder& events, const SetAttributesOp& op);
-void report(EventBuilder& events, const SetAttributesOp& op, const Decision& decision);
 
 }  // namespace gfs::master

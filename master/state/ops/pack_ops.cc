@@ -1,7 +1,7 @@
 #include "master/state/ops/pack_ops.h"
 
 #include <algorithm>
-#include <tuple>
+#include <span>
 #include <utility>
 
 #include "master/namespace/naming.h"
@@ -30,10 +30,24 @@ Result<> name_packed(StateUpdate& update, const FinishPackOp& op, const bus::Fin
   Result<NamedInode> made = add_packed(update.names, file.path, inode, replace, update.shown);
   if (!made) return fail(std::move(made));
   set_attributes(update.names, made->inode, file.attributes);
+  update.events.completed_as(file.path, made->inode);
   if (file.size > 0) give_part(update, made->inode, op.handle, {file.offset, file.size});
   // Not before: what is replaced may have been the last file of this pack.
   for (InodeId gone : made->dropped) (void)update.drop_chunks(gone, 0);
   return {};
+}
+
+// Below log level 7, the events of a pack compare the states before and after the whole op. That differs from the drafts
+// if a path comes twice.
+void redraft_as_released(StateUpdate& update, const FinishPackOp& op, std::span<const InodeId> replaced) {
+  (void)update.events.take();
+  for (std::size_t i = 0; i < replaced.size(); ++i) {
+    const Namespace::Place at = *update.names.place(op.files[i].path);
+    const InodeId file = update.names.child(at.parent, at.name);
+    if (replaced[i].value != 0) update.events.removed(at, replaced[i], true);
+    update.events.created(at, file);
+    update.events.completed_as(at.path, file);
+  }
 }
 
 Result<NamedInode> name_stored(StateUpdate& update, const StoreFileOp& op) {
@@ -63,6 +77,11 @@ Decision apply_op(StateUpdate& update, const FinishPackOp& op) {
   if (update.chunks.at(op.inode, 0) != op.handle ||
       (chunk && (chunk->shared() ? chunk->frozen : chunk->configuration.version) != op.frozen))
     return refusal(Code::conflict, fmt::format("chunk {} of pack {} changed meanwhile", op.handle, op.inode));
+  std::vector<InodeId> replaced;
+  if (update.state.level() < kLevelOfFileJobs) {
+    for (const bus::FinishPack::File& file : op.files)
+      replaced.push_back(update.names.find(file.path).value_or(InodeId{}));
+  }
   Decision decision;
   for (const bus::FinishPack::File& file : op.files) {
     const Result<> named = name_packed(update, op, file);
@@ -73,23 +92,10 @@ Decision apply_op(StateUpdate& update, const FinishPackOp& op) {
     }
     ++decision.files;
   }
+  if (!replaced.empty()) redraft_as_released(update, op, std::span(replaced).first(decision.files));
   if (const std::optional<Chunk> pack = update.chunks.find(op.handle); pack && pack->shared())
     note_packed(update.names, op.inode, decision.files);
   return decision;
-}
-
-void remember(EventBuilder& events, const FinishPackOp& op) {
-  for (const bus::FinishPack::File& file : op.files) {
-    events.remember_replaced(file.path);
-    events.earlier().packed.emplace_back(events.earlier().inode, std::exchange(events.earlier().inode_kind, {}));
-  }
-}
-
-void report(EventBuilder& events, const FinishPackOp& op, const Decision& decision) {
-  for (std::size_t i = 0; i < decision.files; ++i) {
-    std::tie(events.earlier().inode, events.earlier().inode_kind) = events.earlier().packed[i];
-    events.report_whole(op.files[i].path);
-  }
 }
 
 Decision apply_op(StateUpdate& update, const StoreFileOp& op) {
@@ -101,13 +107,10 @@ Decision apply_op(StateUpdate& update, const StoreFileOp& op) {
     // The file that it replaces may be the last one in this pack, so that file is dropped afterwards.
     give_part(update, named->inode, *handle, {op.offset, op.size});
     note_packed(update.names, op.pack, 1);
+    update.events.completed_as(op.path, named->inode);
   }
   return update.finish_naming(std::move(named), op.attributes);
 }
-
-void remember(EventBuilder& events, const StoreFileOp& op) { events.remember_replaced(op.path); }
-
-void report(EventBuilder& events, const StoreFileOp& op, const Decision&) { events.report_whole(op.path); }
 
 Result<ChunkHandle> find_open_pack(const MasterState& state, InodeId pack, ChunkPart part, std::string_view path) {
   if (part.size == 0 || !fits_in_pack(state, part.offset, part.size))

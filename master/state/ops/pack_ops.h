@@ -21,8 +21,6 @@ struct FinishPackOp {
   GFS_FIELDS(inode, handle, frozen, files, keep, replicas);
 };
 Decision apply_op(StateUpdate& update, const FinishPackOp& op);
-void remember(EventBuilder& events, const FinishPackOp& op);
-void report(EventBuilder& events, const FinishPackOp& op, const Decision& decision);
 
 // Creates a file from a part of an open pack (bus::StoreFile). sealed if the pack does not exist; the leader passes no
 // pack if the file may not use it. `keep` and `replicas`: as in FinishPackOp.
@@ -39,8 +37,6 @@ struct StoreFileOp {
   GFS_FIELDS(path, replace, attributes, inode, pack, offset, size, keep, replicas);
 };
 Decision apply_op(StateUpdate& update, const StoreFileOp& op);
-void remember(EventBuilder& events, const StoreFileOp& op);
-void report(EventBuilder& events, const StoreFileOp& op, const Decision& decision);
 
 // The chunk of a pack in which a file may get this part. `path` is for the error: invalid_argument, sealed.
 Result<ChunkHandle> find_open_pack(const MasterState& state, InodeId pack, ChunkPart part, std::string_view path);

@@ -23,7 +23,7 @@ void remember(EventBuilder& events, const RestoreOp& op) { events.remember_exist
 
 void report(EventBuilder& events, const RestoreOp& op, const Decision& decision) {
   events.report_made_directories(EventBuilder::parent_of(op.path));
-  bus::Event& event = events.add(events.kind_of(decision.info.inode, "restored"));
+  bus::Event& event = events.add(event_kind_of(events.state().names(), decision.info.inode, "restored"));
   event.path = op.path;
   event.inode = decision.info.inode;
 }

@@ -79,6 +79,28 @@ Result<JobOptions> job_options(const Session& session, const Arguments& argument
   return options;
 }
 
+Result<> read_directory_options(const Arguments& arguments, client::GroupSettings& settings) {
+  settings.match = arguments.value("match");
+  if (arguments.has("match") && settings.match.empty()) return fail(Code::invalid_argument, "--match: no pattern");
+  const std::string from(arguments.value("from", "beginning"));
+  if (from != "beginning" && from != "now") return fail(Code::invalid_argument, "--from: must be beginning or now");
+  settings.from_now = from == "now";
+  return {};
+}
+
+Task<FileInfo> find_queue(Filesystem& filesystem, std::string path) {
+  co_return co_await filesystem.stat_at_master(co_await filesystem.real_path(std::move(path), true));
+}
+
+// Whether the options or the path ask for the files of a directory.
+Result<bool> takes_files(Session& session, const std::string& path, const client::GroupSettings& settings) {
+  if (!settings.match.empty() || settings.from_now) return true;
+  const Result<FileInfo> info =
+      session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
+  if (!info) return fail(Error(info.error()));
+  return info->type == bus::FileType::directory;
+}
+
 Result<int> run(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
@@ -96,9 +118,12 @@ Result<int> run(Session& session, const Arguments& arguments) {
   consuming.settings.records = *batch;
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
+  if (Result<> valid = read_directory_options(arguments, consuming.settings); !valid) return fail(std::move(valid));
+  Result<bool> by_jobs = arguments.has("exec") ? Result<bool>(true) : takes_files(session, *path, consuming.settings);
+  if (!by_jobs) return fail(std::move(by_jobs));
   const TerminationCaught caught;
   Result<> done;
-  if (arguments.has("exec")) {
+  if (*by_jobs) {
     jobs->path = *path;
     jobs->group = consuming.settings;
     jobs->count = *count;
@@ -115,43 +140,13 @@ Result<int> run(Session& session, const Arguments& arguments) {
   return fail(std::move(done));
 }
 
-Result<int> list(Session& session, const Arguments&) {
-  Output& out = session.out();
-  auto ask = [](Filesystem& filesystem) { return filesystem.groups(); };
-  Result<bus::ListGroups::Reply> reply = session.run<bus::ListGroups::Reply>(ask);
-  if (!reply) return fail(std::move(reply));
-  for (const bus::ListGroups::Group& one : reply->groups) {
-    if (out.json()) {
-      out.object({{"path", one.path}, {"group", one.name}, {"frontier", one.frontier}, {"under_way", one.under_way}});
-    } else {
-      out.line(fmt::format("{}\t{}\t{}\t{}", one.path.empty() ? "-" : out.name(one.path), out.name(one.name),
-                           one.frontier, one.under_way));
-    }
-  }
-  return kOk;
-}
-
-Task<> remove_group(Filesystem& filesystem, std::string path, std::string group) {
-  const FileInfo file = co_await filesystem.stat_at_master(std::move(path));
-  co_await filesystem.remove_group(file.inode, std::move(group));
-}
-
-Result<int> remove(Session& session, const Arguments& arguments) {
-  Result<std::string> path = session.path(arguments[0]);
-  if (!path) return fail(std::move(path));
-  auto work = [&](Filesystem& filesystem) { return remove_group(filesystem, *path, arguments[1]); };
-  Result<> removed = session.run<void>(work);
-  if (!removed) return fail(std::move(removed));
-  return kOk;
-}
-
 }  // namespace
 
 const Command kConsume{
     .name = "consume",
     .group = "Records and queues",
     .usage = "PATH [--group NAME] ...",
-    .summary = "process a file's records as a work queue",
+    .summary = "process a file's records or a directory's files as a work queue",
     .help =
         "The consumers of a group share the existing and new records of a file, and each\n"
         "record is delivered to one of them. The command runs until you press Ctrl-C. A\n"
@@ -164,8 +159,15 @@ const Command kConsume{
         "number of the attempt, starting at 1. GFS_JOB identifies the record and is the\n"
         "same in every attempt. A command that exceeds --job-timeout is killed with its\n"
         "child processes, and the attempt counts as failed.\n"
+        "If PATH is a directory, each complete file that arrives below it is a job. Its\n"
+        "path takes the place of the record, and the command also gets it in GFS_PATH.\n"
+        "Names that begin with a dot are not jobs. A new group begins with the files\n"
+        "that already exist, unless it has --from now.\n"
+        "Example: consume /inbox --match '*.jpg' --exec './thumbnail.sh \"$GFS_PATH\"'\n"
         "Example: consume /queue --group workers --exec './resize.sh' --dead /failed",
     .options = {{0, "group", "NAME", "name of the consumer group (default: default)"},
+                {0, "match", "PATTERN", "in a directory: only files whose name matches this shell pattern"},
+                {0, "from", "WHEN", "in a directory: a new group starts at the `beginning` (default) or `now`"},
                 {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
                 {0, "batch", "N", "fetch at most N records at a time (default 64)"},
                 {'n', "count", "N",
@@ -181,34 +183,6 @@ const Command kConsume{
     .arguments_max = 1,
     .run = run,
     .takes = {Takes::path},
-};
-
-const Command kGroupLs{
-    .name = "group ls",
-    .group = "Records and queues",
-    .usage = "",
-    .summary = "list consumer groups",
-    .help =
-        "Shows each group's file, its name, the offset up to which records have been\n"
-        "delivered, and the ranges that are not yet acknowledged.\n"
-        "Example: group ls",
-    .options = {},
-    .run = list,
-};
-
-const Command kGroupRm{
-    .name = "group rm",
-    .group = "Records and queues",
-    .usage = "PATH NAME",
-    .summary = "remove a consumer group",
-    .help =
-        "The next consumer that uses this group name starts at the file's first record.\n"
-        "Example: group rm /queue workers",
-    .options = {},
-    .arguments_min = 2,
-    .arguments_max = 2,
-    .run = remove,
-    .takes = {Takes::path, Takes::text},
 };
 
 }  // namespace gfs::cli

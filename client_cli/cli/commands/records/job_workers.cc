@@ -20,6 +20,10 @@ using client::Job;
 constexpr Duration kLeaveWithin = 2s;
 constexpr int kTimedOut = 124;  // the exit status that timeout(1) uses
 
+std::string name_of_job(const Job& job) {
+  return job.path.empty() ? fmt::format("the record at {}", job.offset) : "the job for " + job.path;
+}
+
 Task<Job> next_of(client::JobFeed& feed) { co_return co_await feed.next(); }
 
 Task<> leave(std::unique_ptr<client::JobFeed>& feed, Executor& executor) {
@@ -75,7 +79,12 @@ void JobWorkers::work() {
       break;
     }
     warn_of_missed(session_, options_.path, job->offset, job->missed);
-    settle(*job, options_.retries.is_exhausted(*job) ? Result<int>(1) : execute(*job));
+    if (!options_.command.empty()) {
+      settle(*job, options_.retries.is_exhausted(*job) ? Result<int>(1) : execute(*job));
+    } else if (Result<> printed = print(*job); !printed) {
+      stop(std::move(printed).error());
+      break;
+    }
   }
   const std::lock_guard lock(mutex_);
   --working_;
@@ -96,15 +105,27 @@ Result<Job> JobWorkers::next() {
 Result<int> JobWorkers::execute(Job& job) {
   const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job.since_ms(); };
   const std::int64_t since_ms = job.tries() > 1 ? session_.run_to_end<std::int64_t>(since).value_or(0) : 0;
-  const Environment variables{{"GFS_TRIES", std::to_string(job.tries())},
-                              {"GFS_JOB", job.id().text()},
-                              {"GFS_JOB_SINCE", std::to_string(since_ms)}};
-  const std::string input = record_text(options_.path, job, session_.options().json, options_.length_prefixed);
+  Environment variables{{"GFS_TRIES", std::to_string(job.tries())},
+                        {"GFS_JOB", job.id().text()},
+                        {"GFS_JOB_SINCE", std::to_string(since_ms)}};
+  if (!job.path.empty()) variables.emplace_back("GFS_PATH", job.path);
+  const std::string input = job_text(options_.path, job, session_.options().json, options_.length_prefixed);
   Result<int> status = run_shell_job(options_.command, input, session_.out().streams(), variables, options_.timeout);
   if (status || status.error().code != Code::deadline) return status;
-  session_.warn(
-      fmt::format("attempt {} of the record at {} failed: {}", job.tries(), job.offset, status.error().message));
+  session_.warn(fmt::format("attempt {} of {} failed: {}", job.tries(), name_of_job(job), status.error().message));
   return kTimedOut;
+}
+
+Result<> JobWorkers::print(Job& job) {
+  Output& out = session_.out();
+  if (out.json() || options_.length_prefixed) {
+    out.data(job_text(options_.path, job, out.json(), options_.length_prefixed));
+  } else {
+    out.line(out.name(job.path));
+  }
+  Result<> written = out.flush();
+  on_client([&] { written ? job.done() : job.give_back(); });
+  return written;
 }
 
 void JobWorkers::settle(Job& job, Result<int> exit_code) {
@@ -136,7 +157,7 @@ Result<> JobWorkers::set_aside(Job& job) {
   };
   Result<> appended = session_.run<void>(append);
   if (appended)
-    session_.warn(fmt::format("the record at {} failed {} times; it is in {} now", job.offset,
+    session_.warn(fmt::format("{} failed {} times; it is in {} now", name_of_job(job),
                               std::min(job.tries(), options_.retries.max_tries), options_.retries.dead_letter));
   return appended;
 }

@@ -1,4 +1,4 @@
-// Gives each record of a queue to a shell command, and settles it by the command's exit code.
+// Gives each job of a queue to a shell command, and settles it by the command's exit code. Without a command, it prints them.
 //
 // 0: the record is done. Otherwise it comes again after a pause, until the last try has failed: then it is appended to
 // another file, and counts as done.
@@ -42,6 +42,7 @@ class JobWorkers {
   Result<client::Job> next();
   // Returns the exit status of the command.
   Result<int> execute(client::Job& job);
+  Result<> print(client::Job& job);
   void settle(client::Job& job, Result<int> exit_code);
   // The record has failed too often.
   Result<> set_aside(client::Job& job);

@@ -36,6 +36,12 @@ std::string record_text(const std::string& path, const Record& record, bool json
   return record.bytes.str() + "\n";
 }
 
+std::string job_text(const std::string& queue, const client::Job& job, bool json, bool length_prefixed) {
+  if (job.path.empty() || !json) return record_text(queue, job, json, length_prefixed);
+  return json_text(with_raw_bytes({{"v", 1}, {"path", job.path}, {"job", job.id().text()}, {"tries", job.tries()}})) +
+         "\n";
+}
+
 void print_record(Output& out, const std::string& path, const Record& record, bool length_prefixed) {
   out.data(record_text(path, record, out.json(), length_prefixed));
 }
