@@ -11,7 +11,7 @@ from harness import Cluster
 from ledger import Ledger
 from service import Service
 from site_machine import Machine
-from site_workers import GROUPS, QUEUE, results_of
+from site_workers import FILE_RESULTS, GROUPS, QUEUE, file_workers, results_of
 from site_writers import WRITERS, directory_of
 from timeline import TIMEOUT
 
@@ -23,7 +23,7 @@ SETTINGS = {
         f'quarantine_time = "{3 * DAY}s"\ncollect_window = "{DAY // 24}s"\nscrub_pass = "{14 * DAY}s"\n',
 }
 DISK_MEBIBYTES = (2048, 2560, 3072)
-MOUNTED_AREAS = ("video", "sensors", "databases")
+MOUNTED_AREAS = ("video", "sensors", "databases", "inbox")
 
 
 class Site:
@@ -36,7 +36,7 @@ class Site:
         self.services: list[Service] = []
         self._create_cluster()
         self.cluster.cli("mkdir", "-p", *map(directory_of, WRITERS))
-        self.cluster.cli("touch", QUEUE, *map(results_of, GROUPS))
+        self.cluster.cli("touch", QUEUE, FILE_RESULTS, *map(results_of, GROUPS))
         self.keys = {area: self.cluster.new_key("client", area, "--path", f"/site/{area}")
                      for area in sorted({writer.area for writer in WRITERS.values()})}
         self.mounts = [self._add_mount(area, f"/site/{area}", self.keys[area]) for area in MOUNTED_AREAS]
@@ -44,6 +44,9 @@ class Site:
         self.writers = [self._add_writer(name) for name in WRITERS]
         self.workers = [self._add(f"worker-{group}-{number}", command, self.keys["queue"], restart_after=1)
                         for group, command in GROUPS.items() for number in (1, 2)]
+        self.file_workers = [self._add(f"worker-{language}-files", command, self.keys["inbox"], restart_after=1)
+                             for language, command in file_workers(logs).items()]
+        self.workers += self.file_workers
         self.mirrors = self._add_mirrors()
         self._add("backup", ["gfs-cli", "backup", "-f", f"{self.usb.path}/gfs.backup"], self.cluster.key, DAY)
         self.cluster.cli("snapshot", "schedule", "/site", "--every", f"{DAY}s", "--keep", "7")

@@ -12,6 +12,7 @@ from site_machine import Machine
 from timeline import note, require_none
 
 Fault = Callable[[Site, Random], None]
+FILE_WORKER_KILLS = 5  # in each round
 RARELY_SYNCING = ("producer", "fsync")
 ACTIVE_BEFORE_CUT = [(), (*RARELY_SYNCING, "worker-python"), RARELY_SYNCING,
                      (*RARELY_SYNCING, "worker-python", "o_sync")]  # prefixes of names; () pauses nothing
@@ -136,6 +137,13 @@ def worker_is_killed(site: Site, random: Random) -> None:
     kill_one(site.workers, random)
 
 
+def file_workers_are_killed(site: Site, random: Random) -> None:
+    for _ in range(FILE_WORKER_KILLS):
+        site.run_for(random.uniform(0.5, 1))
+        random.choice(site.file_workers).kill()
+        site.start_clients()
+
+
 def mount_is_killed(site: Site, random: Random) -> None:
     kill_one(site.mounts, random)
 
@@ -148,7 +156,7 @@ def mirror_is_killed(site: Site, random: Random) -> None:
 POWER_CUTS: list[Fault] = [*[power_cut] * 6, *[power_cut_delays_machine] * 3, power_cut_destroys_machine]
 OTHERS: list[Fault] = [*[clients_outlive_power_cut] * 3, *[machine_reboots, mount_is_killed] * 2, machine_hangs,
                        machine_stays_off, machine_is_replaced, worker_is_killed, mirror_is_killed]
-BY_NAME = {fault.__name__: fault for fault in POWER_CUTS + OTHERS}
+BY_NAME = {fault.__name__: fault for fault in [*POWER_CUTS, *OTHERS, file_workers_are_killed]}
 
 
 def rounds(random: Random) -> Iterator[tuple[Fault, ...]]:
@@ -157,4 +165,4 @@ def rounds(random: Random) -> Iterator[tuple[Fault, ...]]:
         while True:
             yield from random.sample(faults, len(faults))
 
-    return zip(deal(POWER_CUTS), deal(OTHERS))
+    return zip(deal(POWER_CUTS), deal(OTHERS), deal([file_workers_are_killed]))

@@ -4,6 +4,7 @@ import argparse
 import itertools
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
@@ -19,13 +20,15 @@ os.environ.update(PATH=f"{Path(BIN).resolve()}:{os.environ['PATH']}:/usr/sbin",
                   PYTHONPATH=str(Path(SOURCE, "client_cli/python").resolve()))
 sys.path.insert(1, os.environ["PYTHONPATH"])
 import faults  # noqa: E402
+import file_results  # noqa: E402
 import isolation  # noqa: E402
 import job_results  # noqa: E402
 import stored_data  # noqa: E402
 from deployment import Site  # noqa: E402
 from timeline import note, require_none  # noqa: E402
 
-CHECKS = [stored_data.check, job_results.check]  # each returns the violations of a site whose writers have stopped
+# Each returns the violations of a site whose writers have stopped.
+CHECKS = [stored_data.check, job_results.check, file_results.check]
 SECONDS_PER_ROUND = 90  # a machine that is slower than this runs overtime, instead of testing less
 
 
@@ -51,17 +54,27 @@ def run_site(options):
     random = Random(options.seed)
     rounds = itertools.repeat([faults.BY_NAME[options.fault]]) if options.fault else faults.rounds(Random(options.seed))
     site = Site(options.inside / "work", options.inside)
-    power_cuts = 0
+    power_cuts = kills = 0
     for number, round_faults in enumerate(rounds, 1):
         run_round(site, round_faults, random)
         note(f"round {number} has passed")
         power_cuts += sum(fault in faults.POWER_CUTS for fault in round_faults)
+        kills += faults.FILE_WORKER_KILLS * round_faults.count(faults.file_workers_are_killed)
         if time.monotonic() >= end and number * SECONDS_PER_ROUND >= options.seconds:
             break
     for name, ledger in site.ledgers.items():
         print(f"{name}: {len(ledger.durable)} of {ledger.begun} items were durable; {ledger.failures} calls failed")
     print(site.administer("mirror", "ls"), site.administer("snapshot", "schedule"), sep="\n")
-    print(f"passed: seed {options.seed}, {power_cuts} power cuts of the whole site")
+    print(f"passed: seed {options.seed}, {power_cuts} power cuts of the whole site, {kills} killed file workers")
+
+
+def install_javascript(directory):
+    """This needs the network, so it happens outside the namespaces."""
+    shutil.copytree(Path(SOURCE, "client_cli/javascript"), directory / "package",
+                    ignore=shutil.ignore_patterns("node_modules"))
+    shutil.copy(Path(__file__).with_name("file_worker.mjs"), directory)
+    subprocess.run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--fetch-timeout=30000"],
+                   cwd=directory / "package", check=True, timeout=300)
 
 
 def run_isolated(options):
@@ -70,6 +83,7 @@ def run_isolated(options):
         return 77
     logs = Path(tempfile.mkdtemp(prefix="gfs-site-"))
     (logs / "work").mkdir()
+    install_javascript(logs / "javascript")
     note(f"seed {options.seed}; the logs are in {logs}")
     command = [sys.argv[0], f"--seed={options.seed}", f"--seconds={options.seconds}"]
     command += [f"--fault={options.fault}"] if options.fault else []

@@ -117,9 +117,44 @@ def insert_rows(journal_mode: str, ledger: Ledger, directory: Path) -> None:
             ledger.record("durable", number)
 
 
+def put_arrivals(ledger: Ledger, _: Path) -> None:
+    """Some files replace one that has been checked, and some checked files are renamed."""
+    directory = directory_of(ledger.name)
+    with gfs.Client() as client:
+        for number in items(ledger, 0.04):
+            old = f"{directory}/{number // 10}"
+            changes_old = number % 10 == 0 and number // 10 < ledger.checked and client.exists(old)
+            replaces = changes_old and number % 20 == 0
+            client.put(old if replaces else f"{directory}/{number}", line_of(ledger.name, number))
+            ledger.record("durable", number)
+            if changes_old and not replaces:
+                client.rename(old, f"{old}.moved")
+
+
+def write_arrivals(ledger: Ledger, directory: Path) -> None:
+    """Files are written in place, under a temporary name, or into a directory that is renamed afterwards."""
+    for number in items(ledger, 0.02):
+        final, hidden, data = directory / str(number), directory / f".{number}", line_of(ledger.name, number)
+        if number % 3 == 2:
+            hidden.mkdir()
+        with open((final, hidden, hidden / "file")[number % 3], "xb", buffering=0) as file:
+            file.write(data[:10])
+            os.fsync(file)
+            file.write(data[10:])
+        if number % 3:
+            hidden.rename(final)
+        else:
+            descriptor = os.open(directory, os.O_RDONLY)
+            try:
+                os.fsync(descriptor)
+            finally:
+                os.close(descriptor)
+        ledger.record("durable", number)
+
+
 class Writer(NamedTuple):
     area: str  # its key is restricted to /site/AREA, and it writes to /site/AREA/NAME
-    kind: str  # selects its check in stored_data.py
+    kind: str  # selects its check in stored_data.py; file_results.py checks arrivals
     run: Callable[[Ledger, Path], None]
 
 
@@ -133,6 +168,8 @@ WRITERS = {
     "journal": Writer("databases", "database", partial(insert_rows, "delete")),
     "wal": Writer("databases", "database", partial(insert_rows, "wal")),
     "producer": Writer("queue", "records", produce_jobs),
+    "uploads": Writer("inbox", "arrivals", put_arrivals),
+    "drops": Writer("inbox", "arrivals", write_arrivals),
 }
 
 

@@ -114,7 +114,7 @@ def examine_all_interfaces(site: Site, writer: str) -> list[Finding]:
 
 
 def violations(site: Site, examine: Callable[[str], list[Finding]], threads: int) -> list[str]:
-    findings: dict[str, list[Finding]] = {writer: [] for writer in WRITERS}
+    findings: dict[str, list[Finding]] = {name: [] for name, one in WRITERS.items() if one.kind in JUDGES}
 
     def decided() -> bool:
         nonlocal findings

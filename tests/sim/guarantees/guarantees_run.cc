@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "tests/sim/cluster/hardware.h"
+#include "tests/sim/guarantees/file_jobs.h"
 #include "tests/sim/guarantees/pipeline.h"
 #include "tests/sim/guarantees/writers.h"
 #include "tests/sim/site/inspections.h"
@@ -11,7 +12,8 @@ namespace {
 
 class Outages {
  public:
-  Outages(Stage& stage, Writers& writers) : stage_(stage), site_(stage.site), op_(stage.op), writers_(writers) {}
+  Outages(Stage& stage, Writers& writers, FileJobs& files)
+      : stage_(stage), site_(stage.site), op_(stage.op), writers_(writers), files_(files) {}
 
   Task<> perform(std::string name) {
     site_.procedure = name;
@@ -81,6 +83,7 @@ class Outages {
     }
     co_await op_.pause(4s, 4);
     writers_.note_restore(begun, site_.now());
+    files_.note_restore(begun, site_.now());
     Daemon& restored = site_.install(lost.front()->machine(), bus::kMaster);
     restored.membership = Membership::member;
     while (!restored.up()) {
@@ -102,6 +105,7 @@ class Outages {
   Site& site_;
   Operator& op_;
   Writers& writers_;
+  FileJobs& files_;
 };
 
 Task<> exercise(Stage& stage, std::string& counts) {
@@ -118,10 +122,12 @@ Task<> exercise(Stage& stage, std::string& counts) {
 
   Writers writers(stage);
   Pipeline pipeline(stage);
-  Outages outages(stage, writers);
+  FileJobs files(stage, writers.mount());
+  Outages outages(stage, writers, files);
   TaskGroup users;
   writers.start(users);
   co_await pipeline.start(users);
+  co_await files.start(users);
   for (const Instant end = stage.site.now() + plan.faulty;
        !choices.empty() && (stage.site.now() < end || performed.size() < 3);) {
     co_await stage.op.pause(stage.random.jitter(8s), 20);
@@ -133,13 +139,14 @@ Task<> exercise(Stage& stage, std::string& counts) {
   co_await stage.op.wait_until("all users have ended", [&users] { return users.empty(); });
   co_await outages.check("durability", false, stage.site.now());
   co_await pipeline.check();
+  co_await files.check();
   if (late_retry) {
     std::function<Task<>()> fault;
     if (stage.random.chance(0.5)) fault = [&outages] { return outages.perform("restart"); };
     co_await pipeline.check_late_retry(fault);
   }
-  counts = fmt::format("guarantees: {} synced files and {} jobs checked; {}", writers.checked(), pipeline.jobs(),
-                       fmt::join(performed, " "));
+  counts = fmt::format("guarantees: {} synced files, {} jobs and {} file jobs checked; {}", writers.checked(),
+                       pipeline.jobs(), files.files(), fmt::join(performed, " "));
 }
 
 // A mount must be destroyed from within a task.

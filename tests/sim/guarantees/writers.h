@@ -19,6 +19,7 @@ class Writers {
   // A restore has discarded the syncs of this period.
   void note_restore(Instant from, Instant to);
   std::uint64_t checked() const { return checked_; }
+  mounts::SystemCalls& mount() { return calls_; }
 
  private:
   enum class Way : std::uint8_t { file, appender, by_path, cursor, mount_write, mount_append, mount_sync_append };
