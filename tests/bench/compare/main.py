@@ -20,12 +20,14 @@ import baselines
 import gfs_jobs
 import measure
 import mount_jobs
+import nats_jobs
 import peers
+import queue_jobs
 from gfs_cluster import has_keys
 from report import GFS, KEYS, Report
 from workload import MIB, Workload
 
-JOBS = ("large", "small", "append", "local", "far", "trips", "mount")
+JOBS = ("large", "small", "append", "local", "far", "trips", "mount", "queue", "backlog")
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
 Step = Callable[[Workload, Path], measure.Samples]
 
@@ -35,7 +37,7 @@ def gfs_systems(name: str, programs: Path) -> dict[str, list[Step]]:
         return [partial(gfs_jobs.on_loopback, programs, keys), partial(gfs_jobs.far_away, programs, keys)]
 
     plain: dict[str, list[Step]] = {name: [*steps(False), partial(gfs_jobs.embedded, programs)]}
-    return plain | ({name + KEYS: steps(True)} if has_keys(programs) else {})
+    return plain | ({name + KEYS: [*steps(True), partial(queue_jobs.gfs, programs)]} if has_keys(programs) else {})
 
 
 def other_systems(options: argparse.Namespace) -> dict[str, list[Step]]:
@@ -50,6 +52,10 @@ def other_systems(options: argparse.Namespace) -> dict[str, list[Step]]:
         systems["SeaweedFS"] = [partial(peers.seaweedfs, options.weed.resolve())]
     else:
         print("SeaweedFS is not measured: installing it needs micromamba", file=sys.stderr)
+    if shutil.which("nats-server"):
+        systems["NATS"] = [nats_jobs.nats]
+    else:
+        print("NATS is not measured: it needs the Debian package nats-server", file=sys.stderr)
     return systems | {"direct I/O": [baselines.direct_io], "TCP": [baselines.tcp_chain]}
 
 

@@ -33,6 +33,15 @@ FAR_GET = Metric("large get, 20 ms round trip", "MiB/s", True)
 CAT_TRIPS = Metric("cat of a tiny file", "round trips", False)
 PUT_TRIPS = Metric("put of a tiny file", "round trips", False)
 MOUNT_PUT = Metric("put beside the mount", "MiB/s", True)
+JOB_LATENCY = Metric("from close or publish to the job", "ms", False)
+RECORD_JOB_CPU = {1: Metric("server CPU per record job, 1 worker", "ms", False),
+                  8: Metric("server CPU per record job, 8 workers", "ms", False)}
+FILE_JOB_CPU = {1: Metric("server CPU per file job, 1 worker", "ms", False),
+                8: Metric("server CPU per file job, 8 workers", "ms", False)}
+# By the number of files: a master's memory without a group, with all of them as its backlog, and the time to create it.
+BACKLOG = {files: (Metric(f"master with {files:,} files", "MiB", False),
+                   Metric(f"master with a backlog of {files:,} files", "MiB", False),
+                   Metric(f"creating a group on {files:,} files", "ms", False)) for files in (100_000, 1_000_000)}
 # By the names that workloads.sh prints.
 MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("untar", "untar", "files/s"),
@@ -52,7 +61,8 @@ MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("sqlite-wal", "SQLite, WAL", "commits/s"),
     ("append-lines", "appended lines", "lines/s"))}
 METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
-           LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT)
+           LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT,
+           JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000])
 
 Samples = Iterator[tuple[Metric, float]]
 
