@@ -1,21 +1,21 @@
-"""A camera. It appends frames of about 1 MiB to a file to which other cameras append too.
+"""A camera. It stores clips of about 1 MiB in a directory of its own.
 
-    camera.py MASTER FILE NAME FRAMES
+    camera.py MASTER DIRECTORY CLIPS
 """
 
-import json
 import os
 import sys
+import time
 
 import gfs
 
 
-def main(master: str, path: str, name: str, frames: str) -> None:
+def main(master: str, directory: str, clips: str) -> None:
     with gfs.Client(master) as client:
-        for number in range(int(frames)):
-            label = json.dumps({"camera": name, "frame": number}).encode() + b"\n"
-            client.append(path, label + os.urandom(1_000_000))
-        client.sync_appends(path)
+        client.mkdir(directory)
+        for number in range(int(clips)):
+            client.put(f"{directory}/{number}.clip", os.urandom(1_000_000))
+            time.sleep(0.1)
 
 
 if __name__ == "__main__":
