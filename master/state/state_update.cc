@@ -76,6 +76,12 @@ void StateUpdate::complete_file(InodeId file) {
   arrivals().note_complete(file);
 }
 
+void StateUpdate::publish_file(InodeId file) {
+  if (!names.inode(file)->incomplete) return;
+  set_incomplete(file, false);
+  arrivals().note_complete(file);
+}
+
 void StateUpdate::set_incomplete(InodeId file, bool incomplete) {
   if (names.inode(file)->incomplete == incomplete) return;
   names.announce_change(file);
@@ -129,12 +135,9 @@ void StateUpdate::after_graft(InodeId name) { arrivals().note_added(name); }
 void StateUpdate::after_rename(const NamePlace& from, const NamePlace& to, InodeId name) {
   const InodeId inode = names.resolve(name);
   events.renamed(from, to, inode);
-  arrivals().note_moved(name, from);
-  // No writer ever closes a log. It is complete when it is rotated.
-  if (const Inode& moved = *names.inode(inode); moved.appends && moved.incomplete) {
-    set_incomplete(inode, false);
-    arrivals().note_complete(inode);
-  }
+  // No writer ever closes a log. It is complete when it is rotated, or moved into a queue with its directory.
+  for (const InodeId log : arrivals().note_moved(name, from)) publish_file(log);
+  if (names.inode(inode)->appends) publish_file(inode);
 }
 
 void StateUpdate::after_exchange(const NamePlace& one, const NamePlace& other) {

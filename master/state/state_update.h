@@ -59,6 +59,8 @@ class StateUpdate : private NamespaceObserver {
   // A writer has begun to change the file, and will call complete_file() when it closes it.
   void begin_writing(InodeId file);
   void complete_file(InodeId file);
+  // The file counts as complete from now on, although no writer has closed it. This gives no event.
+  void publish_file(InodeId file);
   Arrivals arrivals() { return {names, tables.directory_groups, now}; }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);

@@ -147,6 +147,16 @@ class Arrivals(ClusterTest):
                 break
         return seen
 
+    def test_a_mirror_delivers_files_of_every_size(self):
+        self.client.mkdir("/source")
+        sizes = (0, 1000, 1_000_000)
+        for size in sizes:
+            self.client.put(f"/source/{size}", b"x" * size)
+        self.cluster.cli("mirror", "/source", "/inbox", "--to", self.key, "--once")
+        output = self.start_worker()
+        wait_for("all jobs", self.is_idle)
+        self.assertCountEqual(output.read_text().split(), [f"/inbox/{size}" for size in sizes])
+
     def test_the_command_gets_paths_and_failures_become_dead_letters(self):
         for name in ("good one.jpg", "bad.jpg", "other.txt", ".hidden.jpg"):
             self.client.put(f"/inbox/{name}", b"")

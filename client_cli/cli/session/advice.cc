@@ -54,7 +54,7 @@ constexpr Subject kSubjects[] = {
     {Code::already_exists, "tracks the events of",
      "choose another --name, or release the cursor from its path with `cursor set`"},
     {Code::not_found, "no cursor", "`cursor ls` lists the cursors"},
-    {Code::not_found, "no group", "`group ls PATH` lists the consumer groups"},
+    {Code::not_found, "no group", "`group ls` lists the consumer groups"},
     {Code::not_found, "the trash", "`trash ls` lists what can be restored"},
     {Code::not_found, "the pattern", "run `ls` on the directory to check the pattern"},
     {Code::not_found, "in quarantine", "`gc ls SERVER` lists the quarantined replicas"},

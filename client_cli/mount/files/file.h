@@ -57,6 +57,8 @@ class File {
   // has got nothing else since its creation is a log, which is never complete.
   bool incomplete() const { return incomplete_ || only_created_; }
   void note_created() { only_created_ = true; }
+  // Appends of a later writer no longer take that event away.
+  void note_closed() { incomplete_ = incomplete(); }
   // Its writer has been told of an error, so the file gets no such event unless it is written again.
   void abandon_completion() { incomplete_ = only_created_ = false; }
   // Causes that event within this time. It does not wait for unsent data.

@@ -59,6 +59,7 @@ bool OpenFiles::release(HandleId id) {
   const bool was_author = found->second->is_author;
   if (was_author) --shared->authors;
   if (was_author && !found->second->check()) shared->file.abandon_completion();
+  if (found->second->writes && shared->writers == 0) shared->file.note_closed();
   handles_.erase(found);
   if (shared->handles == 0) fenced_.erase(shared.get());
   const File& file = shared->file;

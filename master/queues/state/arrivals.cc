@@ -73,15 +73,17 @@ void walk_covered(const Namespace& names, const DirectoryGroup& group, InodeId h
 
 void Arrivals::note_added(InodeId name) { note_moved(name, {}); }
 
-void Arrivals::note_moved(InodeId name, const NamePlace& from) {
+std::vector<InodeId> Arrivals::note_moved(InodeId name, const NamePlace& from) {
+  std::vector<InodeId> logs;
   each_group_above(names_.inode(name)->parent, [&](InodeId top, DirectoryGroup& group) {
     const bool was_covered = covers_place(names_, top, group, from, name) && !MUTANT("rename_repeats_job");
-    if (!was_covered && covers_entry(names_, top, group, name)) enter(top, group, name);
+    if (!was_covered && covers_entry(names_, top, group, name)) enter(top, group, name, logs);
   });
   each_group_above(from.parent, [&](InodeId top, DirectoryGroup& group) {
     if (covers_place(names_, top, group, from, name) && !covers_entry(names_, top, group, name))
       leave(top, group, name);
   });
+  return logs;
 }
 
 void Arrivals::note_leaving(InodeId name) {
@@ -120,13 +122,11 @@ void Arrivals::each_group_covering(InodeId file, const VisitGroup& visit) {
   }
 }
 
-// A log in a tree that is moved counts as complete, like one that is renamed.
-void Arrivals::enter(InodeId top, DirectoryGroup& group, InodeId name) {
-  const bool is_tree = names_.inode(name)->type == FileType::directory;
-  if (is_tree && MUTANT("moved_directory_gives_no_jobs")) return;
+void Arrivals::enter(InodeId top, DirectoryGroup& group, InodeId name, std::vector<InodeId>& logs) {
+  if (MUTANT("moved_directory_gives_no_jobs") && names_.inode(name)->type == FileType::directory) return;
   walk_covered(names_, group, name, [&](InodeId file, const Inode& inode) {
-    const bool complete = !inode.incomplete || (is_tree && inode.appends);
-    if (complete && !is_covered_outside(names_, top, group, file, name)) group.add(file, now_);
+    if (inode.incomplete && inode.appends) logs.push_back(file);
+    if (!inode.incomplete && !is_covered_outside(names_, top, group, file, name)) group.add(file, now_);
   });
 }
 

@@ -10,6 +10,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "master/namespace/namespace.h"
 #include "master/queues/state/directory_groups.h"
@@ -22,7 +23,8 @@ class Arrivals {
 
   // A `name` is the inode of an entry: a file, a further name of one, or the head of a tree.
   void note_added(InodeId name);
-  void note_moved(InodeId name, const NamePlace& from);
+  // Returns the incomplete logs that a group has begun to cover.
+  std::vector<InodeId> note_moved(InodeId name, const NamePlace& from);
   // Before the name is removed.
   void note_leaving(InodeId name);
 
@@ -36,7 +38,7 @@ class Arrivals {
   // Visits the groups on a directory and on all above it.
   void each_group_above(InodeId directory, const VisitGroup& visit);
   void each_group_covering(InodeId file, const VisitGroup& visit);
-  void enter(InodeId top, DirectoryGroup& group, InodeId name);
+  void enter(InodeId top, DirectoryGroup& group, InodeId name, std::vector<InodeId>& logs);
   void leave(InodeId top, DirectoryGroup& group, InodeId name);
 
   const Namespace& names_;

@@ -1,5 +1,7 @@
 #include "master/state/ops/name_ops.h"
 
+#include <algorithm>
+
 #include "bus/messages/client/master.h"
 #include "master/namespace/naming.h"
 #include "master/namespace/removal.h"
@@ -10,6 +12,12 @@
 namespace gfs::master {
 
 namespace {
+
+// Whether a component of the source begins with a dot, below the directories that it shares with the target.
+bool leaves_hidden_place(std::string_view source, std::string_view target) {
+  const auto shared = static_cast<std::size_t>(std::ranges::mismatch(source, target).in1 - source.begin());
+  return source.substr(source.rfind('/', shared - 1)).contains("/.");
+}
 
 bool would_change(const bus::FileInfo& was, const bus::Attributes& given) {
   const auto differs = [](std::int64_t wanted, std::int64_t is) {
@@ -71,8 +79,11 @@ Decision apply_op(StateUpdate& update, const RenameOp& op) {
       update.names.find(op.source).value_or(InodeId{}) != update.names.find(op.target).value_or(InodeId{});
   Decision decision = update.finish_naming(rename_entry(
       update.names, op.source, op.target, {op.replace, update.trash_period(op.target, op.keep)}, update.shown));
-  if (decision.ok() && moves && op.replace && decision.info.type == FileType::file)
+  if (decision.ok() && moves && op.replace && decision.info.type == FileType::file) {
     update.events.completed_as(op.target, decision.info.inode);
+    // A mirror syncs its hidden copy and renames it, without closing it first.
+    if (leaves_hidden_place(op.source, op.target)) update.publish_file(decision.info.inode);
+  }
   return decision;
 }
 

@@ -170,6 +170,24 @@ TEST_F(DirectoryGroupTest, ALogIsAJobWhenItIsRotated) {
   EXPECT_THAT(work(), ElementsAre("/in/log.1"));
 }
 
+TEST_F(DirectoryGroupTest, ALogInAMovedDirectoryIsOneJob) {
+  (void)take();
+  run(MarkAppendOp{begin("/out/log")});
+  run(RenameOp{"/out", "/in/tree"});
+  EXPECT_THAT(work(), ElementsAre("/in/tree/log"));
+  run(RenameOp{"/in/tree/log", "/in/tree/done"});
+  EXPECT_THAT(work(), IsEmpty());
+}
+
+TEST_F(DirectoryGroupTest, AReplacingRenameCompletesOnlyAHiddenFile) {
+  (void)take();
+  begin("/in/.part");
+  begin("/out/open");
+  run(RenameOp{"/in/.part", "/in/published", true});
+  run(RenameOp{"/out/open", "/in/open", true});
+  EXPECT_THAT(work(), ElementsAre("/in/published"));
+}
+
 TEST_F(DirectoryGroupTest, RefusesAnotherPatternAndEndsWithItsDirectory) {
   (void)take();
   for (const char* pattern : {"*.jpg", "sub/*", "*.{jpg,png}", ".*"}) {
@@ -212,7 +230,6 @@ TEST(DirectoryGroupModel, RandomOpsKeepTheBacklogExact) {
     ops.with_mounts();
     for (int i = 0; i < 1200 && state.names().inodes().size() < 500; ++i) {
       const Op op = ops.next(state);
-      if (std::holds_alternative<MarkAppendOp>(op.body)) continue;
       state.apply(op);
       const DirectoryGroup* group = state.directory_groups().find({top, "g"});
       if (group == nullptr || !is_live(state.names(), top)) break;

@@ -58,7 +58,7 @@ Result<int> list(Session& session, const Arguments&) {
 }
 
 Task<> remove_group(Filesystem& filesystem, std::string path, std::string group) {
-  const FileInfo file = co_await filesystem.stat_at_master(std::move(path));
+  const FileInfo file = co_await filesystem.stat_at_master(co_await filesystem.real_path(std::move(path), true));
   co_await filesystem.remove_group(file.inode, std::move(group));
 }
 

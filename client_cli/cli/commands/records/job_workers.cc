@@ -21,7 +21,7 @@ constexpr Duration kLeaveWithin = 2s;
 constexpr int kTimedOut = 124;  // the exit status that timeout(1) uses
 
 std::string name_of_job(const Job& job) {
-  return job.path.empty() ? fmt::format("the record at {}", job.offset) : "the job for " + job.path;
+  return job.path.empty() ? fmt::format("the record at {}", job.offset) : fmt::format("the job for {:?}", job.path);
 }
 
 Task<Job> next_of(client::JobFeed& feed) { co_return co_await feed.next(); }
