@@ -33,7 +33,7 @@ class JobSource {
   // Waits for the next jobs; at most `most`. One that may have been begun before comes alone: if it ends its consumer,
   // no other job is counted as tried.
   Task<std::vector<Job>> jobs(std::size_t most = SIZE_MAX) { return take_jobs(most); }
-  // The leases of all jobs begin anew.
+  // Renews the leases of all jobs.
   void extend_jobs();
   // Done when the master knows what became of the jobs so far. io_error: jobs that were done are redelivered,
   // because appends of this client were lost.

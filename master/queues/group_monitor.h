@@ -1,5 +1,5 @@
 // GroupMonitor: what operators see of consumer groups. It adds to the logged state what only the leader observes: the
-// consumers, the age of a file's backlog, and the time without progress. These start anew with each leader.
+// consumers, the age of a file's backlog, and the time without progress. A leader change resets these.
 //
 // Owned by QueueService; lives on its loop.
 #pragma once

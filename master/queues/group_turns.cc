@@ -35,7 +35,7 @@ bool GroupTurns::claim(const Key& key, ClientId member, Instant until) {
   return true;
 }
 
-// Whoever takes a file's records gets the turn first, because its holder may have died.
+// In a group on a file, the member that takes records also takes the turn, because the previous holder may have died.
 void GroupTurns::pass_on(const Key& key, ClientId member) {
   const auto line = lines_.find(key);
   if (line == lines_.end()) return;
