@@ -326,6 +326,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   endpoint.serve<&Resync::make_equal>(to.copies);
   endpoint.serve<&Resync::clone>(to.copies);
   endpoint.serve<&ForkService::copy>(to.forks);
+  endpoint.serve<&ForkService::read_origins>(to.forks);
   endpoint.serve<&PrimaryOrder::ask_committed>(to.order);
   endpoint.serve<&Replica::prepare_version>(to.replica);
   endpoint.serve<&Replica::committed>(to.replica);

@@ -119,6 +119,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
              [this](ServerId server) { return servers_.up(server, executor_.now()); },
              [&replica](MasterId master) { return replica.group->followers().answers(master); }}),
       backups_(state_, journal_, replica.checkpointer, replica.checkpoints, settings_.keys, replica.keys),
+      replica_search_(state_, journal_, servers_, layout_.restores, collector_, endpoint_),
       orphans_(state_, servers_, settings_.orphans_kept),
       masters_(state_, journal_, replica.checkpointer, *replica.group,
                [&replica](std::uint64_t checkpoint) { return replica.leave_alone(checkpoint); }),
@@ -283,6 +284,7 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(trash_.run());
   group_.spawn(retention_.run());
   group_.spawn(groups_.recover_groups());
+  group_.spawn(replica_search_.run());
   group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_));
   group_.spawn(snapshots_.run());
   group_.spawn(scheduler_.run());

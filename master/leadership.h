@@ -12,6 +12,7 @@
 #include "master/alerts/alert_service.h"
 #include "master/backup/backup_service.h"
 #include "master/backup/orphan_service.h"
+#include "master/backup/replica_search.h"
 #include "master/consensus/masters_service.h"
 #include "master/events/event_service.h"
 #include "master/journal/journal.h"
@@ -127,6 +128,7 @@ class Leadership {
   QueueService groups_;
   KeyService keys_;
   BackupService backups_;
+  ReplicaSearch replica_search_;
   OrphanService orphans_;
   MastersService masters_;
   HealthService health_;

@@ -115,8 +115,10 @@ struct FileInfo {
   std::uint64_t begin = 0;          // the first byte that is kept (SetRetention)
   bool appends = false;             // records have been appended to the file, so its chunks may end in gaps
   SpecialFile special = SpecialFile::none;
+  bool incomplete = false;  // a writer has changed the file, and has not closed it
+  bool xattrs = false;      // it has extended attributes
   GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin,
-             appends, special);
+             appends, special, incomplete, xattrs);
 };
 
 // A chunkserver as others reach it.

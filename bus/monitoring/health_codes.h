@@ -89,6 +89,8 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_MIRROR_BEHIND",
                "a mirror has not caught up within its due time; `mirror ls` shows the reason, and `cursor rm` removes "
                "the cursor of a mirror that you no longer run"},
+    HealthCode{"GFS_MIRROR_WARNING",
+               "a mirror cannot start, has a full target, or has seen most files emptied; `mirror ls` shows which"},
     HealthCode{
         "GFS_GROUP_STALLED",
         "a consumer group has consumers and work, but its jobs hang or keep failing; find it with `group ls`, and "

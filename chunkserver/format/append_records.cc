@@ -4,6 +4,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
+#include "bus/messages/client/file_job_id.h"
 
 namespace gfs::chunkserver {
 
@@ -12,6 +13,7 @@ namespace {
 constexpr std::size_t kHeaderSize = 8 + 4;
 constexpr std::size_t kClientSize = 16 + 4;
 constexpr std::size_t kRecordSize = 8 + 4 + 4 + 8 + 4 + 4 + 8;
+constexpr std::size_t kOriginSize = 8 + 4 + 8 + 8;
 static_assert(kClientSize + kRecordSize <= 64, "a client with one record is the largest a record gets");
 
 std::uint64_t last_of(const AppendRecord& record) { return record.first + record.count - 1; }
@@ -21,6 +23,12 @@ bool makes_sense(std::uint64_t first, std::uint32_t count) {
 }
 
 }  // namespace
+
+Result<std::optional<AppendRecord>> AppendRecords::Ask::answer_from(const AppendRecord& record) const {
+  const bool same_content = record.size == size && record.digest == digest;
+  if (record.count == count && (same_content || (count == 1 && bus::is_file_job(id.client)))) return record;
+  return fail(Code::invalid_argument, "append {}: it was executed with other content", id.text());
+}
 
 Result<std::optional<AppendRecord>> AppendRecords::check(const Ask& ask, std::uint64_t pending_last) const {
   const std::uint64_t first = ask.id.sequence;
@@ -33,10 +41,7 @@ Result<std::optional<AppendRecord>> AppendRecords::check(const Ask& ask, std::ui
     const Batches& batches = client->second;
     known = std::max(known, last_of(batches.back()));
     auto found = std::ranges::lower_bound(batches, first, {}, &AppendRecord::first);
-    if (found != batches.end() && found->first == first) {
-      if (found->count == ask.count && found->size == ask.size && found->digest == ask.digest) return *found;
-      return fail(Code::invalid_argument, "append {}: it was executed with other content", ask.id.text());
-    }
+    if (found != batches.end() && found->first == first) return ask.answer_from(*found);
   } else if (expired_ms_ != 0 && ask.asked_ms <= expired_ms_) {
     return fail(Code::record_expired, "append {}: records of requests up to {} ms have expired", ask.id.text(),
                 expired_ms_);
@@ -135,10 +140,19 @@ void AppendRecords::drop(Clients::iterator client, const Evicted& evicted) {
   clients_.erase(client);
 }
 
-std::uint32_t AppendRecords::digest() const { return empty() ? 0 : crc32c(encode()); }
+std::uint32_t AppendRecords::digest() const { return empty() ? 0 : crc32c(encode_batches()); }
 
 std::string AppendRecords::encode() const {
-  if (empty()) return {};
+  if (!origin_) return empty() ? std::string() : encode_batches();
+  LittleEndianWriter out;
+  out.u64(origin_->inode.value);
+  out.u32(origin_->index);
+  out.u64(origin_->parent.value);
+  out.u64(origin_->root.value);
+  return encode_batches() + out.take();
+}
+
+std::string AppendRecords::encode_batches() const {
   LittleEndianWriter out;
   out.reserve(kHeaderSize + clients_.size() * kClientSize + size_ * kRecordSize);
   out.u64(static_cast<std::uint64_t>(expired_ms_));
@@ -195,7 +209,8 @@ Result<AppendRecords> AppendRecords::decode(std::string_view bytes) {
     }
     records.size_ += count;
   }
-  if (in.left() != 0 || records.size_ > kRecordsMax || records.empty()) {
+  if (in.left() == kOriginSize) records.origin_ = ChunkOrigin{{in.u64()}, in.u32(), {in.u64()}, {in.u64()}};
+  if (in.left() != 0 || records.size_ > kRecordsMax || (records.empty() && !records.origin_)) {
     return fail(Code::malformed, "append records: {} records, {} bytes left over", records.size_, in.left());
   }
   return records;

@@ -12,6 +12,9 @@
 //   rises to that batch's time: from then on, a batch of an unknown client that was first asked for at or before
 //   `expired_ms` is never executed (record_expired).
 //
+// A chunk that began as a copy keeps its origin here, because it must travel with the chunk in the same way. The origin
+// is no part of the digest, and is not imported.
+//
 // Pure.
 #pragma once
 
@@ -39,6 +42,14 @@ struct AppendRecord {
   bool operator==(const AppendRecord&) const = default;
 };
 
+// bus::ReadOrigins explains the fields.
+struct ChunkOrigin {
+  InodeId inode;
+  std::uint32_t index = 0;
+  ChunkHandle parent, root;
+  bool operator==(const ChunkOrigin&) const = default;
+};
+
 class AppendRecords {
  public:
   static constexpr std::size_t kPerClientMax = 64;
@@ -53,6 +64,8 @@ class AppendRecords {
     std::uint32_t digest = 0;
     std::uint64_t previous = 0;
     std::int64_t asked_ms = 0;
+    // Answers a repeat of the batch that has this record. invalid_argument: it had other content.
+    Result<std::optional<AppendRecord>> answer_from(const AppendRecord& record) const;
   };
   // Decides about an append. nullopt: execute it. A record: it is a repeat, and this is the answer. invalid_argument:
   // the id was used for other content. out_of_sequence: `previous` has not arrived. record_expired. `pending_last`: the
@@ -70,23 +83,27 @@ class AppendRecords {
   bool empty() const { return clients_.empty() && expired_ms_ == 0; }
   std::size_t size() const { return size_; }
   std::int64_t expired_ms() const { return expired_ms_; }
-  // CRC32C of encode(). 0: empty.
+  const std::optional<ChunkOrigin>& origin() const { return origin_; }
+  void set_origin(std::optional<ChunkOrigin> origin) { origin_ = origin; }
+  // CRC32C of encode() without the origin. 0: empty.
   std::uint32_t digest() const;
   // At most 64 bytes for each record, plus a header.
   std::string encode() const;
   static Result<AppendRecords> decode(std::string_view bytes);
   bool operator==(const AppendRecords& other) const {
-    return clients_ == other.clients_ && expired_ms_ == other.expired_ms_;
+    return clients_ == other.clients_ && expired_ms_ == other.expired_ms_ && origin_ == other.origin_;
   }
 
  private:
   using Batches = std::deque<AppendRecord>;  // ascending, without overlaps, never empty
   using Clients = std::map<ClientId, Batches>;
 
+  std::string encode_batches() const;
   void trim(const Evicted& evicted);
   void drop(Clients::iterator client, const Evicted& evicted);
 
   Clients clients_;
+  std::optional<ChunkOrigin> origin_;
   std::size_t size_ = 0;
   std::int64_t expired_ms_ = 0;
   std::int64_t oldest_ms_ = INT64_MAX;  // no record is older, so most calls of expire() return at once

@@ -130,7 +130,8 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
       PROBE("a repeated append was answered from its record");
       const AppendRecord& record = **known;
       std::uint64_t length = chunk->end;
-      co_return bus::AppendChunk::Reply{record.index, record.offset, length, true};
+      const bool differs = record.size != question.size || record.digest != question.digest;
+      co_return bus::AppendChunk::Reply{record.index, record.offset, length, true, differs ? record.size : 0};
     }
     if (ask.size > 0) co_await check_end(*chunk, order_.settings().chunk_size, ask.at);
     const Result<> readable = co_await order_.readable_around(chunk, chunk->end, question.size).outcome();

@@ -17,6 +17,7 @@ class ForkService {
   explicit ForkService(DiskSet& disks) : disks_(disks) {}
 
   Task<bus::CopyChunk::Reply> copy(bus::CopyChunk ask, bus::Caller caller);
+  Task<bus::ReadOrigins::Reply> read_origins(bus::ReadOrigins ask, bus::Caller caller);
 
   // Called when a chunk has been forked. May be empty.
   std::function<void(ChunkHandle source, ChunkHandle fork)> on_forked;

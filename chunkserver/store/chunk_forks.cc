@@ -24,6 +24,12 @@ struct Standstill {
   bool still;
 };
 
+std::optional<ChunkOrigin> origin_of_copy(const ForkSource& source, const std::optional<ChunkOrigin>& of_source) {
+  if (source.inode.value == 0) return std::nullopt;
+  const bool same_file = of_source && of_source->inode == source.inode;
+  return ChunkOrigin{source.inode, source.index, source.handle, same_file ? of_source->root : source.handle};
+}
+
 }  // namespace
 
 Task<bus::ReplicaState> ChunkForks::fork(ForkSource source, ChunkHandle handle) {
@@ -94,6 +100,7 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   const std::uint64_t taken = std::min(core_.space.available, length);
   core_.space.available -= taken;
   AppendRecords records = source.part ? AppendRecords() : from->records;
+  records.set_origin(origin_of_copy(source, records.origin()));
   // No lock is held during the copy, because the source is frozen. If it changes all the same, the copy is discarded.
   const Standstill before(*from);
   Task<InstallRecord> gathering = source.part ? gather_part(source, handle) : gather_fork(from, handle);

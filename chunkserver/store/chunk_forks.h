@@ -32,6 +32,8 @@ struct ForkSource {
   ChunkHandle handle;
   Version version;           // that must be held
   std::optional<Part> part;  // nullopt: all of it
+  InodeId inode = {};        // with `index`: the place of the new chunk, for its origin; 0: it gets none
+  std::uint32_t index = 0;
 };
 
 class ChunkForks {

@@ -27,9 +27,7 @@ Result<std::optional<AppendRecord>> EvictedAppends::check(ChunkHandle chunk, con
     // A writer may start its sequence again after an hour.
     if (!of_chunk || record.time_ms + AppendRecords::kKeptMs < ask.asked_ms) continue;
     pending_last = std::max(pending_last, record.first + record.count - 1);
-    if (record.first != ask.id.sequence) continue;
-    if (record.count == ask.count && record.size == ask.size && record.digest == ask.digest) return record;
-    return fail(Code::invalid_argument, "append {}: it was executed with other content", ask.id.text());
+    if (record.first == ask.id.sequence) return ask.answer_from(record);
   }
   if (ask.asked_ms > std::max(history.missing_ms, dropped_ms_)) ask.asked_ms = INT64_MAX;  // nothing is forgotten
   return records.check(ask, pending_last);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/encoding/little_endian.h"
+#include "bus/messages/client/file_job_id.h"
 #include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
@@ -36,7 +37,7 @@ std::vector<Job> DirectoryConsumer::accept(const bus::TakeFiles::Reply& reply) {
     std::string identity = settings().group;
     for (const std::uint64_t number : {directory_.value, one.inode.value, one.version}) put(identity, number);
     Job job = open_job({0, 0, Bytes::of(std::string(one.path))}, {one.number, one.number + 1}, one.tries,
-                       job_id_of(std::move(identity)), one.since_ms);
+                       bus::as_file_job(job_id_of(std::move(identity))), one.since_ms);
     job.path = one.path;
     if (job.path.empty()) {
       job.done();

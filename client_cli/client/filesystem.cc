@@ -6,6 +6,7 @@
 #include "client_cli/client/cluster/trees.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/snapshots.h"
 #include "client_cli/client/special_files.h"
 
 namespace gfs::client {
@@ -328,19 +329,24 @@ Task<std::uint64_t> Filesystem::purge_trash(std::vector<InodeId> items) {
 }
 
 Task<bus::CreateSnapshot::Reply> Filesystem::create_snapshot(std::string source, std::string target) {
-  std::string what = "snapshot of " + source + " as " + target;
-  MasterClient& master = parts_->context.master;
-  Instant deadline = parts_->context.deadline();
-  const Duration wait = std::clamp<Duration>((deadline - parts_->context.executor.now()) / 3, 100ms, kSnapshotWait);
-  const bus::CreateSnapshot ask{std::move(source), std::move(target), static_cast<std::uint32_t>(to_ms(wait))};
+  return client::create_snapshot(*this, {std::move(source), std::move(target)});
+}
+
+Task<bus::CreateSnapshot::Reply> create_snapshot(Filesystem& filesystem, bus::CreateSnapshot ask) {
+  Context& context = filesystem.parts().context;
+  std::string what = "snapshot of " + ask.source + " as " + ask.target;
+  MasterClient& master = context.master;
+  Instant deadline = context.deadline();
+  const Duration wait = std::clamp<Duration>((deadline - context.executor.now()) / 3, 100ms, kSnapshotWait);
+  ask.wait_ms = static_cast<std::uint32_t>(to_ms(wait));
   Task<bus::CreateSnapshot::Reply> first = master.change(ask, what, deadline, kSnapshotTime);
   const RequestId request = master.last_request();
-  Instant asked = parts_->context.executor.now();
+  Instant asked = context.executor.now();
   Result<bus::CreateSnapshot::Reply> reply = co_await std::move(first).outcome();
   while (reply && reply->pending) {
     // The time in which the master made progress does not count against the deadline.
-    deadline += std::min(parts_->context.executor.now() - asked, 2 * wait);
-    asked = parts_->context.executor.now();
+    deadline += std::min(context.executor.now() - asked, 2 * wait);
+    asked = context.executor.now();
     reply = co_await master.change_again(ask, what, deadline, request, kSnapshotTime).outcome();
     // The master continues without its client, so the snapshot may still appear.
     if (!reply && master_may_recover(reply.error().code)) reply.error().code = Code::deadline;

@@ -164,6 +164,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A mirror has not caught up within its due time"}
+      - alert: GfsMirrorWarning
+        expr: max by (code) (gfs_health_check{code="GFS_MIRROR_WARNING"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A mirror cannot start, has a full target, or has seen most files emptied"}
       - alert: GfsGroupStalled
         expr: max by (code) (gfs_health_check{code="GFS_GROUP_STALLED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m

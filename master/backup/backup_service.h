@@ -61,7 +61,7 @@ class BackupService {
   Task<> watch(std::uint64_t number);
   // not_found; the error with which it was made.
   Result<Kept*> find(std::uint64_t number);
-  // Logs that a backup needs the current packs (pack_holds.h). The backup does not depend on the outcome.
+  // Logs that a backup needs the current packs and snapshots (pack_holds.h). The backup does not depend on the outcome.
   Task<> hold_packs(WallMs release_before);
   std::string own_key() const;
 

@@ -50,6 +50,7 @@ class HealthFindings {
     for (const HealthFacts::Master& one : facts.masters) look_at(one);
     for (const HealthFacts::Chunkserver& one : facts.servers) look_at(one);
     look_at(facts.overdue);
+    look_at_warnings(facts.warning_cursors);
     look_at(facts.groups);
   }
 
@@ -133,6 +134,14 @@ class HealthFindings {
     const std::string text = "the cursor " + list_of_names(clauses);
     all_.push_back({code, {}, text});
     first_.try_emplace(code, HealthCause{text, "`gfs-cli mirror ls` shows the reason."});
+  }
+
+  void look_at_warnings(const std::vector<std::string>& cursors) {
+    const std::string code = "GFS_MIRROR_WARNING";
+    if (cursors.empty() || !has_code(facts_, code)) return;
+    const std::string text = "there is a warning from " + list_of_names(cursors);
+    all_.push_back({code, {}, text});
+    first_.try_emplace(code, HealthCause{text, "`gfs-cli mirror ls` shows it."});
   }
 
   void look_at(const std::vector<bus::ListGroups::Group>& groups) {

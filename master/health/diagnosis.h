@@ -52,6 +52,7 @@ struct HealthFacts {
   std::int64_t fewest_replicas = 0;    // of any chunk; replicas on suspect servers are included
   std::uint64_t last_replicas = 0;     // chunks that have one replica and should have more
   std::vector<OverdueCursor> overdue = {};
+  std::vector<std::string> warning_cursors = {};
   std::uint64_t only_in_doubt = 0, withheld = 0;  // chunks, as in ChunkCounts
   std::vector<bus::ListGroups::Group> groups = {};
 };

@@ -31,6 +31,7 @@ Task<HealthService::Report> HealthService::report() {
   for (const auto& [name, cursor] : from_.state.cursors().all()) {
     if (cursor.status.overdue(now))
       facts.overdue.push_back({name, std::chrono::milliseconds(cursor.status.behind(now))});
+    if (!cursor.status.warning().empty()) facts.warning_cursors.push_back(name);
   }
   facts.groups = from_.groups.list();
   report.diagnosis = diagnose(facts);

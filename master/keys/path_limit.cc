@@ -117,6 +117,12 @@ bool may_list_snapshot(const bus::Caller& caller, std::string_view name, std::st
   return name.starts_with(kOwnSnapshotPrefix) && is_in(caller.sender->path, source);
 }
 
+bool is_in_own_snapshot(const Namespace& names, InodeId inode, const bus::Caller& caller) {
+  if (!caller.sender || caller.sender->path.empty() || names.inode(inode) == nullptr) return false;
+  const std::string path = names.last_path_of(inode);
+  return !snapshot_of(path).empty() && check_own_snapshot(names, *caller.sender, snapshot_of(path));
+}
+
 std::string path_for_caller(const Namespace& names, InodeId inode, const bus::Caller& caller) {
   if (!caller.sender || caller.sender->path.empty() || names.further_names().of(inode).empty())
     return names.path_of(inode);

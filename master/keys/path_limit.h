@@ -21,6 +21,9 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
 // snapshots are out of its reach, so a stolen key cannot delete the directory's history.
 bool may_list_snapshot(const bus::Caller& caller, std::string_view name, std::string_view source);
 
+// Whether the inode belongs to a snapshot that the caller's limited key may read.
+bool is_in_own_snapshot(const Namespace& names, InodeId inode, const bus::Caller& caller);
+
 // The path of an inode. Of a file with several names, a limited key gets one inside its directory.
 std::string path_for_caller(const Namespace& names, InodeId inode, const bus::Caller& caller);
 

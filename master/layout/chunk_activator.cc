@@ -101,6 +101,10 @@ Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
       continue;
     }
     Situation situation = health_.situation(handle, chunk);
+    // A member that has promised a version could no longer take its replica out of quarantine.
+    const auto is_missing = [](const MemberStatus& one) { return one.standing == Standing::missing; };
+    if (restores_.is_restoring(handle, chunk) && std::ranges::all_of(situation.members, is_missing))
+      co_await fail(Code::unavailable, "chunk {}: no member has held it since the master was restored", handle);
     if (std::exchange(renew, false)) {
       PROBE("a version that keeps failing is renewed");
       situation.renew = true;

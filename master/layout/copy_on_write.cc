@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "master/state/stepwise_copy.h"
 
@@ -126,6 +127,9 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
       ask.part = true;
       ask.offset = part->offset;
       ask.size = part->size;
+    } else if (state_.level() >= kLevelOfOrigins && !MUTANT("origin_not_recorded")) {
+      ask.inode = file;
+      ask.index = index;
     }
     Result<std::vector<ServerId>> copied = co_await copy_on_members(*std::move(chunk), ask, least).outcome();
     const bool again = !copied && (copied.error().code == Code::stale_version || copied.error().code == Code::conflict);

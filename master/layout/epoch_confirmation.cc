@@ -9,7 +9,8 @@ constexpr Duration kConfirmAgain = 1s, kConfirmPause = 10ms;
 Task<> restore_old_chunks(const MasterState* state, Layout* layout, Executor* executor) {
   const RestorePlanner& restores = layout->restores;
   for (ChunkHandle after;;) {
-    if (!restores.all_reported(executor->now())) co_await fail(Code::unavailable, "a server has not reported");
+    if (!restores.all_reported(executor->now()) || restores.awaits_search())
+      co_await fail(Code::unavailable, "a server has not reported");
     std::vector<ChunkHandle> outdated;
     std::size_t left = kConfirmedAtOnce;
     state->chunks().walk(after, [&](ChunkHandle handle, const Chunk& chunk) {

@@ -29,7 +29,7 @@ std::size_t Layout::records() const {
 }
 
 void Layout::tick() {
-  if (records() <= sweep_above_) return;
+  if (records() <= sweep_above_ || restores.awaits_search()) return;
   auto gone = [this](ChunkHandle handle) { return !state_.chunks().has(handle) && !copies.has_reserved(handle); };
   health.forget_if(gone);
   active.forget_if(gone);

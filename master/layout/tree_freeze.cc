@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/namespace/tree_copy.h"
 
 namespace gfs::master {
 
@@ -18,13 +19,14 @@ constexpr Duration kLook = 10ms;
 }  // namespace
 
 TreeFreeze::TreeFreeze(const MasterState& state, Journal& journal, Layout& layout, Executor& executor, InodeId head,
-                       std::size_t slice, std::uint64_t& progress)
+                       std::size_t slice, std::uint64_t& progress, std::vector<std::string> only)
     : state_(state),
       journal_(journal),
       layout_(layout),
       executor_(executor),
       head_(head),
       slice_(slice),
+      only_(std::move(only)),
       read_only_(state.names().is_in_snapshot(head)),
       progress_(progress),
       watch_(layout.freezer, head) {
@@ -79,6 +81,10 @@ Result<> TreeFreeze::check() {
 }
 
 void TreeFreeze::take_opened() {
+  if (!only_.empty() && state_.names().inode(head_) != nullptr) {
+    const std::vector<InodeId> chosen = files_below(state_.names(), head_, only_);
+    watch_.opened() = {chosen.begin(), chosen.end()};
+  }
   tops_.insert(tops_.end(), watch_.opened().begin(), watch_.opened().end());
   watch_.opened().clear();
 }

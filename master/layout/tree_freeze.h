@@ -27,8 +27,9 @@ class TreeFreeze {
   static constexpr Duration kFreezeTime = 10s;
 
   // `slice`: the names and chunks that are visited without a pause. `progress` is increased after each slice.
+  // `only`: as in SnapshotOp.
   TreeFreeze(const MasterState& state, Journal& journal, Layout& layout, Executor& executor, InodeId head,
-             std::size_t slice, std::uint64_t& progress);
+             std::size_t slice, std::uint64_t& progress, std::vector<std::string> only = {});
 
   // unavailable: a chunk cannot be frozen.
   Task<> prepare();
@@ -71,6 +72,7 @@ class TreeFreeze {
   Executor& executor_;
   const InodeId head_;
   const std::size_t slice_;
+  const std::vector<std::string> only_;
   const bool read_only_;  // the tree is in a snapshot, so none of its chunks is being written
   std::uint64_t& progress_;
 

@@ -18,7 +18,7 @@ struct Counters {
   struct Ops {
     std::uint64_t ok = 0, refused = 0;
   };
-  std::array<Ops, 64> ops{};                 // by their place in OpBody
+  std::array<Ops, 128> ops{};                // by their place in OpBody
   std::uint64_t replayed = 0, rejected = 0;  // repeated requests
   std::uint64_t leases_extended = 0, leases_revoked = 0;
   std::uint64_t mounts_fenced = 0;

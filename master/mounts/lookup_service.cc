@@ -25,7 +25,10 @@ void LookupService::serve(bus::Endpoint& endpoint) {
 }
 
 Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller caller) {
-  const std::string limit = limit_of(caller);
+  // A mirror reads the gaps and attributes of the files in its snapshot.
+  const bool by_inode = ask.path.empty() && ask.name.empty() && ask.names.empty();
+  const bool own_snapshot = by_inode && is_in_own_snapshot(state_.names(), ask.inode, caller);
+  const std::string limit = own_snapshot ? std::string() : limit_of(caller);
   const InodeId found = co_await find(ask, limit);
   bus::MountLook::Reply reply;
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());

@@ -21,9 +21,10 @@ namespace gfs::master {
 struct CopyRequest {
   std::string source, target;  // as in SnapshotOp
   bool named = false;
-  RequestId id = {};         // under which the result is recorded; nil: none
-  std::uint32_t digest = 0;  // of the request
-  WallMs every = 0;          // the interval of the source's schedule that gets the snapshot; 0: none
+  RequestId id = {};                   // under which the result is recorded; nil: none
+  std::uint32_t digest = 0;            // of the request
+  WallMs every = 0;                    // the interval of the source's schedule that gets the snapshot; 0: none
+  std::vector<std::string> only = {};  // as in SnapshotOp; never in a pending copy
 };
 
 struct PendingCopy {

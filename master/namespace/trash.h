@@ -11,7 +11,7 @@
 namespace gfs::master {
 
 // As the time of removal, this marks an item that has skipped the trash and is only kept because a mount may have it
-// open. Such an item is not listed and cannot be restored.
+// open, or because a backup needs it. Such an item is not listed and cannot be restored.
 inline constexpr WallMs kLingering = INT64_MAX;
 
 struct TrashItem {

@@ -49,17 +49,31 @@ void prepare_place(Namespace& names, Namespace::Place& to, WallMs now) {
   names.snapshots().begin(to.parent);
 }
 
+// Visits the entries of a directory that its copy gets.
+void walk_copied(const Namespace& names, InodeId directory, OnlyNames only,
+                 const std::function<void(std::string_view, InodeId)>& visit) {
+  for (const std::string& name : only) {
+    const InodeId child = names.entries().find(directory, name);
+    if (child.value != 0 && names.inode(names.resolve(child))->is_regular()) visit(name, child);
+  }
+  if (!only.empty()) return;
+  names.entries().walk(directory, {}, [&](InodeId, std::string_view name, InodeId child) {
+    if (child != names.snapshots().directory()) visit(name, child);
+    return true;
+  });
+}
+
 }  // namespace
 
-Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::string_view target, bool named,
-                             WallMs now) {
-  Result<> possible = check_copy(names, source, target, named);
+Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::string_view target, bool named, WallMs now,
+                             OnlyNames only) {
+  Result<> possible = check_copy(names, source, target, named, kCopiedAtOnce, only);
   if (!possible) return fail(std::move(possible));
   const InodeId from = *names.find(source);
   Namespace::Place to = *place_of_copy(names, target, named);
   prepare_place(names, to, now);
   CopiedTree copied;
-  copied.what = copied_usage(names, from);
+  copied.what = copied_usage(names, from, only);
   copied.head = copy_inode(names, from, {});
   std::vector<std::pair<InodeId, InodeId>> directories;
   auto made = [&](InodeId old, InodeId copy) {
@@ -77,10 +91,7 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
   for (std::size_t next = 0; next < directories.size(); ++next) {
     const auto [old, copy] = directories[next];
     children.clear();
-    names.entries().walk(old, {}, [&](InodeId, std::string_view name, InodeId child) {
-      if (child != names.snapshots().directory()) children.emplace_back(name, child);
-      return true;
-    });
+    walk_copied(names, old, only, [&](std::string_view name, InodeId child) { children.emplace_back(name, child); });
     names.change(copy)->size = children.size();
     for (const auto& [name, child] : children) {
       const InodeId id = copy_inode(names, child, copy);
@@ -95,7 +106,7 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
 }
 
 Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named,
-                    std::uint64_t names_max) {
+                    std::uint64_t names_max, OnlyNames only) {
   Result<InodeId> from = names.find(source);
   if (!from) return fail(std::move(from));
   Result<Namespace::Place> to = place_of_copy(names, target, named);
@@ -108,7 +119,7 @@ Result<> check_copy(const Namespace& names, std::string_view source, std::string
                   named ? fmt::format("/{}", kSnapshotsName) : std::string(target));
   }
   if (Result<> allowed = check_count(names, named); !allowed) return allowed;
-  const Usage what = copied_usage(names, *from);
+  const Usage what = copied_usage(names, *from, only);
   if (what.names() > names_max) {
     return fail(Code::too_large, "{} has {} files and directories: at most {} can be copied at once", source,
                 what.names(), names_max);
@@ -116,7 +127,13 @@ Result<> check_copy(const Namespace& names, std::string_view source, std::string
   return check_quota(names, to->parent.value != 0 ? to->parent : Namespace::kRoot, what);
 }
 
-Usage copied_usage(const Namespace& names, InodeId source) {
+Usage copied_usage(const Namespace& names, InodeId source, OnlyNames only) {
+  if (!only.empty() && names.inode(source)->type == FileType::directory) {
+    Usage chosen{.directories = 1};
+    walk_copied(names, source, only,
+                [&](std::string_view, InodeId file) { chosen += names.whole(names.resolve(file)); });
+    return chosen;
+  }
   Usage what = names.whole(source);
   if (source == Namespace::kRoot && names.snapshots().directory().value != 0)
     what -= names.whole(names.snapshots().directory());
@@ -156,21 +173,18 @@ std::string path_of_copy(std::string_view target, bool named) {
   return named ? fmt::format("/{}/{}", kSnapshotsName, target) : std::string(target);
 }
 
-std::vector<InodeId> files_below(const Namespace& names, InodeId head) {
+std::vector<InodeId> files_below(const Namespace& names, InodeId head, OnlyNames only) {
   std::vector<InodeId> files, directories;
   auto found = [&](InodeId id) { (names.inode(id)->type == FileType::directory ? directories : files).push_back(id); };
   found(head);
   for (std::size_t next = 0; next < directories.size(); ++next) {
     const InodeId directory = directories[next];
-    names.entries().walk(directory, {}, [&](InodeId, std::string_view, InodeId child) {
-      if (child != names.snapshots().directory()) found(names.resolve(child));
-      return true;
-    });
+    walk_copied(names, directory, only, [&](std::string_view, InodeId child) { found(names.resolve(child)); });
   }
   return files;
 }
 
-Result<RemovedTree> remove_snapshot(Namespace& names, std::string_view name, WallMs now) {
+Result<RemovedTree> remove_snapshot(Namespace& names, std::string_view name, WallMs now, WallMs held_until) {
   const InodeId directory = names.snapshots().directory();
   const InodeId gone = directory.value != 0 ? names.entries().find(directory, name) : InodeId{};
   if (gone.value == 0) return fail(Code::not_found, "there is no snapshot {}", name);
@@ -178,8 +192,22 @@ Result<RemovedTree> remove_snapshot(Namespace& names, std::string_view name, Wal
   removed.what = names.whole(gone);
   names.snapshots().erase(gone);
   names.detach({directory, name}, gone, now);
-  drop_tree(names, gone, fmt::format("/{}/{}", kSnapshotsName, name), removed.files, now);
+  if (held_until == 0) {
+    drop_tree(names, gone, path_of_copy(name, true), removed.files, now);
+    return removed;
+  }
+  names.grow({}, removed.what);
+  names.trash().add({.inode = gone, .path = path_of_copy(name, true), .removed = kLingering, .until = held_until});
   return removed;
+}
+
+void release_held_snapshots(Namespace& names, WallMs until) {
+  if (names.snapshots().directory().value == 0) return;
+  const std::string prefix = path_of_copy("", true);
+  for (const InodeId id : std::set(names.trash().lingering())) {
+    const TrashItem item = *names.trash().find(id);
+    if (item.until < until && item.path.starts_with(prefix)) (void)names.trash().expire(id);
+  }
 }
 
 }  // namespace gfs::master

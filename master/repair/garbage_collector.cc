@@ -46,9 +46,6 @@ Task<> GarbageCollector::run() {
 }
 
 Task<> GarbageCollector::look_through(ServerId id) {
-  if (!walks_[id].packs_restored && state_.epoch() > 1 && state_.names().packs().size() > 0) co_await restore_packs(id);
-  walks_[id].packs_restored = true;
-  if (servers_.find(id) == nullptr) co_return;  // forgotten meanwhile
   for (int steps = 1;; ++steps) {
     co_await step(id);
     const bool more = walks_[id].at.value != 0 && planner_.hurries(id) && servers_.find(id) != nullptr;
@@ -80,27 +77,6 @@ Task<> GarbageCollector::step(ServerId id) {
     co_return;
   }
   co_await order(id, std::move(found.due), state_.index());
-}
-
-Task<> GarbageCollector::restore_packs(ServerId id) {
-  bus::ListQuarantine ask;
-  for (bool last = false; !last && servers_.find(id) != nullptr;) {
-    bus::Peer peer = bus::Peer::on(servers_.find(id)->route);
-    const bus::ListQuarantine::Reply page = co_await endpoint_.call(std::move(peer), ask);
-    for (const bus::ListQuarantine::Entry& entry : page.entries) {
-      ask.after = entry.handle;
-      ask.after_number = entry.number;
-      const std::optional<Chunk> chunk = state_.chunks().find(entry.handle);
-      const bool needed = chunk && entry.why == bus::Garbage::orphan && state_.names().packs().contains(chunk->inode);
-      if (!needed || servers_.held(id, entry.handle) != nullptr) continue;
-      const bus::RestoreChunk one{id, entry.handle, {}};
-      const Result<bus::RestoreChunk::Reply> restored = co_await restore(one, {}).outcome();
-      if (restored) continue;
-      if (restored.error().outcome() != Outcome::did_not_happen) co_await fail(restored.error());
-      log::warn("pack_not_restored", {{"chunk", entry.handle}, {"server", id}, {"why", restored.error().text()}});
-    }
-    last = page.last || page.entries.empty();
-  }
 }
 
 Task<> GarbageCollector::order(ServerId id, std::vector<GarbagePlanner::Item> items, std::uint64_t index) {

@@ -66,14 +66,10 @@ class GarbageCollector {
     Instant next{}, next_if_full{};
     Instant refused_until{};  // the server refused: no order before
     bool under_way = false;
-    bool packs_restored = false;
   };
 
   Task<> look_through(ServerId server);
   Task<> step(ServerId server);
-  // After a restore of the master: takes packs out of the server's quarantine that the restored state needs. They may have
-  // been emptied after the backup, although no user deleted their files.
-  Task<> restore_packs(ServerId server);
   // `index`: of the log, at the decision.
   Task<> order(ServerId server, std::vector<GarbagePlanner::Item> items, std::uint64_t index);
   // The servers that an operator means: one, or all that are up.

@@ -152,6 +152,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   }
   const auto overdue = [time = state_.time_at(now())](const auto& one) { return one.second.status.overdue(time); };
   if (std::ranges::any_of(state_.cursors().all(), overdue)) reply.codes.emplace_back("GFS_MIRROR_BEHIND");
+  const auto warns = [](const auto& one) { return !one.second.status.warning().empty(); };
+  if (std::ranges::any_of(state_.cursors().all(), warns)) reply.codes.emplace_back("GFS_MIRROR_WARNING");
   if (group_stalled_ && group_stalled_()) reply.codes.emplace_back("GFS_GROUP_STALLED");
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
   if (schedule_fails_ && schedule_fails_()) reply.codes.emplace_back("GFS_SNAPSHOTS_FAILING");

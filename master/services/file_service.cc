@@ -128,7 +128,10 @@ Task<bus::FileInfo> FileService::rename(bus::Rename ask, bus::Caller caller) {
     co_await check_path_lengths(state_.names(), *source, ask.source, ask.target);
   }
   RenameOp op{std::move(ask.source), ask.target, ask.replace};
-  auto fill_in = [this](RenameOp& one) { fill_in_trash(one); };
+  auto fill_in = [this, incomplete = ask.incomplete](RenameOp& one) {
+    fill_in_trash(one);
+    one.incomplete = incomplete && state_.level() >= kLevelOfFileJobs;
+  };
   co_return co_await change(std::move(op), fill_in, std::move(ask.target), caller);
 }
 

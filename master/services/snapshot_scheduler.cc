@@ -121,7 +121,9 @@ Task<> SnapshotScheduler::delete_surplus(Key key) {
       if (surplus() == head) return {};
       return fail(Code::conflict, "the schedule has changed");
     };
-    const RemoveSnapshotOp op{name_of_snapshot(head)};
+    const WallMs taken = state_.names().snapshots().find(head)->time - journal_.ahead();
+    const bool hold = state_.level() >= kLevelOfOrigins && state_.pack_holds().backup_needs(taken, journal_.now());
+    const RemoveSnapshotOp op{name_of_snapshot(head), hold && !MUTANT("expired_snapshot_not_held")};
     Result<Decision> removed = co_await journal_.commit_if(unchanged, op).outcome();
     if (!removed && removed.error().code != Code::conflict) co_await fail(std::move(removed));
   }

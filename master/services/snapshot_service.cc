@@ -1,5 +1,7 @@
 #include "master/services/snapshot_service.h"
 
+#include <set>
+
 #include "base/log.h"
 #include "base/probe.h"
 #include "master/namespace/path.h"
@@ -38,7 +40,9 @@ Result<> check_longest_path(const MasterState& state, const CopyRequest& request
 }
 
 Result<> check_size_for_one_entry(const MasterState& state, const CopyRequest& request, InodeId head) {
-  if (copied_usage(state.names(), head).names() <= kCopiedAtOnce && tree_chunks(state, head)) return {};
+  if (copied_usage(state.names(), head, request.only).names() <= kCopiedAtOnce &&
+      tree_chunks(state, head, request.only))
+    return {};
   if (state.has_level(BeginCopyOp::traits.level))
     return fail(Code::unavailable, "{} grew while it was being frozen", request.source);
   return fail(
@@ -82,8 +86,13 @@ Task<Decision> SnapshotService::copy(CopyRequest request) {
 
 Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask, bus::Caller caller) {
   const bool named = !ask.target.starts_with('/');
-  const CopyRequest request{ask.source, ask.target, named, caller.request,
-                            digest_of(SnapshotOp{ask.source, ask.target, named, 0})};
+  if (ask.only.size() > bus::CreateSnapshot::kOnlyMax)
+    co_await fail(Code::too_large, "{} names: a snapshot can choose at most {}", ask.only.size(),
+                  bus::CreateSnapshot::kOnlyMax);
+  CopyRequest request{ask.source, ask.target, named, caller.request,
+                      digest_of(SnapshotOp{ask.source, ask.target, named, 0})};
+  const std::set<std::string> only(ask.only.begin(), ask.only.end());
+  if (state_.level() >= kLevelOfOrigins) request.only.assign(only.begin(), only.end());
   const Duration wait = ask.wait_ms == 0 ? Duration(24h) : std::max<Duration>(ask.wait_ms * 1ms, kWaitMin);
   bus::CreateSnapshot::Reply reply;
   Result<Decision> made = fail(Code::deadline, "");
@@ -140,7 +149,7 @@ bool SnapshotService::needs_steps(const CopyRequest& request) const {
   if (is_pending(request) || request.every != 0) return true;
   const Namespace& names = state_.names();
   const Result<InodeId> head = names.find(request.source);
-  if (!head || !state_.has_level(BeginCopyOp::traits.level)) return false;
+  if (!head || !request.only.empty() || !state_.has_level(BeginCopyOp::traits.level)) return false;
   std::uint64_t size = copied_usage(names, *head).names();
   if (size > step_) return true;
   for (const InodeId file : files_below(names, *head)) size += names.inode(file)->chunks;
@@ -157,14 +166,15 @@ Task<Decision> SnapshotService::attempt(CopyRequest request, bool in_steps, Sema
   }
   for (int round = 0; round < kSourcesMax; ++round) {
     const bool possible = !state_.repeated({request.id, request.digest, 0}) &&
-                          check_copy(names, request.source, request.target, request.named, UINT64_MAX);
+                          check_copy(names, request.source, request.target, request.named, UINT64_MAX, request.only);
     Task<Decision> next;
     if (possible) {
       next = capture(request, in_steps, *names.find(request.source));
     } else if (in_steps) {
       next = journal_.commit(begin_op(request, {}), request.id, request.digest);  // records the refusal
     } else {
-      next = journal_.commit(SnapshotOp{request.source, request.target, request.named, 0}, request.id, request.digest);
+      next = journal_.commit(SnapshotOp{request.source, request.target, request.named, 0, request.only}, request.id,
+                             request.digest);
     }
     Result<Decision> decided = co_await std::move(next).outcome();
     if (decided && possible && in_steps) co_return co_await finish_pending();
@@ -176,11 +186,12 @@ Task<Decision> SnapshotService::attempt(CopyRequest request, bool in_steps, Sema
 Task<Decision> SnapshotService::capture(CopyRequest request, bool in_steps, InodeId head) {
   const Namespace& names = state_.names();
   if (!in_steps) co_await check_size_for_one_entry(state_, request, head);
-  TreeFreeze freeze(state_, journal_, layout_, executor_, head, step_, progress_);
+  TreeFreeze freeze(state_, journal_, layout_, executor_, head, step_, progress_, request.only);
   co_await freeze.prepare();
   const auto still_possible = [&] {
     const Result<InodeId> source = names.find(request.source);
-    return source && *source == head && check_copy(names, request.source, request.target, request.named, UINT64_MAX);
+    return source && *source == head &&
+           check_copy(names, request.source, request.target, request.named, UINT64_MAX, request.only);
   };
   const Journal::Condition is_frozen = [&]() -> Result<> {
     if (!still_possible()) return fail(Code::conflict, "{} was replaced meanwhile", request.source);
@@ -196,7 +207,8 @@ Task<Decision> SnapshotService::capture(CopyRequest request, bool in_steps, Inod
       logged = journal_.commit_if(is_frozen, begin_op(request, head));
     } else {
       co_await check_size_for_one_entry(state_, request, head);
-      const SnapshotOp op{request.source, request.target, request.named, tree_chunks(state_, head)->digest};
+      const SnapshotOp op{request.source, request.target, request.named,
+                          tree_chunks(state_, head, request.only)->digest, request.only};
       logged = journal_.commit_if(is_frozen, op, request.id, request.digest);
     }
     Result<Decision> decided = co_await std::move(logged).outcome();

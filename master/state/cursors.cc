@@ -1,6 +1,7 @@
 #include "master/state/cursors.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "base/encoding/little_endian.h"
 #include "master/namespace/path.h"
@@ -15,6 +16,13 @@ bool is_name(std::string_view name) {
 }
 
 }  // namespace
+
+std::string CursorStatus::warning() const {
+  if (!note.contains("\"warning\"")) return {};
+  const nlohmann::json object = nlohmann::json::parse(note, nullptr, false);
+  const auto found = object.find("warning");
+  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
+}
 
 bool in_scope(const Cursor& cursor, std::string_view directory) {
   return directory.empty() || is_in(directory, cursor.status.scope);

@@ -25,6 +25,8 @@ struct CursorStatus {
   // 0 without a due time.
   WallMs behind(WallMs now) const { return due > 0 && now > caught_up ? now - caught_up : 0; }
   bool overdue(WallMs now) const { return behind(now) > due; }
+  // The text "warning" of a note that is a JSON object; otherwise empty.
+  std::string warning() const;
 };
 
 struct Cursor {

@@ -38,6 +38,9 @@ inline constexpr std::uint32_t kLevelOfLosses = 7;
 // The log level that has consumer groups on directories, incomplete files, and room for many retries in a group.
 inline constexpr std::uint32_t kLevelOfFileJobs = 7;
 
+// The log level whose copied chunks record their origin, and that has snapshots of chosen files.
+inline constexpr std::uint32_t kLevelOfOrigins = 7;
+
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics
   std::uint32_t level;    // the first log level that has this op (kLevel in op.h)

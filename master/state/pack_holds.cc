@@ -7,7 +7,7 @@
 namespace gfs::master {
 
 void PackHolds::note_move(InodeId pack, WallMs created, WallMs now) {
-  if (last_backup_ > 0 && created <= last_backup_ && now - last_backup_ <= kHoldMax) moved_[pack] = now;
+  if (backup_needs(created, now)) moved_[pack] = now;
 }
 
 std::vector<InodeId> PackHolds::release(WallMs moved_before) {

@@ -4,6 +4,8 @@
 // looks for it in the pack. Such a pack is therefore kept, even without files, until a backup that began after the move
 // is complete, but for at most kHoldMax.
 //
+// A snapshot that its schedule has deleted is kept for the same time if a backup has it, as a hidden item of the trash.
+//
 // Pure: part of the state that the log rebuilds.
 #pragma once
 
@@ -31,6 +33,10 @@ class PackHolds {
 
   // Whether a backup has begun or ended since that time.
   bool backed_up_since(WallMs time) const { return last_backup_ >= time; }
+  // Whether the last backup may refer to something that was created at that time, and is recent enough to matter.
+  bool backup_needs(WallMs created, WallMs now) const {
+    return last_backup_ > 0 && created <= last_backup_ && now - last_backup_ <= kHoldMax;
+  }
   bool holds(InodeId pack) const { return moved_.contains(pack); }
   // Whether a pack has been held for longer than kHoldMax.
   bool expired(WallMs now) const;

@@ -166,7 +166,9 @@ bus::FileInfo MasterState::info(InodeId id, std::string path) const {
     info.begin = tables_.names.retention().begin(id);
     info.ack = inode->ack;
     info.appends = inode->appends;
+    info.incomplete = inode->incomplete;
   }
+  info.xattrs = tables_.names.xattrs().size() > 0 && !tables_.names.xattrs().find(id).empty();
   return info;
 }
 

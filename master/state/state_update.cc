@@ -108,8 +108,9 @@ void StateUpdate::release_pack(ChunkHandle handle) {
   drop_pack(names, pack);
 }
 
-void StateUpdate::release_held_packs(WallMs moved_before) {
-  for (const InodeId pack : tables.pack_holds.release(moved_before)) release_pack(chunks.at(pack, 0));
+void StateUpdate::release_backup_holds(WallMs before) {
+  for (const InodeId pack : tables.pack_holds.release(before)) release_pack(chunks.at(pack, 0));
+  if (tables.level >= kLevelOfOrigins) release_held_snapshots(names, before + PackHolds::kHoldMax);
 }
 
 void StateUpdate::abandon_copy() {

@@ -66,8 +66,9 @@ class StateUpdate : private NamespaceObserver {
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
   // Drops a pack if no file has a part of it, and no backup needs it.
   void release_pack(ChunkHandle handle);
-  // Ends the holds of packs whose files moved out before that time (pack_holds.h).
-  void release_held_packs(WallMs moved_before);
+  // Ends the holds of packs whose files moved out before that time, and of snapshots that expired before it
+  // (pack_holds.h).
+  void release_backup_holds(WallMs before);
   // Deletes the pending copy, if there is one.
   void abandon_copy();
 

@@ -2,13 +2,12 @@
 
 #include "base/encoding/hash64.h"
 #include "base/encoding/little_endian.h"
-#include "master/namespace/tree_copy.h"
 
 namespace gfs::master {
 
-Result<TreeChunks> tree_chunks(const MasterState& state, InodeId head) {
+Result<TreeChunks> tree_chunks(const MasterState& state, InodeId head, OnlyNames only) {
   TreeChunks tree;
-  tree.files = files_below(state.names(), head);
+  tree.files = files_below(state.names(), head, only);
   const bool still = state.names().is_in_snapshot(head);
   bool too_many = false;
   std::string one;

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "master/namespace/tree_copy.h"
 #include "master/state/state.h"
 
 namespace gfs::master {
@@ -23,6 +24,6 @@ struct TreeChunks {
 };
 inline constexpr std::size_t kSharedAtOnce = 50'000;
 // too_large: more than kSharedAtOnce chunks.
-Result<TreeChunks> tree_chunks(const MasterState& state, InodeId head);
+Result<TreeChunks> tree_chunks(const MasterState& state, InodeId head, OnlyNames only = {});
 
 }  // namespace gfs::master

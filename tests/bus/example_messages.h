@@ -348,6 +348,9 @@ void each_example_message(Visit&& visit) {
         CollectionStatus::Reply{{CollectionStatus::Server{server, "tcp://127.0.0.1:7510", 3, 5000, 60000, 2, 1, 4}},
                                 "the master has just started"});
   visit("server.copy_chunk", CopyChunk{handle, version, ChunkHandle{0x1235}});
+  visit("server.read_origins", ReadOrigins{{handle}});
+  visit("server.read_origins.reply",
+        ReadOrigins::Reply{{{handle, InodeId{7}, 2, ChunkHandle{0x1233}, ChunkHandle{0x1200}}}});
   visit("server.copy_chunk.reply", CopyChunk::Reply{5000, 0xdeadbeef});
   visit("master.create_snapshot", CreateSnapshot{"/a", "monday"});
   visit("master.create_snapshot.reply", CreateSnapshot::Reply{file, 2, 1, 3});

@@ -77,7 +77,8 @@ struct AppendChunk {
     std::uint64_t offset = 0;  // of the first record, in that chunk
     std::uint64_t length = 0;  // of the chunk, after it
     bool repeat = false;       // the batch had been applied before
-    GFS_FIELDS(index, offset, length, repeat);
+    std::uint32_t other_size = 0;  // of a file job's first result, if this repeat has other content
+    GFS_FIELDS(index, offset, length, repeat, other_size);
   };
   ChunkHandle handle;
   Version version;

@@ -168,7 +168,9 @@ struct Rename {
   std::string source;
   std::string target;
   bool replace = false;
-  GFS_FIELDS(source, target, replace);
+  // The file is an intermediate version. It stays incomplete, and an incomplete file that it replaces skips the trash.
+  bool incomplete = false;
+  GFS_FIELDS(source, target, replace, incomplete);
 };
 
 // Removes a file or directory. It goes to the trash, from where it can be restored for some time, unless the policy of

@@ -32,7 +32,11 @@ struct CreateSnapshot {
   std::string target;  // a path; without a leading slash: the name of a read-only snapshot
   // If it is not 0, the master replies `pending` after this time, provided that the work has made progress.
   std::uint32_t wait_ms = 0;
-  GFS_FIELDS(source, target, wait_ms);
+  // If this is not empty, the copy of a directory needs only its regular files with these names. Before log level 7, it
+  // gets everything.
+  std::vector<std::string> only = {};
+  static constexpr std::size_t kOnlyMax = 16;
+  GFS_FIELDS(source, target, wait_ms, only);
 };
 
 // Asks for one page of the named snapshots, by name.

@@ -254,7 +254,31 @@ struct CopyChunk {
   ChunkHandle handle;
   bool part = false;  // only `size` bytes from `offset` on: the new chunk begins with them
   std::uint64_t offset = 0, size = 0;
-  GFS_FIELDS(source, version, handle, part, offset, size);
+  InodeId inode = {};  // the file that gets the copy, which records its origin; 0: it records none
+  std::uint32_t index = 0;
+  GFS_FIELDS(source, version, handle, part, offset, size, inode, index);
+};
+
+// Asks which files these chunks were copied for. A restored master does not know the copies that were made after its
+// backup.
+struct ReadOrigins {
+  static constexpr std::string_view kind = "server.read_origins";
+  static constexpr Roles senders = kMaster;
+  static constexpr std::size_t kHandlesMax = 64;
+  struct Copy {
+    ChunkHandle handle;
+    InodeId inode;
+    std::uint32_t index = 0;
+    ChunkHandle parent;  // the chunk that was copied
+    ChunkHandle root;    // the oldest ancestor that the file had at this index
+    GFS_FIELDS(handle, inode, index, parent, root);
+  };
+  struct Reply {
+    std::vector<Copy> copies;  // without the chunks that are not held, or that record no origin
+    GFS_FIELDS(copies);
+  };
+  std::vector<ChunkHandle> handles;
+  GFS_FIELDS(handles);
 };
 
 // Order to a primary: after the answer this process leads no version up to this one. No file has the chunk any more, or

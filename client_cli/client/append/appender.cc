@@ -160,14 +160,15 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
     if (flight.attempts.tries() == 0) usual_ += (context_.executor.now() - flight.started - usual_) / 8;
     Appended appended{index == result->index ? result->handle : ChunkHandle{},
                       index * context_.master.chunk_size() + result->reply.offset, 0, flight.id, result->reply.repeat};
-    if (index == result->index) {
+    const std::uint32_t other_size = result->reply.other_size;
+    if (index == result->index && other_size == 0) {
       unsynced_->note_append(index, Acknowledged::by(flight.at->layout), result->reply.offset,
                              {batch.bytes.size(), crc32c(batch.bytes.span())}, appended.repeat);
     } else {
       unsynced_->note_chunk(index);
     }
     for (std::size_t i = 0; i < batch.sizes.size(); ++i) {
-      appended.length = batch.sizes[i];
+      appended.length = other_size != 0 ? other_size : batch.sizes[i];
       batch.promises[i].set(appended);
       appended.offset += batch.sizes[i];
       ++appended.request.sequence;

@@ -64,7 +64,7 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
     finding.newest = held->version;
     finding.holders.push_back(id);
   }
-  if (!enough_reported(now)) {
+  if (!enough_reported(now) || awaits_search()) {
     finding.what = Finding::What::wait;
   } else if (!finding.holders.empty()) {
     finding.what = Finding::What::restore;

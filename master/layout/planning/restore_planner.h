@@ -17,6 +17,9 @@
 //   (the restored copy may not know them). Servers may be missing only when 95 % have reported and 60 s are over, or
 //   after `wait_max`: a single server may hold the only replica of a version that the table does not know.
 //
+// * In that case the chunk also waits until the servers have been searched for replicas that belong to the restored files
+//   (master/backup/replica_search.h).
+//
 // The versions show which chunks belong to this epoch. Once the epoch is confirmed, no chunk waits any longer.
 // Owned by Layout; pure: `now` is an argument.
 #pragma once
@@ -59,18 +62,21 @@ class RestorePlanner {
   Finding find(ChunkHandle handle, const Chunk& chunk, Instant now) const;
   // Every known server has reported, and others have had time to register.
   bool all_reported(Instant now) const;
+  // Enough of the servers that may hold a newer version have reported.
+  bool enough_reported(Instant now) const;
+  void note_searched() { searched_ = true; }
+  // Old chunks wait for the search, which needs the servers' reports of chunks that the table lacks.
+  bool awaits_search() const { return !searched_ && !state_.epoch_confirmed(); }
   // The op that settles an old chunk; not for Finding::What::wait.
   RestoreChunkOp settle(ChunkHandle handle, const Chunk& chunk, const Finding& finding, Instant now) const;
 
  private:
-  // Enough of the servers that may hold a newer version.
-  bool enough_reported(Instant now) const;
-
   // Set once.
   const MasterState& state_;
   const ServerTable& servers_;
   const Settings settings_;
   Instant started_{};
+  bool searched_ = false;
 };
 
 }  // namespace gfs::master

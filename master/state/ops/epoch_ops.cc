@@ -27,8 +27,8 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   // A file that was restored from the trash in the lost time is in the trash again, and that may be all that is left of
   // it.
   update.names.trash().postpone(update.now + MasterState::kKeptInNewEpoch);
-  // The restored state does not need these packs, and the servers may have deleted them since.
-  update.release_held_packs(update.now + 1);
+  // The restored state does not need these packs and snapshots, and the servers may have deleted them since.
+  update.release_backup_holds(update.now + 1);
   // The files that it has not copied yet may have been written to in the lost time.
   update.abandon_copy();
   // Their batch numbers and locks are out of date.
@@ -48,6 +48,23 @@ Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
 }
 
 void report(EventBuilder& events, const RestoreChunkOp& op, const Decision&) { events.report_lease(op.handle); }
+
+Decision apply_op(StateUpdate& update, const AdoptChunkOp& op) {
+  const std::optional<Chunk> old = update.chunks.find(op.from);
+  const bool in_place = old && update.chunks.at(op.inode, op.index) == op.from && !update.chunks.part(op.inode);
+  if (!in_place || op.handle <= op.from || update.chunks.has(op.handle) || op.members.empty())
+    return refusal(Code::conflict, fmt::format("chunk {} cannot replace chunk {}", op.handle, op.from));
+  const Inode inode = *update.names.inode(op.inode);
+  Configuration found{
+      .version = op.held, .members = op.members, .primary = op.members.front(), .unwritten = false, .ack = inode.ack};
+  found.settled = op.held;
+  found.settled_members = op.members;
+  if (inode.ack == bus::AckMode::primary) found.lone = op.members;
+  (void)update.drop_chunks(op.inode, op.index, op.index + 1);
+  update.chunks.add(op.handle, {op.inode, op.index, inode.replicas, std::move(found), old->sealed, old->sealed_length});
+  update.tables.last_handle = std::max(update.tables.last_handle, op.handle);
+  return {};
+}
 
 Decision apply_op(StateUpdate& update, const ConfirmEpochOp& op) {
   if (op.epoch == update.tables.epoch) update.tables.confirmed_epoch = op.epoch;

@@ -30,6 +30,19 @@ struct RestoreChunkOp {
 Decision apply_op(StateUpdate& update, const RestoreChunkOp& op);
 void report(EventBuilder& events, const RestoreChunkOp& op, const Decision& decision);
 
+// Gives a file the chunk that replaced its chunk `from` in the part of the log that was lost. conflict: the file does not
+// have `from` at that index, or the table has `handle`.
+struct AdoptChunkOp {
+  static constexpr OpTraits traits{"adopt_chunk", kLevelOfOrigins};
+  InodeId inode;
+  std::uint32_t index = 0;
+  ChunkHandle from, handle;
+  Version held;                   // the newest version that was reported, and ...
+  std::vector<ServerId> members;  // ... the servers that hold it
+  GFS_FIELDS(inode, index, from, handle, held, members);
+};
+Decision apply_op(StateUpdate& update, const AdoptChunkOp& op);
+
 // All servers have reported in this epoch, and every chunk of which they held a newer version has been restored.
 struct ConfirmEpochOp {
   static constexpr OpTraits traits{"confirm_epoch", kLevelOfLosses};

@@ -79,7 +79,9 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.names.retention().cut(op.inode, inode->chunks);
   update.names.resize(op.inode, length);
   update.tables.groups.cut(op.inode, length, update.state.index());
-  if (op.size == 0 && !inode->appends) update.begin_writing(op.inode);
+  // An emptied file is no job. It is incomplete only if it was emptied through an open file, which will be closed.
+  if (op.size == 0 && !inode->appends) update.arrivals().note_incomplete(op.inode);
+  if (op.size == 0 && !inode->appends && op.by_inode()) update.begin_writing(op.inode);
   Decision decision;
   decision.info = update.state.info(op.inode, {});
   return decision;

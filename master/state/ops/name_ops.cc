@@ -75,11 +75,16 @@ void report(EventBuilder& events, const MakeDirectoryOp& op, const Decision&) {
 Result<> precheck(const MasterState& state, const RenameOp& op) { return state.names().check_exists(op.source); }
 
 Decision apply_op(StateUpdate& update, const RenameOp& op) {
-  const bool moves =
-      update.names.find(op.source).value_or(InodeId{}) != update.names.find(op.target).value_or(InodeId{});
-  Decision decision = update.finish_naming(rename_entry(
-      update.names, op.source, op.target, {op.replace, update.trash_period(op.target, op.keep)}, update.shown));
-  if (decision.ok() && moves && op.replace && decision.info.type == FileType::file) {
+  const InodeId moved = update.names.find(op.source).value_or(InodeId{});
+  const InodeId replaced = update.names.find(op.target).value_or(InodeId{});
+  const bool moves = moved != replaced;
+  const bool skips_trash = op.incomplete && replaced.value != 0 && update.names.inode(replaced)->incomplete;
+  Decision decision = update.finish_naming(
+      rename_entry(update.names, op.source, op.target,
+                   {op.replace, update.trash_period(op.target, skips_trash ? 0 : op.keep)}, update.shown));
+  if (decision.ok() && op.incomplete) {
+    update.begin_writing(decision.info.inode);
+  } else if (decision.ok() && moves && op.replace && decision.info.type == FileType::file) {
     update.events.completed_as(op.target, decision.info.inode);
     // A mirror syncs its hidden copy and renames it, without closing it first.
     if (leaves_hidden_place(op.source, op.target)) update.publish_file(decision.info.inode);

@@ -48,11 +48,17 @@ struct RenameOp {
   static constexpr OpTraits traits{"rename", 1};
   std::string source, target;
   bool replace = false;
-  WallMs keep = 0;  // of what is replaced, as in RemoveOp
+  WallMs keep = 0;          // of what is replaced, as in RemoveOp
+  bool incomplete = false;  // as in bus::Rename; from log level 7 on
 
   // Without the field that came later if it is 0: a request that an older master has logged keeps its digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (incomplete) {
+      return bus::named_fields<Packer>("source", source, "target", target, "replace", replace, "keep", keep,
+                                       "incomplete", incomplete)
+          .pack(packer);
+    }
     if (keep == 0) {
       return bus::named_fields<Packer>("source", source, "target", target, "replace", replace).pack(packer);
     }
@@ -60,7 +66,9 @@ struct RenameOp {
   }
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("source", source, "target", target, "replace", replace, "keep", keep).unpack(in);
+    return bus::named_fields<Later>("source", source, "target", target, "replace", replace, "keep", keep, "incomplete",
+                                    incomplete)
+        .unpack(in);
   }
 };
 Result<> precheck(const MasterState& state, const RenameOp& op);

@@ -160,7 +160,7 @@ Decision apply_op(StateUpdate& update, const SetPackGoalOp& op) {
 
 Decision apply_op(StateUpdate& update, const HoldPacksOp& op) {
   if (op.backup) update.tables.pack_holds.note_backup(update.now);
-  update.release_held_packs(op.release_before);
+  update.release_backup_holds(op.release_before);
   return {};
 }
 

@@ -63,7 +63,7 @@ struct SetPackGoalOp {
 };
 Decision apply_op(StateUpdate& update, const SetPackGoalOp& op);
 
-// Updates the packs that are kept for backups (pack_holds.h).
+// Updates the packs and expired snapshots that are kept for backups (pack_holds.h).
 struct HoldPacksOp {
   static constexpr OpTraits traits{"hold_packs", 5};
   bool backup = false;        // a backup begins or ends now

@@ -8,17 +8,17 @@
 namespace gfs::master {
 
 Result<> precheck(const MasterState& state, const SnapshotOp& op) {
-  return check_copy(state.names(), op.source, op.target, op.named);
+  return check_copy(state.names(), op.source, op.target, op.named, kCopiedAtOnce, op.only);
 }
 
 Decision apply_op(StateUpdate& update, const SnapshotOp& op) {
   Result<> possible = precheck(update.state, op);
   if (!possible) return refusal(std::move(possible).error());
-  Result<TreeChunks> tree = tree_chunks(update.state, *update.names.find(op.source));
+  Result<TreeChunks> tree = tree_chunks(update.state, *update.names.find(op.source), op.only);
   if (!tree) return refusal(std::move(tree).error());
   if (tree->digest != op.frozen)
     return refusal(Code::conflict, fmt::format("{}: a chunk of it changed after it was frozen", op.source));
-  Result<CopiedTree> copied = copy_tree(update.names, op.source, op.target, op.named, update.shown);
+  Result<CopiedTree> copied = copy_tree(update.names, op.source, op.target, op.named, update.shown, op.only);
   if (!copied) return refusal(std::move(copied).error());
   for (const TreeChunks::Place& place : tree->chunks) {
     const InodeId copy = copied->files[place.file];
@@ -42,7 +42,8 @@ void report(EventBuilder& events, const SnapshotOp& op, const Decision& decision
 
 Decision apply_op(StateUpdate& update, const RemoveSnapshotOp& op) {
   const InodeId head = update.names.child(update.names.snapshots().directory(), op.name);
-  Result<RemovedTree> removed = remove_snapshot(update.names, op.name, update.shown);
+  Result<RemovedTree> removed =
+      remove_snapshot(update.names, op.name, update.shown, op.hold ? update.now + PackHolds::kHoldMax : 0);
   if (!removed) return refusal(std::move(removed).error());
   update.tables.schedules.note_removed(head);
   for (InodeId gone : removed->files) (void)update.drop_chunks(gone, 0);

@@ -13,7 +13,22 @@ struct SnapshotOp {
   std::string source, target;
   bool named = false;
   std::uint64_t frozen = 0;
-  GFS_FIELDS(source, target, named, frozen);
+  std::vector<std::string> only = {};  // as in bus::CreateSnapshot; from log level 7 on
+
+  // Without the field that came later if it is empty: a request that an older master has logged keeps its digest.
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    if (only.empty())
+      return bus::named_fields<Packer>("source", source, "target", target, "named", named, "frozen", frozen)
+          .pack(packer);
+    bus::named_fields<Packer>("source", source, "target", target, "named", named, "frozen", frozen, "only", only)
+        .pack(packer);
+  }
+  template <typename Later = bus::Unpacker>
+  bool unpack_fields(Later& in) {
+    return bus::named_fields<Later>("source", source, "target", target, "named", named, "frozen", frozen, "only", only)
+        .unpack(in);
+  }
 };
 Result<> precheck(const MasterState& state, const SnapshotOp& op);
 Decision apply_op(StateUpdate& update, const SnapshotOp& op);
@@ -22,7 +37,18 @@ void report(EventBuilder& events, const SnapshotOp& op, const Decision& decision
 struct RemoveSnapshotOp {
   static constexpr OpTraits traits{"remove_snapshot", 1};
   std::string name;
-  GFS_FIELDS(name);
+  bool hold = false;  // a backup needs its chunks (pack_holds.h); from log level 7 on
+
+  // Without the field that came later if it is not set, as in SnapshotOp.
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    if (!hold) return bus::named_fields<Packer>("name", name).pack(packer);
+    bus::named_fields<Packer>("name", name, "hold", hold).pack(packer);
+  }
+  template <typename Later = bus::Unpacker>
+  bool unpack_fields(Later& in) {
+    return bus::named_fields<Later>("name", name, "hold", hold).unpack(in);
+  }
 };
 Decision apply_op(StateUpdate& update, const RemoveSnapshotOp& op);
 void report(EventBuilder& events, const RemoveSnapshotOp& op, const Decision& decision);

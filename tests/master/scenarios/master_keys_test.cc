@@ -173,11 +173,15 @@ TEST_F(KeysTest, AKeyWithAPathReachesOnlyItsOwnSnapshots) {
   ASSERT_TRUE(call(bus::CreateFile{"/a/d/f"}));
   ASSERT_TRUE(call(bus::CreateSnapshot{"/a", "daily"}));
   ASSERT_TRUE(call(bus::CreateSnapshot{"/other", "mirror:other"}));
+  const InodeId foreign = call(bus::Stat{"/.snapshots/daily/d/f"}).value().inode;
   use_limited("/a");
   EXPECT_TRUE(call(bus::CreateSnapshot{"/a/d", "/a/copy"}));
   ASSERT_TRUE(call(bus::CreateSnapshot{"/a", "mirror:own"}));
   EXPECT_TRUE(call(bus::LocateForRead{call(bus::Stat{"/.snapshots/mirror:own/d/f"}).value().inode}));
   EXPECT_EQ(call(bus::ListSnapshots{}).value().snapshots.size(), 1u);
+  const InodeId own = call(bus::Stat{"/.snapshots/mirror:own/d/f"}).value().inode;
+  EXPECT_TRUE(call(bus::MountLook{.inode = own, .wants = bus::MountLook::kGaps | bus::MountLook::kXattrs}));
+  EXPECT_EQ(call(bus::MountLook{.inode = foreign}).error().code, Code::not_allowed);
   for (const bus::CreateSnapshot& ask : std::vector<bus::CreateSnapshot>{{"/other", "/a/stolen"},
                                                                          {"/a/d", "/other/d"},
                                                                          {"/other", "mirror:stolen"},

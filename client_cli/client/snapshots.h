@@ -1,0 +1,11 @@
+// Creates a snapshot with options that Filesystem::create_snapshot() does not have.
+#pragma once
+
+#include "client_cli/client/filesystem.h"
+
+namespace gfs::client {
+
+// Sets `wait_ms`, and repeats the request while the master reports progress.
+Task<bus::CreateSnapshot::Reply> create_snapshot(Filesystem& filesystem, bus::CreateSnapshot ask);
+
+}  // namespace gfs::client

@@ -1,0 +1,155 @@
+#include "master/backup/replica_search.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "master/state/epoch.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr Duration kSearchBusy = 250ms, kSearchIdle = 2s;
+constexpr int kSearchAttemptsMax = 20;  // then a server that cannot be searched no longer holds up the others
+constexpr std::size_t kAdoptedAtOnce = 256;
+
+std::uint64_t epoch_of_last_change(ChunkHandle handle, Version version) {
+  return std::max(handle.value >> 48, (version.value >> 32) + 1);
+}
+
+}  // namespace
+
+ChunkHandle choose_successor(ChunkHandle known, std::span<const bus::ReadOrigins::Copy> copies,
+                             const std::function<Version(ChunkHandle)>& newest) {
+  ChunkHandle chosen;
+  for (const bus::ReadOrigins::Copy& copy : copies) {
+    const Version version = newest(copy.handle);
+    // A younger root means that the file had dropped `known`, and was written from scratch.
+    const bool descends = copy.root <= known && known < copy.handle;
+    // A copy that was never active may have been abandoned. Its parent has at least the same bytes.
+    const bool was_used = version > Version{1} || (version == Version{1} && newest(copy.parent).value == 0);
+    // An earlier restore may have continued without the copy.
+    const bool is_current = epoch_of_last_change(copy.handle, version) >= epoch_of_last_change(known, newest(known));
+    if (descends && was_used && is_current) chosen = std::max(chosen, copy.handle);
+  }
+  return chosen;
+}
+
+Task<> ReplicaSearch::run() {
+  Executor& executor = endpoint_.executor();
+  for (int failures = 0; true;) {
+    co_await executor.sleep(restores_.awaits_search() ? kSearchBusy : kSearchIdle);
+    if (state_.epoch() == 1) co_return;
+    const bool enough = restores_.enough_reported(executor.now());
+    const bool searched = co_await search_servers();
+    if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
+    if (co_await adopt_copies().outcome()) restores_.note_searched();
+  }
+}
+
+Task<bool> ReplicaSearch::search_servers() {
+  std::vector<ServerId> due;
+  for (const auto& [id, server] : servers_.all()) {
+    if (server.reported && !searched_.contains(id) && servers_.up(id, endpoint_.executor().now())) due.push_back(id);
+  }
+  bool all = true;
+  for (const ServerId id : due) {
+    Result<> done = co_await empty_quarantine(id).outcome();
+    if (done && restores_.awaits_search() && state_.level() >= kLevelOfOrigins)
+      done = co_await read_origins(id).outcome();
+    if (done || done.error().code == Code::unknown_kind) {
+      searched_.insert(id);
+    } else {
+      log::write_limited(log::Level::warn, "server_not_searched", {{"server", id}, {"why", done.error().text()}});
+      all = false;
+    }
+  }
+  co_return all;
+}
+
+Task<> ReplicaSearch::empty_quarantine(ServerId server) {
+  bus::ListQuarantine ask;
+  for (bool last = MUTANT("quarantine_not_searched"); !last;) {
+    bus::Peer peer = co_await reach(server);
+    const bus::ListQuarantine::Reply page = co_await endpoint_.call(std::move(peer), ask);
+    for (const bus::ListQuarantine::Entry& entry : page.entries) {
+      ask.after = entry.handle;
+      ask.after_number = entry.number;
+      const bool needed = entry.why == bus::Garbage::orphan && state_.chunks().has(entry.handle);
+      if (!needed || servers_.held(server, entry.handle) != nullptr) continue;
+      PROBE("a restored master took a replica out of quarantine");
+      const bus::RestoreChunk one{server, entry.handle, {}};
+      const Result<bus::RestoreChunk::Reply> restored = co_await collector_.restore(one, {}).outcome();
+      if (restored) continue;
+      if (restored.error().outcome() != Outcome::did_not_happen) co_await fail(restored.error());
+      log::warn("chunk_not_restored", {{"chunk", entry.handle}, {"server", server}, {"why", restored.error().text()}});
+    }
+    last = page.last || page.entries.empty();
+  }
+}
+
+Task<> ReplicaSearch::read_origins(ServerId server) {
+  (void)co_await reach(server);
+  std::vector<ChunkHandle> orphans;
+  for (const auto& [number, held] : servers_.find(server)->holdings) {
+    const ChunkHandle handle{number};
+    if (is_of_earlier_epoch(state_.epoch(), handle) && !state_.chunks().has(handle)) orphans.push_back(handle);
+  }
+  std::ranges::sort(orphans);
+  for (std::span<const ChunkHandle> rest = orphans; !rest.empty();) {
+    const auto some = rest.first(std::min(rest.size(), bus::ReadOrigins::kHandlesMax));
+    rest = rest.subspan(some.size());
+    bus::ReadOrigins ask{{some.begin(), some.end()}};
+    bus::Peer peer = co_await reach(server);
+    const bus::ReadOrigins::Reply reply = co_await endpoint_.call(std::move(peer), std::move(ask));
+    for (const bus::ReadOrigins::Copy& copy : reply.copies) {
+      if (state_.chunks().at(copy.inode, copy.index).value != 0) copies_[{copy.inode, copy.index}].push_back(copy);
+    }
+  }
+}
+
+Task<> ReplicaSearch::adopt_copies() {
+  std::vector<AdoptChunkOp> ops;
+  for (const auto& [place, copies] : copies_) {
+    AdoptChunkOp op{.inode = place.first, .index = place.second, .from = state_.chunks().at(place.first, place.second)};
+    const std::optional<Chunk> known = state_.chunks().find(op.from);
+    if (!known || !restores_.is_old(op.from, *known)) continue;
+    op.handle = choose_successor(op.from, copies, std::bind_front(&ReplicaSearch::newest_version, this));
+    if (op.handle.value == 0) continue;
+    op.held = newest_version(op.handle);
+    for (const auto& [id, server] : servers_.all()) {
+      const Held* held = servers_.held(id, op.handle);
+      if (held != nullptr && held->version == op.held) op.members.push_back(id);
+    }
+    log::info("chunk_adopted", {{"chunk", op.handle}, {"from", op.from}, {"file", op.inode}});
+    PROBE("a restored master gave a file the copy of its chunk");
+    ops.push_back(std::move(op));
+  }
+  while (!ops.empty()) {
+    std::vector<Task<Decision>> commits;
+    for (; !ops.empty() && commits.size() < kAdoptedAtOnce; ops.pop_back())
+      commits.push_back(journal_.commit(std::move(ops.back())));
+    for (Result<Decision>& done : co_await all_of(std::move(commits))) {
+      if (!done && done.error().code != Code::conflict) co_await fail(std::move(done));
+    }
+  }
+  copies_.clear();
+}
+
+Version ReplicaSearch::newest_version(ChunkHandle handle) const {
+  Version newest;
+  for (const auto& [id, server] : servers_.all()) {
+    if (const Held* held = servers_.held(id, handle)) newest = std::max(newest, held->version);
+  }
+  return newest;
+}
+
+Result<bus::Peer> ReplicaSearch::reach(ServerId server) const {
+  const Server* found = servers_.find(server);
+  if (found == nullptr) return fail(Code::not_found, "server {} is not known", server);
+  return bus::Peer::on(found->route);
+}
+
+}  // namespace gfs::master

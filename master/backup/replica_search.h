@@ -1,0 +1,62 @@
+// ReplicaSearch: finds the replicas that the files of a restored master need, and that its state does not lead to.
+//
+//   quarantine   A chunk of the restored state was dropped after the backup. Its replicas come back.
+//   copies       A file's chunk was copied for a write after the backup, because a snapshot shared it. The file gets its
+//                newest copy, so that a snapshot does not make it older (choose_successor).
+//
+// Chunks that may be affected wait until both are done (RestorePlanner). The quarantine of a server that reports later is
+// still searched.
+//
+// Owned by Leadership; lives on its loop.
+#pragma once
+
+#include <map>
+#include <set>
+#include <span>
+
+#include "bus/messages/cluster/chunk_replicas.h"
+#include "master/layout/planning/restore_planner.h"
+#include "master/repair/garbage_collector.h"
+
+namespace gfs::master {
+
+// Returns the copy with the newest content of the place at which the restored state has the chunk `known`, or {0}.
+// `copies` are those of that place. `newest` returns the newest version of a chunk on any server, or {0}.
+ChunkHandle choose_successor(ChunkHandle known, std::span<const bus::ReadOrigins::Copy> copies,
+                             const std::function<Version(ChunkHandle)>& newest);
+
+class ReplicaSearch {
+ public:
+  ReplicaSearch(const MasterState& state, Journal& journal, const ServerTable& servers, RestorePlanner& restores,
+                GarbageCollector& collector, bus::Endpoint& endpoint)
+      : state_(state),
+        journal_(journal),
+        servers_(servers),
+        restores_(restores),
+        collector_(collector),
+        endpoint_(endpoint) {}
+
+  // Ends immediately if the cluster has never been restored, and otherwise never.
+  Task<> run();
+
+ private:
+  // Returns whether all servers that are up and have reported have been searched.
+  Task<bool> search_servers();
+  Task<> empty_quarantine(ServerId server);
+  Task<> read_origins(ServerId server);
+  Task<> adopt_copies();
+  Version newest_version(ChunkHandle handle) const;
+  Result<bus::Peer> reach(ServerId server) const;
+
+  const MasterState& state_;
+  Journal& journal_;
+  const ServerTable& servers_;
+  RestorePlanner& restores_;
+  GarbageCollector& collector_;
+  bus::Endpoint& endpoint_;
+
+  std::set<ServerId> searched_;
+  std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index
+};
+
+}  // namespace gfs::master
