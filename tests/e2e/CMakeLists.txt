@@ -58,6 +58,9 @@ gfs_e2e(mount mount)
 gfs_e2e(mounted_recovery mounted/recovery)
 gfs_e2e(mounted_writes mounted/writes Writes)
 gfs_e2e(mounted_full mounted/writes FullCluster)
+gfs_e2e(mounted_mirror_databases mounted/mirror Databases)
+gfs_e2e(mounted_mirror_files mounted/mirror Files)
+gfs_e2e(mounted_mirror_disk mounted/mirror SmallDisk)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)

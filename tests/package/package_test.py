@@ -111,13 +111,20 @@ class Package(unittest.TestCase):
         token = machine.run("gfs-cli", "key", "invite", "--name", "mirror", "--path", "/cameras").strip()
         machine.run("gfs-cli", "--key", "/etc/gfs/mirror/source.key", "join", token)
         machine.run("mkdir", "/srv/copy")
-        machine.run("chown", "gfs", "/etc/gfs/mirror/source.key", "/srv/copy")
         change = "s|^TARGET=.*|TARGET=/srv/copy|; s|^TO=.*|TO=local|; s|^#OPTIONS|OPTIONS|"
         machine.run("sh", "-c", f"sed '{change}' /usr/share/gfs/mirror.conf >/etc/gfs/mirror/disk.conf")
+        for forgotten in ("/etc/gfs/mirror/source.key", "/srv/copy"):
+            machine.failure(f"systemctl restart {MIRROR}")
+            machine.run("chown", "gfs", forgotten)
+        machine.run("systemctl", "stop", MIRROR)
+        self.assertIn("cannot start", machine.run("gfs-cli", "mirror", "ls"))
+        machine.run("sh", "-c", "mkdir -m 2775 /tmp/shared && gfs-cli put -r /tmp/shared /cameras/shared")
+        machine.run("sh", "-c", "journalctl --rotate && journalctl --vacuum-time=1ms")
         machine.run("systemctl", "enable", "--now", MIRROR)
         machine.run("gfs-cli", "put", "/etc/os-release", "/cameras/first")
         machine.wait_for("the copy", lambda: "bookworm" in machine.run("cat", "/srv/copy/first", check=False))
         self.assertIn("disk", machine.run("gfs-cli", "mirror", "ls"))
+        self.assertEqual(machine.run("stat", "-c", "%a", "/srv/copy/shared"), "2775\n")
         machine.run("systemctl", "restart", MIRROR)
         self.assertEqual(machine.warnings(MIRROR), "")
 

@@ -5,7 +5,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "client_cli/client/mirror/tree.h"
+#include "client_cli/client/mirror/names.h"
 #include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
@@ -33,7 +33,12 @@ void merge_causes(Work& into, const Work& other) {
   into.deep = into.deep || other.deep;
   into.scan = into.scan || other.scan;
   into.alone = into.alone || other.alone;
+  into.has_companion = into.has_companion || other.has_companion;
+  into.replaces = into.replaces || other.replaces;
   into.held = into.held && other.held;
+  into.postponed = into.postponed && other.postponed;
+  into.lacks_space = into.lacks_space || other.lacks_space;
+  into.needs = std::max(into.needs, other.needs);
   into.size = std::max(into.size, other.size);
   into.id = std::min(into.id, other.id);
   if (into.problem.empty()) into.problem = other.problem;
@@ -53,12 +58,12 @@ void Backlog::add(Lane lane, Work work) {
   wake();
 }
 
-// A new event does not shorten the delay of a name that fails, but it ends the wait of a held removal.
+// A new event does not shorten the delay of a name that fails, but it ends the wait of held and postponed work.
 void Backlog::insert(Work work) {
   if (const auto found = queue(work.lane).find(work.name); found != queue(work.lane).end()) {
     const Work other = extract(work.lane, found);
     const auto [earlier, later] = std::minmax({work.not_before, other.not_before});
-    work.not_before = work.held || other.held ? earlier : later;
+    work.not_before = work.held || other.held || work.postponed || other.postponed ? earlier : later;
     work.failures = std::max(work.failures, other.failures);
     if (transfer::listed_before(other.after, work.after)) work.after = other.after;
     merge_causes(work, other);
@@ -129,7 +134,7 @@ std::vector<Work> Backlog::take(Lane lane, std::size_t most, const std::function
 
 Work Backlog::begin(Work work) {
   work.id = ++last_id_;
-  work.held = false;
+  work.held = work.postponed = false;
   work.not_before = {};
   running_.emplace(work.id, work);
   return work;
@@ -142,6 +147,7 @@ void Backlog::finish(Work work, const Result<>& result) {
   if (doubted_.size() > kDoubtsRemembered) doubted_.pop_front();
   if (result) return wake();
   ++failed_;
+  work.lacks_space = is_lack_of_space(result.error().code);
   work.problem = result.error().message.substr(0, kProblemMax);
   const Duration delay = std::min<Duration>(1s * (1 << std::min(work.failures++, 16U)), kLongestRetry);
   defer(std::move(work), delay);
@@ -152,6 +158,13 @@ void Backlog::hold(Work work) {
   ++finished_;
   work.held = true;
   defer(std::move(work), kHeldRecheck);
+}
+
+void Backlog::postpone(Work work, Instant until) {
+  running_.erase(work.id);
+  ++finished_;
+  work.postponed = true;
+  defer(std::move(work), until - executor_.now());
 }
 
 void Backlog::defer(Work work, Duration delay) {
@@ -233,6 +246,7 @@ Backlog::Summary Backlog::summary() const {
     summary.held += work.held ? 1 : 0;
     if (work.held || work.problem.empty()) return;
     ++summary.failing;
+    summary.lacks_space = summary.lacks_space || work.lacks_space;
     if (summary.problem.empty()) summary.problem = work.problem;
   };
   for (const Queue& lane : lanes_) {
@@ -243,6 +257,12 @@ Backlog::Summary Backlog::summary() const {
 }
 
 bool Backlog::empty() const { return running_.empty() && std::ranges::all_of(lanes_, std::ranges::empty); }
+
+bool Backlog::is_idle() const {
+  const auto is_postponed = [](const auto& one) { return one.second.postponed; };
+  return running_.empty() &&
+         std::ranges::all_of(lanes_, [&](const Queue& lane) { return std::ranges::all_of(lane, is_postponed); });
+}
 
 bool Backlog::is_waiting(Lane lane, const std::string& name) const {
   return lanes_[static_cast<std::size_t>(lane)].contains(name);

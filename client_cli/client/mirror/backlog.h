@@ -32,20 +32,27 @@ enum class Lane : std::uint8_t {
 // Which files must be compared by content even if their size and time are equal.
 enum class Doubt : std::uint8_t { none, unpacked, all };
 
+inline bool is_lack_of_space(Code code) { return code == Code::no_space || code == Code::quota_exceeded; }
+
 struct Work {
   static constexpr bus::EventPosition kRoutine{UINT64_MAX, 0, 0};  // may be forgotten at a restart
 
   std::string name;
   bus::EventPosition since = kRoutine;  // the position before the event that caused the work
   Doubt doubt = Doubt::none;
-  bool deep = false;       // the contents of a directory must be compared, too
-  bool scan = false;       // it is part of a comparison of the whole tree, and yields to other work
-  bool alone = false;      // the file could not be read, and must not delay a batch again
-  std::uint64_t size = 0;  // in Lane::small
-  std::string after = {};  // in Lane::resume
+  bool deep = false;           // the contents of a directory must be compared, too
+  bool scan = false;           // it is part of a comparison of the whole tree, and yields to other work
+  bool alone = false;          // the file could not be read, and must not delay a batch again
+  bool has_companion = false;  // a journal or a log of the file has changed
+  bool replaces = false;       // the target had the name when it was compared
+  std::uint64_t size = 0;      // in Lane::small
+  std::string after = {};      // in Lane::resume
 
   std::uint32_t failures = 0;
   bool held = false;         // the removal waits for `mirror allow`
+  bool postponed = false;    // it waits for the Pacer, or for the removal of its database
+  bool lacks_space = false;  // that is why the last attempt failed
+  std::uint64_t needs = 0;   // bytes that must be free in the target before the next attempt
   std::string problem = {};  // why the last attempt failed
   Instant not_before{};
 
@@ -71,6 +78,8 @@ class Backlog {
   // Ends the work, and keeps it until release_held().
   void hold(Work work);
   void release_held();
+  // Ends the work, and keeps it until then, or until the next event of its name.
+  void postpone(Work work, Instant until);
   // Makes failed work due, because the target has come back.
   void hurry();
   // Returns the copies at and below a name to Lane::compare, including those that were started in Lane::file and
@@ -88,11 +97,14 @@ class Backlog {
     bus::EventPosition done;  // the work of all events up to here is finished
     std::uint64_t names = 0, failing = 0, held = 0;
     bool scanning = false;
+    bool lacks_space = false;
     bool stuck = true;  // all remaining work is held, or has failed three times
     std::string problem;
   };
   Summary summary() const;
   bool empty() const;
+  // Whether nothing runs, and nothing waits that is not postponed.
+  bool is_idle() const;
   std::size_t waiting(Lane lane) const { return lanes_[static_cast<std::size_t>(lane)].size(); }
   bool is_waiting(Lane lane, const std::string& name) const;
   // A walk starts while few copies wait, and pauses when many do. The margin saves listing a page again for a few names.

@@ -3,13 +3,25 @@
 
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/mirror/backlog.h"
-#include "client_cli/client/mirror/cluster_tree.h"
 #include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/mirror/options.h"
 #include "client_cli/client/mirror/throttle.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
+
+using transfer::ClusterFile;
+using transfer::ClusterTree;
+using transfer::entry_of;
+
+// How an attempt to copy a file has ended.
+enum class Copied : std::uint8_t {
+  done,
+  compare_again,  // the name is not what it was when it was compared
+  later,          // at Work::not_before
+  held,
+};
 
 struct Context {
   // Reports the first failure of a name, and ends its work.
@@ -29,6 +41,14 @@ struct Context {
   // Whether the mirror runs until it is stopped, and reads the source directory itself instead of a snapshot.
   bool continuous() const { return !options.once && options.every == Duration::zero(); }
 
+  // Fails if the source was restored or replaced since this run began. What was read from it may then be older than the copy.
+  Task<> check_source_unchanged() const;
+  // Creates a directory of the target with its parents. Returns false if something else is in the way.
+  Task<bool> make_directories(std::string name) const;
+  // Gives the copy `there`, whose content is right, the attributes of `wanted`, and completes it if its source was closed.
+  Task<> update_attributes(Entry wanted, std::optional<Entry> there);
+  Task<> copy_xattrs(transfer::Xattrs wanted, std::string name) const;
+
   const Options& options;
   Executor& executor;
   ClusterTree source;  // the source directory, or its snapshot
@@ -37,7 +57,8 @@ struct Context {
   Totals& totals;
   Backlog backlog{executor, options.backlog_bytes};
   Throttle throttle{executor, options.rate};
-  bool online = true;  // no new work starts while the target does not respond
+  Semaphore names_turn{1};  // held by the Reconciler's rounds, and while the files of a database get their names
+  bool online = true;       // no new work starts while the target does not respond
 };
 
 // Runs a task once a slot is free.

@@ -1,57 +1,54 @@
-// FileCopy: copies files that are not logs. A name in the target always shows a whole version of its file.
+// FileCopy: copies one file that is not a log. A name in the target always shows a version that the source had.
 //
-// A small file is read at once and stored together with others. A larger file is built in kPartsName and then renamed.
-// Only blocks whose hashes differ are sent, so one procedure serves a new file, the rest of an interrupted copy, and a
-// file that was changed in place, whose old copy is cloned first. The hashes of both sides are compared again before the
-// rename. If the source has changed meanwhile, the copy is completed from a snapshot of that file.
+// The copy is built by Staging and then renamed. If the source has changed meanwhile, it is completed from a snapshot of
+// that file. A file that its writer has not closed is copied at intervals (Pacer):
+//
+//   the target has        the copy
+//   nothing               gets the name, and is marked as incomplete
+//   an incomplete copy    replaces it, or extends it in place if the source has only grown
+//   a whole version       goes to OpenCopies, unless the mirror copies one moment of the whole tree
 #pragma once
 
-#include <set>
-
-#include "client_cli/client/mirror/context.h"
+#include "client_cli/client/mirror/database_copy.h"
+#include "client_cli/client/mirror/open_copies.h"
+#include "client_cli/client/mirror/pacer.h"
 
 namespace gfs::mirror {
 
-// Returns the name of the incomplete copy of a file.
-std::string part_name(const std::string& name);
-
 class FileCopy {
  public:
-  explicit FileCopy(Context& context) : context_(context) {}
+  FileCopy(Context& context, Staging& staging, DatabaseCopy& databases, KeptVersions& kept, OpenCopies& open_copies)
+      : context_(context), staging_(staging), databases_(databases), kept_(kept), open_copies_(open_copies) {}
 
-  // Copies one batch from Lane::small. It first calls `claim` with each name.
-  Task<> copy_small(std::function<void(const std::string&)> claim);
-  // Whether that batch has this name.
-  bool is_storing(const std::string& name) const { return storing_.contains(name); }
-  // Returns false if the name must be compared again, because it is not an ordinary file on both sides.
-  Task<bool> copy(Work work);
-
-  // Keeps what the target has of a renamed file as the start of its next copy. `whole`: it has a file at `from`.
-  Task<> reuse(std::string from, std::string to, bool whole);
-  // Removes incomplete copies and the snapshot, which an earlier process may also have left. No copy may be running.
-  Task<> clean_up();
-  bool has_parts() const { return parts_made_at_.has_value(); }
+  // Updates what `work` has to remember for its next attempt.
+  Task<Copied> copy(Work& work);
 
  private:
-  Task<> store_batch(std::vector<Work> batch);
-  Task<std::optional<Filesystem::SmallFile>> read_small(Work work);
-  Task<bool> is_damaged(std::string name);
-  Task<> hash_all(std::string name);
-  Task<bool> has_copy(ClusterFile& source, const Entry& there, const Work& work);
-  // Updates the incomplete copy from the file at `path`. Returns the file's entry if the copy is now equal to it.
-  Task<std::optional<Entry>> build(std::string path, std::string name);
-  Task<std::optional<Entry>> build_from_snapshot(std::string name);
-  Task<> patch(ClusterFile& source, Content& part);
-  Task<> send(Content& part, std::uint64_t offset, Bytes bytes, std::unique_ptr<Throttle::Slot> slot);
-  Task<> prepare_parts();
-  Task<> remove_snapshot();
-  std::string snapshot_name() const { return file_snapshot_name(context_.options.name); }
+  // `there` is the entry at `place`, which is the name or its place among the open copies.
+  struct Destination {
+    std::string place;
+    std::optional<Entry> there;
+  };
+
+  Task<Copied> attempt(Work& work);
+  Task<Copied> copy_ordinary(const Work& work, ClusterFile& source, std::optional<Entry> there,
+                             std::uint64_t* rewritten);
+  Task<Destination> choose_destination(const Work& work, ClusterFile& source, std::optional<Entry> there);
+  // Returns false if the copy at the destination cannot be brought up to date in place.
+  Task<bool> update_in_place(const Work& work, ClusterFile& source, const Entry& there);
+  // Returns nothing if the source file is gone, or has been opened or closed.
+  Task<std::optional<Staged>> stage(std::string name, std::optional<Entry> base, bool open);
+  Task<std::optional<Staged>> stage_from_snapshot(std::string path, std::string name, std::optional<Entry> base,
+                                                  bool open);
+  // Frees what the copy has used, and notes how much space it lacked.
+  Task<> yield_space(Work& work);
 
   Context& context_;
-  std::set<std::string> storing_;
-  bool untidy_ = true;
-  std::optional<std::uint64_t> parts_made_at_;  // Backlog::failed() when kPartsName was last created
-  Semaphore snapshot_turn_{1};
+  Staging& staging_;
+  DatabaseCopy& databases_;
+  KeptVersions& kept_;
+  OpenCopies& open_copies_;
+  Pacer pacer_;
 };
 
 }  // namespace gfs::mirror

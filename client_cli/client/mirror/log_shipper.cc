@@ -3,65 +3,56 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/log_copy.h"
-#include "client_cli/client/mirror/file_copy.h"
 #include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
 
 namespace {
 
-constexpr std::uint64_t kTail = 4096;
-constexpr std::size_t kKeptNameMax = 200;
 constexpr std::size_t kBorder = 64;
 constexpr std::uint64_t kBurst = 4 << 20;
 constexpr std::uint64_t kUnsyncedMax = 256 << 10;  // between bursts, so that many followed logs need little memory
 constexpr Duration kSettleEvery = 3s;
 
-// Returns the start of the last bytes before `end`, within their chunk.
-std::uint64_t tail_start(std::uint64_t end, std::uint64_t chunk_size) {
-  return end == 0 ? 0 : end - std::min(kTail, (end - 1) % chunk_size + 1);
-}
-
 }  // namespace
 
-Task<bool> is_start_of(Context& context, std::string name, ClusterFile& log, bool thorough) {
-  const std::unique_ptr<Content> copy = co_await context.target.open(std::move(name), false);
-  const std::uint64_t end = copy->size();
-  if (end > log.size()) co_return false;
-  if (thorough) co_return co_await same_bytes(log, *copy, end, context.chunk_size());
-  if (end <= std::max(log.begin(), copy->begin())) co_return true;  // nothing is left to compare
-  // The tail alone may be nothing but padding. The first record's header has a checksum.
-  for (const std::uint64_t start : {tail_start(end, context.chunk_size()), std::max(log.begin(), copy->begin())}) {
-    const std::uint64_t size = std::min(kTail, end - start);
-    const Bytes copied = co_await copy->read(start, size);
-    if (copied != co_await log.read(start, size)) co_return false;
+// A second mirror may extend the copy beyond the size at which the source was opened, so a mismatch is checked twice.
+Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Doubt doubt) {
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    source_ = co_await context_.source.open(name_);
+    if (!source_ || !source_->info().appends) co_return std::nullopt;
+    layout_ = co_await LogLayout::of(context_.target, *source_);
+    if (!there || co_await is_start_of(context_.target, name_, *source_, layout_, doubt != Doubt::none)) co_return true;
   }
-  co_return true;
+  const bool has_gaps = layout_.is_gapless() && there->size > source_->begin() &&
+                        co_await is_start_of(context_.target, name_, *source_, LogLayout(), true);
+  if (has_gaps) co_await remove_gaps(context_, staging_, kept_, *there, source_->begin(), layout_);
+  co_return has_gaps;
 }
 
-Task<bool> LogShipper::copy(Doubt doubt) {
+Task<Copied> LogShipper::copy(Doubt doubt) {
   Target& target = context_.target;
   const std::optional<Entry> there = co_await target.find(name_);
-  if (there && (there->type != FileType::file || !there->special.empty())) co_return false;
-  // A second mirror may extend the copy beyond the size at which the source was opened, so a mismatch is checked twice.
-  bool continues = false;
-  for (int attempt = 0; attempt < 2 && !continues; ++attempt) {
-    source_ = co_await context_.source.open(name_);
-    if (!source_ || !source_->info().appends) co_return false;
-    continues = !there || co_await is_start_of(context_, name_, *source_, doubt != Doubt::none);
-  }
+  if (there && !there->is_plain_file()) co_return Copied::compare_again;
+  const std::optional<bool> opened = co_await open_source(there, doubt);
+  if (!opened) co_return Copied::compare_again;
+  const bool continues = *opened;
   if (!continues) {
     PROBE("a mirror copied a log again from its start");
     co_await set_aside();
   }
+  // The file may have been open for other writes before it became a log.
+  if (there && continues && there->incomplete && !target.has_chunks()) co_await target.complete(name_);
+  if (!there) context_.totals.turnover.note_created();
   // The mode comes before the data: it may hide the records from other users, or make an old copy writable.
   const bool exists = there && continues;
   if (exists && target.storable(entry_of(name_, source_->info())).mode != there->attributes.mode)
     co_await set_attributes();
   sink_ = co_await target.open_log(name_);
   if (!exists && source_->info().mode != bus::Attributes::kKeep) co_await set_attributes();
-  if (const std::uint64_t end = sink_->end(); end > source_->begin()) {
+  if (const std::uint64_t end = this->end(); end > source_->begin()) {
     const std::uint64_t start = tail_start(end, context_.chunk_size());
     tail_ = (co_await source_->read(start, end - start)).str();
     const client::Written first = co_await source_->file().read_written(source_->begin());
@@ -71,24 +62,23 @@ Task<bool> LogShipper::copy(Doubt doubt) {
       co_await fail(Code::unavailable, "another process is extending the copy of {}", name_);
   }
   last_active_ = source_->info().mtime_ms;
-  if (!co_await settle()) co_return false;
+  if (!exists && source_->info().xattrs) co_await context_.copy_xattrs(co_await context_.source.xattrs(name_), name_);
+  if (!co_await settle()) co_return Copied::compare_again;
   co_await set_attributes();
-  co_return true;
+  co_return Copied::done;
 }
 
 // The trash is purged, so it is no place for records that have expired at the source or were lost in its restore.
 Task<> LogShipper::set_aside() {
   Target& target = context_.target;
   const std::string problem = context_.shown(name_) + " no longer continues its copy, and is copied again";
+  co_await context_.check_source_unchanged();
   if (source_->begin() == 0 && !context_.marker_file.marker.held) {
     context_.options.warn(problem + "; the old copy goes to the trash");
     co_return co_await target.remove(name_);
   }
-  const std::string kept =
-      fmt::format("{}/{}-{}-{}", kKeptName, context_.executor.wall_now(), transfer::base_name(part_name(name_)),
-                  transfer::base_name(name_).substr(0, kKeptNameMax));
-  co_await target.make_directory(kKeptName);
-  co_await target.rename(name_, kept);
+  const std::string kept = co_await kept_.keep(name_);
+  co_await target.discard(name_);
   context_.options.warn(fmt::format("{}; the old copy is now {} in the target", problem, kept));
 }
 
@@ -126,31 +116,46 @@ void LogShipper::wake() {
 
 // The pause is for a sealed or missing chunk, for which the wait ends immediately.
 Task<> LogShipper::poll() {
-  const std::uint64_t end = sink_->end();
+  const std::uint64_t end = this->end();
   const bool repeated = std::exchange(polled_at_, end) == end;
   const Instant start = context_.executor.now();
   (void)co_await source_->wait_for_more(end).outcome();
   if (repeated) co_await context_.executor.sleep_until(start + 1s);
 }
 
+// A cluster would turn a hole before a later chunk into a gap, which a mount does not show. It gets zeros instead.
+Task<client::Written> LogShipper::read_next() {
+  const std::uint64_t from = end(), chunk_size = context_.chunk_size();
+  client::Written piece = co_await client::read_log(source_->file(), from);
+  if (piece.bytes.empty() || piece.offset == 0 || piece.offset % chunk_size != 0) co_return piece;
+  layout_ = co_await LogLayout::of(context_.target, *source_);
+  if (piece.offset == from || piece.missed > 0 || !context_.target.has_chunks()) co_return piece;
+  const client::FileMap gaps = co_await source_->gaps();
+  const std::uint64_t hole = gaps.locate(gaps.shown_size(from)).offset;
+  if (hole >= piece.offset || hole < gaps.begin()) co_return piece;
+  co_return client::Written{hole, client::zeros(std::min(client::kFragmentMax, chunk_size - hole % chunk_size))};
+}
+
 Task<bool> LogShipper::ship() {
   const Semaphore::Held burst = co_await bursts_.take(1);
   std::uint64_t shipped = 0;
   while (shipped < kBurst) {
-    const client::Written piece = co_await client::read_log(source_->file(), sink_->end());
+    const client::Written piece = co_await read_next();
     if (piece.bytes.empty()) break;
-    co_await check_source_has(sink_->end() - tail_.size(), tail_);
+    co_await check_source_has(end() - tail_.size(), tail_);
     co_await check_source_has(border_offset_, border_);
-    if (piece.missed > 0 && sink_->end() > 0) {
+    if (piece.missed > 0 && end() > 0) {
       context_.totals.missed += piece.missed;
       context_.options.warn(
           fmt::format("up to {} bytes of {} expired before they were copied", piece.missed, context_.shown(name_)));
     }
     co_await context_.throttle.pay(Throttle::Traffic::logs, piece.bytes.size());
     if (piece.offset % context_.chunk_size() == 0) tail_.clear();
-    co_await unless_sealed(sink_->append(piece.offset, piece.bytes));
-    tail_ += piece.bytes.view().substr(piece.bytes.size() - std::min(piece.bytes.size(), kTail));
-    tail_.erase(0, tail_.size() - std::min(tail_.size(), kTail));
+    if (layout_.in_copy(piece.offset) < sink_->end())
+      co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
+    co_await unless_sealed(sink_->append(layout_.in_copy(piece.offset), piece.bytes));
+    tail_ += piece.bytes.view().substr(piece.bytes.size() - std::min(piece.bytes.size(), kLogTail));
+    tail_.erase(0, tail_.size() - std::min(tail_.size(), kLogTail));
     border_offset_ = piece.offset;
     border_ = piece.bytes.view().substr(0, kBorder);
     shipped += piece.bytes.size();
@@ -168,7 +173,7 @@ Task<> LogShipper::check_source_has(std::uint64_t start, std::string expected) {
   for (std::string_view rest = expected; !rest.empty();) {
     const std::uint64_t offset = start + expected.size() - rest.size();
     const client::Written found = co_await source_->file().read_written(offset);
-    if (found.missed > 0) co_return;
+    if (found.missed > 0 || (found.offset > offset && transfer::is_zero(rest))) co_return;
     const std::string_view bytes = found.bytes.view().substr(0, rest.size());
     if (found.offset != offset || bytes.empty() || !rest.starts_with(bytes))
       co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
@@ -191,9 +196,9 @@ Task<> LogShipper::unless_sealed(Task<> step) {
 
 Task<bool> LogShipper::settle() {
   std::unique_ptr<ClusterFile> now = co_await context_.source.open(name_);
-  if (!now || now->info().inode != source_->info().inode || now->size() < sink_->end()) co_return false;
+  if (!now || now->info().inode != source_->info().inode || now->size() < end()) co_return false;
   source_ = std::move(now);
-  for (bool more = true; more && sink_->end() < source_->size();) more = co_await ship();
+  for (bool more = true; more && end() < source_->size();) more = co_await ship();
   co_await sync();
   // The time changes with every record, so it is set only when the log pauses.
   bus::Attributes wanted = context_.target.storable(entry_of(name_, source_->info()));

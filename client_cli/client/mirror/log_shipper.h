@@ -1,25 +1,22 @@
-// LogShipper: keeps the copy of one log up to date, with every byte at the same offset.
+// LogShipper: keeps the copy of one log up to date. LogLayout says where its bytes are.
 //
 // The end of the copy is the only position. The copy is continued only while its first and last bytes are also in the source.
 // Otherwise the log was replaced or truncated: the old copy is set aside, and the log is copied from its start.
 // Appends produce no events, so an active log is followed at its chunkserver. A shipper is not used after an error.
 #pragma once
 
-#include "client_cli/client/mirror/context.h"
+#include "client_cli/client/mirror/log_layout.h"
 
 namespace gfs::mirror {
-
-// Whether the target's file `name` is a beginning of the log. Only both ends are compared, unless `thorough`.
-Task<bool> is_start_of(Context& context, std::string name, ClusterFile& log, bool thorough);
 
 class LogShipper {
  public:
   // `bursts` limits the number of logs that hold data in memory.
-  LogShipper(Context& context, Semaphore& bursts, std::string name)
-      : context_(context), bursts_(bursts), name_(std::move(name)) {}
+  LogShipper(Context& context, Staging& staging, KeptVersions& kept, Semaphore& bursts, std::string name)
+      : context_(context), staging_(staging), kept_(kept), bursts_(bursts), name_(std::move(name)) {}
 
-  // Copies the log up to its present end, durably. Returns false if the name must be compared again.
-  Task<bool> copy(Doubt doubt);
+  // Copies the log up to its present end, durably.
+  Task<Copied> copy(Doubt doubt);
   // After copy(): ships new records, and does the work of Lane::log for this name. Ends when copy() is needed again.
   Task<> follow();
   // An event of this log has arrived.
@@ -27,7 +24,13 @@ class LogShipper {
   WallMs last_active() const { return last_active_; }
 
  private:
+  // Opens the source, and returns whether the copy can be continued. Returns nothing if the source is not a log.
+  Task<std::optional<bool>> open_source(std::optional<Entry> there, Doubt doubt);
   Task<> set_aside();
+  // The offset in the log at which the copy ends.
+  std::uint64_t end() const { return layout_.end_in_log(sink_->end()); }
+  // Returns the next bytes for the copy.
+  Task<client::Written> read_next();
   // Returns whether there was anything to ship.
   Task<bool> ship();
   Task<> check_source_has(std::uint64_t start, std::string expected);
@@ -39,10 +42,13 @@ class LogShipper {
   Task<> poll();
 
   Context& context_;
+  Staging& staging_;
+  KeptVersions& kept_;
   Semaphore& bursts_;
   const std::string name_;
   std::unique_ptr<ClusterFile> source_;
-  std::unique_ptr<LogSink> sink_;
+  std::unique_ptr<transfer::LogSink> sink_;
+  LogLayout layout_;
   std::string tail_;    // the last bytes of the copy
   std::string border_;  // a few bytes from the start of a record, which identify it even if the tail is only padding
   std::uint64_t border_offset_ = 0;

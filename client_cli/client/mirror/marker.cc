@@ -51,6 +51,12 @@ Task<bool> MarkerFile::load() {
   read_field(json, "scanned_ms", marker.scanned_ms);
   read_field(json, "verified_ms", marker.verified_ms);
   read_field(json, "held", marker.held);
+  read_field(json, "held_ms", marker.held_ms);
+  read_field(json, "restored", marker.restored);
+  read_field(json, "has_kept", marker.has_kept);
+  read_field(json, "emptied_ms", marker.emptied_ms);
+  marker.gapless = false;
+  read_field(json, "gapless", marker.gapless);
   read_field(json, "allowed", allowed);
   marker.allowed = bus::parse_event_position(allowed).value_or(bus::EventPosition());
   if (version != kMarkerVersion || marker.id.empty())
@@ -69,6 +75,11 @@ Task<> MarkerFile::save() {
                           {"scanned_ms", marker.scanned_ms},
                           {"verified_ms", marker.verified_ms},
                           {"held", marker.held},
+                          {"held_ms", marker.held_ms},
+                          {"restored", marker.restored},
+                          {"has_kept", marker.has_kept},
+                          {"emptied_ms", marker.emptied_ms},
+                          {"gapless", marker.gapless},
                           {"allowed", marker.allowed.text()}};
   std::vector<Filesystem::SmallFile> files{{kMarkerName, Bytes::of(json_line(json) + "\n"), {.replace = true}}};
   std::vector<Result<>> stored = co_await target_.store(std::move(files));
@@ -91,6 +102,7 @@ Report Report::parse(const std::string& note) {
   read_field(json, "target", report.target);
   read_field(json, "state", report.state);
   read_field(json, "why", report.why);
+  read_field(json, "warning", report.warning);
   read_field(json, "waiting", report.waiting);
   read_field(json, "missed", report.missed);
   read_field(json, "reported_ms", report.reported_ms);
@@ -100,15 +112,17 @@ Report Report::parse(const std::string& note) {
 
 std::string Report::note() const {
   for (std::size_t most = kNoteSizeMax;; most = most * 3 / 4) {
-    std::string text = json_line({{"id", id.substr(0, 32)},
-                                  {"source", source.substr(0, most)},
-                                  {"target", target.substr(0, most)},
-                                  {"state", state},
-                                  {"why", why.substr(0, most)},
-                                  {"waiting", waiting},
-                                  {"missed", missed},
-                                  {"reported_ms", reported_ms},
-                                  {"allowed_ms", allowed_ms}});
+    ordered_json json({{"id", id.substr(0, 32)},
+                       {"source", source.substr(0, most)},
+                       {"target", target.substr(0, most)},
+                       {"state", state},
+                       {"why", why.substr(0, most)},
+                       {"waiting", waiting},
+                       {"missed", missed},
+                       {"reported_ms", reported_ms},
+                       {"allowed_ms", allowed_ms}});
+    if (!warning.empty()) json["warning"] = warning.substr(0, std::max<std::size_t>(most, 1));
+    std::string text = json_line(json);
     if (text.size() <= kNoteSizeMax || most == 0) return text;
   }
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/runtime/task_group.h"
-#include "client_cli/client/mirror/tree.h"
+#include "client_cli/client/mirror/names.h"
 
 namespace gfs::mirror {
 
@@ -15,7 +15,20 @@ struct Marker {
   WallMs scanned_ms = 0;       // the end of the last comparison of the whole tree; 0: one is required
   WallMs verified_ms = 0;      // the same, of one that also compared block hashes
   bool held = false;           // removals wait for `mirror allow`
+  WallMs held_ms = 0;          // since when
+  bool restored = false;       // the hold is for a restore of the source
+  bool has_kept = false;       // versions have been kept during the hold
   bus::EventPosition allowed;  // removals that were caused up to this position are confirmed
+  WallMs emptied_ms = 0;       // when most files were found emptied; 0: never, or an operator has seen it
+  bool gapless = true;         // logs without records have lost the gaps that 0.4.0 copied to a disk
+
+  void hold(WallMs now) {
+    if (!std::exchange(held, true)) held_ms = now;
+  }
+  void release() { held = restored = has_kept = false; }
+  bool warns_of_emptied(WallMs now) const { return emptied_ms != 0 && now - emptied_ms < to_ms(72h); }
+  // Whether an operator has to look at the kept versions before the hold may end.
+  bool awaits_operator() const { return held && restored && has_kept; }
 };
 
 class MarkerFile {
@@ -42,6 +55,7 @@ struct Report {
   std::string source, target;
   std::string state;  // ok, copying, failing, held, offline or refused
   std::string why;
+  std::string warning;  // makes the cluster report GFS_MIRROR_WARNING
   std::uint64_t waiting = 0, missed = 0;
   WallMs reported_ms = 0;       // by the mirror's clock
   std::int64_t allowed_ms = 0;  // the last `mirror allow` that the mirror has acted on

@@ -38,9 +38,15 @@ Task<> Mirror::attempt() {
   Pairing pairing(options_, source_, target_);
   Result<bus::EventPosition> start = co_await pairing.establish(random_).outcome();
   if (!start) {
-    if (may_pass(start.error().code)) (void)co_await pairing.report_failure(start.error().message).outcome();
+    const Error& error = start.error();
+    // A mistyped command must not leave a cursor and an alert behind.
+    const bool is_typo = error.code == Code::invalid_argument || !pairing.has_source();
+    if (may_pass(error.code)) options_.started();
+    if (may_pass(error.code) || !is_typo)
+      (void)co_await report_failed_start(options_, source_, error.message, may_pass(error.code)).outcome();
     co_await fail(std::move(start));
   }
+  options_.started();
   if (options_.once || options_.every > Duration::zero()) {
     Result<> copied = co_await copy_once(pairing, *start).outcome();
     if (options_.every > Duration::zero()) (void)co_await remove_snapshot().outcome();
@@ -63,8 +69,9 @@ Task<> Mirror::copy_once(Pairing& pairing, bus::EventPosition start) {
   const Backlog::Summary left = co_await run.copy_once(start, limit);
   totals_.failed = left.names - left.held;
   if (left.failing > 0) options_.warn(fmt::format("{} paths could not be copied: {}", left.failing, left.problem));
-  if (left.held > 0 && options_.once) co_await fail(Code::refused, "{}", held_text(options_.name));
-  if (left.held > 0) options_.warn(held_text(options_.name));
+  const bool is_held = left.held > 0 || pairing.marker_file().marker.awaits_operator();
+  if (is_held && options_.once) co_await fail(Code::refused, "{}", held_text(options_.name));
+  if (is_held) options_.warn(held_text(options_.name));
 }
 
 Task<> Mirror::remove_snapshot() {

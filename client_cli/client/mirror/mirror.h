@@ -2,7 +2,7 @@
 //
 //   events --> EventReader --> Backlog --> Reconciler --> directories, links, renames, removals, small files
 //                                 |
-//                                 +------> Transfers ---> FileCopy (larger files), LogShipper (logs)
+//                                 +------> Transfers ---> FileCopy (larger and open files), DatabaseCopy, LogShipper (logs)
 //
 // Events say where to look, and the present state is what gets copied. Pairing checks that the two sides belong together,
 // and Run connects the parts. docs/operations/mirror.md describes the guarantees.
@@ -11,8 +11,8 @@
 #pragma once
 
 #include "base/random.h"
+#include "client_cli/client/mirror/names.h"
 #include "client_cli/client/mirror/options.h"
-#include "client_cli/client/mirror/tree.h"
 
 namespace gfs::mirror {
 

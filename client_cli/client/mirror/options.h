@@ -2,12 +2,12 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <string>
 #include <utility>
 
 #include "base/time.h"
+#include "client_cli/client/mirror/turnover.h"
 
 namespace gfs::mirror {
 
@@ -22,9 +22,12 @@ struct Options {
   Duration due{};          // the source raises a health code if the mirror is behind for this long; 0: never
 
   std::uint64_t backlog_bytes = 4 << 20;  // memory for paths that wait; this is about 14,000 paths
-  std::uint64_t free_removals = 100;      // files per hour that never need `mirror allow`
+  // Removals need `mirror allow` if those of one hour exceed both this number and this share of the files.
+  std::uint64_t free_removals = 100, free_percent = 5;
 
   std::function<void(const std::string&)> warn = [](const std::string&) {};
+  // Called when the mirror has started, or waits for something that may pass.
+  std::function<void()> started = [] {};
 };
 
 struct Totals {
@@ -33,7 +36,8 @@ struct Totals {
   std::uint64_t removed = 0;  // files
   std::uint64_t missed = 0;   // bytes of logs that expired at the source before they were copied
   std::uint64_t failed = 0;   // names that the last pass of --once or --every could not copy
-  std::deque<std::pair<Instant, std::uint64_t>> recent_removals;  // unconfirmed files of the last hour, by minute
+  Turnover turnover;
+  bool lacks_xattrs = false;  // the target has refused an extended attribute
 };
 
 inline constexpr std::string_view kCursorPrefix = "mirror:";

@@ -4,8 +4,47 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::mirror {
+
+namespace {
+
+Task<std::optional<bus::ListCursors::Cursor>> find_cursor(Filesystem& source, std::string mirror) {
+  const bus::ListCursors::Reply all = co_await source.cursors();
+  const auto found = std::ranges::find(all.cursors, cursor_name(mirror), &bus::ListCursors::Cursor::name);
+  if (found == all.cursors.end()) co_return std::nullopt;
+  co_return *found;
+}
+
+bus::SetCursor cursor_with(const Options& options, const Report& report, std::optional<bus::EventPosition> done) {
+  return {.name = cursor_name(options.name),
+          .from = done ? bus::ReadFrom::position : bus::ReadFrom::cursor,
+          .at = done.value_or(bus::EventPosition()),
+          .due_ms = options.due == Duration::zero() ? bus::SetCursor::kKeep : to_ms(options.due),
+          .has_note = true,
+          .note = report.note()};
+}
+
+}  // namespace
+
+// The report of another mirror with this name is left alone, and so is a refusal that waits for `mirror allow`.
+Task<> report_failed_start(const Options& options, Filesystem& source, std::string why, bool may_pass) {
+  const std::optional<bus::ListCursors::Cursor> cursor = co_await find_cursor(source, options.name);
+  Report report = cursor ? Report::parse(cursor->note) : Report();
+  if (cursor ? (!report.id.empty() && report.target != options.target) || report.state == "refused" : options.once)
+    co_return;
+  report.source = options.source;
+  report.target = options.target;
+  report.state = may_pass ? "offline" : "failing";
+  report.warning = may_pass ? "" : "the mirror cannot start";
+  report.why = std::move(why);
+  report.reported_ms = source.executor().wall_now();
+  std::optional<bus::EventPosition> start;
+  ClusterTree tree(source, options.source);
+  if (!cursor) start = co_await tree.position();
+  (void)co_await source.set_cursor(cursor_with(options, report, start));
+}
 
 Task<bus::EventPosition> Pairing::establish(Random& random) {
   co_await read_cursor();
@@ -23,7 +62,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   Marker& marker = marker_file_.marker;
   const bool adopted = !has_marker || !problem.empty();
   if (adopted) {
-    co_await target_.prepare();
+    co_await prepare_target();
     marker = {.id = hex(random.next()),
               .cluster = source_.filesystem().cluster().text(),
               .inode = inode_.value,
@@ -34,16 +73,16 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   const bool restored = marker.source_epoch != now.epoch;
   const bool continues =
       cursor_ && report_.id == marker.id && !restored && cursor_->at.epoch == now.epoch && !cursor_->lapsed;
-  bool needs_scan = !continues || marker.target_epoch != identity_.epoch;
+  bool needs_scan = !continues || marker.target_epoch != identity_.epoch || (!marker.gapless && !target_.has_chunks());
   if (MUTANT("lapse_ignored") && cursor_ && cursor_->lapsed) needs_scan = false;
   if (cursor_ && cursor_->lapsed) PROBE("a mirror's cursor had lapsed");
-  marker.held = marker.held || restored;
-  const bool releases = allowed && marker.held;
-  if (releases) {
-    marker.held = false;
-    marker.allowed = now;
-  }
+  if (restored) marker.hold(source_.filesystem().executor().wall_now());
+  marker.restored = marker.restored || restored;
+  // A restored cursor may have a confirmation that the mirror had already acted on.
+  const bool releases = allowed && !restored && (marker.held || marker.emptied_ms != 0);
+  if (releases) confirm(now);
   if (needs_scan) marker.scanned_ms = 0;
+  marker.gapless = true;
   marker.source_epoch = now.epoch;
   marker.target_epoch = identity_.epoch;
   // The marker must demand the scan before the cursor skips any events.
@@ -57,13 +96,16 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   co_return start;
 }
 
+void Pairing::confirm(bus::EventPosition position) {
+  Marker& marker = marker_file_.marker;
+  if (marker.held) marker.allowed = position;
+  marker.release();
+  marker.emptied_ms = 0;
+}
+
 Task<> Pairing::read_cursor() {
-  const bus::ListCursors::Reply all = co_await source_.filesystem().cursors();
-  const auto found = std::ranges::find(all.cursors, cursor_name(options_.name), &bus::ListCursors::Cursor::name);
-  has_read_cursor_ = true;
-  if (found == all.cursors.end()) co_return;
-  cursor_ = *found;
-  report_ = Report::parse(found->note);
+  cursor_ = co_await find_cursor(source_.filesystem(), options_.name);
+  if (cursor_) report_ = Report::parse(cursor_->note);
 }
 
 Task<> Pairing::check_sides() {
@@ -74,16 +116,33 @@ Task<> Pairing::check_sides() {
   inode_ = top->inode;
   identity_ = co_await target_.identify();
   const Filesystem& filesystem = source_.filesystem();
-  const auto contains = [](const std::string& outer, const std::string& inner) {
-    return outer == "/" || is_at_or_below(inner, outer);
-  };
-  if (identity_.cluster == filesystem.cluster() &&
-      (contains(options_.source, identity_.path) || contains(identity_.path, options_.source)))
-    co_await fail(Code::invalid_argument, "the source {} and the target {} overlap", options_.source, identity_.path);
+  if (identity_.cluster == filesystem.cluster()) co_await check_no_overlap(identity_.path);
   if (identity_.chunk_size != 0 && identity_.chunk_size != filesystem.chunk_size()) {
     co_await fail(Code::invalid_argument, "the clusters have different chunk sizes ({} and {} bytes)",
                   filesystem.chunk_size(), identity_.chunk_size);
   }
+}
+
+Result<> Pairing::check_no_overlap(const std::string& target) const {
+  const auto contains = [](const std::string& outer, const std::string& inner) {
+    return outer == "/" || is_at_or_below(inner, outer);
+  };
+  if (!contains(options_.source, target) && !contains(target, options_.source)) return {};
+  return fail(Code::invalid_argument, "the source {} and the target {} overlap", options_.source, target);
+}
+
+// A mount shows the inode numbers of its cluster, so the source can be asked for a directory that was created through it.
+Task<> Pairing::prepare_target() {
+  const bool existed = (co_await target_.find("")).has_value();
+  co_await target_.prepare();
+  if (!identity_.may_be_mount) co_return;
+  co_await target_.make_directory({kPartsName});
+  const std::optional<Entry> probe = co_await target_.find(kPartsName);
+  const std::string path = probe ? co_await source_.path_of_file(probe->inode) : std::string();
+  if (transfer::base_name(path) != kPartsName) co_return;
+  Result<> apart = check_no_overlap(transfer::parent_of(path));
+  if (!apart) co_await target_.discard(existed ? kPartsName : "");
+  co_await std::move(apart);
 }
 
 Task<std::string> Pairing::objection(bool has_marker) {
@@ -132,9 +191,8 @@ Task<bool> Pairing::report(Status status) {
   if (allowed_ms == report_.allowed_ms || status.state == "offline") co_return false;
   Marker& marker = marker_file_.marker;
   const bool releases = marker.held;
-  if (releases) {
-    marker.allowed = co_await source_.position();
-    marker.held = false;
+  if (releases || marker.emptied_ms != 0) {
+    confirm(co_await source_.position());
     co_await marker_file_.save();
   }
   report_.allowed_ms = allowed_ms;
@@ -142,29 +200,17 @@ Task<bool> Pairing::report(Status status) {
   co_return releases;
 }
 
-Task<> Pairing::report_failure(std::string why) {
-  if (cursor_ ? report_.target != options_.target || report_.state == "refused" : !has_read_cursor_ || options_.once)
-    co_return;
-  Status status{.state = "offline", .why = std::move(why)};
-  if (!cursor_) status.done = co_await source_.position();
-  (void)co_await write_cursor(std::move(status));
-}
-
 Task<std::int64_t> Pairing::write_cursor(Status status) {
   report_.source = options_.source;
   report_.target = options_.target;
   report_.state = std::move(status.state);
   report_.why = std::move(status.why);
+  report_.warning = std::move(status.warning);
   report_.waiting = status.waiting;
   report_.missed = std::max(report_.missed, status.missed);
   report_.reported_ms = source_.filesystem().executor().wall_now();
-  bus::SetCursor ask{.name = cursor_name(options_.name),
-                     .from = status.done ? bus::ReadFrom::position : bus::ReadFrom::cursor,
-                     .at = status.done.value_or(bus::EventPosition()),
-                     .due_ms = options_.due == Duration::zero() ? bus::SetCursor::kKeep : to_ms(options_.due),
-                     .caught_up = status.caught_up,
-                     .has_note = true,
-                     .note = report_.note()};
+  bus::SetCursor ask = cursor_with(options_, report_, status.done);
+  ask.caught_up = status.caught_up;
   Result<bus::SetCursor::Reply> reply = co_await source_.filesystem().set_cursor(ask).outcome();
   // The events that old work came from have expired. The work is still in memory, and a restart would scan the tree.
   if (!reply && reply.error().code == Code::events_lapsed && cursor_written_) {

@@ -6,11 +6,17 @@
 #pragma once
 
 #include "base/random.h"
-#include "client_cli/client/mirror/cluster_tree.h"
 #include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/mirror/options.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
+
+using transfer::ClusterTree;
+
+// Records in the cursor why a mirror cannot start, so that a mirror that has never worked is noticed too. Unless the
+// failure `may_pass`, it is a warning.
+Task<> report_failed_start(const Options& options, Filesystem& source, std::string why, bool may_pass);
 
 class Pairing {
  public:
@@ -25,22 +31,26 @@ class Pairing {
   Task<> check_target();
 
   struct Status {
-    std::string state, why;
+    std::string state, why, warning;
     std::uint64_t waiting = 0, missed = 0;
     std::optional<bus::EventPosition> done = {};  // the cursor stays if this is empty
     bool caught_up = false;
   };
   // Updates the cursor. Returns true if an operator has confirmed the held removals.
   Task<bool> report(Status status);
-  // Records in the cursor why establish() failed, so that a mirror that has never worked is noticed too.
-  Task<> report_failure(std::string why);
 
+  bool has_source() const { return inode_.value != 0; }
   MarkerFile& marker_file() { return marker_file_; }
   ClusterTree& source() { return source_; }
 
  private:
+  // Applies a `mirror allow` to the changes up to this position.
+  void confirm(bus::EventPosition position);
   Task<> read_cursor();
   Task<> check_sides();
+  Result<> check_no_overlap(const std::string& target) const;
+  // Prepares the target, and refuses one that is a mount of the source.
+  Task<> prepare_target();
   // Returns the reason why the mirror needs `mirror allow` to use the target, or "".
   Task<std::string> objection(bool has_marker);
   Task<> refuse(std::string why);
@@ -52,7 +62,6 @@ class Pairing {
   MarkerFile marker_file_;
   std::optional<bus::ListCursors::Cursor> cursor_;  // as establish() found it
   Report report_;
-  bool has_read_cursor_ = false;
   bool cursor_written_ = false;
   InodeId inode_;  // of the source directory
   Target::Identity identity_;

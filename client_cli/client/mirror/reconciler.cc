@@ -15,10 +15,14 @@ constexpr std::size_t kConcurrentLookups = 32;
 constexpr std::size_t kWalksPerRound = 4;
 constexpr std::size_t kOpenWalksMax = 64;
 constexpr Duration kWalkSlice = 2s;
+constexpr Duration kAfterDatabase = 200ms;
+constexpr std::uint32_t kWaitsForDatabase = 3;
 
 }  // namespace
 
 Task<> Reconciler::round() {
+  const Semaphore::Held turn = co_await context_.names_turn.take(1);
+  if (!co_await copiers_.databases.finish_switch().outcome()) co_return;  // the next checkpoint reports the error
   co_await renames_.apply();
   co_await compare_names();
   co_await walk_some();
@@ -26,8 +30,8 @@ Task<> Reconciler::round() {
   co_await renames_.apply();
   co_await removals_.flush();
   const auto claim = [this](const std::string& name) { transfers_.recall(name); };
-  co_await files_.copy_small(claim);
-  if (context_.backlog.empty()) (void)co_await files_.clean_up().outcome();
+  co_await copiers_.small.copy_batch(claim);
+  if (context_.backlog.is_idle()) (void)co_await copiers_.staging.clean_up().outcome();
 }
 
 Task<> Reconciler::compare_names() {
@@ -116,13 +120,20 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
     context_.options.warn(fmt::format("skipped, {}: {}", source->special, context_.shown(work.name)));
     source.reset();
   }
+  if (co_await leave_to_database(pair, work)) co_return;
+  const bool has_no_open_copy = !source || source->log || source->type == FileType::link ||
+                                (source->is_directory() && copiers_.open_copies.has(work.name));
+  if (has_no_open_copy) co_await copiers_.open_copies.drop(work.name);
   if (!source) {
     transfers_.recall(work.name);
-    if (work.size > 0 && files_.has_parts()) co_await context_.target.discard(part_name(work.name));
+    if (work.size > 0 && copiers_.staging.has_parts()) co_await context_.target.discard(part_name(work.name));
     if (!there || work.name == kLostAndFound) co_return;
     if (there->is_directory()) directories_[work.name] = false;
     const auto known = directories_.find(parent);
-    if (context_.options.remove && (known == directories_.end() || known->second)) removals_.add(work);
+    if (known != directories_.end() && !known->second) co_return;
+    if (context_.options.remove) removals_.add(work);
+    // The restored source may give this name to another file.
+    if (!context_.options.remove && context_.marker_file.marker.restored) context_.backlog.hold(std::move(work));
     co_return;
   }
   // Nothing may be created through a link. The work on the parent covers this name.
@@ -141,21 +152,23 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   if (source->type == FileType::file)
     co_return co_await reconcile_file(*std::move(source), std::move(there), std::move(work), listed);
   if (source->type == FileType::link) {
-    if (there && transfer::same_content(*source, *there)) co_return co_await update_attributes(*source, there);
+    if (there && transfer::same_content(*source, *there)) co_return co_await context_.update_attributes(*source, there);
     transfers_.recall(work.name);
-    co_await context_.target.make_link(*source);
+    if (there) co_await copiers_.kept.before_replacing({work.name});
+    co_await context_.target.make_link(*source, true);
+    if (!there) context_.totals.turnover.note_created();
     ++context_.totals.files;
     co_return;
   }
   if (!there) {
     directories_[work.name] = false;
-    co_await context_.target.make_directory(work.name);
+    co_await context_.target.make_directory({work.name});
   }
   directories_[work.name] = true;
   if (!listed && (work.deep || !there)) context_.backlog.add(Lane::walk, work.derive(work.name));
   source->attributes.mtime_ms = bus::Attributes::kKeepTime;  // it changes with every entry
   source->attributes.mtime_ns = 0;
-  co_await update_attributes(*std::move(source), std::move(there));
+  co_await context_.update_attributes(*std::move(source), std::move(there));
 }
 
 Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work work, bool listed) {
@@ -166,22 +179,55 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
         co_await context_.source.filesystem().stat(context_.source.path(work.name)).outcome();
     if (now) source.size = now->size;
   }
-  const bool equal = there && transfer::same_content(source, *there) && work.doubt == Doubt::none;
-  if (equal && (listed || !source.log)) co_return co_await update_attributes(std::move(source), std::move(there));
-  // After a restore of the source, the target may have the only copy of the newer version.
-  if (context_.marker_file.marker.held && there && !source.log &&
-      there->attributes.mtime_ms > source.attributes.mtime_ms)
-    co_return context_.backlog.hold(std::move(work));
+  const bool looks_equal = there && transfer::same_content(source, *there);
+  const bool was_closed =
+      !source.log && !source.incomplete && ((there && there->incomplete) || copiers_.open_copies.has(work.name));
+  // The size does not show whether the copy on a disk has the gaps of a log.
+  const bool may_have_gaps = source.log && source.size > context_.chunk_size() && !context_.target.has_chunks();
+  const bool equal = looks_equal && work.doubt == Doubt::none && !work.has_companion && !was_closed && !may_have_gaps;
+  if (equal && (listed || !source.log))
+    co_return co_await context_.update_attributes(std::move(source), std::move(there));
+  if (source.log && there && (source.has_xattrs || there->has_xattrs))
+    co_await context_.copy_xattrs(co_await context_.source.xattrs(work.name), work.name);
+  if (there && there->size > 0 && source.size == 0 && !source.log && !source.incomplete)
+    co_await removals_.note_emptied(work.name);
   work.size = source.size;
-  const bool to_verify = there && transfer::same_content(source, *there);
-  const bool small = source.size <= Filesystem::kSmallFile && !work.alone && !to_verify;
+  work.replaces = there.has_value();
+  // FileCopy decides whether a held mirror replaces the file.
+  const bool needs_care = work.alone || work.has_companion || source.incomplete || looks_equal ||
+                          (there && (there->incomplete || context_.marker_file.marker.held));
+  const bool small = source.size <= Filesystem::kSmallFile && !needs_care;
   const Lane lane = source.log ? Lane::log : small ? Lane::small : Lane::file;
   context_.backlog.add(lane, std::move(work));
 }
 
-Task<> Reconciler::update_attributes(Entry wanted, std::optional<Entry> there) {
-  if (transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes())) co_return;
-  co_await context_.target.set_attributes(std::move(wanted));
+Task<bool> Reconciler::leave_to_database(const Pair& pair, Work work) {
+  const auto& [source, there] = pair;
+  const std::optional<std::string> main = main_file_of(work.name);
+  const bool are_files =
+      (source || there) && (!source || source->is_plain_file()) && (!there || there->is_plain_file());
+  if (!main || !are_files || !co_await copiers_.databases.is_database(*main)) co_return false;
+  const Pair database = co_await look_up(*main);
+  if (database.source && database.source->is_plain_file() && !database.source->log) {
+    const bool is_equal = source && there && transfer::same_content(*source, *there) && work.doubt == Doubt::none &&
+                          !source->incomplete && !there->incomplete;
+    if (is_equal || (!there && !is_copied_companion(work.name))) co_return true;
+    Work whole = work.derive(*main);
+    whole.has_companion = true;
+    context_.backlog.add(Lane::compare, std::move(whole));
+    co_return true;
+  }
+  // The old database keeps its companions for as long as the target has it.
+  if (database.source || !database.there || !database.there->is_plain_file()) co_return false;
+  if (!context_.options.remove) co_return true;
+  if (context_.marker_file.marker.held) {
+    context_.backlog.hold(std::move(work));
+  } else {
+    if (++work.failures > kWaitsForDatabase) co_await fail(Code::conflict, "its database has not been removed");
+    removals_.add(work.derive(*main));
+    context_.backlog.postpone(std::move(work), context_.executor.now() + kAfterDatabase);
+  }
+  co_return true;
 }
 
 Task<bool> Reconciler::is_shared_directory(std::string name) {

@@ -12,8 +12,8 @@ namespace gfs::mirror {
 
 class Reconciler {
  public:
-  Reconciler(Context& context, Transfers& transfers, FileCopy& files, Renames& renames)
-      : context_(context), transfers_(transfers), files_(files), renames_(renames) {}
+  Reconciler(Context& context, Transfers& transfers, Copiers& copiers, Renames& renames)
+      : context_(context), transfers_(transfers), copiers_(copiers), renames_(renames) {}
 
   // Does some of the work that is due.
   Task<> round();
@@ -32,13 +32,14 @@ class Reconciler {
   // `listed`: the name comes from a walk, which also covers its contents.
   Task<> reconcile(Pair pair, Work work, bool listed);
   Task<> reconcile_file(Entry source, std::optional<Entry> there, Work work, bool listed);
-  Task<> update_attributes(Entry wanted, std::optional<Entry> there);
+  // Returns whether the name is a companion of a database, whose copy then covers it.
+  Task<bool> leave_to_database(const Pair& pair, Work work);
   // Whether the name is a directory on both sides.
   Task<bool> is_shared_directory(std::string name);
 
   Context& context_;
   Transfers& transfers_;
-  FileCopy& files_;
+  Copiers& copiers_;
   Renames& renames_;
   Removals removals_{context_};
   std::map<std::string, bool> directories_;  // the answers of is_shared_directory() for the current batch or page

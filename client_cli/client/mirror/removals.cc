@@ -9,7 +9,7 @@ namespace gfs::mirror {
 
 namespace {
 
-constexpr std::uint64_t kFreePercent = 5;
+constexpr std::uint64_t kEmptiedMin = 5;
 constexpr std::size_t kConcurrentRemovals = 32;
 
 }  // namespace
@@ -27,13 +27,15 @@ Task<> Removals::flush() {
     }
   }
   Semaphore slots(kConcurrentRemovals);
-  std::vector<Task<std::optional<std::uint64_t>>> assessments;
+  std::vector<Task<std::optional<Files>>> assessments;
   assessments.reserve(all.size());
   for (const Work& work : all) assessments.push_back(with_slot(slots, assess(work.name)));
-  const std::vector<Result<std::optional<std::uint64_t>>> sizes = co_await all_of(std::move(assessments));
-  std::optional<std::uint64_t> unconfirmed;
+  const std::vector<Result<std::optional<Files>>> sizes = co_await all_of(std::move(assessments));
+  std::optional<Files> unconfirmed;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    if (sizes[i] && *sizes[i] && !is_confirmed(all[i])) unconfirmed = unconfirmed.value_or(0) + **sizes[i];
+    if (!sizes[i] || !*sizes[i] || is_confirmed(all[i])) continue;
+    const Files sum = unconfirmed.value_or(Files());
+    unconfirmed = {sum.old + (*sizes[i])->old, sum.recent + (*sizes[i])->recent};
   }
   Result<bool> admitted = false;
   if (unconfirmed) admitted = co_await admit(*unconfirmed).outcome();
@@ -56,7 +58,7 @@ Task<> Removals::flush() {
 }
 
 Task<bool> Removals::make_way(Entry there, Work work) {
-  const std::uint64_t files = co_await files_in(there);
+  const Files files = co_await files_in(there);
   if (!is_confirmed(work) && !co_await admit(files)) {
     work.deep = true;
     context_.backlog.hold(std::move(work));
@@ -67,7 +69,7 @@ Task<bool> Removals::make_way(Entry there, Work work) {
 }
 
 // If the parent is missing too, its own removal covers the name. That also spares everything if the source is gone.
-Task<std::optional<std::uint64_t>> Removals::assess(std::string name) {
+Task<std::optional<Removals::Files>> Removals::assess(std::string name) {
   const std::optional<Entry> source = co_await context_.source.find(name);
   if (source && source->special.empty()) co_return std::nullopt;
   const std::optional<Entry> parent = co_await context_.source.find(parent_name(name));
@@ -77,42 +79,45 @@ Task<std::optional<std::uint64_t>> Removals::assess(std::string name) {
   co_return co_await files_in(*std::move(there));
 }
 
-Task<std::uint64_t> Removals::files_in(Entry there) {
-  if (!there.is_directory()) co_return 1;
-  co_return co_await context_.target.count_files(there.name);
+Task<Removals::Files> Removals::files_in(Entry there) {
+  const std::uint64_t files = there.is_directory() ? co_await context_.target.count_files(there.name) : 1;
+  const bool is_recent = there.attributes.mtime_ms > context_.executor.wall_now() - to_ms(Turnover::kPeriod);
+  co_return is_recent ? Files{.recent = files} : Files{.old = files};
 }
 
-Task<bool> Removals::admit(std::uint64_t files) {
+Task<bool> Removals::admit(Files files) {
   Marker& marker = context_.marker_file.marker;
   if (marker.held) co_return false;
-  // The names may seem to be missing because the source was restored or replaced during this round.
-  ClusterTree source(context_.source.filesystem(), context_.options.source);
-  const std::optional<Entry> top = co_await source.find("");
-  if (!top || top->inode.value != marker.inode || (co_await source.position()).epoch != marker.source_epoch)
-    co_await fail(Code::unavailable, "the source was restored or replaced");
-  const Instant now = context_.executor.now();
-  auto& recent = context_.totals.recent_removals;
-  while (!recent.empty() && now - recent.front().first > 1h) recent.pop_front();
-  std::uint64_t total = files;
-  for (const auto& [minute, count] : recent) total += count;
+  co_await context_.check_source_unchanged();  // or the names only seem to be missing
+  Turnover& turnover = context_.totals.turnover;
+  const std::uint64_t total = turnover.removals(context_.executor.now()) + files.total();
   if (total > context_.options.free_removals) {
     const std::uint64_t remaining = co_await context_.source.count_files("");
-    if (total * 100 > (remaining + total) * kFreePercent) {
+    if (total * 100 > (remaining + total) * context_.options.free_percent) {
       PROBE("a mirror held a mass deletion");
-      marker.held = true;
-      recent.clear();
+      marker.hold(context_.executor.wall_now());
+      turnover.forget_removals();
       co_await context_.marker_file.save();
       co_return false;
     }
   }
-  if (recent.empty() || now - recent.back().first > 1min) recent.emplace_back(now, 0);
-  recent.back().second += files;
+  turnover.note_removed(files, context_.executor.now());
   co_return true;
 }
 
-Task<> Removals::remove(std::string name, std::uint64_t files) {
+Task<> Removals::remove(std::string name, Files files) {
   co_await context_.target.remove(std::move(name));
-  context_.totals.removed += files;
+  context_.totals.removed += files.total();
+}
+
+Task<> Removals::note_emptied(std::string name) {
+  const std::uint64_t emptied = context_.totals.turnover.note_emptied(name, context_.executor.now());
+  Marker& marker = context_.marker_file.marker;
+  const WallMs now = context_.executor.wall_now();
+  if (emptied < kEmptiedMin || marker.warns_of_emptied(now) || 2 * emptied <= co_await context_.source.count_files(""))
+    co_return;
+  marker.emptied_ms = now;
+  co_await context_.marker_file.save();
 }
 
 }  // namespace gfs::mirror

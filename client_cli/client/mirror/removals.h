@@ -1,7 +1,7 @@
 // Removals: moves entries of the target to its trash, and stops mass deletions.
 //
-// Removals are collected and judged together. If they would bring the last hour's total above both Options::free_removals
-// and 5 % of the files, none of them is done. Marker::held then records that all removals wait for `mirror allow`.
+// Removals are collected and judged together. If they would bring the last hour's total (Turnover) above the limits in
+// Options, none of them is done. Marker::held then records that all removals wait for `mirror allow`.
 #pragma once
 
 #include "client_cli/client/mirror/context.h"
@@ -18,15 +18,19 @@ class Removals {
   Task<> flush();
   // Removes an entry that is in the way of one of another type. Returns false if it is held instead.
   Task<bool> make_way(Entry there, Work work);
+  // Notes a file whose copy is about to become empty, and raises a warning if that has happened to most files.
+  Task<> note_emptied(std::string name);
 
  private:
+  using Files = Turnover::Removed;
+
   // Returns the number of files to remove, or nothing if the name is not to be removed.
-  Task<std::optional<std::uint64_t>> assess(std::string name);
-  Task<std::uint64_t> files_in(Entry there);
+  Task<std::optional<Files>> assess(std::string name);
+  Task<Files> files_in(Entry there);
   bool is_confirmed(const Work& work) const { return work.since <= context_.marker_file.marker.allowed; }
   // Decides on removals that no operator has confirmed.
-  Task<bool> admit(std::uint64_t files);
-  Task<> remove(std::string name, std::uint64_t files);
+  Task<bool> admit(Files files);
+  Task<> remove(std::string name, Files files);
 
   Context& context_;
   std::vector<Work> noted_;

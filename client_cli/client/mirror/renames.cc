@@ -43,7 +43,8 @@ Task<bool> Renames::attempt(Rename rename) {
   transfers_.recall(rename.from.name);
   transfers_.recall(rename.to);
   std::optional<Entry> old = co_await context_.target.find(rename.from.name);
-  if (!old && files_.has_parts() && !rename.is_directory) co_await files_.reuse(rename.from.name, rename.to, false);
+  if (copiers_.staging.has_parts() && !rename.is_directory)
+    co_await copiers_.staging.reuse(part_name(rename.from.name), rename.to, true);
   if (!old || old->is_directory() != rename.is_directory) co_return false;
   std::optional<Entry> replaced = co_await context_.target.find(rename.to);
   if (old->is_directory()) co_return co_await rename_directory(std::move(rename), std::move(replaced));
@@ -54,7 +55,7 @@ Task<bool> Renames::rename_directory(Rename rename, std::optional<Entry> replace
   if (replaced) co_return false;
   const std::optional<Entry> moved = co_await context_.source.find(rename.to);
   if ((!moved || moved->inode != rename.inode) && co_await context_.source.find(rename.from.name)) co_return false;
-  if (!co_await make_directories(parent_name(rename.to))) co_return false;
+  if (!co_await context_.make_directories(parent_name(rename.to))) co_return false;
   co_await context_.target.rename(rename.from.name, rename.to);
   context_.backlog.carry_doubts(rename.from, rename.to);
   PROBE("a mirror renamed a directory");
@@ -63,7 +64,9 @@ Task<bool> Renames::rename_directory(Rename rename, std::optional<Entry> replace
 
 Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> replaced) {
   if (replaced && replaced->is_directory()) co_return false;
-  bool matches = false;
+  // A database must not get the companions of another one.
+  if (main_file_of(rename.to) || (replaced && co_await copiers_.databases.has_companions(rename.to))) co_return false;
+  bool matches = false, open = false;
   if (old.type == FileType::link) {
     const std::optional<Entry> moved = co_await context_.source.find(rename.to);
     if (!moved || (replaced && transfer::same_content(*moved, *replaced))) co_return false;
@@ -74,32 +77,34 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
     const std::unique_ptr<ClusterFile> file = co_await ClusterFile::open(context_.source.filesystem(), path);
     if (!file || (replaced && replaced->size > 0 && co_await is_copy_of(*replaced, *file))) co_return false;
     matches = MUTANT("rename_unchecked") || co_await is_copy_of(old, *file);
-    if (!matches && !file->info().appends && file->size() > Filesystem::kSmallFile)
-      co_await files_.reuse(old.name, rename.to, !old.log);
+    open = file->info().incomplete && !file->info().appends;
+    if (open && replaced && !replaced->incomplete) matches = false;
+    if (!matches && !file->info().appends && !old.log && file->size() > Filesystem::kSmallFile) {
+      const bool is_abandoned = old.incomplete && !co_await context_.source.find(old.name);
+      co_await copiers_.staging.reuse(old.name, rename.to, is_abandoned);
+    }
   }
   if (!matches) {
     // This is an early state of a file that was written under a temporary name. It must not appear under the new name.
-    if (!context_.options.remove && !co_await context_.source.find(old.name)) co_await context_.target.remove(old.name);
+    if (context_.options.remove || co_await context_.source.find(old.name)) co_return false;
+    co_await copiers_.kept.before_replacing({old.name});
+    co_await context_.target.remove(old.name);
     co_return false;
   }
-  if (!co_await make_directories(parent_name(rename.to))) co_return false;
-  co_await context_.target.rename(old.name, rename.to);
+  if (!co_await context_.make_directories(parent_name(rename.to))) co_return false;
+  if (replaced) co_await copiers_.kept.before_replacing({rename.to});
+  // FileCopy compares an incomplete copy before it completes it.
+  co_await context_.target.replace(old.name, rename.to, {.incomplete = open || (old.incomplete && !old.log)});
   PROBE("a mirror renamed a file");
   co_return true;
 }
 
 Task<bool> Renames::is_copy_of(Entry there, ClusterFile& file) {
   if (there.type != FileType::file || !there.special.empty()) co_return false;
-  if (file.info().appends) co_return co_await is_start_of(context_, there.name, file, false);
+  if (file.info().appends)
+    co_return co_await is_start_of(context_.target, there.name, file, co_await LogLayout::of(context_.target, file),
+                                   false);
   co_return transfer::same_content(entry_of("", file.info()), there);
-}
-
-Task<bool> Renames::make_directories(std::string name) {
-  if (name.empty()) co_return true;
-  if (const std::optional<Entry> there = co_await context_.target.find(name)) co_return there->is_directory();
-  if (!co_await make_directories(parent_name(name))) co_return false;
-  co_await context_.target.make_directory(std::move(name));
-  co_return true;
 }
 
 }  // namespace gfs::mirror

@@ -12,8 +12,8 @@ namespace gfs::mirror {
 
 class Renames {
  public:
-  Renames(Context& context, Transfers& transfers, FileCopy& files)
-      : context_(context), transfers_(transfers), files_(files) {}
+  Renames(Context& context, Transfers& transfers, Copiers& copiers)
+      : context_(context), transfers_(transfers), copiers_(copiers) {}
 
   // `from` has the old name.
   void add(const Work& from, std::string to, const bus::Event& event);
@@ -34,12 +34,10 @@ class Renames {
   Task<bool> rename_directory(Rename rename, std::optional<Entry> replaced);
   Task<bool> rename_file(Rename rename, Entry old, std::optional<Entry> replaced);
   Task<bool> is_copy_of(Entry there, ClusterFile& file);
-  // Returns false if something other than a directory is in the way.
-  Task<bool> make_directories(std::string name);
 
   Context& context_;
   Transfers& transfers_;
-  FileCopy& files_;
+  Copiers& copiers_;
   std::deque<Rename> waiting_;
 };
 

@@ -40,6 +40,8 @@ Task<Backlog::Summary> Run::copy_once(bus::EventPosition start, bus::EventPositi
 }
 
 Task<> Run::work(bus::EventPosition end) {
+  co_await copiers_.databases.finish_switch();
+  co_await copiers_.open_copies.load();
   Promise<void> ended;
   Future<void> result = ended.future();
   const auto finish = [&ended](Result<> done) { ended.set(std::move(done)); };
@@ -93,7 +95,7 @@ Task<> Run::supervise() {
     if (!at_end && context_.executor.now() - last < pause) continue;
     finished = backlog.finished();
     failed = backlog.failed();
-    if (at_end && backlog.empty()) co_await files_.clean_up();
+    if (at_end && backlog.empty()) co_await copiers_.staging.clean_up();
     Result<> done = co_await checkpoint().outcome();
     last = context_.executor.now();
     const bool survivable = !done && context_.continuous() && client::is_temporary(done.error().code);
@@ -116,7 +118,9 @@ Task<> Run::checkpoint() {
   outage_ = synced ? "" : synced.error().message;
 
   Pairing::Status status = status_of(summary);
-  status.caught_up = synced && summary.done >= goal_ && summary.held + summary.failing == 0;
+  status.caught_up = synced && summary.done >= goal_ && summary.held + summary.failing == 0 && status.state != "held";
+  status.warning = synced ? (co_await warning_of(summary).outcome()).value_or(warning_) : warning_;
+  if (std::exchange(warning_, status.warning) != status.warning && !warning_.empty()) context_.options.warn(warning_);
   if (synced) status.done = std::min(summary.done, limit_);
   const std::string before = std::exchange(state_, status.state);
   if (context_.continuous() && state_ != before) {
@@ -131,17 +135,22 @@ Task<> Run::checkpoint() {
 
 Task<> Run::sync_target(Backlog::Summary summary) {
   co_await pairing_.check_target();
+  if (context_.names_turn.available() > 0) {
+    const Semaphore::Held turn = co_await context_.names_turn.take(1);
+    co_await copiers_.databases.finish_switch();
+  }
   co_await context_.target.sync();
   Marker& marker = context_.marker_file.marker;
   const bool scanned = scan_started_ && !summary.scanning;
   // The files have come back, or a restored source turned out to lack nothing.
-  const bool resolved = marker.held && summary.names == 0 && summary.done >= goal_ && context_.backlog.empty();
+  const bool resolved = marker.held && !marker.awaits_operator() && summary.names == 0 && summary.done >= goal_ &&
+                        context_.backlog.empty();
   if (scanned) {
     scan_started_.reset();
     marker.scanned_ms = context_.executor.wall_now();
     if (scan_verifies_) marker.verified_ms = marker.scanned_ms;
   }
-  if (resolved) marker.held = false;
+  if (resolved) marker.release();
   // A name that keeps failing holds the cursor back, and must not keep a confirmation valid for later removals.
   const bool used_up = marker.allowed != bus::EventPosition() && summary.stuck && summary.read >= marker.allowed;
   if (used_up) marker.allowed = {};
@@ -154,7 +163,7 @@ Pairing::Status Run::status_of(const Backlog::Summary& summary) const {
   if (!context_.online) {
     status.state = "offline";
     status.why = "the target does not respond: " + outage_;
-  } else if (summary.held > 0) {
+  } else if (summary.held > 0 || context_.marker_file.marker.awaits_operator()) {
     status.state = "held";
     status.why = held_text(context_.options.name);
   } else if (summary.failing > 0) {
@@ -164,6 +173,20 @@ Pairing::Status Run::status_of(const Backlog::Summary& summary) const {
     status.why = "comparing the whole tree";
   }
   return status;
+}
+
+Task<std::string> Run::warning_of(Backlog::Summary summary) {
+  if (summary.lacks_space) {
+    const std::uint64_t kept =
+        co_await context_.target.find(kKeptName) ? co_await context_.target.count_files(kKeptName) : 0;
+    if (kept == 0) co_return "the target is full";
+    co_return fmt::format("the target is full; the mirror never deletes the {} files in {}", kept, kKeptName);
+  }
+  if (!context_.marker_file.marker.warns_of_emptied(context_.executor.wall_now())) co_return "";
+  co_return fmt::format(
+      "most files have been emptied, and the target's trash has their old contents; to end this warning, run `gfs-cli "
+      "mirror allow {}`",
+      context_.options.name);
 }
 
 void Run::start_scan(bus::EventPosition since) {

@@ -33,15 +33,17 @@ class Run {
   Task<> checkpoint();
   Task<> sync_target(Backlog::Summary summary);
   Pairing::Status status_of(const Backlog::Summary& summary) const;
+  // Returns what an operator should know before the due time has passed, or "".
+  Task<std::string> warning_of(Backlog::Summary summary);
   void start_scan(bus::EventPosition since);
   bool is_finished() const;
 
   Pairing& pairing_;
   Context context_;
-  FileCopy files_{context_};
-  Transfers transfers_{context_, files_};
-  Renames renames_{context_, transfers_, files_};
-  Reconciler reconciler_{context_, transfers_, files_, renames_};
+  Copiers copiers_{context_};
+  Transfers transfers_{context_, copiers_};
+  Renames renames_{context_, transfers_, copiers_};
+  Reconciler reconciler_{context_, transfers_, copiers_, renames_};
   EventReader events_{context_, transfers_, renames_};
 
   bus::EventPosition limit_ = Work::kRoutine;
@@ -49,9 +51,9 @@ class Run {
   bool in_round_ = false;
   std::optional<Instant> scan_started_;
   bool scan_verifies_ = false;
-  bus::EventPosition goal_;  // the mirror has caught up when the work up to this position is done
-  std::string outage_;       // why the target is offline
-  std::string state_;        // as last reported
+  bus::EventPosition goal_;      // the mirror has caught up when the work up to this position is done
+  std::string outage_;           // why the target is offline
+  std::string state_, warning_;  // as last reported
 };
 
 }  // namespace gfs::mirror

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client_cli/client/mirror/tree.h"
+#include "client_cli/client/mirror/names.h"
 
 namespace gfs::mirror {
 

@@ -27,7 +27,7 @@ void Transfers::start(Lane lane) {
   const std::size_t most = lane == Lane::log ? kConcurrentLogs : kConcurrentFiles;
   const std::size_t free = most - std::min(most, copying);
   const auto is_idle = [this](const Work& work) {
-    return !active_.contains(work.name) && !files_.is_storing(work.name);
+    return !active_.contains(work.name) && !copiers_.small.is_storing(work.name);
   };
   for (Work& work : context_.backlog.take(lane, free, is_idle)) {
     const std::string name = work.name;
@@ -41,23 +41,25 @@ void Transfers::start(Lane lane) {
 }
 
 Task<> Transfers::copy_file(Work work) {
-  const Result<bool> copied = co_await files_.copy(work).outcome();
+  const Result<Copied> copied = co_await copiers_.files.copy(work).outcome();
   conclude(work, copied);
 }
 
 Task<> Transfers::copy_log(Work work) {
-  LogShipper shipper(context_, bursts_, work.name);
-  const Result<bool> copied = co_await shipper.copy(work.doubt).outcome();
+  LogShipper shipper(context_, copiers_.staging, copiers_.kept, bursts_, work.name);
+  const Result<Copied> copied = co_await shipper.copy(work.doubt).outcome();
   conclude(work, copied);
-  if (copied != true || !context_.continuous() || !make_room_for(shipper)) co_return;
+  if (copied != Copied::done || !context_.continuous() || !make_room_for(shipper)) co_return;
   active_.at(work.name).followed = &shipper;
   const Result<> followed = co_await shipper.follow().outcome();
   active_.at(work.name).followed = nullptr;
   if (!followed) context_.finish({.name = work.name}, followed);
 }
 
-void Transfers::conclude(const Work& work, const Result<bool>& result) {
-  if (result == false) return context_.pass_on(Lane::compare, work);
+void Transfers::conclude(const Work& work, const Result<Copied>& result) {
+  if (result == Copied::compare_again) return context_.pass_on(Lane::compare, work);
+  if (result == Copied::later) return context_.backlog.postpone(work, work.not_before);
+  if (result == Copied::held) return context_.backlog.hold(work);
   context_.finish(work, result ? Result<>() : fail(result.error()));
 }
 

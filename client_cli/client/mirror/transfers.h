@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "client_cli/client/mirror/file_copy.h"
+#include "client_cli/client/mirror/copiers.h"
 #include "client_cli/client/mirror/log_shipper.h"
 
 namespace gfs::mirror {
@@ -14,7 +14,7 @@ class Transfers {
  public:
   static constexpr std::size_t kFollowedMax = 64;
 
-  Transfers(Context& context, FileCopy& files) : context_(context), files_(files) {}
+  Transfers(Context& context, Copiers& copiers) : context_(context), copiers_(copiers) {}
 
   // Starts work as it arrives. Never ends.
   Task<> run();
@@ -33,12 +33,12 @@ class Transfers {
   void start(Lane lane);
   Task<> copy_file(Work work);
   Task<> copy_log(Work work);
-  void conclude(const Work& work, const Result<bool>& result);
+  void conclude(const Work& work, const Result<Copied>& result);
   // Stops following the least active log if too many are followed. Returns false if that is the given one.
   bool make_room_for(const LogShipper& shipper);
 
   Context& context_;
-  FileCopy& files_;
+  Copiers& copiers_;
   Semaphore bursts_{4};
   std::map<std::string, Active> active_;
   TaskGroup tasks_;

@@ -1,12 +1,17 @@
 #include "client_cli/client/transfer/downloads.h"
 
-#include "client_cli/client/transfer/local/local_steps.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/target/disk_target.h"
 
 namespace gfs::transfer {
 
 Steps Downloads::steps(bool salvages) {
-  Steps steps = local_steps(stop_);
+  Steps steps;
+  steps.target = [this](Filesystem& filesystem) {
+    return disk_target(filesystem.executor(), std::make_shared<DiskTree>(stop_));
+  };
+  steps.open_directory = open_directory;
+  steps.sync_directories = force_directories;
   steps.settle = [this] { return arrivals_.appear(); };
   steps.send = [this, salvages](Filesystem& filesystem, ProgressSink& progress, const Step& step) {
     // Only a link that the caller names is followed, and only a file that was listed is replaced.

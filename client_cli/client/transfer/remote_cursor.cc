@@ -4,9 +4,9 @@
 #include <deque>
 
 #include "client_cli/client/escape.h"
-#include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::transfer {
 
@@ -19,7 +19,7 @@ class RemoteCursor : public TreeCursor {
       : TreeCursor(std::move(top)), host_(host), for_get_(for_get) {}
 
   Result<> open(const FileInfo& top) {
-    page_.push_back(convert(top));
+    page_.push_back(convert(entry_of("", top)));
     if (top.type != FileType::directory) return {};
     parents_.emplace_back();
     return read_page();
@@ -49,19 +49,21 @@ class RemoteCursor : public TreeCursor {
     std::string last;  // the latest entry in it
   };
 
-  Node convert(const FileInfo& info) const {
-    Node node = node_of(info);
+  Node convert(const Entry& entry) const {
+    Node node = static_cast<const Node&>(entry);
+    node.size -= std::min(entry.begin, entry.size);  // the part that retention has kept
     if (for_get_) node.attributes = attributes_here(node.attributes, node.type);
     return node;
   }
 
+  static Task<Page> list(ClusterTree tree, std::string after) { co_return co_await tree.list("", std::move(after)); }
+
   Result<> read_page() {
-    auto ask = [this](Filesystem& filesystem) { return filesystem.tree_page(top(), after_); };
-    Result<bus::ListTree::Reply> page = host_.run<bus::ListTree::Reply>(ask);
+    auto ask = [this](Filesystem& filesystem) { return list(ClusterTree(filesystem, top()), after_); };
+    Result<Page> page = host_.run<Page>(ask);
     if (!page) return fail(std::move(page));
-    for (const bus::ListTree::Entry& entry : page->entries) {
-      Node node = convert(entry.info);
-      node.name = below(top(), entry.info.path);
+    for (const Entry& entry : page->entries) {
+      Node node = convert(entry);
       if (Result<> placed = check_place(node); !placed) return placed;
       page_.push_back(std::move(node));
     }
@@ -72,8 +74,6 @@ class RemoteCursor : public TreeCursor {
   // An entry must follow its directory. Otherwise get could write through a link that has since become a directory.
   Result<> check_place(const Node& node) {
     const auto shown = [&] { return escape_for_terminal(join(top(), node.name)); };
-    if (!stays_below(node.name))
-      return fail(Code::malformed, "the master gave a name outside of the directory: {}", shown());
     while (!transfer::is_below(node.name, parents_.back().name)) parents_.pop_back();
     Parent& parent = parents_.back();
     const std::string_view leaf = std::string_view(node.name).substr(parent.name.empty() ? 0 : parent.name.size() + 1);
@@ -93,18 +93,6 @@ class RemoteCursor : public TreeCursor {
 };
 
 }  // namespace
-
-Node node_of(const FileInfo& info) {
-  Node node;
-  node.type = info.type;
-  node.size = info.size - std::min(info.begin, info.size);  // the part that retention has kept
-  node.attributes = attributes_of(info);
-  node.target = info.target;
-  node.replicas = info.replicas;
-  node.special = client::special_text(info.special);
-  node.inode = info.inode;
-  return node;
-}
 
 Result<Tree> remote_tree(Host& host, const FileInfo& top, bool for_get) {
   auto tree = std::make_unique<RemoteCursor>(host, top.path, for_get);

@@ -6,7 +6,6 @@
 
 namespace gfs::transfer {
 
-Node node_of(const FileInfo& info);
 // Opens the tree at `top`. The cursor fails if the master returns a name that would lead out of the tree. `for_get`: the
 // attributes are those that this process can set on local files.
 Result<Tree> remote_tree(Host& host, const FileInfo& top, bool for_get = false);

@@ -18,31 +18,47 @@ namespace {
 constexpr std::uint64_t kSmallBytes = 4 << 20;  // of small files that are sent together
 constexpr std::size_t kMissingDirectoriesMax = 1000;
 
-Task<Moved> without_bytes(Task<> work) {
-  co_await std::move(work);
+Entry entry_at_target(const Step& step) {
+  Entry entry{step.node};
+  entry.name = step.to;
+  return entry;
+}
+
+// A direct rename has no effect on some file systems, because both names refer to the same file.
+Task<Moved> change_case(Target& target, const Step& step) {
+  const std::string aside = temporary_beside(step.to);
+  co_await target.rename(step.from, aside);
+  co_await target.rename(aside, step.to);
   co_return Moved{};
 }
 
-auto as_job(const Steps::Work& work) {
-  return [&work](Filesystem& filesystem, const Step& step) { return without_bytes(work(filesystem, step)); };
+Task<Moved> remove(Target& target, const Step& step) {
+  const std::optional<std::uint64_t> now = co_await fingerprint_of(target, step.to);
+  if (!now) co_return Moved{.files = 0};
+  if (*now != step.fingerprint)
+    co_await fail(Code::conflict, "{} was not deleted: it changed during the copy", step.to);
+  co_await target.remove(step.to);
+  co_return Moved{};
 }
+
+Task<> discard_in(std::unique_ptr<Target> target, std::string path) { co_await target->discard(std::move(path)); }
 
 }  // namespace
 
 Result<> StepRunner::run(const std::vector<Step>& batch, const std::function<void()>& top_made) {
   Result<> ran;
-  const auto each = [&](Action action, const Work& work, std::uint64_t* count = nullptr) {
-    if (ran) ran = run_each(select(batch, action), work, count);
+  const auto each = [&](Action action, std::uint64_t* count = nullptr) {
+    if (ran) ran = run_each(select(batch, action), count);
   };
-  if (steps_.open_directory) each(Action::open_directory, as_job(steps_.open_directory));
-  each(Action::change_case, std::bind_front(&StepRunner::change_case, this));
+  if (steps_.open_directory) each(Action::open_directory);
+  each(Action::change_case);
   if (ran) ran = make_directories(select(batch, Action::make_directory), top_made);
-  each(Action::make_link, as_job(steps_.make_link), &done_.files);
+  each(Action::make_link, &done_.files);
   if (ran) ran = send_files(select(batch, Action::send));
-  each(Action::set_attributes, as_job(steps_.set_attributes));
-  each(Action::change_type, std::bind_front(&StepRunner::change_type, this));
-  each(Action::remove, std::bind_front(&StepRunner::remove, this), &deleted_);
-  each(Action::finish_directory, as_job(steps_.set_attributes));
+  each(Action::set_attributes);
+  each(Action::change_type);
+  each(Action::remove, &deleted_);
+  each(Action::finish_directory);
   if (!ran) return ran;
   if (steps_.sync_directories) sync(batch);
   if (done_.halted() || missing_directories_.size() > kMissingDirectoriesMax) {
@@ -53,8 +69,8 @@ Result<> StepRunner::run(const std::vector<Step>& batch, const std::function<voi
 
 Result<> StepRunner::discard(const std::vector<Step>& changes) {
   for (const Step& step : changes) {
-    Result<> removed =
-        host_.run_to_end<void>([&](Filesystem& filesystem) { return steps_.remove(filesystem, step.from, true); });
+    Result<> removed = host_.run_to_end<void>(
+        [&](Filesystem& filesystem) { return discard_in(steps_.target(filesystem), step.from); });
     if (removed) continue;
     host_.warn(fmt::format("the incomplete copy {} could not be removed", escape_for_terminal(step.from)));
     return removed;
@@ -76,10 +92,10 @@ StepRunner::Batch StepRunner::select(const std::vector<Step>& batch, Action acti
   return selected;
 }
 
-Result<> StepRunner::run_each(const Batch& batch, const Work& work, std::uint64_t* count) {
+Result<> StepRunner::run_each(const Batch& batch, std::uint64_t* count) {
   std::vector<FileJob> jobs;
   for (const Step* step : batch) {
-    jobs.push_back({step->to, 0, [&work, step](Filesystem& filesystem) { return work(filesystem, *step); }});
+    jobs.push_back({step->to, 0, [this, step](Filesystem& filesystem) { return perform(filesystem, *step); }});
   }
   const std::uint64_t files = done_.files;
   Result<> ran = run_jobs(host_, verb_, std::move(jobs), done_);
@@ -95,7 +111,7 @@ Result<> StepRunner::make_directories(const Batch& directories, std::function<vo
     levels[std::ranges::count(step->to, '/') - (step->to.ends_with('/') ? 1 : 0)].push_back(step);
   for (auto& [depth, level] : levels) {
     std::erase_if(level, [this](const Step* step) { return is_in_missing_directory(step->to); });
-    Result<> made = run_each(level, std::bind_front(&StepRunner::make_directory, this));
+    Result<> made = run_each(level);
     if (top_made) std::exchange(top_made, {})();
     if (!made) return made;
   }
@@ -154,41 +170,50 @@ bool StepRunner::is_in_missing_directory(std::string_view path) const {
   return true;
 }
 
-Task<Moved> StepRunner::make_directory(Filesystem& filesystem, const Step& step) {
-  Result<> made = co_await steps_.make_directory(filesystem, step).outcome();
+Task<Moved> StepRunner::perform(Filesystem& filesystem, const Step& step) {
+  const std::unique_ptr<Target> target = steps_.target(filesystem);
+  switch (step.action) {
+    case Action::open_directory:
+      steps_.open_directory(step.to);
+      break;
+    case Action::change_case:
+      co_return co_await change_case(*target, step);
+    case Action::make_directory:
+      co_await make_directory(*target, step);
+      break;
+    case Action::make_link:
+      co_await target->make_link(entry_at_target(step), steps_.replaces_links || step.exists);
+      break;
+    case Action::set_attributes:
+    case Action::finish_directory:
+      co_await target->set_attributes(entry_at_target(step));
+      break;
+    case Action::change_type:
+      co_await remove(*target, step);
+      co_await target->rename(step.from, step.to);
+      break;
+    case Action::remove:
+      co_return co_await remove(*target, step);
+    case Action::send:
+    case Action::skip_special:
+      break;
+  }
+  co_return Moved{};
+}
+
+// Other users cannot enter the directory until it has its own mode.
+Task<> StepRunner::make_directory(Target& target, const Step& step) {
+  const Target::NewDirectory directory{step.to, step.node.name.empty(),
+                                       step.node.attributes.mode != bus::Attributes::kKeep};
+  Result<> made = co_await target.make_directory(directory).outcome();
   if (!made) missing_directories_.insert(step.to);
   co_await std::move(made);
-  co_return Moved{};
 }
 
 Task<Moved> StepRunner::send(Filesystem& filesystem, ProgressSink& progress, const Step& step) const {
   Moved moved = co_await steps_.send(filesystem, progress, step);
   progress.add_file();
   co_return moved;
-}
-
-// A direct rename has no effect on some file systems, because both names refer to the same file.
-Task<Moved> StepRunner::change_case(Filesystem& filesystem, const Step& step) const {
-  const Step aside{.from = step.from, .to = temporary_beside(step.to)};
-  const Step back{.from = aside.to, .to = step.to};
-  co_await steps_.rename(filesystem, aside);
-  co_await steps_.rename(filesystem, back);
-  co_return Moved{};
-}
-
-Task<Moved> StepRunner::change_type(Filesystem& filesystem, const Step& step) const {
-  co_await remove(filesystem, step);
-  co_await steps_.rename(filesystem, step);
-  co_return Moved{};
-}
-
-Task<Moved> StepRunner::remove(Filesystem& filesystem, const Step& step) const {
-  const std::optional<std::uint64_t> now = co_await steps_.fingerprint(filesystem, step.to);
-  if (!now) co_return Moved{.files = 0};
-  if (*now != step.fingerprint)
-    co_await fail(Code::conflict, "{} was not deleted: it changed during the copy", step.to);
-  co_await steps_.remove(filesystem, step.to, false);
-  co_return Moved{};
 }
 
 }  // namespace gfs::transfer

@@ -32,22 +32,20 @@ class StepRunner {
 
  private:
   using Batch = std::vector<const Step*>;
-  using Work = std::function<Task<Moved>(Filesystem&, const Step&)>;
 
   // Returns the steps with this action, except those below a directory that could not be created.
   Batch select(const std::vector<Step>& batch, Step::Action action) const;
   // Adds the number of steps that succeeded to `count`.
-  Result<> run_each(const Batch& batch, const Work& work, std::uint64_t* count = nullptr);
+  Result<> run_each(const Batch& batch, std::uint64_t* count = nullptr);
   Result<> make_directories(const Batch& directories, std::function<void()> top_made);
   Result<> send_files(const Batch& files);
   void sync(const std::vector<Step>& batch);
   bool is_in_missing_directory(std::string_view path) const;
 
-  Task<Moved> make_directory(Filesystem& filesystem, const Step& step);
+  // Performs any step that sends no bytes.
+  Task<Moved> perform(Filesystem& filesystem, const Step& step);
+  Task<> make_directory(Target& target, const Step& step);
   Task<Moved> send(Filesystem& filesystem, ProgressSink& progress, const Step& step) const;
-  Task<Moved> change_case(Filesystem& filesystem, const Step& step) const;
-  Task<Moved> change_type(Filesystem& filesystem, const Step& step) const;
-  Task<Moved> remove(Filesystem& filesystem, const Step& step) const;
 
   Host& host_;
   const std::string_view verb_;

@@ -1,4 +1,4 @@
-// Steps: the operations on the target of a copy, which is either in the cluster or on this machine.
+// Steps: the target of a copy, and the functions that send the bytes of files to it.
 //
 // Functions that return a Task run on the client's thread, and the others on the calling thread.
 #pragma once
@@ -10,22 +10,18 @@
 
 #include "client_cli/client/transfer/host.h"
 #include "client_cli/client/transfer/jobs.h"
+#include "client_cli/client/transfer/target/target.h"
 #include "client_cli/client/transfer/tree_planner.h"
 
 namespace gfs::transfer {
 
 struct Steps {
-  using Work = std::function<Task<>(Filesystem&, Step)>;
-  Work make_directory, make_link, set_attributes;
-  Work rename;  // `from` to `to`, which does not exist
+  std::function<std::unique_ptr<Target>(Filesystem&)> target;  // without a top
+  bool replaces_links = false;                                 // a new link also replaces an entry that was not listed
   std::function<Task<Moved>(Filesystem&, ProgressSink&, Step)> send;
-  // Returns the fingerprint of the tree at a path, or nothing if the path does not exist.
-  std::function<Task<std::optional<std::uint64_t>>(Filesystem&, std::string)> fingerprint;
-  // Removes a tree. `permanently`: it bypasses the trash.
-  std::function<Task<>(Filesystem&, std::string, bool permanently)> remove;
 
   // The following are optional.
-  Work open_directory;
+  std::function<void(const std::string&)> open_directory;
   // Sends at most Filesystem::kStoredAtOnce files of at most Filesystem::kSmallFile bytes each.
   std::function<Task<Moved>(Filesystem&, ProgressSink&, std::vector<Step>)> send_small;
   Settle settle;  // after each group of files

@@ -50,6 +50,7 @@ using Tree = std::unique_ptr<TreeCursor>;
 
 // Whether `name` is below `directory`. Both are relative to the same top.
 bool is_below(std::string_view name, std::string_view directory);
+inline bool is_at_or_below(std::string_view name, std::string_view top) { return name == top || is_below(name, top); }
 
 // Identifies the entries of a tree, to detect a change between the time it was listed and the time it is deleted. An
 // entry in the cluster is identified by its inode. A local entry is identified by its size and time, because file systems

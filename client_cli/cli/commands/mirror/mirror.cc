@@ -1,16 +1,23 @@
 #include "client_cli/client/mirror/mirror.h"
 
 #include <algorithm>
+#include <charconv>
 
+#include "base/runtime/daemon.h"
 #include "base/runtime/event_loop.h"
+#include "base/runtime/scoped_timer.h"
+#include "base/runtime/service_manager.h"
 #include "base/units.h"
 #include "bus/address.h"
 #include "bus/zmq/zmq_bus.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/client/mirror/cluster_target.h"
-#include "client_cli/client/mirror/disk_target.h"
+#include "client_cli/client/mirror/fetch_back.h"
+#include "client_cli/client/mirror/mirror_disk.h"
+#include "client_cli/client/mirror/pairing.h"
 #include "client_cli/client/transfer/local/local_tree.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/disk_target.h"
 
 namespace gfs::cli {
 
@@ -19,12 +26,15 @@ namespace {
 constexpr std::size_t kMirrorNameMax = 200;
 constexpr std::uint64_t kMirrorRateMin = 1024;
 constexpr std::uint64_t kMirrorWindow = 2 << 20;  // of each log; an outage repeats this much
-constexpr Duration kMirrorDue = 15min;
+constexpr Duration kMirrorDue = 15min, kMirrorStart = 10s;
+constexpr std::size_t kMirrorQueued = 4096;  // operations that wait for the disk
 
 struct MirrorJob {
   mirror::Options options;
   std::string path;                         // of the target
   std::optional<client::Settings> cluster;  // empty for a local disk
+  std::optional<Error> unusable_key;        // of the target cluster
+  bool fetch = false;
   mirror::Totals totals;
 };
 
@@ -47,13 +57,18 @@ Task<> run_mirror(MirrorJob& job, Filesystem& source) {
   std::unique_ptr<mirror::Target> target;
   if (job.cluster) {
     client.emplace(static_cast<EventLoop&>(source.executor()), random, *job.cluster);
-    target = mirror::cluster_target(*client->filesystem, job.path);
+    target = transfer::cluster_target(*client->filesystem, job.path);
   } else {
-    target = co_await mirror::disk_target(source.executor(), job.path);
+    std::shared_ptr<DiskWorkers> worker = co_await DiskWorkers::start(source.executor(), job.path, 1, kMirrorQueued);
+    target =
+        transfer::disk_target(source.executor(), std::make_shared<mirror::MirrorDisk>(job.path), std::move(worker));
   }
+  // A cluster that does not respond must not hold up the boot.
+  const ScopedTimer waited(source.executor(), source.executor().now() + kMirrorStart, job.options.started);
   mirror::Mirror mirror(source, *target, random, job.options);
-  Result<> ended = co_await mirror.run().outcome();
-  job.totals = mirror.totals();
+  Task<> work = job.fetch ? mirror::fetch_back(job.options, source, *target, job.totals) : mirror.run();
+  Result<> ended = co_await std::move(work).outcome();
+  if (!job.fetch) job.totals = mirror.totals();
   co_await source.executor().sleep(
       Duration::zero());  // the target's bus must not be destroyed while it delivers a reply
   co_await std::move(ended);
@@ -84,8 +99,11 @@ Result<> parse_mirror_target(Session& session, const Arguments& arguments, Mirro
     if (auto addresses = bus::master_addresses(to); !addresses) return fail(std::move(addresses));
     settings.master = to;
   }
-  if (Result<std::string> key = client::use_key(settings, is_address ? "" : to); !key) return fail(std::move(key));
-  if (settings.master.empty()) return fail(Code::invalid_argument, "the key file {} names no master", to);
+  if (Result<std::string> key = client::use_key(settings, is_address ? "" : to); !key) {
+    job.unusable_key = std::move(key).error();
+  } else if (settings.master.empty()) {
+    return fail(Code::invalid_argument, "the key file {} names no master", to);
+  }
   settings.deadline = session.options().timeout;
   settings.call_deadline = std::min(settings.call_deadline, settings.deadline);
   settings.window = kMirrorWindow;
@@ -100,6 +118,22 @@ Result<Duration> mirror_duration(const Arguments& arguments, std::string_view op
   return fail(Code::invalid_argument, "--{} must be a time between 1s and 366d, such as 15m", option);
 }
 
+Result<> parse_max_delete(std::string_view text, mirror::Options& options) {
+  const bool is_share = text.ends_with('%');
+  if (is_share) text.remove_suffix(1);
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  if (error != std::errc() || end != text.end() || (is_share && number > 100))
+    return fail(Code::invalid_argument, "--max-delete must be a number of files, or a share of up to 100%");
+  if (is_share) {
+    options.free_percent = number;
+  } else {
+    options.free_removals = number;
+    options.free_percent = 0;
+  }
+  return {};
+}
+
 Result<> parse_mirror_options(const Arguments& arguments, MirrorJob& job) {
   mirror::Options& options = job.options;
   std::string derived = job.path == "/" ? "root" : job.path.substr(1);
@@ -110,7 +144,10 @@ Result<> parse_mirror_options(const Arguments& arguments, MirrorJob& job) {
       options.name.find_first_of("/:") != std::string::npos)
     return fail(Code::invalid_argument, "--name must have 1 to {} bytes, without / and :", kMirrorNameMax);
   options.remove = arguments.has("delete");
-  options.once = arguments.has("once");
+  job.fetch = arguments.has("fetch");
+  options.once = arguments.has("once") || job.fetch;
+  if (job.fetch && (arguments.has("every") || arguments.has("rate") || options.remove))
+    return fail(Code::invalid_argument, "--fetch cannot be used with --every, --rate or --delete");
   Result<std::uint64_t> rate = arguments.size("rate", 0, 1024 * GiB);
   if (!rate) return fail(std::move(rate));
   if (arguments.has("rate") && *rate < kMirrorRateMin)
@@ -122,7 +159,7 @@ Result<> parse_mirror_options(const Arguments& arguments, MirrorJob& job) {
   Result<Duration> due = mirror_duration(arguments, "due", options.once ? Duration() : kMirrorDue + 2 * *every);
   if (!due) return fail(std::move(due));
   options.due = *due;
-  return {};
+  return arguments.has("max-delete") ? parse_max_delete(arguments.value("max-delete"), options) : Result<>();
 }
 
 Result<int> start_mirror(Session& session, const Arguments& arguments) {
@@ -135,9 +172,23 @@ Result<int> start_mirror(Session& session, const Arguments& arguments) {
   if (Result<> parsed = parse_mirror_options(arguments, job); !parsed) return fail(std::move(parsed));
   if (session.options().stale_ok) return fail(Code::invalid_argument, "a mirror cannot use --stale-ok");
 
+  job.options.started = [ready = std::make_shared<bool>()] {
+    if (!std::exchange(*ready, true)) notify_service_manager("READY=1");
+  };
+  if (job.unusable_key) {
+    // Outside a service, this is more likely a mistyped name.
+    if (is_supervised()) {
+      (void)session.run<void>([&job](Filesystem& filesystem) {
+        return mirror::report_failed_start(job.options, filesystem, job.unusable_key->message, false);
+      });
+    }
+    return fail(*job.unusable_key);
+  }
+
   const TerminationCaught caught;
   Result<> ran = session.run<void>([&job](Filesystem& filesystem) { return run_mirror(job, filesystem); });
   if (!ran && ran.error().code == Code::cancelled) {
+    if (job.fetch) return kInterrupted;
     (void)session.run_to_end<void>([&job](Filesystem& filesystem) {
       Executor& executor = filesystem.executor();
       return with_deadline(executor, executor.now() + 2s, "", remove_mirror_snapshots(filesystem, job.options.name));
@@ -168,15 +219,18 @@ const Command kMirror{
     .summary = "keep a copy of a directory in another cluster or on a disk",
     .help =
         "Copies SOURCE to the empty directory TARGET, and then copies changes as they\n"
-        "happen. It resumes after any outage or restart. Files appear whole, and records\n"
-        "keep their offsets. Mass deletions wait for `mirror allow`.\n"
+        "happen. It resumes after any outage or restart. An open file does not replace a\n"
+        "whole version, databases arrive with their journals, and records keep their\n"
+        "offsets. Mass deletions wait for `mirror allow`.\n"
         "Example: mirror /cameras /sites/yard --to centre.key --rate 2MiB",
     .options = {{0, "to", "WHERE", "local for this machine, or the key file or address of the target cluster"},
                 {0, "name", "NAME", "the name in `mirror ls`; by default TARGET with - for /"},
                 {0, "delete", "", "move files that were removed from SOURCE to the target's trash"},
+                {0, "max-delete", "LIMIT", "hold removals beyond this number or share of the files in an hour (5%)"},
                 {0, "rate", "RATE", "send at most this many bytes per second, such as 2MiB"},
                 {0, "every", "TIME", "copy from a snapshot at this interval, instead of continuously"},
                 {0, "once", "", "exit when the target is equal"},
+                {0, "fetch", "", "copy missing and newer files from TARGET back to SOURCE, and exit"},
                 {0, "due", "TIME", "raise GFS_MIRROR_BEHIND if the mirror is behind for this long (15m)"}},
     .arguments_min = 2,
     .arguments_max = 2,

@@ -24,10 +24,11 @@ Result<int> list_mirrors(Session& session, const Arguments&) {
     const bool watched = cursor.due_ms > 0;
     // A mirror that was stopped leaves its last report behind.
     const bool outdated = report.state == "ok" || session.executor().wall_now() - report.reported_ms > cursor.due_ms;
-    if (watched && cursor.behind_ms > cursor.due_ms && outdated && report.state != "refused") {
+    if (watched && cursor.behind_ms > cursor.due_ms && outdated && report.state != "refused" && !report.id.empty()) {
       report.state = "silent";
       report.why = "the mirror does not report; check that it is running";
     }
+    if (!report.warning.empty()) report.why = report.why.empty() ? report.warning : report.warning + ": " + report.why;
     if (report.why.empty() && report.missed > 0)
       report.why = fmt::format("up to {} of logs expired before they were copied", format_size(report.missed));
     if (out.json()) {

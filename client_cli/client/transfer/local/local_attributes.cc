@@ -35,7 +35,10 @@ int set(const Attributes& wanted, Chown chown, Chmod chmod, SetTimes set_times) 
   }
   // After the owner, because a change of the owner clears the set-id bits.
   if (mode != Attributes::kKeep) {
-    if (int number = unless_impossible(chmod(static_cast<mode_t>(mode))); number != 0) return number;
+    int result = chmod(static_cast<mode_t>(mode));
+    // A sandbox may forbid the set-id bits, which must not cost the permissions.
+    if (result != 0 && errno == EPERM && (mode & kSetIds) != 0) result = chmod(static_cast<mode_t>(mode & ~kSetIds));
+    if (int number = unless_impossible(result); number != 0) return number;
   }
   if (wanted.mtime_ms == Attributes::kKeepTime) return 0;
   std::int64_t seconds = wanted.mtime_ms / 1000;

@@ -1,9 +1,10 @@
-#include "client_cli/client/mirror/cluster_target.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
 
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/log_copy.h"
-#include "client_cli/client/mirror/cluster_tree.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 
-namespace gfs::mirror {
+namespace gfs::transfer {
 
 namespace {
 
@@ -38,12 +39,14 @@ class ClusterTarget final : public Target {
     return tree_.list(std::move(directory), std::move(after));
   }
   Task<std::uint64_t> count_files(std::string directory) override { return tree_.count_files(std::move(directory)); }
+  Task<Xattrs> xattrs(std::string name) override { return tree_.xattrs(std::move(name)); }
 
   Task<Identity> identify() override {
     const bus::EventPosition position = co_await tree_.position();
     co_return Identity{filesystem_.cluster(), tree_.path(""), position.epoch, filesystem_.chunk_size()};
   }
-  Task<> prepare() override { return make_directory(""); }
+  Task<> prepare() override { return make_directory({}); }
+  bool has_chunks() const override { return true; }
 
   Task<std::unique_ptr<Content>> open(std::string name, bool write) override {
     const Filesystem::Open how = write ? Filesystem::Open::create : Filesystem::Open::read;
@@ -58,27 +61,58 @@ class ClusterTarget final : public Target {
     for (Filesystem::SmallFile& file : files) file.path = tree_.path(file.path);
     return filesystem_.store_small(std::move(files));
   }
-  Task<> make_directory(std::string name) override {
-    return without_reply(filesystem_.make_directory(tree_.path(name), true));
+  Task<> make_directory(NewDirectory directory) override {
+    return without_reply(filesystem_.make_directory(tree_.path(directory.name), !directory.is_top));
   }
-  Task<> make_link(Entry link) override {
-    return without_reply(filesystem_.make_link(tree_.path(link.name), link.target, {true, link.attributes}));
+  Task<> make_link(Entry link, bool replace) override {
+    return without_reply(filesystem_.make_link(tree_.path(link.name), link.target, {replace, link.attributes}));
   }
   Task<> set_attributes(Entry entry) override {
-    return without_reply(filesystem_.set_attributes(tree_.path(entry.name), entry.attributes));
+    const std::string path = tree_.path(entry.name);
+    if (path == "/") co_return;
+    Result<bus::FileInfo> set = co_await filesystem_.set_attributes(path, entry.attributes).outcome();
+    // An older master keeps none.
+    if (!set && set.error().code != Code::unknown_kind) co_await fail(std::move(set));
   }
+  Task<> set_xattr(std::string name, std::string key, std::optional<std::string> value) override {
+    return filesystem_.set_xattr(tree_.path(name), std::move(key), std::move(value));
+  }
+  Task<> complete(std::string name) override {
+    const bus::FileInfo file = co_await filesystem_.stat_at_master(tree_.path(name));
+    const bus::SetSize ask{file.inode, file.size, true, bus::SetSize::kNowhere, true};
+    (void)co_await context().master.change_aside(ask, "close " + file.path, context().deadline());
+  }
+
   Task<> rename(std::string from, std::string to) override {
-    return without_reply(filesystem_.rename(tree_.path(from), tree_.path(to), true));
+    return without_reply(filesystem_.rename(tree_.path(from), tree_.path(to)));
   }
-  Task<> clone(std::string from, std::string to) override {
+  Task<> replace(std::string from, std::string to, Replacement how) override {
+    const bus::Rename ask{tree_.path(from), tree_.path(to), true, true};
+    if (!how.incomplete) return without_reply(filesystem_.rename(ask.source, ask.target, true));
+    return without_reply(
+        context().master.change(ask, "rename " + ask.source + " to " + ask.target, context().deadline()));
+  }
+  Task<> retire(std::string name, Replacement how) override {
+    const std::optional<Entry> old = co_await find(name);
+    if (old) co_await (how.incomplete && old->incomplete ? discard(name) : remove(name));
+  }
+  Task<std::uint64_t> clone(std::string from, std::string to) override {
+    co_await link(std::move(from), std::move(to));
+    co_return 0;
+  }
+  Task<> link(std::string from, std::string to) override {
     return without_reply(filesystem_.create_snapshot(tree_.path(from), tree_.path(to)));
   }
   Task<> remove(std::string name) override { return unless_absent(filesystem_.remove(tree_.path(name), true)); }
   Task<> discard(std::string name) override { return unless_absent(filesystem_.remove_now(tree_.path(name), true)); }
+  // A cluster purges its trash without being asked.
+  Task<std::uint64_t> make_room(std::uint64_t) override { co_return UINT64_MAX; }
   // The master has logged each change before it replied.
   Task<> sync() override { co_return; }
 
  private:
+  client::Context& context() const { return filesystem_.parts().context; }
+
   Filesystem& filesystem_;
   ClusterTree tree_;
 };
@@ -89,4 +123,4 @@ std::unique_ptr<Target> cluster_target(Filesystem& filesystem, std::string path)
   return std::make_unique<ClusterTarget>(filesystem, std::move(path));
 }
 
-}  // namespace gfs::mirror
+}  // namespace gfs::transfer

@@ -1,9 +1,10 @@
-// ClusterTree: a directory of a cluster, read as one side of a mirror. ClusterFile: an open file in it.
+// ClusterTree: a directory of a cluster, read as the source or the target of a copy. ClusterFile: an open file in it.
 #pragma once
 
-#include "client_cli/client/mirror/tree.h"
+#include "client_cli/client/io/file_map.h"
+#include "client_cli/client/transfer/target/target.h"
 
-namespace gfs::mirror {
+namespace gfs::transfer {
 
 Entry entry_of(std::string name, const bus::FileInfo& info);
 
@@ -15,9 +16,12 @@ class ClusterFile final : public Content {
   static Task<std::unique_ptr<ClusterFile>> open(Filesystem& filesystem, std::string path);
 
   client::File& file() const { return *file_; }
+  std::uint64_t chunk_size() const { return filesystem_.chunk_size(); }
   const bus::FileInfo& info() const { return file_->info(); }
   // Waits until the chunk at `offset` may have grown beyond that offset. Returns false after a time without news.
   Task<bool> wait_for_more(std::uint64_t offset);
+  // Returns the gaps that the file has now.
+  Task<client::FileMap> gaps();
 
   std::uint64_t begin() const override { return info().begin; }
   std::uint64_t size() const override { return file_->size(); }
@@ -32,13 +36,15 @@ class ClusterFile final : public Content {
   const std::shared_ptr<client::File> file_;
 };
 
-class ClusterTree final : public Tree {
+// Target describes the names, and the first four functions.
+class ClusterTree {
  public:
   ClusterTree(Filesystem& filesystem, std::string top) : filesystem_(filesystem), top_(std::move(top)) {}
 
-  Task<std::optional<Entry>> find(std::string name) override;
-  Task<Page> list(std::string directory, std::string after) override;
-  Task<std::uint64_t> count_files(std::string directory) override;
+  Task<std::optional<Entry>> find(std::string name);
+  Task<Page> list(std::string directory, std::string after);
+  Task<std::uint64_t> count_files(std::string directory);
+  Task<Xattrs> xattrs(std::string name);
 
   Task<std::unique_ptr<ClusterFile>> open(const std::string& name) {
     return ClusterFile::open(filesystem_, path(name));
@@ -56,4 +62,4 @@ class ClusterTree final : public Tree {
   const std::string top_;
 };
 
-}  // namespace gfs::mirror
+}  // namespace gfs::transfer

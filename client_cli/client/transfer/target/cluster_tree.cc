@@ -1,16 +1,18 @@
-#include "client_cli/client/mirror/cluster_tree.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 
 #include <algorithm>
 
 #include "base/encoding/hash64.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/block_sums.h"
+#include "client_cli/client/escape.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/special_files.h"
+#include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/remote_cursor.h"
 
-namespace gfs::mirror {
+namespace gfs::transfer {
 
 namespace {
 
@@ -20,7 +22,7 @@ bool means_no_entry(Code code) { return code == Code::not_found || code == Code:
 
 // Filesystem::stat() would follow links in the middle of the path, and could answer from a shadow.
 template <class Message>
-Task<bus::FileInfo> ask_leader(Filesystem& filesystem, Message ask, std::string what) {
+Task<typename Message::Reply> ask_leader(Filesystem& filesystem, Message ask, std::string what) {
   client::Context& context = filesystem.parts().context;
   return context.master.ask(std::move(ask), std::move(what), context.deadline(),
                             client::MasterClient::AnswerFrom::master);
@@ -29,10 +31,15 @@ Task<bus::FileInfo> ask_leader(Filesystem& filesystem, Message ask, std::string 
 }  // namespace
 
 Entry entry_of(std::string name, const bus::FileInfo& info) {
-  Entry entry{transfer::node_of(info), info.appends, info.packed};
-  entry.name = std::move(name);
-  entry.size = info.size;
-  return entry;
+  Node node{std::move(name),
+            info.type,
+            info.size,
+            attributes_of(info),
+            info.target,
+            info.replicas,
+            client::special_text(info.special),
+            info.inode};
+  return {std::move(node), info.begin, info.appends, info.packed, info.incomplete, info.xattrs};
 }
 
 Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {
@@ -64,6 +71,12 @@ Task<bool> ClusterFile::wait_for_more(std::uint64_t offset) {
   return filesystem_.parts().reader.wait_for_more(std::move(at), offset % chunk_size, kLongPoll);
 }
 
+Task<client::FileMap> ClusterFile::gaps() {
+  const bus::MountLook ask{.inode = info().inode, .wants = bus::MountLook::kGaps};
+  const bus::MountLook::Reply reply = co_await ask_leader(filesystem_, ask, "stat " + info().path);
+  co_return client::FileMap(filesystem_.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+}
+
 // A chunkserver hashes the blocks. A block is read only if the server has no hash for exactly its part of the range.
 Task<std::vector<std::uint64_t>> ClusterFile::hashes(std::uint64_t offset, std::uint64_t size) {
   client::BlockSums sums;
@@ -77,6 +90,10 @@ Task<std::vector<std::uint64_t>> ClusterFile::hashes(std::uint64_t offset, std::
     const std::uint64_t end = std::min(at + kBlock, size);
     if (usable && std::min(at + kBlock, sums.length) == end) {
       all.push_back(sums.hashes[at / kBlock]);
+      continue;
+    }
+    if (usable && at >= sums.length && end - at == kBlock) {
+      all.push_back(hash_of_hole());
       continue;
     }
     Bytes bytes = client::zeros(end - at);
@@ -99,15 +116,18 @@ Task<std::optional<Entry>> ClusterTree::find(std::string name) {
 }
 
 Task<Page> ClusterTree::list(std::string directory, std::string after) {
-  const std::string prefix = directory.empty() ? "" : directory + "/";
+  const std::string prefix = directory.empty() || directory.ends_with('/') ? directory : directory + "/";
   const bus::ListTree::Reply reply =
       co_await filesystem_.tree_page(path(directory), after.empty() ? "" : after.substr(prefix.size()));
   Page page;
   if (!reply.next.empty()) page.next = prefix + reply.next;
   for (const bus::ListTree::Entry& entry : reply.entries) {
-    const std::string_view name = transfer::below(top_, entry.info.path);
-    if (!transfer::stays_below(name)) co_await fail(Code::malformed, "the master listed a name outside of {}", top_);
-    page.entries.push_back(entry_of(std::string(name), entry.info));
+    const std::string_view name = below(path(directory), entry.info.path);
+    if (!stays_below(name)) {
+      co_await fail(Code::malformed, "the master gave a name outside of the directory: {}",
+                    escape_for_terminal(entry.info.path));
+    }
+    page.entries.push_back(entry_of(prefix + std::string(name), entry.info));
   }
   co_return page;
 }
@@ -115,6 +135,14 @@ Task<Page> ClusterTree::list(std::string directory, std::string after) {
 Task<std::uint64_t> ClusterTree::count_files(std::string directory) {
   const std::vector<client::DirectoryUsage> usage = co_await filesystem_.usage(path(directory));
   co_return usage.front().files;
+}
+
+Task<Xattrs> ClusterTree::xattrs(std::string name) {
+  Xattrs found;
+  for (bus::ExtendedAttribute& one : (co_await filesystem_.details(path(name))).xattrs) {
+    if (one.name.starts_with("user.")) found.emplace(std::move(one.name), std::move(one.value));
+  }
+  co_return found;
 }
 
 Task<std::string> ClusterTree::path_of_file(InodeId inode) {
@@ -132,6 +160,8 @@ Task<bus::EventPosition> ClusterTree::position() {
   co_return reply.next;
 }
 
-std::string ClusterTree::path(std::string_view name) const { return transfer::join(top_, name); }
+std::string ClusterTree::path(std::string_view name) const {
+  return top_.empty() ? std::string(name) : join(top_, name);
+}
 
-}  // namespace gfs::mirror
+}  // namespace gfs::transfer

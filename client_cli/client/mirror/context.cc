@@ -1,0 +1,48 @@
+#include "client_cli/client/mirror/context.h"
+
+#include "client_cli/client/transfer/comparison.h"
+
+namespace gfs::mirror {
+
+Task<> Context::check_source_unchanged() const {
+  ClusterTree live(source.filesystem(), options.source);
+  const std::optional<Entry> top = co_await live.find("");
+  const Marker& marker = marker_file.marker;
+  if (!top || top->inode.value != marker.inode || (co_await live.position()).epoch != marker.source_epoch)
+    co_await fail(Code::unavailable, "the source was restored or replaced");
+}
+
+Task<bool> Context::make_directories(std::string name) const {
+  if (name.empty()) co_return true;
+  if (const std::optional<Entry> there = co_await target.find(name)) co_return there->is_directory();
+  if (!co_await make_directories(parent_name(name))) co_return false;
+  co_await target.make_directory({std::move(name)});
+  co_return true;
+}
+
+Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there) {
+  const bool was_closed = there && there->incomplete && !wanted.incomplete && !wanted.log;
+  if (wanted.has_xattrs || (there && there->has_xattrs))
+    co_await copy_xattrs(wanted.has_xattrs ? co_await source.xattrs(wanted.name) : transfer::Xattrs(), wanted.name);
+  if (was_closed) co_await target.complete(wanted.name);
+  if (was_closed || !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
+    co_await target.set_attributes(std::move(wanted));
+}
+
+Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name) const {
+  const transfer::Xattrs present = co_await target.xattrs(name);
+  std::vector<std::pair<std::string, std::optional<std::string>>> changes;
+  for (const auto& [key, value] : present) {
+    if (!wanted.contains(key)) changes.emplace_back(key, std::nullopt);
+  }
+  for (const auto& [key, value] : wanted) {
+    if (!present.contains(key) || present.at(key) != value) changes.emplace_back(key, value);
+  }
+  for (auto& [key, value] : changes) {
+    Result<> set = co_await target.set_xattr(name, key, std::move(value)).outcome();
+    if (!set && set.error().code != Code::refused) co_await fail(Error(set.error()));
+    if (!set && !std::exchange(totals.lacks_xattrs, true)) options.warn(set.error().message);
+  }
+}
+
+}  // namespace gfs::mirror

@@ -1,0 +1,126 @@
+#include "client_cli/client/mirror/disk_trash.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+
+#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+using transfer::checked;
+using transfer::join;
+
+constexpr Duration kDiskTrashTime = 72h;
+constexpr WallMs kSecondsPerHour = 3600;
+constexpr WallMs kVersionsPerHour = 3;
+constexpr WallMs kSecondsTried = 60;
+constexpr std::size_t kPreviousNameMax = 200;
+const std::string kPreviousName = "previous";
+
+// Follows no link, because a link in the trash came from the source.
+Result<> make_private_directory(const std::string& path) {
+  Result<> made = checked(path, ::mkdir(path.c_str(), 0700));
+  struct stat found{};
+  return made || (::lstat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode)) ? Result<>() : made;
+}
+
+}  // namespace
+
+DiskTrash::DiskTrash(const std::string& top) : directory_(join(top, kTrashName)) {}
+
+Result<std::string> DiskTrash::make_place(WallMs second, const std::string& name) const {
+  const std::string place = fmt::format("{}/{}/{}", directory_, second, name);
+  for (std::size_t slash = directory_.size(); slash != std::string::npos; slash = place.find('/', slash + 1)) {
+    if (Result<> made = make_private_directory(place.substr(0, slash)); !made) return fail(std::move(made));
+  }
+  return place;
+}
+
+Result<> DiskTrash::move_in(const std::string& path, const std::string& name, WallMs now) const {
+  for (WallMs later = 0;; ++later) {
+    Result<> moved = transfer::if_ok(make_place(now / 1000 + later, name), [&](const std::string& place) {
+      return checked(place, transfer::rename_to_new(path, place));
+    });
+    if (moved || moved.error().code != Code::already_exists || later == kSecondsTried) return moved;
+  }
+}
+
+// The first versions of the hour stay, and the last place has the latest one.
+Result<> DiskTrash::keep_version(const std::string& path, const std::string& name, WallMs now) const {
+  const WallMs hour = now / 1000 / kSecondsPerHour * kSecondsPerHour;
+  for (WallMs number = 0;; ++number) {
+    const bool last = number + 1 == kVersionsPerHour;
+    Result<> kept = transfer::if_ok(make_place(hour + number, name), [&](const std::string& place) {
+      if (last) (void)::unlink(place.c_str());
+      return checked(place, ::link(path.c_str(), place.c_str()));
+    });
+    if (kept || kept.error().code != Code::already_exists || last) return kept;
+  }
+}
+
+std::string DiskTrash::place_of_previous(const std::string& name) const {
+  return fmt::format("{}/{}/{}-{}", directory_, kPreviousName, transfer::base_name(part_name(name)),
+                     transfer::base_name(name).substr(0, kPreviousNameMax));
+}
+
+Result<> DiskTrash::keep_previous(const std::string& path, const std::string& name) const {
+  for (const std::string& directory : {directory_, join(directory_, kPreviousName)}) {
+    if (Result<> made = make_private_directory(directory); !made) return made;
+  }
+  const std::string place = place_of_previous(name);
+  (void)::unlink(place.c_str());
+  return checked(place, ::link(path.c_str(), place.c_str()));
+}
+
+// A file with a second name is a kept version, or belongs to a copy that a user has made with hard links.
+bool DiskTrash::take_previous(const std::string& name, const std::string& path) const {
+  const std::string place = place_of_previous(name);
+  struct stat found{};
+  return ::lstat(place.c_str(), &found) == 0 && S_ISREG(found.st_mode) && found.st_nlink == 1 &&
+         ::rename(place.c_str(), path.c_str()) == 0;
+}
+
+std::deque<std::pair<WallMs, std::string>> DiskTrash::list() const {
+  std::deque<std::pair<WallMs, std::string>> all;
+  (void)transfer::for_each_local_name(directory_, [&](std::string_view name) {
+    const WallMs second = std::strtoll(std::string(name).c_str(), nullptr, 10);
+    if (second > 0) all.emplace_back(second, join(directory_, name));
+  });
+  std::ranges::sort(all);
+  const std::string previous = join(directory_, kPreviousName);
+  (void)transfer::for_each_local_name(previous, [&](std::string_view name) {
+    const std::string path = join(previous, name);
+    if (struct stat found{}; ::lstat(path.c_str(), &found) == 0) all.emplace_back(found.st_ctim.tv_sec, path);
+  });
+  return all;
+}
+
+void DiskTrash::expire(WallMs now) {
+  oldest_.clear();
+  for (const auto& [second, path] : list()) {
+    if (second < (now - to_ms(kDiskTrashTime)) / 1000) (void)transfer::DiskTree().discard(path);
+  }
+  // These fail unless the directory is empty.
+  (void)::rmdir(join(directory_, kPreviousName).c_str());
+  (void)::rmdir(directory_.c_str());
+}
+
+bool DiskTrash::purge_oldest() {
+  if (oldest_.empty()) oldest_ = list();
+  while (!oldest_.empty()) {
+    const bool purged = transfer::DiskTree().discard(oldest_.front().second).has_value();
+    oldest_.pop_front();
+    if (purged) return true;
+  }
+  return false;
+}
+
+}  // namespace gfs::mirror

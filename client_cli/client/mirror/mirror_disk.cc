@@ -1,0 +1,178 @@
+#include "client_cli/client/mirror/mirror_disk.h"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <mntent.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <set>
+
+#include "client_cli/client/transfer/local/local_attributes.h"
+#include "client_cli/client/transfer/paths.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+using transfer::join;
+using transfer::local_error;
+
+constexpr std::uint64_t kMarkerReserve = 256 << 10;  // bytes that no copy may use
+constexpr std::uint64_t kFreeShare = 20;             // the trash leaves one part in so many of the disk free
+constexpr Duration kExpireEvery = 1min;
+
+std::set<std::string> mount_points_in(const char* table) {
+  std::set<std::string> points;
+  const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table, "r"), ::endmntent);
+  std::array<char, 8192> line{};
+  for (mntent entry{}; file && ::getmntent_r(file.get(), &entry, line.data(), line.size()) != nullptr;) {
+    std::array<char, PATH_MAX> real{};
+    if (::realpath(entry.mnt_dir, real.data()) != nullptr) points.emplace(real.data());
+  }
+  return points;
+}
+
+Result<> check_mounted(const std::string& path) {
+  const std::set<std::string> mounted = mount_points_in("/proc/self/mounts");
+  for (const std::string& point : mount_points_in("/etc/fstab")) {
+    if (is_at_or_below(path, point) && !mounted.empty() && !mounted.contains(point))
+      return fail(Code::io_error, "{} is in /etc/fstab, but is not mounted", point);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<MirrorDisk::DirectoryId> MirrorDisk::id_of_top() const {
+  struct stat found{};
+  if (::stat(top_.c_str(), &found) != 0) return std::nullopt;
+  return DirectoryId{found.st_dev, found.st_ino};
+}
+
+Result<Target::Identity> MirrorDisk::identify() {
+  identified_ = id_of_top();
+  struct statfs found{};
+  const bool known = ::statfs((identified_ ? top_ : transfer::parent_of(top_)).c_str(), &found) == 0;
+  return Target::Identity{.path = top_, .may_be_mount = known && found.f_type == FUSE_SUPER_MAGIC};
+}
+
+Result<std::string> MirrorDisk::path(const std::string& name) const {
+  if (!name.empty() && !transfer::stays_below(name)) return fail(Code::malformed, "a name leads out of {}", top_);
+  if (id_of_top() != identified_)
+    return fail(Code::conflict, "{} is no longer the same directory; its disk may have been removed", top_);
+  for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
+    const std::string above = join(top_, name.substr(0, slash));
+    struct stat found{};
+    if (::lstat(above.c_str(), &found) != 0) return fail(local_error(above, errno));
+    if (!S_ISDIR(found.st_mode)) return fail(local_error(above, ENOTDIR));
+  }
+  return join(top_, name);
+}
+
+Entry MirrorDisk::describe(std::string name, transfer::Node node, const std::string& path) const {
+  Entry entry = DiskTree::describe(std::move(name), std::move(node), path);
+  entry.has_xattrs = entry.type != FileType::link && ::llistxattr(path.c_str(), nullptr, 0) > 0;
+  entry.incomplete = entry.is_plain_file() && (entry.attributes.mode & S_ISVTX) != 0;
+  if (entry.incomplete) entry.attributes.mode &= ~std::int64_t{S_ISVTX};
+  if (struct stat found{}; entry.name == kPartsName && ::lstat(path.c_str(), &found) == 0) entry.inode = {found.st_ino};
+  return entry;
+}
+
+// On a file system that ignores case, removing "a" after a rename to "A" would remove the only copy.
+Result<> MirrorDisk::prepare() {
+  if (Result<> mounted = check_mounted(top_); !mounted) return mounted;
+  if (::mkdir(top_.c_str(), 0777) != 0 && errno != EEXIST) return fail(local_error(top_, errno));
+  if (!identified_) identified_ = id_of_top();
+  if (Result<> made = make_directory({kPartsName}); !made) return made;
+  const bool ignores_case = ::access(join(top_, ".GFS-MIRROR.PARTS").c_str(), F_OK) == 0;
+  (void)::rmdir(join(top_, kPartsName).c_str());  // fails if it holds unfinished copies
+  if (!ignores_case) return {};
+  return fail(Code::invalid_argument,
+              "the file system of {} ignores case in names; use a file system such as ext4, or `get -r --update`",
+              top_);
+}
+
+// The owner keeps the permissions that the mirror needs for later changes.
+bus::Attributes MirrorDisk::storable(const Entry& entry) const {
+  bus::Attributes attributes = transfer::attributes_here(entry.attributes, entry.type);
+  if (entry.type == FileType::link) attributes.mode = bus::Attributes::kKeep;
+  if (attributes.mode == bus::Attributes::kKeep) return attributes;
+  attributes.mode |= entry.is_directory() ? S_IRWXU : S_IRUSR;
+  if (entry.log || entry.incomplete) attributes.mode |= S_IWUSR;
+  if (!entry.is_directory()) attributes.mode &= ~std::int64_t{S_ISVTX};
+  return attributes;
+}
+
+Result<> MirrorDisk::set_attributes(const Entry& entry) {
+  Result<std::optional<Entry>> there = find(entry.name);
+  if (!there) return fail(std::move(there));
+  if (!*there) return fail(local_error(join(top_, entry.name), ENOENT));
+  Entry wanted = **there;
+  wanted.attributes = entry.attributes;
+  if (wanted.incomplete && wanted.attributes.mode != bus::Attributes::kKeep) wanted.attributes.mode |= S_ISVTX;
+  return DiskTree::set_attributes(wanted);
+}
+
+Result<> MirrorDisk::set_incomplete(const std::string& name, bool incomplete) {
+  Result<std::optional<Entry>> there = find(name);
+  if (!there) return fail(std::move(there));
+  if (!*there || !(*there)->is_plain_file() || (*there)->incomplete == incomplete) return {};
+  Entry marked = **there;
+  marked.attributes = {.mode = marked.attributes.mode | (incomplete ? S_ISVTX : 0)};
+  return DiskTree::set_attributes(marked);
+}
+
+// The old version is not worth the failure of the new one.
+void MirrorDisk::keep_replaced(const std::string& name, transfer::Replacement how, WallMs now) {
+  const std::optional<Entry> old = find(name).value_or(std::nullopt);
+  if (!old || !old->is_plain_file() || old->size == 0) return;
+  (void)with_room(name, 0, [&](const std::string& at) {
+    if (how.similar) return trash_.keep_previous(at, name);
+    return is_reserved(name) ? Result<>() : trash_.keep_version(at, name, now);
+  });
+}
+
+bool MirrorDisk::take_similar(const std::string& name, const std::string& to) {
+  const Result<std::string> at = path(to);
+  return at && trash_.take_previous(name, *at);
+}
+
+Result<> MirrorDisk::remove(const std::string& name, WallMs now) {
+  Result<std::optional<Entry>> there = find(name);
+  if (!there) return fail(std::move(there));
+  if (!*there) return {};
+  forget_listing();
+  Result<> moved = with_room(name, 0, [&](const std::string& at) { return trash_.move_in(at, name, now); });
+  return !moved && moved.error().code == Code::no_space ? discard(name) : moved;
+}
+
+Result<std::uint64_t> MirrorDisk::make_room(std::uint64_t bytes) {
+  if (Result<std::string> at = path(""); !at) return fail(std::move(at));
+  while (true) {
+    struct statfs disk{};
+    if (::statfs(top_.c_str(), &disk) != 0) return fail(local_error(top_, errno));
+    if (disk.f_blocks == 0) return UINT64_MAX;  // the file system does not report its size
+    const std::uint64_t free =
+        (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * static_cast<std::uint64_t>(disk.f_bsize);
+    const std::uint64_t usable = free - std::min(free, kMarkerReserve);
+    if (usable >= bytes || !trash_.purge_oldest()) return usable;
+  }
+}
+
+Result<> MirrorDisk::sync(WallMs now) {
+  if (Result<std::string> at = path(""); !at) return fail(std::move(at));
+  if (struct statfs disk{}; std::abs(now - expired_at_) >= to_ms(kExpireEvery) && ::statfs(top_.c_str(), &disk) == 0) {
+    expired_at_ = now;
+    (void)make_room(disk.f_blocks * static_cast<std::uint64_t>(disk.f_bsize) / kFreeShare);
+    trash_.expire(now);
+  }
+  const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (number < 0) return fail(local_error(top_, errno));
+  return transfer::SparseFile(number, top_).sync_file_system();
+}
+
+}  // namespace gfs::mirror

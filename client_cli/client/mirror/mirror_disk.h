@@ -1,0 +1,46 @@
+// MirrorDisk: the directory of this machine that a mirror copies into.
+//
+// No operation follows a symbolic link below the top, so a link that was copied from the source cannot redirect a later
+// write. None reaches the directory that an unmounted disk has uncovered. Removed and replaced files go to a DiskTrash,
+// which is purged when space is needed. The sticky bit marks an incomplete file, because it moves with the file and every
+// suitable file system has it.
+#pragma once
+
+#include "client_cli/client/mirror/disk_trash.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
+
+namespace gfs::mirror {
+
+class MirrorDisk final : public transfer::DiskTree {
+ public:
+  // `top` is absolute.
+  explicit MirrorDisk(std::string top) : top_(std::move(top)), trash_(top_) {}
+
+  Result<Target::Identity> identify() override;
+  Result<> prepare() override;
+  bus::Attributes storable(const Entry& entry) const override;
+  Result<> set_attributes(const Entry& entry) override;
+  Result<> set_incomplete(const std::string& name, bool incomplete) override;
+  Result<> remove(const std::string& name, WallMs now) override;
+  Result<std::uint64_t> make_room(std::uint64_t bytes) override;
+  // Also purges the trash.
+  Result<> sync(WallMs now) override;
+
+ private:
+  using DirectoryId = std::pair<std::uint64_t, std::uint64_t>;  // device and inode
+
+  Result<std::string> path(const std::string& name) const override;
+  Entry describe(std::string name, transfer::Node node, const std::string& path) const override;
+  bool is_own(std::string_view name) const override { return is_reserved(name); }
+  void keep_replaced(const std::string& name, transfer::Replacement how, WallMs now) override;
+  bool take_similar(const std::string& name, const std::string& to) override;
+  bool purge_oldest() override { return trash_.purge_oldest(); }
+  std::optional<DirectoryId> id_of_top() const;
+
+  const std::string top_;
+  DiskTrash trash_;
+  std::optional<DirectoryId> identified_;
+  WallMs expired_at_ = 0;
+};
+
+}  // namespace gfs::mirror

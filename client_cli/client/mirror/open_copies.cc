@@ -1,0 +1,38 @@
+#include "client_cli/client/mirror/open_copies.h"
+
+namespace gfs::mirror {
+
+Task<> OpenCopies::load() {
+  if (!co_await context_.target.find(kOpenName)) co_return;
+  std::string after;
+  for (bool more = true; more; more = !after.empty()) {
+    Page page = co_await context_.target.list(kOpenName, after);
+    for (const Entry& entry : page.entries) {
+      if (!entry.is_directory()) names_.insert(entry.name.substr(kOpenName.size() + 1));
+    }
+    after = std::move(page.next);
+  }
+  for (const std::string& name : names_) context_.backlog.add(Lane::compare, {.name = name});
+  if (names_.empty()) co_await context_.target.discard(kOpenName);
+}
+
+Task<std::string> OpenCopies::prepare(std::string name) {
+  const std::string place = place_of(name);
+  const std::optional<Entry> there = co_await context_.target.find(place);
+  if (there && there->is_directory()) co_await drop(name);
+  names_.insert(name);
+  if (!co_await context_.make_directories(parent_name(place)))
+    co_await fail(Code::unavailable, "the copy of another open file is in the way of {}", place);
+  co_return place;
+}
+
+Task<> OpenCopies::drop(std::string name) {
+  const auto is_affected = [&name](const std::string& one) { return is_at_or_below(one, name); };
+  const auto below = names_.lower_bound(name.empty() ? name : name + "/");
+  if (!has(name) && (below == names_.end() || !is_affected(*below))) co_return;
+  const bool all = std::ranges::all_of(names_, is_affected);
+  co_await context_.target.discard(all ? kOpenName : place_of(name));
+  std::erase_if(names_, is_affected);
+}
+
+}  // namespace gfs::mirror

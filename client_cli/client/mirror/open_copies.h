@@ -1,0 +1,29 @@
+// OpenCopies: the directory kOpenName, which has the copies of open files whose names still show a whole version.
+#pragma once
+
+#include <set>
+
+#include "client_cli/client/mirror/context.h"
+
+namespace gfs::mirror {
+
+class OpenCopies {
+ public:
+  explicit OpenCopies(Context& context) : context_(context) {}
+
+  static std::string place_of(const std::string& name) { return kOpenName + "/" + name; }
+
+  // Finds the copies of an earlier process, and has their files compared.
+  Task<> load();
+  bool has(const std::string& name) const { return names_.contains(name); }
+  // Creates the directories of the copy, and returns its name.
+  Task<std::string> prepare(std::string name);
+  // Deletes the copies at and below a name.
+  Task<> drop(std::string name);
+
+ private:
+  Context& context_;
+  std::set<std::string> names_;
+};
+
+}  // namespace gfs::mirror

@@ -1,0 +1,123 @@
+#include "client_cli/client/transfer/target/sparse_file.h"
+
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "base/encoding/hash64.h"
+#include "client_cli/client/transfer/local/local_tree.h"
+
+namespace gfs::transfer {
+
+Result<> checked(const std::string& path, int returned) {
+  if (returned == 0) return {};
+  return fail(local_error(path, errno));
+}
+
+SparseFile::~SparseFile() { ::close(number_); }
+
+Result<std::uint64_t> SparseFile::size() const {
+  struct stat found{};
+  if (::fstat(number_, &found) != 0) return fail(local_error(path_, errno));
+  if (!S_ISREG(found.st_mode)) return fail(Code::conflict, "{} is not a regular file", path_);
+  return static_cast<std::uint64_t>(found.st_size);
+}
+
+Result<Bytes> SparseFile::read(std::uint64_t offset, std::uint64_t size) const {
+  std::string bytes(size, '\0');
+  std::size_t have = 0;
+  while (have < size) {
+    const ssize_t got = ::pread(number_, bytes.data() + have, size - have, static_cast<off_t>(offset + have));
+    if (got < 0) return fail(local_error(path_, errno));
+    if (got == 0) break;
+    have += static_cast<std::size_t>(got);
+  }
+  bytes.resize(have);
+  return Bytes::of(std::move(bytes));
+}
+
+Result<std::vector<std::uint64_t>> SparseFile::hashes(std::uint64_t offset, std::uint64_t size) const {
+  std::vector<std::uint64_t> all;
+  for (std::uint64_t at = 0; at < size; at += Content::kBlock) {
+    if (at + Content::kBlock < size && next_data(offset + at) >= offset + at + Content::kBlock) {
+      all.push_back(hash_of_hole());
+      continue;
+    }
+    Result<Bytes> block = read(offset + at, std::min(Content::kBlock, size - at));
+    if (!block) return fail(std::move(block));
+    all.push_back(hash64(block->data(), block->size()));
+  }
+  return all;
+}
+
+Result<> SparseFile::write(std::uint64_t offset, std::string_view bytes) const {
+  const auto is_hole = [&](std::size_t at) {
+    return bytes.size() - at >= Content::kBlock && is_zero(bytes.substr(at, Content::kBlock));
+  };
+  for (std::size_t at = 0, end = 0; at < bytes.size(); at = end) {
+    const bool hole = is_hole(at);
+    for (end = at + Content::kBlock; end < bytes.size() && is_hole(end) == hole;) end += Content::kBlock;
+    const std::string_view run = bytes.substr(at, end - at);
+    if (Result<> done = hole ? write_hole(offset + at, run) : write_data(offset + at, run); !done) return done;
+  }
+  return {};
+}
+
+Result<> SparseFile::write_hole(std::uint64_t offset, std::string_view zeros) const {
+  const Result<std::uint64_t> end = size();
+  if (!end) return fail(Error(end.error()));
+  if (offset < *end && ::fallocate(number_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
+                                   static_cast<off_t>(zeros.size())) != 0)
+    return write_data(offset, zeros);
+  return *end < offset + zeros.size() ? resize(offset + zeros.size()) : Result<>();
+}
+
+std::uint64_t SparseFile::next_data(std::uint64_t offset) const {
+  const off_t found = ::lseek(number_, static_cast<off_t>(offset), SEEK_DATA);
+  if (found >= 0) return static_cast<std::uint64_t>(found);
+  return errno == ENXIO ? UINT64_MAX : offset;
+}
+
+Result<> SparseFile::write_data(std::uint64_t offset, std::string_view bytes) const {
+  while (!bytes.empty()) {
+    const ssize_t written = ::pwrite(number_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (written < 0) return fail(local_error(path_, errno));
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+    offset += static_cast<std::uint64_t>(written);
+  }
+  return {};
+}
+
+Result<> SparseFile::resize(std::uint64_t size) const {
+  return checked(path_, ::ftruncate(number_, static_cast<off_t>(size)));
+}
+
+Result<> SparseFile::sync() const { return checked(path_, ::fsync(number_)); }
+
+Result<> SparseFile::sync_file_system() const { return checked(path_, ::syncfs(number_)); }
+
+Result<> SparseFile::share_with(const SparseFile& other) const {
+  return checked(other.path_, ::ioctl(other.number_, FICLONE, number_));
+}
+
+Result<std::uint64_t> SparseFile::copy_to(const SparseFile& other) const {
+  constexpr std::uint64_t kCopiedAtOnce = 1 << 20;
+  Result<std::uint64_t> end = size();
+  if (!end) return end;
+  std::uint64_t written = 0;
+  for (std::uint64_t at = next_data(0); at < *end; at = next_data(at + kCopiedAtOnce)) {
+    Result<Bytes> bytes = read(at, kCopiedAtOnce);
+    if (!bytes) return fail(std::move(bytes));
+    if (Result<> done = other.write(at, bytes->view()); !done) return fail(std::move(done));
+    written += bytes->size();
+  }
+  if (Result<> done = other.resize(*end); !done) return fail(std::move(done));
+  return written;
+}
+
+}  // namespace gfs::transfer
