@@ -1,7 +1,7 @@
 // A site without an operator: the power goes, a board does not come back, clocks are wrong.
 #include <gmock/gmock.h>
 
-#include "client_cli/client/mirror/cluster_target.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -73,7 +73,7 @@ TEST_F(SiteTest, AMirrorSyncsTheBytesOfAnInterruptedCopyToo) {
   plan.chunk_size = plan.fragment = plan.window = 256 << 10;  // any sync would save smaller writes, in the journal
   start(3);
   const std::string text(20 * plan.chunk_size, 'x');
-  const std::unique_ptr<mirror::Target> target = mirror::cluster_target(*filesystem, "/");
+  const std::unique_ptr<transfer::Target> target = transfer::cluster_target(*filesystem, "/");
   const auto interrupted = world.run(target->open("part", true), 60s).value();
   ASSERT_TRUE(world.run(interrupted->write(0, Bytes::of(text)), 60s));
   const auto resumed = world.run(target->open("part", true), 60s).value();

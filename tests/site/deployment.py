@@ -1,5 +1,7 @@
 """Sets up the site, and keeps its programs running."""
 
+import shutil
+import subprocess
 import sys
 import time
 from collections.abc import Callable
@@ -48,7 +50,8 @@ class Site:
                              for language, command in file_workers(logs).items()]
         self.workers += self.file_workers
         self.mirrors = self._add_mirrors()
-        self._add("backup", ["gfs-cli", "backup", "-f", f"{self.usb.path}/gfs.backup"], self.cluster.key, DAY)
+        self.backup = self._add("backup", ["gfs-cli", "backup", "-f", f"{self.usb.path}/gfs.backup"], self.cluster.key,
+                                DAY)
         self.cluster.cli("snapshot", "schedule", "/site", "--every", f"{DAY}s", "--keep", "7")
 
     def mountpoint(self, name: str) -> Path:
@@ -68,6 +71,26 @@ class Site:
             writer.ask_to_stop()
         for writer in self.writers:
             self.wait_for(f"the writer {writer.name} to finish", lambda: not writer.process)
+
+    def retire(self, service: Service) -> None:
+        service.kill()
+        self.services.remove(service)
+
+    def finish_database_switches(self) -> None:
+        """The step of the runbook for a mirror that was interrupted while it updated a database."""
+        if (pending := self.usb.path / "site/.gfs-mirror.next").exists():
+            subprocess.run(["cp", "-a", f"{pending}/.", pending.parent], check=True)
+            shutil.rmtree(pending)
+        if self.centre.cli("stat", "/site/.gfs-mirror.next", check=False).returncode == 0:
+            self.centre.cli("cp", "-r", "-f", "/site/.gfs-mirror.next/", "/site")
+            self.centre.cli("rm", "-r", "/site/.gfs-mirror.next")
+
+    def confirm_mirror(self, name: str) -> bool:
+        """Confirms what the mirror holds, and returns whether it has caught up."""
+        row, = (row for row in self.cluster.json("mirror", "ls") if row["name"] == name)
+        if row["state"] == "held":
+            self.administer("mirror", "allow", name)
+        return bool(row["state"] == "ok" and row["reported_ms"] > (time.time() - 5) * 1000)
 
     def supervise(self) -> None:
         for machine in self.machines:
@@ -108,7 +131,7 @@ class Site:
             status = self.cluster.status()
             return status["servers"]["up"] == 3 and not (status["chunks"]["under"] or status["chunks"]["lost"])
 
-        self._wait_for_voters(3)
+        self.wait_for_voters(3)
         self.wait_for("three replicas of each chunk", replicated, 3 * TIMEOUT)  # repair is throttled
 
     def administer(self, *arguments: str) -> str:
@@ -119,7 +142,7 @@ class Site:
         assert done.returncode == 0, f"`{' '.join(arguments)}` exited with {done.returncode}:\n{done.stderr.decode()}"
         return str(done.stdout.decode().strip())
 
-    def _wait_for_voters(self, count: int) -> None:
+    def wait_for_voters(self, count: int) -> None:
         self.wait_for(f"{count} voting masters", lambda: count == sum(
             row["role"] != "learner" and 0 <= row["last_seen_ms"] < 1000 for row in self.cluster.master_rows()))
 
@@ -132,7 +155,7 @@ class Site:
         first.start("--join", self.cluster.invite("chunkserver", first.name))
         for count, machine in enumerate(others, 2):
             machine.start("--join", self.administer("machine", "invite", machine.name, "--master"))
-            self._wait_for_voters(count)
+            self.wait_for_voters(count)
         self.wait_for_redundancy()
 
     def _add(self, name: str, command: list[str], key: str, restart_after: float | None = None) -> Service:

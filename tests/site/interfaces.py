@@ -1,6 +1,7 @@
 """Reads a directory through gfs-cli, the library or a mount. A file of records is returned as one line per record."""
 
 import subprocess
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -33,9 +34,13 @@ def read_with_cli(site: Site, writer: str) -> Reading:
 
 
 def read_with_library(site: Site, writer: str) -> Reading:
+    return read_with_client(lambda: connect(site), writer)
+
+
+def read_with_client(new_client: Callable[[], gfs.Client], writer: str) -> Reading:
     reading, directory, kind = Reading(), directory_of(writer), WRITERS[writer].kind
     try:
-        with connect(site) as client:
+        with new_client() as client:
             for name in client.listdir(directory):
                 path = f"{directory}/{name}"
                 if kind == "records":

@@ -1,5 +1,6 @@
 """A machine with a master, a chunkserver, a disk and a boot id."""
 
+import shutil
 import signal
 import subprocess
 import uuid
@@ -48,6 +49,12 @@ class Machine:
         self.send(signal.SIGKILL)
         self._stop(signal.SIGKILL)
         self.disk.lose_power()
+
+    def lose_master(self) -> None:
+        """The chunkserver keeps running, but is no longer supervised."""
+        self.is_on = False
+        self.master.kill()
+        shutil.rmtree(self.master.directory)
 
     def supervise(self) -> None:
         for daemon in self.daemons:

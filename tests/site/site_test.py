@@ -23,12 +23,14 @@ import faults  # noqa: E402
 import file_results  # noqa: E402
 import isolation  # noqa: E402
 import job_results  # noqa: E402
+import lost_masters  # noqa: E402
+import mirror_copies  # noqa: E402
 import stored_data  # noqa: E402
 from deployment import Site  # noqa: E402
 from timeline import note, require_none  # noqa: E402
 
 # Each returns the violations of a site whose writers have stopped.
-CHECKS = [stored_data.check, job_results.check, file_results.check]
+CHECKS = [stored_data.check, job_results.check, file_results.check, mirror_copies.check]
 SECONDS_PER_ROUND = 90  # a machine that is slower than this runs overtime, instead of testing less
 
 
@@ -65,6 +67,7 @@ def run_site(options):
     for name, ledger in site.ledgers.items():
         print(f"{name}: {len(ledger.durable)} of {ledger.begun} items were durable; {ledger.failures} calls failed")
     print(site.administer("mirror", "ls"), site.administer("snapshot", "schedule"), sep="\n")
+    lost_masters.lose_and_restore(site, random, longest_pause=max(2, options.seconds / 50))
     print(f"passed: seed {options.seed}, {power_cuts} power cuts of the whole site, {kills} killed file workers")
 
 

@@ -69,18 +69,22 @@ def judge_lines(ledger: Ledger, reading: Reading) -> Iterator[Finding]:
     yield from judge_items(ledger, lines)
 
 
-def judge_database(ledger: Ledger, reading: Reading) -> Iterator[Finding]:
-    """Opens a local copy, so that SQLite's recovery changes nothing in the cluster."""
+def rows_of(reading: Reading) -> list[bytes]:
+    """Opens a local copy of a database, so that SQLite's recovery changes nothing in the cluster."""
     with tempfile.TemporaryDirectory() as copy:
         for name, data in reading.files.items():
             Path(copy, name).write_bytes(data)
-        try:
-            with contextlib.closing(sqlite3.connect(Path(copy, "database"))) as database:
-                if (verdict := database.execute("pragma integrity_check").fetchone()[0]) != "ok":
-                    raise sqlite3.DatabaseError(verdict)
-                yield from judge_items(ledger, [line for line, in database.execute("select line from items")])
-        except sqlite3.Error as error:
-            yield Finding("S1", f"the database is unusable: {error}")
+        with contextlib.closing(sqlite3.connect(Path(copy, "database"))) as database:
+            if (verdict := database.execute("pragma integrity_check").fetchone()[0]) != "ok":
+                raise sqlite3.DatabaseError(verdict)
+            return [line for line, in database.execute("select line from items")]
+
+
+def judge_database(ledger: Ledger, reading: Reading) -> Iterator[Finding]:
+    try:
+        yield from judge_items(ledger, rows_of(reading))
+    except sqlite3.Error as error:
+        yield Finding("S1", f"the database is unusable: {error}")
 
 
 JUDGES: dict[str, Callable[[Ledger, Reading], Iterator[Finding]]] = {

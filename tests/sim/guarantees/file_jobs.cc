@@ -116,7 +116,6 @@ Task<> FileJobs::work(Filesystem& filesystem) {
     const std::string content = co_await read_rest(co_await filesystem.open(job.path, Filesystem::Open::read));
     stage_.site.note(fmt::format("attempt {} of job {} reads '{}'", job.tries(), job.id(), content));
     client::RecordWriter writer(co_await filesystem.open_appender(kFileResults, {.client = job.id()}));
-    // An old job may read new content. Its id already has a result then, so the append is refused.
     if (!(co_await writer.append(content).outcome())) {
       job.again(1s);
       continue;

@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/guarantees/file_jobs.h"
+#include "tests/sim/guarantees/late_restore.h"
 #include "tests/sim/guarantees/pipeline.h"
 #include "tests/sim/guarantees/writers.h"
 #include "tests/sim/site/inspections.h"
@@ -74,7 +75,7 @@ class Outages {
 
   Task<> restore() {
     const Instant begun = site_.now();
-    const StartFlags flags{.restore = co_await op_.back_up()};
+    std::shared_ptr<const master::Backup> backup = co_await op_.back_up();
     co_await op_.pause(stage_.random.jitter(10s), 10);
     const std::vector<Daemon*> lost = shuffled_masters();
     for (Daemon* master : lost) {
@@ -84,14 +85,7 @@ class Outages {
     co_await op_.pause(4s, 4);
     writers_.note_restore(begun, site_.now());
     files_.note_restore(begun, site_.now());
-    Daemon& restored = site_.install(lost.front()->machine(), bus::kMaster);
-    restored.membership = Membership::member;
-    while (!restored.up()) {
-      restored.start(flags);
-      co_await op_.wait_until("the master starts or exits", [&] { return restored.up() || restored.exit_error(); });
-      co_await op_.pause(1s);
-    }
-    for (Daemon* server : site_.members(bus::kChunkserver)) co_await op_.wait_for_server(*server);
+    co_await restore_on(stage_, lost.front()->machine(), std::move(backup));
     co_await op_.pause(15s, 40);  // servers that the backup does not know have time to register
     co_await op_.rebuild();
   }
@@ -119,6 +113,12 @@ Task<> exercise(Stage& stage, std::string& counts) {
   co_await stage.op.command("mkdir", [](client::Filesystem& filesystem) -> Task<> {
     (void)co_await filesystem.make_directory(kDirectory, true);
   });
+
+  if (plan.procedures.contains("late_restore") || (plan.procedures.empty() && plan.seed % 5 == 0)) {
+    stage.site.procedure = "late_restore";
+    counts = fmt::format("guarantees: {} files of a backup checked", co_await restore_late(stage));
+    co_return;
+  }
 
   Writers writers(stage);
   Pipeline pipeline(stage);

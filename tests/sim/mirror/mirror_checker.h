@@ -1,13 +1,15 @@
 // The checker `mirror`.
 //
 // At any time, a file in the target is a whole version of a source file, and a log in the target holds only whole records,
-// each once and at the offset that the source gave it. After the calm, the trees are equal.
+// each once and at the offset that the source gave it. An open file does not replace a whole version, a
+// database is as a crash would have left it, and a restore of the source costs no file of the target. After the calm, the
+// trees are equal.
 #pragma once
 
 #include <map>
 #include <set>
 
-#include "client_cli/client/mirror/cluster_tree.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 #include "tests/sim/mirror/sides.h"
 
 namespace gfs::sim {
@@ -23,24 +25,38 @@ class MirrorChecker {
   // Returns a difference between the trees, or "". `exact`: the target has no additional names.
   Task<std::string> difference(bool exact, std::string ignored);
 
+  // Returns the ids of the whole files in the target.
+  Task<std::set<std::uint64_t>> ids_in_target(bool with_kept);
+  bool may_show_open_file = false;  // in place of a whole version
+
   // A restored cluster gives the same inode numbers again.
   void forget_inodes() {
     for (auto& [inode, offset] : read_to_) offset = 0;
+    had_whole_rewritten_ = false;
   }
 
   void found(const std::string& what);
   const std::vector<std::string>& violations() const { return violations_; }
-  std::size_t files_checked() const { return whole_.size(); }
+  std::size_t files_checked() const { return files_checked_; }
   std::size_t records_checked() const { return offsets_.size(); }
 
  private:
-  Task<> inspect(mirror::Entry entry);
-  Task<> inspect_log(mirror::ClusterFile& log);
-  Task<std::string> compare_bytes(std::string name);
+  using Entries = std::map<std::string, transfer::Entry>;
+
+  std::unique_ptr<transfer::Target> as_target(Side& side) const;
+  Task<Entries> entries_of(Side& side, bool with_kept = false) const;
+  Task<Bytes> read_copy(std::string name) const;
+  Task<> inspect(transfer::Entry entry);
+  Task<> inspect_rewritten();
+  Task<> inspect_database();
+  Task<> inspect_log(transfer::Entry entry);
+  Task<std::string> compare_bytes(std::string name, std::string place);
 
   Side& source_;
   Side& target_;
   std::set<InodeId> whole_;
+  std::size_t files_checked_ = 0;
+  bool had_whole_rewritten_ = false;
   std::map<InodeId, std::uint64_t> read_to_;
   std::map<std::uint64_t, std::uint64_t> offsets_;  // by the id of the record
   std::vector<std::string> violations_;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client_cli/client/mirror/marker.h"
+#include "tests/sim/mirror/in_place_writers.h"
 #include "tests/sim/mirror/mirror_checker.h"
 #include "tests/sim/mirror/source_users.h"
 
@@ -47,6 +48,7 @@ class MirrorScenario {
   Task<> end(TaskGroup& tasks) {
     tasks.cancel();
     mirror_.reset();
+    programs_.reset();
     co_return;
   }
   MirrorChecker& checker() { return checker_; }
@@ -62,6 +64,8 @@ class MirrorScenario {
   Task<> run_twin(Duration time);
   Task<> crash_node(Side& side, bool master, Duration time);
   Task<> restore(Side& side, Duration age);
+  Task<std::set<std::uint64_t>> ids_in_target(bool with_kept);
+  Task<> check_kept();
   Task<> calm_down();
   Task<> converge(std::string ignored);
   // Plays the operator, who confirms everything.
@@ -86,6 +90,9 @@ class MirrorScenario {
   bool has_full_directory_ = false;
   bool may_restore_ = false;
   std::vector<std::string> faults_;
+  std::set<std::uint64_t>
+      newer_than_backup_;  // the ids of files that only the target had after a restore of the source
+  std::optional<InPlaceWriters> programs_;
   std::optional<MirrorProcess> mirror_;
 };
 
@@ -95,14 +102,17 @@ Task<> MirrorScenario::run() {
   watching.spawn(checker_.watch());
   users.spawn(users_.change_tree());
   users.spawn(users_.record());
+  users.spawn(programs_->rewrite());
+  users.spawn(programs_->commit());
   for (const Instant end = world_.now() + plan_.faulty; world_.now() < end;) {
     co_await world_.sleep(random_.jitter(6s));
     if (has_full_directory_)
       (void)co_await users_.put(fmt::format("{}/{}/f{}", source_.top, kFullDirectory, faults_.size())).outcome();
     co_await inject_fault();
   }
-  users_.stopping = true;
+  users_.stopping = programs_->stopping = true;
   co_await users.idle();
+  co_await check_kept();
   co_await calm_down();
   checker_.check_offsets(users_.acknowledged);
   for (const Side* side : {&source_, &target_}) {
@@ -111,6 +121,9 @@ Task<> MirrorScenario::run() {
 }
 
 Task<> MirrorScenario::set_up() {
+  if ((random_.chance(0.4) || plan_.procedures.contains("disk")) && !plan_.procedures.contains("quota") &&
+      !plan_.procedures.contains("cluster"))
+    target_.use_disk();
   std::vector<Task<>> starts;
   for (Side* side : {&source_, &target_}) starts.push_back(side->start());
   for (Result<>& started : co_await all_of(std::move(starts))) co_await std::move(started);
@@ -131,13 +144,16 @@ Task<> MirrorScenario::set_up() {
   const bool overflows = random_.chance(0.3);
   if (overflows) options_.backlog_bytes = 4 << 10;
   options_.warn = [this](const std::string& text) { note("the mirror warns: " + text); };
-  may_restore_ = random_.chance(0.4);
+  checker_.may_show_open_file = options_.every > Duration::zero();
+  may_restore_ = random_.chance(0.4) || plan_.procedures.contains("restore");
   users_.same_times = !lapses_ && !overflows && !may_restore_;
-  has_full_directory_ = random_.chance(0.25) || plan_.procedures.contains("quota");
+  has_full_directory_ = (random_.chance(0.25) && target_.disk.empty()) || plan_.procedures.contains("quota");
   if (has_full_directory_) co_await source_.admin().make_directory(source_.top + "/" + kFullDirectory);
   if (!may_restore_ && random_.chance(0.3))
     co_await source_.admin().set_retention({.path = source_.top, .bytes = 128 << 10});
+  if (random_.chance(0.3)) co_await source_.admin().set_snapshot_schedule(source_.top, 7s, 2);
   co_await users_.put(source_.top + "/f0");
+  programs_.emplace(source_, random_.next());
   note(fmt::format("delete {}, every {} ms, overflows {}, lapses {}, full {}", options_.remove, to_ms(options_.every),
                    overflows, lapses_, has_full_directory_));
   start_mirror();
@@ -146,10 +162,13 @@ Task<> MirrorScenario::set_up() {
 }
 
 Task<> MirrorScenario::inject_fault() {
-  const std::string fault = random_.pick<std::string>(
+  std::string fault = random_.pick<std::string>(
       {"cut", "cut", "kill", "kill", "kill", "twin", "leader", "leader", "server", "power", "restore"});
   Side& side = random_.chance(fault == "cut" ? 0.2 : 0.5) ? source_ : target_;
   const Duration time = random_.jitter(random_.chance(0.3) ? 24s : 4s);
+  if (may_restore_ && plan_.procedures.contains("restore") && world_.now() > Instant(30s)) fault = "restore";
+  if (!target_.disk.empty() && (fault == "twin" || fault == "power" || (&side == &target_ && fault != "kill")))
+    co_return;
   if (fault == "restore" && (!may_restore_ || side.plan.masters > 1)) co_return;
   const bool has_side = fault != "kill" && fault != "twin" && fault != "power";
   faults_.push_back(!has_side ? fault : fault + (&side == &source_ ? "-source" : "-target"));
@@ -178,6 +197,7 @@ Task<> MirrorScenario::inject_fault() {
 // A second mirror runs by mistake. Only logs are protected against it, so nothing else changes meanwhile.
 Task<> MirrorScenario::run_twin(Duration time) {
   const Semaphore::Held pause = co_await users_.tree_turn.take(1);
+  const Semaphore::Held closed = co_await programs_->turns.take(2);
   users_.one_log = true;
   co_await world_.sleep(5s);
   const Result<std::string> differs = co_await checker_.difference(options_.remove, "l0").outcome();
@@ -200,17 +220,43 @@ Task<> MirrorScenario::restore(Side& side, Duration age) {
   may_restore_ = false;
   users_.spare_chunks = true;
   (void)co_await users_.tree_turn.take(1);
+  const Semaphore::Held closed = co_await programs_->turns.take(&side == &source_ ? 2 : 0);
+  co_await world_.sleep(2s);
   side.cluster.kill_master();
   const std::map<std::string, std::string> copy = side.cluster.copy_master();
+  const std::uint64_t last_in_backup = users_.last_id();
   side.cluster.start_master();
   co_await world_.sleep(age + 2s);
   side.cluster.kill_master();
+  if (&side == &source_) {
+    co_await world_.sleep(5s);
+    newer_than_backup_ = co_await ids_in_target(false);
+    std::erase_if(newer_than_backup_, [&](std::uint64_t id) { return id <= last_in_backup; });
+  }
   co_await side.cluster.put_back_master(copy);
   side.cluster.adopt_epoch = 0;
   side.cluster.start_master();
   while (!side.cluster.whole()) co_await world_.sleep(100ms);
   checker_.forget_inodes();
   users_.spare_chunks = false;
+}
+
+Task<std::set<std::uint64_t>> MirrorScenario::ids_in_target(bool with_kept) {
+  while (true) {
+    Result<std::set<std::uint64_t>> ids = co_await checker_.ids_in_target(with_kept).outcome();
+    if (ids) co_return *std::move(ids);
+    co_await world_.sleep(1s);
+  }
+}
+
+// No operator has confirmed anything so far. A file that the mirror renames can escape one listing.
+Task<> MirrorScenario::check_kept() {
+  for (int attempt = 0; attempt < 3 && !newer_than_backup_.empty(); ++attempt) {
+    co_await world_.sleep(3s);
+    for (const std::uint64_t id : co_await ids_in_target(true)) newer_than_backup_.erase(id);
+  }
+  if (!newer_than_backup_.empty())
+    checker_.found(fmt::format("the restore has cost the only copy of file {}", *newer_than_backup_.begin()));
 }
 
 Task<> MirrorScenario::calm_down() {
@@ -255,8 +301,8 @@ Task<> MirrorScenario::check_latency() {
   co_await world_.sleep(random_.jitter(4s));
   const std::uint64_t end = co_await users_.append(source_.top + "/latency");
   co_await world_.sleep(kRecordLatency);
-  const bus::FileInfo copy = co_await target_.admin().stat(target_.top + "/latency");
-  if (copy.size != end) checker_.found("a record took more than 2 s to arrive");
+  const auto tree = target_.target(world_, target_.disk.empty() ? &target_.admin() : nullptr);
+  if ((co_await tree->open("latency", false))->size() != end) checker_.found("a record took more than 2 s to arrive");
 }
 
 Task<> MirrorScenario::set_quota(std::int64_t files) {

@@ -1,6 +1,12 @@
 #include "tests/sim/mirror/sides.h"
 
-#include "client_cli/client/mirror/cluster_target.h"
+#include <cstdlib>
+#include <filesystem>
+
+#include "base/check.h"
+#include "client_cli/client/mirror/mirror_disk.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/disk_target.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/keys/invitations.h"
 #include "tests/sim/workload/client.h"
@@ -16,7 +22,27 @@ Side::Side(SimExecutor& world_given, Plan plan_given, std::string top_given)
   network.set_faults(healthy_network(plan));
 }
 
+Side::~Side() {
+  if (!disk.empty()) (void)transfer::DiskTree().discard(disk);
+}
+
+// The mirror syncs the whole file system, which takes no time in memory.
+void Side::use_disk() {
+  const std::string parent =
+      std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : std::filesystem::temp_directory_path();
+  disk = parent + "/gfs-sim-XXXXXX";
+  CHECK(::mkdtemp(disk.data()) != nullptr, "the simulator needs a temporary directory");
+}
+
+std::unique_ptr<transfer::Target> Side::target(Executor& executor, client::Filesystem* filesystem) const {
+  if (disk.empty()) return transfer::cluster_target(*filesystem, top);
+  auto tree = std::make_shared<mirror::MirrorDisk>(disk);
+  (void)tree->identify();
+  return transfer::disk_target(executor, std::move(tree));
+}
+
 Task<> Side::start() {
+  if (!disk.empty()) co_return;
   for (int i = 0; i < plan.masters; ++i) cluster.start_master(i);
   for (int i = 0; i < plan.chunkservers; ++i) cluster.start_chunkserver(i);
   while (!cluster.whole()) co_await world.sleep(100ms);
@@ -51,7 +77,7 @@ MirrorProcess::MirrorProcess(Side& source, Side& target, std::uint64_t seed, mir
       target_bus_(target.network, source_.node, kMirrorHost),
       target_filesystem_(source_.node, source_.random, target_bus_,
                          with_keys(client_settings(target.plan), target_bus_, target_keys_)),
-      target_(mirror::cluster_target(target_filesystem_, target.top)),
+      target_(target.target(source_.node, &target_filesystem_)),
       mirror_(source_.filesystem, *target_, source_.random, std::move(options)) {
   tasks_.spawn(mirror_.run(), [this](Result<> ended) {
     exit_error_ = ended ? Error{Code::internal, "no error", {}} : std::move(ended).error();

@@ -14,6 +14,14 @@ struct Side {
   // `top` is the mirrored directory.
   Side(SimExecutor& world, Plan plan, std::string top);
 
+  Side(const Side&) = delete;
+  Side& operator=(const Side&) = delete;
+  ~Side();
+
+  // Makes the side a new temporary directory. Its calls take no virtual time.
+  void use_disk();
+  // Returns the side as the target of a client.
+  std::unique_ptr<transfer::Target> target(Executor& executor, client::Filesystem* filesystem) const;
   // Starts the cluster, creates the directory, and invites the mirror with a key that is limited to it.
   Task<> start();
   // Blocks or unblocks all traffic between the mirror and this cluster.
@@ -27,6 +35,8 @@ struct Side {
   Cluster cluster;
   std::optional<ClientProcess> admin_process;
   ClientKey mirror_key;
+  std::string
+      disk;  // if this is not empty, the side is this directory of the real machine, and its cluster does not run
 };
 
 // Destroying it is kill -9.
@@ -41,7 +51,7 @@ class MirrorProcess {
   std::shared_ptr<bus::Keyring> target_keys_;
   bus::SimBus target_bus_;
   client::Filesystem target_filesystem_;
-  std::unique_ptr<mirror::Target> target_;
+  std::unique_ptr<transfer::Target> target_;
   mirror::Mirror mirror_;
   std::optional<Error> exit_error_;
   TaskGroup tasks_;

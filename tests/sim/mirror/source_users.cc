@@ -27,6 +27,7 @@ Task<> SourceUsers::record() {
   while (!stopping) {
     const std::string log = one_log || random_.chance(0.7) ? source_.top + "/l0" : path('l');
     for (std::uint64_t count = random_.between(1, 4); count > 0 && co_await append(log).outcome(); --count) ++changes;
+    if (!one_log && random_.chance(0.4)) (void)co_await append_unframed().outcome();
     co_await source_.world.sleep(random_.jitter(1500ms));
   }
 }
@@ -81,6 +82,11 @@ Task<std::uint64_t> SourceUsers::append(std::string path) {
   acknowledged[id] = appended.offset;
   if (random_.chance(0.2)) co_await writer.appender().sync();
   co_return appended.offset + appended.length;
+}
+
+Task<> SourceUsers::append_unframed() {
+  const std::shared_ptr<client::Appender> log = co_await filesystem().open_appender(source_.top + "/u0");
+  (void)co_await log->append(Bytes::of(fmt::format("{} {}\n", ++last_id_, std::string(random_.below(60 << 10), 'u'))));
 }
 
 Task<> SourceUsers::change_in_place(std::string path) {

@@ -1,7 +1,7 @@
 // SourceUsers: changes the mirrored directory at random. A few names are reused all the time, so that operations collide.
 //
 // The first letter of a name tells what it holds: f a whole file (contents.h), l a log, t a file that is still being
-// written, d a directory, and x a whole file, a directory or a link.
+// written, u a log without records, d a directory, and x a whole file, a directory or a link. InPlaceWriters has further files.
 #pragma once
 
 #include <map>
@@ -21,6 +21,8 @@ class SourceUsers {
   // Returns the offset of the end of the record.
   Task<std::uint64_t> append(std::string path);
 
+  std::uint64_t last_id() const { return last_id_; }
+
   bool stopping = false;
   Semaphore tree_turn{1};     // held during each change of the tree
   bool one_log = false;       // records go only to the log l0
@@ -38,6 +40,7 @@ class SourceUsers {
   Task<> rename(std::string from, std::string to);
   Task<> remove(std::string path);
   Task<> truncate_log();
+  Task<> append_unframed();
   std::string directory();
   std::string path(char kind);
   client::Filesystem& filesystem() { return source_.admin(); }

@@ -1,0 +1,146 @@
+#include "tests/sim/guarantees/late_restore.h"
+
+#include "client_cli/client/record_writer.h"
+
+namespace gfs::sim::guarantees {
+namespace {
+
+using client::Filesystem;
+
+const std::string kOverwritten = kDirectory + "/overwritten", kAppended = kDirectory + "/appended";
+const std::string kEmptied = kDirectory + "/emptied", kChangedOnce = kDirectory + "/changed-once";
+const std::string kOldText = "old text", kNewText = "new text";
+constexpr Duration kScheduleEvery = 10s;
+
+class LateRestore {
+ public:
+  explicit LateRestore(Stage& stage) : stage_(stage), op_(stage.op) {}
+
+  Task<std::uint64_t> run() {
+    co_await op_.command("create the files", std::bind_front(&LateRestore::create, this));
+    TaskGroup programs;
+    programs.spawn(stage_.repeat("program", std::bind_front(&LateRestore::write, this)));
+    co_await op_.pause(3 * kScheduleEvery, 20);
+    // The schedule in the backup keeps all its snapshots, so they can be read at any time after the restore.
+    co_await op_.command("read the snapshots", std::bind_front(&LateRestore::read_snapshots, this));
+    std::shared_ptr<const master::Backup> backup = co_await op_.back_up();
+    co_await op_.command("shorten the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 2); });
+    co_await op_.pause(4 * kScheduleEvery, 20);
+    co_await op_.command("change a file",
+                         [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
+    co_await take_time();
+    co_await op_.command("empty a file",
+                         [](Filesystem& filesystem) -> Task<> { (void)co_await filesystem.truncate(kEmptied, 0); });
+    co_await op_.pause(stage_.site.plan().collect_after * 2 + 4 * kScheduleEvery);
+
+    const std::vector<Daemon*> lost = stage_.site.members(bus::kMaster);
+    for (Daemon* master : lost) {
+      master->membership = Membership::superseded;
+      master->kill();
+    }
+    co_await take_time();
+    co_await restore_on(stage_, stage_.random.pick(lost)->machine(), std::move(backup));
+    co_await op_.command("end the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 0); });
+    co_await take_time();
+    co_await op_.rebuild();
+    stage_.stopping = true;
+    co_await op_.wait_until("the program has ended", [&programs] { return programs.empty(); });
+    co_await op_.command("read the files of the backup", std::bind_front(&LateRestore::check, this));
+    co_return checked_;
+  }
+
+ private:
+  static Task<> set_schedule(Filesystem& filesystem, std::uint32_t keep) {
+    return filesystem.set_snapshot_schedule(kDirectory, kScheduleEvery, keep);
+  }
+
+  static Task<> overwrite(Filesystem& filesystem, std::string path, std::string text) {
+    const auto file = co_await filesystem.open(std::move(path), Filesystem::Open::create);
+    co_await file->write(0, Bytes::of(std::move(text)));
+    co_await file->close();
+  }
+
+  static Task<std::string> read(Filesystem& filesystem, std::string path) {
+    co_return co_await read_rest(co_await filesystem.open(std::move(path), Filesystem::Open::read));
+  }
+
+  // Most steps take minutes, because the virtual hours of three machines take seconds of real time.
+  Task<> take_time() {
+    const Duration time = stage_.random.jitter(stage_.random.chance(0.03) ? Duration(2h) : Duration(90s));
+    pause_ = std::max<Duration>(2s, time / 50);
+    co_await op_.pause(time, 4);
+    pause_ = 2s;
+  }
+
+  Task<> create(Filesystem& filesystem) {
+    for (const std::string& path : {kOverwritten, kEmptied, kChangedOnce})
+      co_await overwrite(filesystem, path, kOldText);
+    co_await set_schedule(filesystem, 900);
+  }
+
+  Task<> write(Filesystem& filesystem) {
+    const std::string text = fmt::format("{:08}", ++attempted_);
+    co_await overwrite(filesystem, kOverwritten, text);
+    overwritten_ = text;
+    client::RecordWriter log(co_await filesystem.open_appender(kAppended));
+    (void)co_await log.append(text);
+    co_await log.appender().sync();
+    appended_.push_back(text);
+    co_await stage_.pause(pause_);
+  }
+
+  Task<> read_snapshots(Filesystem& filesystem) {
+    for (const bus::ListSnapshots::Snapshot& snapshot : co_await filesystem.snapshots()) {
+      for (const bus::FileInfo& file : co_await filesystem.list("/.snapshots/" + snapshot.name))
+        in_snapshots_[file.path] = co_await read(filesystem, file.path);
+    }
+  }
+
+  Task<> check(Filesystem& filesystem) {
+    std::map<std::string, std::string> expected = in_snapshots_;
+    expected[kChangedOnce] = kNewText;
+    // A user has deleted these bytes, so they last only as long as the quarantine.
+    if (stage_.site.plan().quarantine_time >= 24h) expected[kEmptied] = kOldText;
+    checked_ = expected.size() + 2;
+    for (const auto& [path, text] : expected) {
+      const std::string found = co_await read(filesystem, path);
+      if (found != text) stage_.site.found("backup", fmt::format("{} has '{}' instead of '{}'", path, found, text));
+    }
+    if (const std::string found = co_await read(filesystem, kOverwritten); found < overwritten_)
+      stage_.site.found("backup", fmt::format("{} has {}, but {} was synced", kOverwritten, found, overwritten_));
+    const std::vector<std::string> records = co_await read_records(filesystem, kAppended);
+    for (const std::string& record : appended_) {
+      if (std::ranges::find(records, record) == records.end())
+        co_return stage_.site.found("backup", "the log has lost " + record);
+    }
+  }
+
+  Stage& stage_;
+  Operator& op_;
+  Duration pause_ = 2s;
+  std::uint64_t attempted_ = 0, checked_ = 0;
+  std::string overwritten_;
+  std::vector<std::string> appended_;
+  std::map<std::string, std::string> in_snapshots_;  // by path
+};
+
+}  // namespace
+
+Task<std::uint64_t> restore_late(Stage& stage) {
+  LateRestore procedure(stage);
+  co_return co_await procedure.run();
+}
+
+Task<> restore_on(Stage& stage, Machine& machine, std::shared_ptr<const master::Backup> backup) {
+  const StartFlags flags{.restore = std::move(backup)};
+  Daemon& restored = stage.site.install(machine, bus::kMaster);
+  restored.membership = Membership::member;
+  while (!restored.up()) {
+    restored.start(flags);
+    co_await stage.op.wait_until("the master starts or exits", [&] { return restored.up() || restored.exit_error(); });
+    co_await stage.op.pause(1s);
+  }
+  for (Daemon* server : stage.site.members(bus::kChunkserver)) co_await stage.op.wait_for_server(*server);
+}
+
+}  // namespace gfs::sim::guarantees
