@@ -1,7 +1,8 @@
 """Measures what a running mirror sends and writes for a recording, a busy database and a sparse image.
 
-Each is written on a mount for 30 s, while one mirror copies it to a disk and another to a second cluster. GFS_BIN selects
-the programs. TMPDIR must be on a real disk, because tmpfs counts no written bytes."""
+Each is written on a mount for 30 s, while one mirror copies it to a disk and another to a second cluster.
+GFS_BIN selects the programs. TMPDIR must be on a real disk, because tmpfs counts no written bytes.
+"""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""Promise S7: both mirrors catch up without a command, their files are versions of the source, and their databases open."""
+"""Promise S7: both mirrors catch up by themselves, with versions of the source's files and intact databases."""
 
 import os
 from collections.abc import Iterator
