@@ -37,7 +37,7 @@ Result<> make_private_directory(const std::string& path) {
 DiskTrash::DiskTrash(const std::string& top) : directory_(join(top, kTrashName)) {}
 
 Result<std::string> DiskTrash::make_place(WallMs second, const std::string& name) const {
-  const std::string place = fmt::format("{}/{}/{}", directory_, second, name);
+  std::string place = fmt::format("{}/{}/{}", directory_, second, name);
   for (std::size_t slash = directory_.size(); slash != std::string::npos; slash = place.find('/', slash + 1)) {
     if (Result<> made = make_private_directory(place.substr(0, slash)); !made) return fail(std::move(made));
   }

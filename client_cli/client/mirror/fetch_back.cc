@@ -83,8 +83,15 @@ class FetchBack {
     }
     if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
-    if (is_newer(copy, present) && !(present && co_await is_contained(copy).outcome() == true))
-      co_await fetch_file(std::move(copy));
+    if (!is_newer(copy, present)) co_return;
+    // A file that cannot be read now may have more than its copy.
+    const Result<bool> contained = present ? co_await is_contained(copy).outcome() : false;
+    if (!contained) {
+      co_await fail(contained.error().code,
+                    "it cannot be compared ({}); if its data is lost, remove it and fetch again",
+                    contained.error().message);
+    }
+    if (!*contained) co_await fetch_file(std::move(copy));
   }
 
   static bool is_newer(const Entry& copy, const std::optional<Entry>& present) {

@@ -65,7 +65,10 @@ Task<bool> Renames::rename_directory(Rename rename, std::optional<Entry> replace
 Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> replaced) {
   if (replaced && replaced->is_directory()) co_return false;
   // A database must not get the companions of another one.
-  if (main_file_of(rename.to) || (replaced && co_await copiers_.databases.has_companions(rename.to))) co_return false;
+  if (main_file_of(rename.to) || (replaced && co_await copiers_.databases.has_companions(rename.to))) {
+    co_await drop_old_name(old.name);
+    co_return false;
+  }
   bool matches = false, open = false;
   if (old.type == FileType::link) {
     const std::optional<Entry> moved = co_await context_.source.find(rename.to);
@@ -79,16 +82,17 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
     matches = MUTANT("rename_unchecked") || co_await is_copy_of(old, *file);
     open = file->info().incomplete && !file->info().appends;
     if (open && replaced && !replaced->incomplete) matches = false;
+    // A database must not appear without its companions either, so DatabaseCopy gives it the new name.
+    if (matches && co_await has_database_header(*file) && co_await copiers_.databases.has_companions(old.name))
+      matches = false;
     if (!matches && !file->info().appends && !old.log && file->size() > Filesystem::kSmallFile) {
       const bool is_abandoned = old.incomplete && !co_await context_.source.find(old.name);
       co_await copiers_.staging.reuse(old.name, rename.to, is_abandoned);
     }
   }
   if (!matches) {
-    // This is an early state of a file that was written under a temporary name. It must not appear under the new name.
-    if (context_.options.remove || co_await context_.source.find(old.name)) co_return false;
-    co_await copiers_.kept.before_replacing({old.name});
-    co_await context_.target.remove(old.name);
+    // The old copy must not appear under the new name. If the file is open, it may be the only whole version.
+    if (!open || old.incomplete) co_await drop_old_name(old.name);
     co_return false;
   }
   if (!co_await context_.make_directories(parent_name(rename.to))) co_return false;
@@ -97,6 +101,18 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   co_await context_.target.replace(old.name, rename.to, {.incomplete = open || (old.incomplete && !old.log)});
   PROBE("a mirror renamed a file");
   co_return true;
+}
+
+// With --delete, the comparison of the name removes it. A companion stays for as long as the target has its database.
+Task<> Renames::drop_old_name(std::string name) {
+  if (context_.options.remove || co_await context_.source.find(name)) co_return;
+  const std::optional<std::string> main = main_file_of(name);
+  if (main && co_await context_.target.find(*main)) co_return;
+  co_await copiers_.kept.before_replacing({name});
+  co_await context_.target.remove(name);
+  if (main || !co_await copiers_.databases.has_companions(name) || !co_await copiers_.databases.is_database(name))
+    co_return;
+  for (std::string& companion : companions_of(name)) co_await drop_old_name(std::move(companion));
 }
 
 Task<bool> Renames::is_copy_of(Entry there, ClusterFile& file) {

@@ -200,7 +200,43 @@ class Files(MountedMirror):
     def test_a_target_inside_the_source_is_refused(self):
         done = self.cluster.cli("mirror", "/data", str(self.data / "copy"), "--to", "local", check=False, key=self.key)
         self.assertEqual(done.returncode, 2, done.stderr)
-        self.assertEqual(os.listdir(self.data), [])
+        (self.root / "alias").symlink_to("data")
+        done = self.cluster.cli("mirror", "/data", "/alias/copy", "--to", self.cluster.key, "--once", check=False)
+        self.assertIn("/alias is a symbolic link", str(done.stderr))
+        self.assertEqual(self.cluster.json("ls", "/data"), [])
+
+    def test_a_renamed_database_takes_its_log_along(self):
+        with contextlib.closing(sqlite3.connect(Path(self.work, "a"), isolation_level=None)) as database:
+            database.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")
+            for name in ("a", "a-wal"):
+                shutil.copyfile(Path(self.work, name), self.data / name)
+        self.start(*self.to_disk)
+        wait_for("the copy", lambda: (self.disk / "a").exists() and (self.disk / "a-wal").exists())
+        for old, new, suffixes in (("a", "b", ("", "-wal")), ("b", "c", ("-wal", ""))):
+            for suffix in suffixes:
+                (self.data / (old + suffix)).rename(self.data / (new + suffix))
+            wait_for("the new names", lambda: {path.name for path in self.disk.glob("[abc]*")} == {new, new + "-wal"})
+
+    def test_the_whole_version_of_a_renamed_open_file_stays(self):
+        (self.data / "old").write_bytes(b"whole")
+        self.start(*self.to_disk)
+        wait_for("the copy", lambda: content(self.disk / "old") == b"whole")
+        with open(self.data / "old", "wb", 0) as writer:
+            writer.write(b"part")
+            os.fsync(writer.fileno())
+            (self.data / "old").rename(self.data / "new")
+            wait_for("the copy of the open file", lambda: content(self.disk / "new") == b"part", 60)
+            self.assertEqual(content(self.disk / "old"), b"whole")
+
+    def test_a_fetch_does_not_replace_a_file_that_it_cannot_read(self):
+        with open(self.data / "log", "ab") as log:
+            log.write(b"line\n")
+        self.once(*self.to_disk)
+        os.utime(self.disk / "log", (time.time() + 60,) * 2)
+        for server in self.cluster.chunkservers:
+            server.kill()
+        done = self.cluster.cli("--timeout", "2s", *self.to_disk, "--fetch", check=False, key=self.key)
+        self.assertIn("cannot be compared", str(done.stderr))
 
 
 class SmallDisk(MountedMirror):

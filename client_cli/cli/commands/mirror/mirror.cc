@@ -124,7 +124,7 @@ Result<> parse_max_delete(std::string_view text, mirror::Options& options) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
   if (error != std::errc() || end != text.end() || (is_share && number > 100))
-    return fail(Code::invalid_argument, "--max-delete must be a number of files, or a share of up to 100%");
+    return fail(Code::invalid_argument, "--max-delete must be a number of files, or a whole percentage up to 100%");
   if (is_share) {
     options.free_percent = number;
   } else {
@@ -146,8 +146,8 @@ Result<> parse_mirror_options(const Arguments& arguments, MirrorJob& job) {
   options.remove = arguments.has("delete");
   job.fetch = arguments.has("fetch");
   options.once = arguments.has("once") || job.fetch;
-  if (job.fetch && (arguments.has("every") || arguments.has("rate") || options.remove))
-    return fail(Code::invalid_argument, "--fetch cannot be used with --every, --rate or --delete");
+  if (job.fetch && (arguments.has("every") || arguments.has("rate") || arguments.has("max-delete") || options.remove))
+    return fail(Code::invalid_argument, "--fetch cannot be used with --every, --rate, --delete or --max-delete");
   Result<std::uint64_t> rate = arguments.size("rate", 0, 1024 * GiB);
   if (!rate) return fail(std::move(rate));
   if (arguments.has("rate") && *rate < kMirrorRateMin)
@@ -226,7 +226,7 @@ const Command kMirror{
     .options = {{0, "to", "WHERE", "local for this machine, or the key file or address of the target cluster"},
                 {0, "name", "NAME", "the name in `mirror ls`; by default TARGET with - for /"},
                 {0, "delete", "", "move files that were removed from SOURCE to the target's trash"},
-                {0, "max-delete", "LIMIT", "hold removals beyond this number or share of the files in an hour (5%)"},
+                {0, "max-delete", "LIMIT", "hold removals beyond N files, or N% and 100 files, in an hour (5%)"},
                 {0, "rate", "RATE", "send at most this many bytes per second, such as 2MiB"},
                 {0, "every", "TIME", "copy from a snapshot at this interval, instead of continuously"},
                 {0, "once", "", "exit when the target is equal"},

@@ -2,6 +2,7 @@
 
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/log_copy.h"
+#include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::transfer {
@@ -45,7 +46,17 @@ class ClusterTarget final : public Target {
     const bus::EventPosition position = co_await tree_.position();
     co_return Identity{filesystem_.cluster(), tree_.path(""), position.epoch, filesystem_.chunk_size()};
   }
-  Task<> prepare() override { return make_directory({}); }
+  // make_directory() would follow a link that find() and list() do not follow.
+  Task<> prepare() override {
+    ClusterTree cluster(filesystem_, "");
+    for (std::string path = tree_.path(""); path.size() > 1; path = parent_of(path)) {
+      const std::optional<Entry> found = co_await cluster.find(path);
+      if (found && found->type == FileType::link)
+        co_await fail(Code::invalid_argument, "{} is a symbolic link; use the path that it leads to", path);
+      if (found) break;
+    }
+    co_await make_directory({});
+  }
   bool has_chunks() const override { return true; }
 
   Task<std::unique_ptr<Content>> open(std::string name, bool write) override {
