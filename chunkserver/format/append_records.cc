@@ -143,12 +143,15 @@ void AppendRecords::drop(Clients::iterator client, const Evicted& evicted) {
 std::uint32_t AppendRecords::digest() const { return empty() ? 0 : crc32c(encode_batches()); }
 
 std::string AppendRecords::encode() const {
-  if (!origin_) return empty() ? std::string() : encode_batches();
+  if (empty() && !origin_ && truncated_at_ == 0) return {};
   LittleEndianWriter out;
-  out.u64(origin_->inode.value);
-  out.u32(origin_->index);
-  out.u64(origin_->parent.value);
-  out.u64(origin_->root.value);
+  if (origin_) {
+    out.u64(origin_->inode.value);
+    out.u32(origin_->index);
+    out.u64(origin_->parent.value);
+    out.u64(origin_->root.value);
+  }
+  if (truncated_at_ != 0) out.u64(static_cast<std::uint64_t>(truncated_at_));
   return encode_batches() + out.take();
 }
 
@@ -209,8 +212,11 @@ Result<AppendRecords> AppendRecords::decode(std::string_view bytes) {
     }
     records.size_ += count;
   }
-  if (in.left() == kOriginSize) records.origin_ = ChunkOrigin{{in.u64()}, in.u32(), {in.u64()}, {in.u64()}};
-  if (in.left() != 0 || records.size_ > kRecordsMax || (records.empty() && !records.origin_)) {
+  if (in.left() >= kOriginSize) records.origin_ = ChunkOrigin{{in.u64()}, in.u32(), {in.u64()}, {in.u64()}};
+  const bool was_truncated = in.left() == sizeof(records.truncated_at_);
+  if (was_truncated) records.truncated_at_ = static_cast<std::int64_t>(in.u64());
+  const bool has_content = was_truncated ? records.truncated_at_ > 0 : !records.empty() || records.origin_;
+  if (in.left() != 0 || records.size_ > kRecordsMax || !has_content) {
     return fail(Code::malformed, "append records: {} records, {} bytes left over", records.size_, in.left());
   }
   return records;

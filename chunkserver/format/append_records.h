@@ -12,12 +12,13 @@
 //   rises to that batch's time: from then on, a batch of an unknown client that was first asked for at or before
 //   `expired_ms` is never executed (record_expired).
 //
-// A chunk that began as a copy keeps its origin here, because it must travel with the chunk in the same way. The origin
-// is no part of the digest, and is not imported.
+// The origin of a copied chunk and the stamp of its last truncation are kept here, because they must travel with the
+// chunk in the same way. They are no part of the digest, and are not imported.
 //
 // Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -85,13 +86,16 @@ class AppendRecords {
   std::int64_t expired_ms() const { return expired_ms_; }
   const std::optional<ChunkOrigin>& origin() const { return origin_; }
   void set_origin(std::optional<ChunkOrigin> origin) { origin_ = origin; }
-  // CRC32C of encode() without the origin. 0: empty.
+  // bus::TruncateChunk::ctime_ns of the last truncation. 0: none was recorded.
+  std::int64_t truncated_at() const { return truncated_at_; }
+  void note_truncation(std::int64_t ctime_ns) { truncated_at_ = std::max(truncated_at_, ctime_ns); }
+  // CRC32C of encode() without the origin and the truncation. 0: empty.
   std::uint32_t digest() const;
   // At most 64 bytes for each record, plus a header.
   std::string encode() const;
   static Result<AppendRecords> decode(std::string_view bytes);
   bool operator==(const AppendRecords& other) const {
-    return clients_ == other.clients_ && expired_ms_ == other.expired_ms_ && origin_ == other.origin_;
+    return clients_ == other.clients_ && expired_ms_ == other.expired_ms_ && origin_ == other.origin_ && truncated_at_ == other.truncated_at_;
   }
 
  private:
@@ -104,6 +108,7 @@ class AppendRecords {
 
   Clients clients_;
   std::optional<ChunkOrigin> origin_;
+  std::int64_t truncated_at_ = 0;
   std::size_t size_ = 0;
   std::int64_t expired_ms_ = 0;
   std::int64_t oldest_ms_ = INT64_MAX;  // no record is older, so most calls of expire() return at once

@@ -252,6 +252,7 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
   Mutation mutation;
   mutation.what = MutationKind::truncate;
   mutation.offset = ask.length;
+  mutation.time_ms = std::max<std::int64_t>(ask.ctime_ns, 0);
   Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {});
   if (ordered) chunk->last_cut = ask.number;
   std::shared_ptr<OrderedWrite> write = co_await std::move(ordered);

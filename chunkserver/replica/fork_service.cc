@@ -18,8 +18,10 @@ Task<bus::ReadOrigins::Reply> ForkService::read_origins(bus::ReadOrigins ask, bu
     if (!disks_.find(handle)) continue;
     Result<AppendRecords> records = co_await disks_.store_of(handle).reads().records(handle).outcome();
     if (!records && records.error().code == Code::overloaded) co_await fail(Error(records.error()));
-    if (const std::optional<ChunkOrigin> origin = records ? records->origin() : std::nullopt)
+    if (!records) continue;  // the other replicas have the same records
+    if (const std::optional<ChunkOrigin>& origin = records->origin())
       reply.copies.push_back({handle, origin->inode, origin->index, origin->parent, origin->root});
+    if (records->truncated_at() != 0) reply.truncated.push_back({handle, records->truncated_at()});
   }
   co_return reply;
 }

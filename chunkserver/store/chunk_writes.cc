@@ -81,6 +81,8 @@ void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
   } else if (entry.what == MutationKind::seal) {
     chunk->sealed = true;
     core_.evicted.note_sealed(chunk->handle, chunk->records);
+  } else if (entry.what == MutationKind::truncate) {
+    chunk->records.note_truncation(entry.record.time_ms);
   }
 }
 

@@ -26,7 +26,7 @@ struct Mutation {
   std::uint32_t digest = 0;
   std::uint32_t count = 0;               // append: records in the batch; their sequence numbers begin at id.sequence
   std::uint32_t index = 0;               // append: the chunk's number in its file
-  std::int64_t time_ms = 0;              // append, import
+  std::int64_t time_ms = 0;              // as in bus::ApplyWrite
   Bytes bytes;                           // import: AppendRecords::encode()
   std::vector<std::uint32_t> checksums;  // one per piece; the caller has verified them
   bool in_order = true;                  // the serial must follow the last one; false only for a deliberate bug

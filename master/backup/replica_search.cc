@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kSearchBusy = 250ms, kSearchIdle = 2s;
 constexpr int kSearchAttemptsMax = 20;  // then a server that cannot be searched no longer holds up the others
 constexpr std::size_t kAdoptedAtOnce = 256;
+constexpr std::size_t kDroppedAtOnce = 4096;
 
 std::uint64_t epoch_of_last_change(ChunkHandle handle, Version version) {
   return std::max(handle.value >> 48, (version.value >> 32) + 1);
@@ -45,7 +46,7 @@ Task<> ReplicaSearch::run() {
     const bool enough = restores_.enough_reported(executor.now());
     const bool searched = co_await search_servers();
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
-    if (co_await adopt_copies().outcome()) restores_.note_searched();
+    if (co_await adopt_copies().outcome() && co_await repeat_truncations().outcome()) restores_.note_searched();
   }
 }
 
@@ -92,13 +93,15 @@ Task<> ReplicaSearch::empty_quarantine(ServerId server) {
 
 Task<> ReplicaSearch::read_origins(ServerId server) {
   (void)co_await reach(server);
-  std::vector<ChunkHandle> orphans;
+  std::vector<ChunkHandle> handles;
   for (const auto& [number, held] : servers_.find(server)->holdings) {
     const ChunkHandle handle{number};
-    if (is_of_earlier_epoch(state_.epoch(), handle) && !state_.chunks().has(handle)) orphans.push_back(handle);
+    if (!is_of_earlier_epoch(state_.epoch(), handle)) continue;
+    const std::optional<Chunk> known = state_.chunks().find(handle);
+    if (!known || restores_.is_short(*known, held.length)) handles.push_back(handle);
   }
-  std::ranges::sort(orphans);
-  for (std::span<const ChunkHandle> rest = orphans; !rest.empty();) {
+  std::ranges::sort(handles);
+  for (std::span<const ChunkHandle> rest = handles; !rest.empty();) {
     const auto some = rest.first(std::min(rest.size(), bus::ReadOrigins::kHandlesMax));
     rest = rest.subspan(some.size());
     bus::ReadOrigins ask{{some.begin(), some.end()}};
@@ -107,6 +110,7 @@ Task<> ReplicaSearch::read_origins(ServerId server) {
     for (const bus::ReadOrigins::Copy& copy : reply.copies) {
       if (state_.chunks().at(copy.inode, copy.index).value != 0) copies_[{copy.inode, copy.index}].push_back(copy);
     }
+    for (const auto& [handle, ctime_ns] : reply.truncated) truncated_[handle] = std::max(truncated_[handle], ctime_ns);
   }
 }
 
@@ -136,6 +140,59 @@ Task<> ReplicaSearch::adopt_copies() {
     }
   }
   copies_.clear();
+}
+
+// Every change raises the ctime, so a file whose ctime is not above the recorded one lacks the truncation.
+Task<> ReplicaSearch::repeat_truncations() {
+  std::vector<std::tuple<std::uint32_t, ChunkHandle, std::uint64_t>> due;  // index, chunk, length
+  for (const auto& [handle, ctime_ns] : truncated_) {
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    const Inode* file = chunk ? state_.names().inode(chunk->inode) : nullptr;
+    if (file == nullptr || file->ctime_ns > ctime_ns) continue;
+    const Version newest = newest_version(handle);
+    std::uint64_t length = 0;
+    for (const auto& [id, server] : servers_.all()) {
+      const Held* held = servers_.held(id, handle);
+      if (held != nullptr && held->version == newest) length = std::max(length, held->length);
+    }
+    if (length > 0 && restores_.is_short(*chunk, length)) due.emplace_back(chunk->index, handle, length);
+  }
+  std::ranges::sort(due);
+  for (const auto& [index, handle, length] : due) {
+    Result<> done = co_await repeat_truncation(handle, length).outcome();
+    if (done) continue;
+    if (done.error().code != Code::conflict && done.error().code != Code::refused) co_await std::move(done);
+    log::warn("truncation_not_repeated", {{"chunk", handle}, {"why", done.error().text()}});
+  }
+  truncated_.clear();
+}
+
+// No primary leads an old chunk in this epoch, so the dropped chunks need not be ended.
+Task<> ReplicaSearch::repeat_truncation(ChunkHandle handle, std::uint64_t length) {
+  for (bool last = false; !last;) {
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    if (!chunk) co_return;
+    TruncateOp op;
+    op.inode = chunk->inode;
+    for (const ChunkHandle one : state_.chunks().range(chunk->inode, chunk->index, kChunksMax)) {
+      const Chunk other = *state_.chunks().find(one);
+      if (!restores_.is_old(one, other)) co_await fail(Code::conflict, "chunk {} has changed since the restore", one);
+      if (one != handle) op.ended.push_back({one, other.configuration.version});
+    }
+    last = op.ended.size() <= kDroppedAtOnce;
+    if (last) {
+      op.size = chunk->index * state_.chunk_size() + length;
+      op.cut = handle;
+      op.version = chunk->configuration.version;
+      log::info("truncation_repeated", {{"chunk", handle}, {"file", op.inode}, {"size", op.size}});
+      PROBE("a restored master repeated a truncation");
+    } else {
+      op.ended.erase(op.ended.begin(), op.ended.end() - kDroppedAtOnce);
+      op.size = state_.chunks().find(op.ended.front().handle)->index * state_.chunk_size();
+      op.partly = true;
+    }
+    (void)co_await journal_.commit(std::move(op));
+  }
 }
 
 Version ReplicaSearch::newest_version(ChunkHandle handle) const {

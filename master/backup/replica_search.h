@@ -3,8 +3,9 @@
 //   quarantine   A chunk of the restored state was dropped after the backup. Its replicas come back.
 //   copies       A file's chunk was copied for a write after the backup, because a snapshot shared it. The file gets its
 //                newest copy, so that a snapshot does not make it older (choose_successor).
+//   truncations  A chunk was truncated after the backup. Its file is truncated, too, so that it shows no zeros there.
 //
-// Chunks that may be affected wait until both are done (RestorePlanner). The quarantine of a server that reports later is
+// Chunks that may be affected wait until this is done (RestorePlanner). The quarantine of a server that reports later is
 // still searched.
 //
 // Owned by Leadership; lives on its loop.
@@ -45,6 +46,9 @@ class ReplicaSearch {
   Task<> empty_quarantine(ServerId server);
   Task<> read_origins(ServerId server);
   Task<> adopt_copies();
+  Task<> repeat_truncations();
+  // Truncates the file at the end of this chunk, unless it has been written to since the restore.
+  Task<> repeat_truncation(ChunkHandle handle, std::uint64_t length);
   Version newest_version(ChunkHandle handle) const;
   Result<bus::Peer> reach(ServerId server) const;
 
@@ -57,6 +61,7 @@ class ReplicaSearch {
 
   std::set<ServerId> searched_;
   std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index
+  std::map<ChunkHandle, std::int64_t> truncated_;  // the ctime of the file before that
 };
 
 }  // namespace gfs::master

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/after_effects.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "master/state/epoch.h"
 #include "master/state/stepwise_copy.h"
@@ -110,6 +111,9 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       op.version = chunk->configuration.version;
       begun = true;
       bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round)};
+      const Inode* known = state_.names().inode(op.inode);
+      if (known != nullptr && state_.level() >= kLevelOfOrigins && !MUTANT("truncation_not_recorded"))
+        cut.ctime_ns = std::max<std::int64_t>(known->ctime_ns, 1);
       bus::Peer peer = bus::Peer::on(primary->route);
       Result<bus::Done> done = co_await endpoint_.call(std::move(peer), std::move(cut)).outcome();
       if (!done) {

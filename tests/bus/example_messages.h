@@ -259,7 +259,7 @@ void each_example_message(Visit&& visit) {
   visit("server.chunk_sealed", ChunkSealed{server, session, handle, version, 5000});
   visit("server.seal_chunk", SealChunk{handle, version});
   visit("server.seal_chunk.reply", SealChunk::Reply{5000});
-  visit("server.truncate_chunk", TruncateChunk{handle, version, 5000, 7});
+  visit("server.truncate_chunk", TruncateChunk{handle, version, 5000, 7, 1700000000000000001});
   visit("server.clone_chunk", CloneChunk{handle, member});
   visit("server.clone_chunk.reply", CloneChunk::Reply{65536});
   visit("server.release_chunk", ReleaseChunk{handle, version, true});
@@ -350,7 +350,7 @@ void each_example_message(Visit&& visit) {
   visit("server.copy_chunk", CopyChunk{handle, version, ChunkHandle{0x1235}});
   visit("server.read_origins", ReadOrigins{{handle}});
   visit("server.read_origins.reply",
-        ReadOrigins::Reply{{{handle, InodeId{7}, 2, ChunkHandle{0x1233}, ChunkHandle{0x1200}}}});
+        ReadOrigins::Reply{{{handle, InodeId{7}, 2, ChunkHandle{0x1233}, ChunkHandle{0x1200}}}, {{handle, 1700000000000000001}}});
   visit("server.copy_chunk.reply", CopyChunk::Reply{5000, 0xdeadbeef});
   visit("master.create_snapshot", CreateSnapshot{"/a", "monday"});
   visit("master.create_snapshot.reply", CreateSnapshot::Reply{file, 2, 1, 3});

@@ -139,7 +139,7 @@ struct ApplyWrite {
   std::uint32_t digest = 0;
   std::uint32_t count = 0;          // append: records in the batch
   std::uint32_t index = 0;          // append: the chunk's number in its file
-  std::int64_t time_ms = 0;         // append, import: the master's time; append records expire by it
+  std::int64_t time_ms = 0;         // append, import: the master's time; truncate: TruncateChunk::ctime_ns
   std::vector<std::uint32_t> crcs;  // only with payload; for an append: of its pieces from its start
   Bytes payload;                    // the bytes, if they are in the message
   bool sync = false;                // saves a SyncReplica if the reply says `synced`; older servers ignore it

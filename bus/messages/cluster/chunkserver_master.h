@@ -202,7 +202,8 @@ struct TruncateChunk {
   Version version;
   std::uint64_t length = 0;
   std::uint64_t number = 0;  // rises with each order to cut this chunk
-  GFS_FIELDS(handle, version, length, number);
+  std::int64_t ctime_ns = 0;  // of the file before the truncation, for ReadOrigins; 0: the chunk records none
+  GFS_FIELDS(handle, version, length, number, ctime_ns);
 };
 
 // Pads a chunk with zeros to `length` bytes, so that appends continue after a truncation that extended the file. It has no
@@ -259,8 +260,8 @@ struct CopyChunk {
   GFS_FIELDS(source, version, handle, part, offset, size, inode, index);
 };
 
-// Asks which files these chunks were copied for. A restored master does not know the copies that were made after its
-// backup.
+// Asks which files these chunks were copied for, and when they were last truncated. A restored master does not know the
+// copies and truncations that came after its backup.
 struct ReadOrigins {
   static constexpr std::string_view kind = "server.read_origins";
   static constexpr Roles senders = kMaster;
@@ -273,9 +274,15 @@ struct ReadOrigins {
     ChunkHandle root;    // the oldest ancestor that the file had at this index
     GFS_FIELDS(handle, inode, index, parent, root);
   };
+  struct Truncated {
+    ChunkHandle handle;
+    std::int64_t ctime_ns = 0;  // TruncateChunk::ctime_ns
+    GFS_FIELDS(handle, ctime_ns);
+  };
   struct Reply {
     std::vector<Copy> copies;  // without the chunks that are not held, or that record no origin
-    GFS_FIELDS(copies);
+    std::vector<Truncated> truncated = {};
+    GFS_FIELDS(copies, truncated);
   };
   std::vector<ChunkHandle> handles;
   GFS_FIELDS(handles);

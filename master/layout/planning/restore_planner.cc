@@ -23,6 +23,13 @@ bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const 
   return chunk.configuration.settled <= versions_of(epoch);
 }
 
+bool RestorePlanner::is_short(const Chunk& chunk, std::uint64_t length) const {
+  const Inode* file = state_.names().inode(chunk.inode);
+  if (file == nullptr || chunk.shared() || state_.level() < kLevelOfOrigins) return false;
+  if (chunk.sealed) return length < chunk.sealed_length;
+  return length < state_.chunk_size() && chunk.index * state_.chunk_size() + length < file->size;
+}
+
 bool RestorePlanner::enough_reported(Instant now) const {
   if (state_.epoch_confirmed()) return true;
   const std::size_t known_servers = state_.servers().size();
@@ -52,7 +59,8 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
       active && std::ranges::all_of(configuration.members, [&](ServerId server) {
         const Server* known = servers_.find(server);
         const Held* held = servers_.held(server, handle);
-        return known != nullptr && known->reported && held != nullptr && held->version <= configuration.version;
+        return known != nullptr && known->reported && held != nullptr && held->version <= configuration.version &&
+ !(awaits_search() && is_short(chunk, held->length));
       });
   Finding finding;
   if (members_have_it) return finding;

@@ -17,7 +17,7 @@
 //   (the restored copy may not know them). Servers may be missing only when 95 % have reported and 60 s are over, or
 //   after `wait_max`: a single server may hold the only replica of a version that the table does not know.
 //
-// * In that case the chunk also waits until the servers have been searched for replicas that belong to the restored files
+// * In that case, or if it is short, the chunk also waits until the servers have been searched for replicas that belong to the restored files
 //   (master/backup/replica_search.h).
 //
 // The versions show which chunks belong to this epoch. Once the epoch is confirmed, no chunk waits any longer.
@@ -59,6 +59,8 @@ class RestorePlanner {
   Result<> check_current(ChunkHandle handle, const Chunk& chunk) const;
   // It was settled in this epoch and has not been active since.
   bool is_restoring(ChunkHandle handle, const Chunk& chunk) const;
+  // A replica of this length ends before its file does. The rest is a hole, or was truncated after the backup.
+  bool is_short(const Chunk& chunk, std::uint64_t length) const;
   Finding find(ChunkHandle handle, const Chunk& chunk, Instant now) const;
   // Every known server has reported, and others have had time to register.
   bool all_reported(Instant now) const;

@@ -9,7 +9,10 @@ using client::Filesystem;
 
 const std::string kOverwritten = kDirectory + "/overwritten", kAppended = kDirectory + "/appended";
 const std::string kEmptied = kDirectory + "/emptied", kChangedOnce = kDirectory + "/changed-once";
+const std::string kShortened = kDirectory + "/shortened", kExtended = "/extended-again";
+const std::string kUnshared = "/shortened-without-snapshots";
 const std::string kOldText = "old text", kNewText = "new text";
+constexpr std::size_t kShortSize = 3;
 constexpr Duration kScheduleEvery = 10s;
 
 class LateRestore {
@@ -28,6 +31,7 @@ class LateRestore {
     co_await op_.pause(4 * kScheduleEvery, 20);
     co_await op_.command("change a file",
                          [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
+    co_await op_.command("shorten files", shorten);
     co_await take_time();
     co_await op_.command("empty a file",
                          [](Filesystem& filesystem) -> Task<> { (void)co_await filesystem.truncate(kEmptied, 0); });
@@ -60,6 +64,10 @@ class LateRestore {
     co_await file->close();
   }
 
+  static Task<> shorten(Filesystem& filesystem) {
+    for (const std::string& path : {kShortened, kUnshared}) (void)co_await filesystem.truncate(path, kShortSize);
+  }
+
   static Task<std::string> read(Filesystem& filesystem, std::string path) {
     co_return co_await read_rest(co_await filesystem.open(std::move(path), Filesystem::Open::read));
   }
@@ -73,8 +81,9 @@ class LateRestore {
   }
 
   Task<> create(Filesystem& filesystem) {
-    for (const std::string& path : {kOverwritten, kEmptied, kChangedOnce})
+    for (const std::string& path : {kOverwritten, kEmptied, kChangedOnce, kShortened, kUnshared, kExtended})
       co_await overwrite(filesystem, path, kOldText);
+    for (const std::size_t size : {kShortSize, kOldText.size()}) (void)co_await filesystem.truncate(kExtended, size);
     co_await set_schedule(filesystem, 900);
   }
 
@@ -99,6 +108,8 @@ class LateRestore {
   Task<> check(Filesystem& filesystem) {
     std::map<std::string, std::string> expected = in_snapshots_;
     expected[kChangedOnce] = kNewText;
+    expected[kShortened] = expected[kUnshared] = kOldText.substr(0, kShortSize);
+    expected[kExtended] = expected[kShortened] + std::string(kOldText.size() - kShortSize, '\0');
     // A user has deleted these bytes, so they last only as long as the quarantine.
     if (stage_.site.plan().quarantine_time >= 24h) expected[kEmptied] = kOldText;
     checked_ = expected.size() + 2;

@@ -1,8 +1,8 @@
 // The procedure `late_restore`: a backup is restored long after it was made, in a directory with a snapshot schedule.
 //
 // The operator takes up to hours for each step, while programs keep writing. The checker `backup` reads every file of the
-// backup. A file that was overwritten or appended to has its newest synced bytes, a file that was emptied has its old
-// bytes, and a snapshot that its schedule has deleted shows what it showed before.
+// backup. A file that was overwritten, shortened or appended to has its newest synced bytes, a file that was emptied has
+// its old bytes, and a snapshot that its schedule has deleted shows what it showed before.
 #pragma once
 
 #include "tests/sim/guarantees/stage.h"
