@@ -88,6 +88,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       trash_(state_, journal_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       retention_(
           executor_, state_, journal_, [this] { return collector_.held_back(); }, settings_.let_go_every),
+      expiry_(executor_, state_, journal_, [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
@@ -240,6 +241,7 @@ void Leadership::serve() {
   trees_.serve(endpoint_);
   trash_.serve(endpoint_);
   policies_.serve(endpoint_);
+  expiry_.serve(endpoint_);
   layouts_.serve();
   snapshots_.serve(endpoint_);
   scheduler_.serve(endpoint_);
@@ -272,7 +274,10 @@ void Leadership::serve() {
 void Leadership::start(Addresses addresses) {
   addresses_ = std::move(addresses);
   state_.start_clock(executor_.now(), executor_.wall_now());
-  state_.on_attach([this](InodeId directory, InodeId inode) { layout_.freezer.note_opened(directory, inode); });
+  state_.on_attach([this](InodeId directory, InodeId inode) {
+ layout_.freezer.note_opened(directory, inode);
+ expiry_.note_attached(directory, inode);
+});
   serve();
   if (gossip_bus_ != nullptr) join_gossip(addresses_);
   note_host({});
@@ -283,6 +288,7 @@ void Leadership::start(Addresses addresses) {
   if (replica_.alone()) group_.spawn(lead_.run());
   group_.spawn(trash_.run());
   group_.spawn(retention_.run());
+  group_.spawn(expiry_.run());
   group_.spawn(groups_.recover_groups());
   group_.spawn(replica_search_.run());
   group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_));

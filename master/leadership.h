@@ -15,6 +15,7 @@
 #include "master/backup/replica_search.h"
 #include "master/consensus/masters_service.h"
 #include "master/events/event_service.h"
+#include "master/expiry/expiry_service.h"
 #include "master/journal/journal.h"
 #include "master/keys/key_service.h"
 #include "master/layout/layout.h"
@@ -106,6 +107,7 @@ class Leadership {
   TreeService trees_;
   TrashService trash_;
   RetentionLoop retention_;
+  ExpiryService expiry_;
   PolicyService policies_;
   Layout layout_;
   LayoutService layouts_;

@@ -394,6 +394,11 @@ Task<FileInfo> Filesystem::set_retention(bus::SetRetention ask) {
   co_return co_await change_path(parts_->context.master, std::move(ask), std::move(what), parts_->context.deadline());
 }
 
+Task<bus::SetExpiry::Reply> Filesystem::set_expiry(bus::SetExpiry ask) {
+  std::string what = "set the policy of " + ask.path;
+  co_return co_await change_path(parts_->context.master, std::move(ask), std::move(what), parts_->context.deadline());
+}
+
 Task<bus::GetPolicy::Reply> Filesystem::policy(std::string path) {
   bus::GetPolicy ask{path};
   co_return co_await ask_about_path(parts_->context.master, std::move(ask), "policy of " + path,

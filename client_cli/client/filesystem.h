@@ -164,6 +164,8 @@ class Filesystem : public Admin {
   Task<> set_directory_policy(std::string path, bus::Policy policy);
   // For how long appended files are kept: the one at the path, or all below it (bus::SetRetention).
   Task<FileInfo> set_retention(bus::SetRetention ask);
+  // Sets when the files below a directory expire, and returns how much is about to go.
+  Task<bus::SetExpiry::Reply> set_expiry(bus::SetExpiry ask);
   Task<bus::GetPolicy::Reply> policy(std::string path);
   Task<FileInfo> set_replicas(std::string path, std::uint32_t replicas);
   // Events after a position (bus::ReadEvents). Subscriber calls this repeatedly.

@@ -37,7 +37,8 @@ FrozenState::FrozenState(const MasterState& state)
       xattrs_(frozen_if_used(state.tables_.names.xattrs())),
       expired_gaps_(state.tables_.names.retention().freeze_gaps()),
       mounts_(state.tables_.mounts.freeze()),
-      directory_groups_(state.tables_.directory_groups.freeze()) {
+      directory_groups_(state.tables_.directory_groups.freeze()),
+      expiry_(state.tables_.expiry.freeze()) {
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
   put(head_, static_cast<std::uint64_t>(state.last_time_));
@@ -183,6 +184,9 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::cursor_paths:
       piece = std::exchange(cursor_paths_, {});
       return !piece.empty();
+    case PieceKind::expiry:
+      piece = std::exchange(expiry_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -281,6 +285,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.cursors.load_paths(piece);
     case PieceKind::directory_groups:
       return state_.tables_.directory_groups.load(piece);
+    case PieceKind::expiry:
+      return state_.tables_.expiry.load(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }
@@ -393,6 +399,11 @@ Result<MasterState> StateLoader::finish() {
     const auto exists = [this](InodeId head) { return state_.names().snapshots().find(head) != nullptr; };
     if (!std::ranges::all_of(schedule.snapshots, exists))
       return fail(Code::malformed, "the schedule of {} has a snapshot that does not exist", key.path);
+  }
+  for (const auto& [directory, rule] : state_.expiry().all()) {
+    const Inode* inode = state_.names().inode(directory);
+    if (inode == nullptr || inode->type != FileType::directory)
+      return fail(Code::malformed, "an expiry policy belongs to no directory");
   }
   return std::move(state_);
 }

@@ -52,9 +52,10 @@ enum class PieceKind : std::uint8_t {
   losses = 32,
   confirmed_epoch = 33,
   cursor_paths = 34,
-  directory_groups = 35
+  directory_groups = 35,
+  expiry = 36
 };
-inline constexpr PieceKind kLastPiece = PieceKind::directory_groups;
+inline constexpr PieceKind kLastPiece = PieceKind::expiry;
 
 class FrozenState {
  public:
@@ -92,6 +93,7 @@ class FrozenState {
   std::string losses_, confirmed_epoch_;
   std::vector<std::string> directory_groups_;
   std::size_t next_of_directory_groups_ = 0;
+  std::string expiry_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

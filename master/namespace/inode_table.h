@@ -1,7 +1,7 @@
 // InodeTable: the attributes of files and directories, by inode number. Names are not part of them.
 //
 // Numbers are given in order and never reused. So the table is an array of pages in an array of blocks. A page or block
-// is made with its first inode and freed with its last one. An inode costs 56 bytes. compact() shrinks the pages
+// is made with its first inode and freed with its last one. An inode costs 64 bytes. compact() shrinks the pages
 // that have lost many inodes, so a file that outlives its neighbours does not keep a whole page in memory.
 //
 // Pure. A pointer from change() is valid until its inode is erased, or until freeze() or compact().
@@ -52,8 +52,14 @@ struct Inode {
   std::uint32_t owner = 0;          // InodeTable::owner()
   std::int64_t ctime_ns = 0;        // rises with every change from log level 6 on
   std::int64_t atime_ns = 0;        // if has_atime; only a user sets it
+  // From log level 7 on, in the master's time. Files: the last write, or their creation. Directories: when the tree was
+  // restored or copied. 0: unknown.
+  WallMs written : 44 = 0;
+  std::uint32_t writer : 20 = 0;  // of an incomplete file: writer_of() the mount that writes it; 0: another client
   bool operator==(const Inode&) const = default;
 
+  // Never 0. Two mounts may have the same number.
+  static std::uint32_t writer_of(std::uint64_t mount) { return static_cast<std::uint32_t>(mount % 0xfffff) + 1; }
   // It has changed now.
   void touch(WallMs now) {
     mtime = now;
@@ -63,12 +69,12 @@ struct Inode {
   // Whether it has what InodeTable::FrozenAttributes stores.
   bool has_attributes() const { return has_mode || timed || mtime_ns != 0 || owner != 0; }
   // Whether it has what InodeTable::FrozenDetails stores.
-  bool has_details() const { return ctime_ns != 0 || has_atime || special != Special::none || incomplete; }
+  bool has_details() const { return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0; }
   bool is_regular() const { return type == FileType::file && special == Special::none; }
   // The size as clients see it.
   std::uint64_t bytes() const { return special == Special::none ? size : 0; }
 };
-static_assert(sizeof(Inode) == 56, "a million files make this count");
+static_assert(sizeof(Inode) == 64, "a million files make this count");
 
 class InodeTable {
  public:
@@ -140,8 +146,8 @@ class InodeTable {
     std::size_t next_ = 0;
   };
   FrozenAttributes freeze_attributes() const;
-  // The fields of log level 6: rows of {inode u64, special u8 (the top bits: `has_atime`, `incomplete`), ctime u64, and
-  // atime u64 if it has one}, only of inodes that have some.
+  // The fields of log level 6: rows of {inode u64, special u8 (the top bits: `has_atime`, `incomplete`, has `written`),
+  // ctime u64, atime u64 if it has one, and written << 20 | writer u64 if it has that}, only of inodes that have some.
   class FrozenDetails {
    public:
     bool next(std::string& piece);

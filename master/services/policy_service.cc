@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/after_effects.h"
+#include "master/expiry/expirable.h"
 #include "master/namespace/rules.h"
 
 namespace gfs::master {
@@ -59,6 +60,11 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
   reply.keep_ms = keep.rule.age;
   reply.keep_bytes = keep.rule.bytes;
   if (keep.holder.value != 0) reply.keep_from = names.path_of(keep.holder);
+  if (const InodeId holder = expiry_holder(state_, file ? names.directory_of(id) : id); holder.value != 0) {
+    reply.expire_ms = state_.expiry().find(holder)->age;
+    reply.expire_bytes = state_.expiry().find(holder)->bytes;
+    reply.expire_from = names.path_of(holder);
+  }
   auto otherwise = [](std::int64_t& rule, std::int64_t value) {
     if (rule == Policy::kInherit) rule = value;
   };

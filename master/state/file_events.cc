@@ -66,6 +66,10 @@ void FileEvents::attribute_to(std::uint64_t mount, const std::string& key) {
   }
 }
 
+void FileEvents::give_reason(std::string_view reason) {
+  for (bus::Event& event : drafts_) event.reason = reason;
+}
+
 bus::Event& FileEvents::add_of_entry(std::string_view what, const NamePlace& at, InodeId inode) {
   bus::Event& event = add(event_kind_of(names_, inode, what), at.path, inode);
   event.parent = at.parent;

@@ -36,6 +36,8 @@ class FileEvents {
 
   // Marks all drafts as those of a mount.
   void attribute_to(std::uint64_t mount, const std::string& key);
+  // Gives all drafts this reason.
+  void give_reason(std::string_view reason);
   std::vector<bus::Event> take() { return std::exchange(drafts_, {}); }
 
  private:

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "master/consensus/state/member_ops.h"
+#include "master/expiry/expiry_ops.h"
 #include "master/keys/state/key_ops.h"
 #include "master/mounts/state/mount_ops.h"
 #include "master/queues/state/queue_ops.h"
@@ -60,7 +61,7 @@ using OpBody =
                  TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
                  SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
                  OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp,
-                 TakeFilesOp, AdoptChunkOp>;
+                 TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp>;
 
 struct Op {
   OpHeader header;

@@ -40,6 +40,8 @@ inline constexpr std::uint32_t kLevelOfFileJobs = 7;
 
 // The log level whose copied chunks record their origin, and that has snapshots of chosen files.
 inline constexpr std::uint32_t kLevelOfOrigins = 7;
+// The log level that has expiry, and whose inodes have write times.
+inline constexpr std::uint32_t kLevelOfExpiry = 7;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

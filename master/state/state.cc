@@ -191,7 +191,7 @@ std::string MasterState::dump() const {
   if (tables_.confirmed_epoch > 1) text += fmt::format("confirmed epoch {}\n", tables_.confirmed_epoch);
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
          tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump() +
-         tables_.directory_groups.dump();
+         tables_.directory_groups.dump() + tables_.expiry.dump();
 }
 
 }  // namespace gfs::master

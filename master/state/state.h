@@ -69,6 +69,7 @@ class MasterState {
   const Alerts& alerts() const { return tables_.alerts; }
   const PackHolds& pack_holds() const { return tables_.pack_holds; }
   const SnapshotSchedules& schedules() const { return tables_.schedules; }
+  const ExpiryRules& expiry() const { return tables_.expiry; }
   // Positions of event consumers.
   const Cursors& cursors() const { return tables_.cursors; }
   const ConsumerGroups& groups() const { return tables_.groups; }

@@ -9,6 +9,7 @@
 
 #include "bus/messages/cluster/masters.h"
 #include "master/chunks/chunk_table.h"
+#include "master/expiry/expiry_rules.h"
 #include "master/keys/state/key_table.h"
 #include "master/mounts/state/mount_sessions.h"
 #include "master/namespace/namespace.h"
@@ -53,6 +54,7 @@ struct StateTables {
   std::vector<bus::MasterInfo> masters;
   KeyTable keys;
   LossTable losses;
+  ExpiryRules expiry;
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };
 

@@ -58,14 +58,24 @@ Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attri
 void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten) {
   const std::uint64_t before = names.inode(file)->size;
   names.resize(file, size);
+  note_written(file);
   if (names.is_unfinished(file)) return;
   if (overwritten) events.changed(file, "changed");
   if (size > before) events.changed(file, "grown");
 }
 
+void StateUpdate::note_written(InodeId inode) {
+  if (tables.level < kLevelOfExpiry) return;
+  Inode* changed = names.inodes().change(inode);
+  changed->written = std::clamp<WallMs>(now, 1, MasterState::kShownMax);
+  if (mount != 0 && changed->incomplete) changed->writer = Inode::writer_of(mount);
+}
+
 void StateUpdate::begin_writing(InodeId file) {
   if (tables.level < kLevelOfFileJobs || !names.inode(file)->is_regular()) return;
   set_incomplete(file, true);
+  names.announce_change(file);
+  note_written(file);
   arrivals().note_incomplete(file);
 }
 
@@ -86,6 +96,7 @@ void StateUpdate::set_incomplete(InodeId file, bool incomplete) {
   if (names.inode(file)->incomplete == incomplete) return;
   names.announce_change(file);
   names.inodes().change(file)->incomplete = incomplete;
+  names.inodes().change(file)->writer = 0;
 }
 
 std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end) {
@@ -128,10 +139,14 @@ void StateUpdate::before_attach(InodeId directory, InodeId id) {
 
 void StateUpdate::after_create(const NamePlace& at, InodeId name) {
   events.created(at, name);
+  if (names.resolve(name) == name && names.inode(name)->type != FileType::directory) note_written(name);
   arrivals().note_added(name);
 }
 
-void StateUpdate::after_graft(InodeId name) { arrivals().note_added(name); }
+void StateUpdate::after_graft(InodeId name) {
+  note_written(names.resolve(name));
+  arrivals().note_added(name);
+}
 
 void StateUpdate::after_rename(const NamePlace& from, const NamePlace& to, InodeId name) {
   const InodeId inode = names.resolve(name);
@@ -152,7 +167,10 @@ void StateUpdate::before_remove(const NamePlace& at, InodeId name, bool replaced
   arrivals().note_leaving(name);
 }
 
-void StateUpdate::after_erase_directory(InodeId id) { tables.directory_groups.remove_all(id); }
+void StateUpdate::after_erase_directory(InodeId id) {
+  tables.directory_groups.remove_all(id);
+  tables.expiry.erase(id);
+}
 
 InodeId StateUpdate::policy_directory(std::string_view path) const {
   if (names.policies().empty()) return {};

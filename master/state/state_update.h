@@ -56,6 +56,8 @@ class StateUpdate : private NamespaceObserver {
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
   // Sets the size of a file that has been written to. `overwritten`: some of its existing bytes have changed.
   void resize_written(InodeId file, std::uint64_t size, bool overwritten);
+  // Restarts the age of a file, or of a tree.
+  void note_written(InodeId inode);
   // A writer has begun to change the file, and will call complete_file() when it closes it.
   void begin_writing(InodeId file);
   void complete_file(InodeId file);
@@ -79,6 +81,7 @@ class StateUpdate : private NamespaceObserver {
   const WallMs now;    // the master's time, for ages
   const WallMs shown;  // the wall clock's time, for times that people read
   FileEvents events;
+  std::uint64_t mount = 0;  // whose batch is being applied
 
  private:
   void before_attach(InodeId directory, InodeId id) override;

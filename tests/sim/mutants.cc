@@ -47,6 +47,7 @@ void guarantees_with(Plan& plan, const std::string& procedure) {
 }
 
 void restoring_late(Plan& plan) { guarantees_with(plan, "late_restore"); }
+void expiring(Plan& plan) { guarantees_with(plan, "expiry"); }
 
 // Many renames.
 void naming(Plan& plan) {
@@ -568,6 +569,8 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        restoring_late},
+      {"expiry_by_mtime", kMaster, "a file with an old mtime expires as soon as it is stored", "-", {}, expiring},
+      {"open_file_expires", kMaster, "a file expires while its writer has it open", "-", {}, expiring},
       {"expired_snapshot_not_held",
        kMaster,
        "a schedule frees the chunks of a snapshot that the last backup has",

@@ -42,6 +42,28 @@ struct SetRetention {
   GFS_FIELDS(path, age_ms, bytes, inherit);
 };
 
+// The reason of the events of files and directories that have expired.
+inline constexpr std::string_view kExpiredReason = "expired";
+
+// Sets the limits beyond which the oldest files below a directory are removed. The nearest rule above a file applies.
+// invalid_argument, not_a_directory, too_large (ten thousand directories already have one).
+struct SetExpiry {
+  static constexpr std::string_view kind = "master.set_expiry";
+  static constexpr Roles senders = kWriters;
+  Places places() const { return {.below = {path}}; }
+  struct Reply {
+    std::uint64_t files = 0, bytes = 0;          // to which the rule applies; 0 if it has no limit
+    std::uint64_t due_files = 0, due_bytes = 0;  // of these, what is about to be removed
+    GFS_FIELDS(files, bytes, due_files, due_bytes);
+  };
+  std::string path;
+  std::int64_t age_ms = 0;  // 0: no such limit
+  std::uint64_t bytes = 0;  // 0: no such limit
+  bool inherit = false;     // removes the rule
+  bool dry_run = false;     // changes nothing
+  GFS_FIELDS(path, age_ms, bytes, inherit, dry_run);
+};
+
 // Asks for the rules that apply to a file or directory.
 struct GetPolicy {
   static constexpr std::string_view kind = "master.get_policy";
@@ -57,7 +79,12 @@ struct GetPolicy {
     std::uint64_t keep_bytes = 0;
     std::string keep_from;
     std::uint64_t begin = 0;  // of a file: the first byte that is kept
-    GFS_FIELDS(type, own, effective, files, directories, bytes, keep_ms, keep_bytes, keep_from, begin);
+    // The same for expiry, as in SetExpiry.
+    std::int64_t expire_ms = 0;
+    std::uint64_t expire_bytes = 0;
+    std::string expire_from = {};
+    GFS_FIELDS(type, own, effective, files, directories, bytes, keep_ms, keep_bytes, keep_from, begin, expire_ms,
+               expire_bytes, expire_from);
   };
   std::string path;
   GFS_FIELDS(path);

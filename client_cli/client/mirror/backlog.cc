@@ -34,6 +34,7 @@ void merge_causes(Work& into, const Work& other) {
   into.scan = into.scan || other.scan;
   into.alone = into.alone || other.alone;
   into.has_companion = into.has_companion || other.has_companion;
+  into.expired = into.expired || other.expired;
   into.replaces = into.replaces || other.replaces;
   into.held = into.held && other.held;
   into.postponed = into.postponed && other.postponed;
@@ -109,6 +110,7 @@ void Backlog::collapse() {
       work.name = name;
       work.lane = Lane::walk;
       work.doubt = Doubt::none;
+      work.expired = false;
       insert(std::move(work));
     }
   }

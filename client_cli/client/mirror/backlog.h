@@ -44,6 +44,7 @@ struct Work {
   bool scan = false;           // it is part of a comparison of the whole tree, and yields to other work
   bool alone = false;          // the file could not be read, and must not delay a batch again
   bool has_companion = false;  // a journal or a log of the file has changed
+  bool expired = false;        // an expiry policy has removed the name
   bool replaces = false;       // the target had the name when it was compared
   std::uint64_t size = 0;      // in Lane::small
   std::string after = {};      // in Lane::resume

@@ -61,6 +61,7 @@ void EventReader::note(const bus::Event& event, bus::EventPosition since) {
   if (name && new_name) return renames_.add(work.derive(*name), *new_name, event);
   if (!name && !new_name) return;
   work.name = name ? *name : *new_name;
+  work.expired = event.reason == bus::kExpiredReason;
   const bool followed = transfers_.wake(work.name);
   // A new version of a chunk is not a change, but its log may be about to grow.
   if (kind == "chunk.version" || (kind == "chunk.created" && followed)) return;

@@ -23,6 +23,7 @@ Task<> Removals::flush() {
       all.push_back(std::move(work));
     } else {
       all.back().scan = all.back().scan || work.scan;
+      all.back().expired = all.back().expired || work.expired;
       context_.backlog.finish(std::move(work));
     }
   }

@@ -27,7 +27,11 @@ class Removals {
   // Returns the number of files to remove, or nothing if the name is not to be removed.
   Task<std::optional<Files>> assess(std::string name);
   Task<Files> files_in(Entry there);
-  bool is_confirmed(const Work& work) const { return work.since <= context_.marker_file.marker.allowed; }
+  // An operator has allowed the removal, or has set the policy that caused it.
+  bool is_confirmed(const Work& work) const {
+    const Marker& marker = context_.marker_file.marker;
+    return work.since <= marker.allowed || (work.expired && !marker.held);
+  }
   // Decides on removals that no operator has confirmed.
   Task<bool> admit(Files files);
   Task<> remove(std::string name, Files files);

@@ -22,6 +22,7 @@ std::int64_t ctime_of(const Namespace& names, InodeId id) {
 }  // namespace
 
 BatchOutcome MountBatch::apply() && {
+  update_.mount = op_.mount;
   for (const Step& step : op_.steps) {
     const std::int64_t latest = std::min(update_.shown_ns() + kStepAheadMaxNs, MasterState::kShownMax * kNsPerMs);
     time_ns_ = step.time_ns > 0 ? std::min(step.time_ns, latest) : update_.shown_ns();

@@ -113,6 +113,7 @@ Decision apply_op(StateUpdate& update, const SealChunkOp& op) {
   if (chunk->inode.value == 0) return {};
   Inode* inode = update.names.change(chunk->inode);
   inode->touch(update.shown);
+  if (chunk->index * update.state.chunk_size() + length > inode->size) update.note_written(chunk->inode);
   update.names.resize(chunk->inode, std::max(inode->size, chunk->index * update.state.chunk_size() + length));
   return {};
 }

@@ -75,6 +75,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   (void)update.drop_chunks(op.inode, first);
   inode->chunks = update.chunks.end(op.inode);
   inode->touch(update.shown);
+  update.note_written(op.inode);
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
   update.names.retention().cut(op.inode, inode->chunks);
   update.names.resize(op.inode, length);

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "tests/sim/cluster/hardware.h"
+#include "tests/sim/guarantees/expiry.h"
 #include "tests/sim/guarantees/file_jobs.h"
 #include "tests/sim/guarantees/late_restore.h"
 #include "tests/sim/guarantees/pipeline.h"
@@ -117,6 +118,12 @@ Task<> exercise(Stage& stage, std::string& counts) {
   if (plan.procedures.contains("late_restore") || (plan.procedures.empty() && plan.seed % 5 == 0)) {
     stage.site.procedure = "late_restore";
     counts = fmt::format("guarantees: {} files of a backup checked", co_await restore_late(stage));
+    co_return;
+  }
+
+  if (plan.procedures.contains("expiry") || (plan.procedures.empty() && plan.seed % 10 == 7)) {
+    stage.site.procedure = "expiry";
+    counts = fmt::format("guarantees: {} expiring files checked", co_await expire_files(stage));
     co_return;
   }
 

@@ -45,7 +45,8 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
                 {"directories", policy->directories},
                 {"bytes", policy->bytes},
                 {"keep", {{"ms", policy->keep_ms}, {"bytes", policy->keep_bytes}, {"from", policy->keep_from}}},
-                {"begin", policy->begin}});
+                {"begin", policy->begin},
+                {"expire", {{"ms", policy->expire_ms}, {"bytes", policy->expire_bytes}, {"from", policy->expire_from}}}});
     return kOk;
   }
   const bool terminal = out.to_terminal();
@@ -59,12 +60,12 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
                       : terminal                            ? format_size(static_cast<std::uint64_t>(holds.quota_bytes))
                                                             : std::to_string(holds.quota_bytes);
   const std::string used_bytes = terminal ? format_size(policy->bytes) : std::to_string(policy->bytes);
-  std::string keep_time = "-", keep_bytes = "-";
-  if (policy->keep_ms > 0)
-    keep_time =
-        terminal ? format_duration(std::chrono::milliseconds(policy->keep_ms)) : std::to_string(policy->keep_ms);
-  if (policy->keep_bytes > 0)
-    keep_bytes = terminal ? format_size(policy->keep_bytes) : std::to_string(policy->keep_bytes);
+  const auto time_limit = [terminal](std::int64_t ms) -> std::string {
+    return ms == 0 ? "-" : terminal ? format_duration(std::chrono::milliseconds(ms)) : std::to_string(ms);
+  };
+  const auto size_limit = [terminal](std::uint64_t size) -> std::string {
+    return size == 0 ? "-" : terminal ? format_size(size) : std::to_string(size);
+  };
   print_fields(out, {{"path", out.name(*path)},
                      {"replicas", text(std::to_string(holds.replicas), policy->own.replicas)},
                      {"min", text(std::to_string(holds.minimum_for_writing), policy->own.minimum_for_writing)},
@@ -74,10 +75,13 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
                      {"quota-files", of(holds.quota_files)},
                      {"bytes", used_bytes},
                      {"quota-bytes", bytes},
-                     {"keep-time", keep_time},
-                     {"keep-bytes", keep_bytes},
+                     {"keep-time", time_limit(policy->keep_ms)},
+                     {"keep-bytes", size_limit(policy->keep_bytes)},
                      {"keep-from", policy->keep_from.empty() ? "-" : out.name(policy->keep_from)},
-                     {"begin", std::to_string(policy->begin)}});
+                     {"begin", std::to_string(policy->begin)},
+{"expire-time", time_limit(policy->expire_ms)},
+{"expire-bytes", size_limit(policy->expire_bytes)},
+{"expire-from", policy->expire_from.empty() ? "-" : out.name(policy->expire_from)}});
   return kOk;
 }
 
@@ -93,7 +97,8 @@ const Command kGetpolicy{
         "the number of files and directories below it, and `bytes` is their size, both as\n"
         "the quotas count them. The keep-... fields show the retention of appended files\n"
         "and the path where it was set. `begin` is the offset of the first byte that a\n"
-        "file still retains.\n"
+        "file still retains. The expire-... fields show the limits beyond which whole\n"
+        "files are removed.\n"
         "Example: getpolicy /metrics",
     .options = {},
     .arguments_max = 1,

@@ -1,9 +1,8 @@
-#include <algorithm>
 #include <charconv>
-#include <ranges>
 
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/files/lifetime_policy.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
@@ -95,76 +94,25 @@ Result<int> set_for_file(Session& session, const Arguments& arguments, const std
   return kOk;
 }
 
-// "7d", "10GiB", or both with a comma between them. A number alone is refused: "7" would be 7 bytes, and nearly
-// everything would go.
-Result<bus::SetRetention> keep_of(const std::string& text) {
-  bus::SetRetention keep;
-  keep.inherit = text == "inherit";
-  if (keep.inherit || text == "all") return keep;
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t comma = std::min(text.find(',', at), text.size());
-    const std::string part = text.substr(at, comma - at);
-    at = comma + 1;
-    const bool number = !part.empty() && std::ranges::all_of(part, [](char c) { return c >= '0' && c <= '9'; });
-    if (number) {
-      return fail(Code::invalid_argument, "--keep {}: the unit is missing: 7d for a time, 10GiB for a size, or all",
-                  escape_for_terminal(text.substr(0, 100)));
-    }
-    if (const Result<Duration> age = parse_duration(part); age && keep.age_ms == 0 && to_ms(*age) > 0) {
-      keep.age_ms = to_ms(*age);
-    } else if (const Result<std::uint64_t> size = parse_size(part); size && keep.bytes == 0 && *size > 0) {
-      keep.bytes = *size;
-    } else {
-      return fail(Code::invalid_argument, "--keep {}: must be a time as 7d, a size as 10GiB, both as 7d,10GiB, or all",
-                  escape_for_terminal(text.substr(0, 100)));
-    }
+// Each of these options is a request of its own.
+Result<> check_alone(const Arguments& arguments, std::string_view option) {
+  std::vector<std::string_view> others{"keep", "expire"};
+  for (const Rule& rule : kRules) others.push_back(rule.option);
+  for (const std::string_view other : others) {
+    if (other != option && arguments.has(option) && arguments.has(other))
+      return fail(Code::invalid_argument, "--{} and --{} are two changes: give them one after the other", option, other);
   }
-  return keep;
-}
-
-// "500m" is a time and "6M" is a size, but either could have been meant as the other.
-void explain_units(Session& session, const std::string& text) {
-  for (const auto range : std::views::split(text, ',')) {
-    const std::string_view part(range);
-    const std::string_view number = part.substr(0, part.find_first_not_of("0123456789."));
-    const std::string_view unit = part.substr(part.find_first_not_of(' ', number.size()));
-    if (unit == "m") {
-      session.warn(fmt::format("--keep {0} was read as {1} minutes. Write {1}min for a time, or {1}MiB for a size",
-                               part, number));
-    } else if (unit == "M") {
-      session.warn(fmt::format(
-          "--keep {0} was read as {1} MiB. Write {1}MiB for a size, or days, as in 180d, for months", part, number));
-    }
-  }
-}
-
-Result<int> set_keep(Session& session, const Arguments& arguments) {
-  for (const Rule& rule : kRules) {
-    if (arguments.has(rule.option))
-      return fail(Code::invalid_argument, "--keep and --{} are two changes: give them one after the other",
-                  rule.option);
-  }
-  Result<bus::SetRetention> keep = keep_of(arguments.value("keep"));
-  if (!keep) return fail(std::move(keep));
-  Result<std::string> path = followed_path(session, arguments[0], true);
-  if (!path) return fail(std::move(path));
-  keep->path = *path;
-  auto set = [keep = *keep](Filesystem& filesystem) { return filesystem.set_retention(keep); };
-  Result<FileInfo> done = mutate<FileInfo>(session, arguments, 1, set);
-  if (!done) return fail(std::move(done));
-  explain_units(session, arguments.value("keep"));
-  Json json{{"path", *path}};
-  if (done->type == FileType::file) {
-    json = file_json(*done);
-    json["ack"] = ack_text(done->ack);
-  }
-  print_mutation(session, arguments, std::move(json));
-  return kOk;
+  return {};
 }
 
 Result<int> run_setpolicy(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
+  for (const std::string_view option : {"keep", "expire"}) {
+    if (Result<> alone = check_alone(arguments, option); !alone) return fail(std::move(alone));
+  }
+  if (arguments.has("expire")) return set_expiry(session, arguments);
+  if (arguments.has("dry-run")) return fail(Code::invalid_argument, "--dry-run needs --expire");
   if (arguments.has("keep")) return set_keep(session, arguments);
   Result<Policy> change = change_of(arguments);
   if (!change) return fail(std::move(change));
@@ -186,8 +134,9 @@ const Command kSetpolicy{
     .name = "setpolicy",
     .group = "Policies and quotas",
     .usage =
-        "PATH [--ack MODE] [--replicas N] [--min N] [--trash TIME] [--quota-files N] [--quota-bytes SIZE] [--keep HOW]",
-    .summary = "set replication, quotas and retention",
+        "PATH [--ack MODE] [--replicas N] [--min N] [--trash TIME] [--quota-files N] [--quota-bytes SIZE] [--keep HOW] "
+"[--expire HOW [--dry-run]]",
+    .summary = "set replication, quotas, retention and expiry",
     .help =
         "A directory's policy applies to everything below it, unless a subdirectory\n"
         "overrides it. On a file, only --ack and --keep can be set. --replicas and --ack\n"
@@ -208,6 +157,12 @@ const Command kSetpolicy{
         "file in whole chunks (64 MiB). Offsets do not change. --keep cannot be combined\n"
         "with other options. In its value, m means minutes and M means MiB; the spellings\n"
         "min and MiB are unambiguous.\n"
+        "\n"
+        "--expire removes the oldest whole files below a directory: those that were last\n"
+        "written longer ago than the given time, and more until the rest fits into the\n"
+        "given size. They go to the trash. Open files stay. The command prints how much is\n"
+        "about to be removed. --expire cannot be combined with other policies.\n"
+        "Example: setpolicy /cameras --expire 30d,500GiB --dry-run\n"
         "Example: setpolicy /logs --keep 7d\n"
         "Example: setpolicy /metrics --ack primary --trash off --quota-bytes 200GiB",
     .options = with_request_options({{0, "ack", "primary|all", "when a write is acknowledged"},
@@ -216,7 +171,9 @@ const Command kSetpolicy{
                                      {0, "trash", "TIME", "how long removed files are kept (default 3d), or off"},
                                      {0, "quota-files", "N", "maximum number of files and directories"},
                                      {0, "quota-bytes", "SIZE", "maximum size, counting each file once"},
-                                     {0, "keep", "HOW", "retention: 7d, 10GiB, 7d,10GiB, all, or inherit"}}),
+                                     {0, "keep", "HOW", "retention: 7d, 10GiB, 7d,10GiB, all, or inherit"},
+{0, "expire", "HOW", "expiry of whole files: 30d, 500GiB, 30d,500GiB, off, or inherit"},
+{'n', "dry-run", "", "with --expire: only print how much would be removed"}}),
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_setpolicy,

@@ -1,0 +1,80 @@
+#include "master/expiry/expirable.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "base/mutant.h"
+
+namespace gfs::master {
+
+namespace {
+
+// The master does not know when a client other than a mount has gone.
+constexpr WallMs kOpenWithoutSession = 24ll * 3600 * 1000;
+// Nobody closes a log, and its growth is reported up to a minute late.
+constexpr WallMs kOpenAfterAppend = 150'000;
+
+bool has_group(const auto& groups, InodeId inode) {
+  const auto first = groups.all().lower_bound({inode, {}});
+  return first != groups.all().end() && first->first.first == inode;
+}
+
+}  // namespace
+
+InodeId expiry_holder(const MasterState& state, InodeId directory) {
+  const Namespace& names = state.names();
+  if (state.expiry().all().empty() || !is_live(names, directory) || names.is_in_snapshot(directory)) return {};
+  for (InodeId at = directory; true; at = names.inode(at)->parent) {
+    if (state.expiry().find(at) != nullptr) return at;
+    if (at == Namespace::kRoot || is_own_entry(entry_name(names, at))) return {};
+  }
+}
+
+InodeId name_under_rule(const MasterState& state, InodeId holder, InodeId file) {
+  const Namespace& names = state.names();
+  const Inode* inode = names.inode(file);
+  if (inode == nullptr || inode->type == FileType::directory || names.resolve(file) != file) return {};
+  for (const InodeId name : names.names_of(file)) {
+    const InodeId parent = names.inode(name)->parent;
+    if (parent.value != 0 && expiry_holder(state, parent) == holder && !is_own_entry(entry_name(names, name)))
+      return name;
+  }
+  return {};
+}
+
+WallMs ages_from(const Namespace& names, InodeId name, const ExpiryRule& rule) {
+  const Inode& file = *names.inode(names.resolve(name));
+  if (MUTANT("expiry_by_mtime")) return file.mtime;
+  WallMs from = file.written != 0 ? file.written : rule.since;
+  for (const Inode* at = names.inode(names.inode(name)->parent); at != nullptr; at = names.inode(at->parent))
+    from = std::max<WallMs>(from, at->written);
+  return from;
+}
+
+bool is_in_use(const MasterState& state, InodeId file, WallMs now) {
+  if (MUTANT("open_file_expires")) return false;
+  if (!state.mounts().holders(file).empty() || has_group(state.groups(), file)) return true;
+  const Inode& inode = *state.names().inode(file);
+  if (inode.appends) return now - inode.written < kOpenAfterAppend;
+  if (!inode.incomplete) return false;
+  if (inode.writer == 0) return now - inode.written < kOpenWithoutSession;
+  const auto is_writer = [&inode](std::uint64_t mount) { return Inode::writer_of(mount) == inode.writer; };
+  return std::ranges::any_of(std::views::keys(state.mounts().all()), is_writer);
+}
+
+bool is_referenced(const MasterState& state, InodeId directory) {
+  const Namespace& names = state.names();
+  if (state.expiry().find(directory) != nullptr || names.policies().find(directory) != nullptr ||
+      names.retention().rule(directory) != nullptr || has_group(state.directory_groups(), directory))
+    return true;
+  const std::string path = names.path_of(directory), below = path + "/";
+  const auto names_it = [&](const auto& one) { return one.path == path || one.path.starts_with(below); };
+  bool awaits_upload = false;
+  names.unfinished().walk(0, {}, [&](const UnfinishedFile& upload) { return !(awaits_upload = names_it(upload)); });
+  return awaits_upload || std::ranges::any_of(std::views::values(state.keys().all()), names_it) ||
+         std::ranges::any_of(std::views::values(state.mounts().all()), names_it) ||
+         std::ranges::any_of(std::views::values(state.cursors().all()), names_it) ||
+         std::ranges::any_of(std::views::keys(state.schedules().all()), names_it);
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,40 @@
+// ExpiryEstimate: how much a rule would remove now, for `setpolicy --expire`.
+//
+// It is exact for up to kRunsMax files. Beyond that, files of similar age are counted together.
+//
+// Pure.
+#pragma once
+
+#include <vector>
+
+#include "bus/messages/client/policy.h"
+#include "master/expiry/expiry_rules.h"
+
+namespace gfs::master {
+
+class ExpiryEstimate {
+ public:
+  static constexpr std::size_t kRunsMax = 1 << 16;
+
+  ExpiryEstimate(ExpiryRule rule, WallMs now) : rule_(rule), now_(now) {}
+
+  void add(InodeId file, WallMs from, std::uint64_t bytes, bool in_use);
+  bus::SetExpiry::Reply finish() &&;
+
+ private:
+  struct Run {
+    WallMs from = 0;
+    InodeId first;
+    std::uint64_t files = 0, bytes = 0;
+    auto operator<=>(const Run&) const = default;
+  };
+
+  void merge_runs();
+
+  const ExpiryRule rule_;
+  const WallMs now_;
+  bus::SetExpiry::Reply totals_;
+  std::vector<Run> runs_;  // the files that only the size limit could remove
+};
+
+}  // namespace gfs::master

@@ -1,0 +1,37 @@
+// Ops on expiry, which removes the oldest whole files of a directory (op_traits.h).
+#pragma once
+
+#include "master/state/op_traits.h"
+
+namespace gfs::master {
+
+// Sets the limits of a directory (ExpiryRule). `inherit` removes its rule.
+struct SetExpiryOp {
+  static constexpr OpTraits traits{"set_expiry", kLevelOfExpiry};
+  std::string path;
+  WallMs age = 0;
+  std::uint64_t bytes = 0;
+  bool inherit = false;
+  GFS_FIELDS(path, age, bytes, inherit);
+};
+Result<> precheck(const MasterState& state, const SetExpiryOp& op);
+Decision apply_op(StateUpdate& update, const SetExpiryOp& op);
+void report(EventBuilder& events, const SetExpiryOp& op, const Decision& decision);
+
+// Removes those of the files that the directory's rule still makes due, and the directories that this leaves empty.
+struct ExpireFilesOp {
+  static constexpr OpTraits traits{"expire_files", kLevelOfExpiry};
+  struct File {
+    InodeId inode;
+    WallMs from = 0;  // ages_from(); a file that has been written since is skipped
+    GFS_FIELDS(inode, from);
+  };
+  InodeId directory;
+  std::vector<File> files;   // the oldest first
+  std::uint64_t exempt = 0;  // bytes below the directory to which its rule does not apply
+  WallMs keep = 0;           // as in RemoveOp
+  GFS_FIELDS(directory, files, exempt, keep);
+};
+Decision apply_op(StateUpdate& update, const ExpireFilesOp& op);
+
+}  // namespace gfs::master
