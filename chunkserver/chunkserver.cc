@@ -321,6 +321,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   endpoint.serve<&AppendService::append>(to.appends);
   endpoint.serve<&AppendService::seal_chunk>(to.appends);
   endpoint.serve<&InspectService::inspect>(to.inspections);
+  endpoint.serve<&InspectService::read_positions>(to.inspections);
   endpoint.serve<&InspectService::read>(to.inspections);
   endpoint.serve<&InspectService::read_orphan>(to.inspections);
   endpoint.serve<&Resync::make_equal>(to.copies);

@@ -48,6 +48,17 @@ Task<bus::InspectChunk::Reply> InspectService::inspect(bus::InspectChunk ask, bu
   }
 }
 
+Task<bus::ReadPositions::Reply> InspectService::read_positions(bus::ReadPositions ask, bus::Caller) {
+  if (ask.handles.size() > bus::ReadPositions::kHandlesMax)
+    co_await fail(Code::too_large, "{} chunks: at most {} at once", ask.handles.size(), bus::ReadPositions::kHandlesMax);
+  bus::ReadPositions::Reply reply;
+  for (const ChunkHandle handle : ask.handles) {
+    const ChunkInfo held = disks_.find(handle).value_or(ChunkInfo());
+    reply.positions.push_back({held.version, held.serial, held.length});
+  }
+  co_return reply;
+}
+
 Task<bus::ReadReplica::Reply> InspectService::read(bus::ReadReplica ask, bus::Caller) {
   if (ask.size == 0 || ask.size > kFragmentMax || ask.offset > kChunkSize - ask.size) {
     co_await fail(Code::invalid_argument, "chunk {}: a read of {} bytes at {}", ask.handle, ask.size, ask.offset);

@@ -8,6 +8,7 @@
 #include "bus/messages/backup.h"
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/cluster/chunk_replicas.h"
+#include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/disks/disk_set.h"
 
 namespace gfs::chunkserver {
@@ -17,6 +18,7 @@ class InspectService {
   InspectService(DiskSet& disks, ServerId self) : disks_(disks), self_(self) {}
 
   Task<bus::InspectChunk::Reply> inspect(bus::InspectChunk ask, bus::Caller caller);
+  Task<bus::ReadPositions::Reply> read_positions(bus::ReadPositions ask, bus::Caller caller);
   Task<bus::ReadReplica::Reply> read(bus::ReadReplica ask, bus::Caller caller);
   Task<bus::ReadOrphan::Reply> read_orphan(bus::ReadOrphan ask, bus::Caller caller);
 

@@ -9,9 +9,10 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <unordered_map>
+#include <set>
 
 #include "base/runtime/executor.h"
+#include "base/sorted_map.h"
 #include "master/chunks/chunk.h"
 #include "master/servers/server_table.h"
 
@@ -22,17 +23,25 @@ class ActiveVersions {
   struct Active {
     Version version;
     SessionId session;  // of the primary
-    bool frozen = false;
-    std::uint64_t length = 0;  // of the chunk, when the primary answered; final if the version is frozen
+    bool frozen : 1 = false;
+    std::uint64_t length : 56 = 0;  // of the chunk, when the primary answered; final if the version is frozen
   };
 
   ActiveVersions(const ServerTable& servers, Executor& executor) : servers_(servers), executor_(executor) {}
 
-  void note(ChunkHandle handle, const Active& active) { active_[handle.value] = active; }
-  void forget(ChunkHandle handle) { active_.erase(handle.value); }
+  void note(ChunkHandle handle, const Active& active) {
+    active_[handle] = active;
+    unsettled_.erase(handle);
+  }
+  // The version must be activated without waiting for a writer (replica_comparison.h).
+  void note_unsettled(ChunkHandle handle) { unsettled_.insert(handle); }
+  bool is_unsettled(ChunkHandle handle, const Chunk& chunk) const {
+    return unsettled_.contains(handle) && !is_led(handle, chunk);
+  }
+  void forget(ChunkHandle handle) { active_.erase(handle); }
   void forget_up_to(ChunkHandle handle, Version version) {
-    auto found = active_.find(handle.value);
-    if (found != active_.end() && found->second.version <= version) active_.erase(found);
+    const Active* found = active_.find(handle);
+    if (found != nullptr && found->version <= version) active_.erase(handle);
   }
 
   // The version became active, whatever became of its primary since.
@@ -47,12 +56,12 @@ class ActiveVersions {
   }
   // The same, and the version takes no mutation.
   bool is_frozen(ChunkHandle handle, const Chunk& chunk) const {
-    return is_led(handle, chunk) && active_.at(handle.value).frozen;
+    return is_led(handle, chunk) && active_.find(handle)->frozen;
   }
   // The length of a frozen chunk. Nothing: it is not known.
   std::optional<std::uint64_t> length_of(ChunkHandle handle, const Chunk& chunk) const {
     if (!is_frozen(handle, chunk)) return std::nullopt;
-    return active_.at(handle.value).length;
+    return std::uint64_t{active_.find(handle)->length};
   }
   // The primary's process is not the one that made the version active: it cannot go on with it.
   bool has_restarted_primary(ChunkHandle handle, const Chunk& chunk) const {
@@ -62,16 +71,17 @@ class ActiveVersions {
     return primary != nullptr && primary->registered() && primary->session != active->session;
   }
 
-  std::size_t size() const { return active_.size(); }
+  std::size_t size() const { return active_.size() + unsettled_.size(); }
   // Drops the records of chunks that no longer exist.
   void forget_if(const std::function<bool(ChunkHandle)>& gone) {
-    std::erase_if(active_, [&](const auto& one) { return gone(ChunkHandle{one.first}); });
+    active_.erase_if([&](const auto& one) { return gone(one.first); });
+    std::erase_if(unsettled_, gone);
   }
 
  private:
   const Active* find(ChunkHandle handle, Version version) const {
-    auto found = active_.find(handle.value);
-    return found == active_.end() || found->second.version != version ? nullptr : &found->second;
+    const Active* found = active_.find(handle);
+    return found == nullptr || found->version != version ? nullptr : found;
   }
 
   // Set once.
@@ -79,7 +89,8 @@ class ActiveVersions {
   Executor& executor_;
 
   // State.
-  std::unordered_map<std::uint64_t, Active> active_;  // by handle; looked up only
+  SortedMap<ChunkHandle, Active> active_;
+  std::set<ChunkHandle> unsettled_;
 };
 
 }  // namespace gfs::master

@@ -8,8 +8,8 @@
 //   replaced           not at all: another server is up at its address
 //   very many at once  mass_pause after the last loss: a switch, a rack's power; copies would not help, and cost much
 //
-// Membership follows another clock (loss_detector.h): a lost server leaves the configurations at once, so that writers
-// go on. A chunk with a single sound member that the master hears never waits.
+// Membership follows another clock (loss_detector.h): a lost server leaves the chunks that are written at once, so
+// that writers go on. A chunk with a single sound member that the master hears never waits.
 //
 // Owned by RepairPlanner. look() is called once a tick, so that asking is cheap.
 #pragma once

@@ -37,9 +37,10 @@ RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout,
       decisions_(decisions),
       endpoint_(endpoint),
       planner_(state, servers, settings, [&](ChunkHandle handle, const Chunk& chunk) {
-        return layout.active.has_restarted_primary(handle, chunk) ||
+        return layout.active.is_unsettled(handle, chunk) ||
                may_be_longer(state, servers, layout.active, handle, chunk);
-      }) {
+      }),
+      comparison_(state, servers, layout.active, endpoint) {
   (void)state_.take_dropped();  // by the replayed log: long ago
   planner_.on_deferred([this](ChunkHandle handle, const RepairClock::Wait& wait) {
     decisions_.note(Decided::deferred, handle, {}, wait.why);
@@ -47,6 +48,7 @@ RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout,
 }
 
 Task<> RepairLoop::run() {
+  group_.spawn(comparison_.run());
   while (true) {
     co_await endpoint_.executor().sleep(kTickShort);
     servers_.note_tick(now());

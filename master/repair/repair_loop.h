@@ -18,6 +18,7 @@
 #include "master/layout/layout.h"
 #include "master/repair/copy_orders.h"
 #include "master/repair/repair_planner.h"
+#include "master/repair/replica_comparison.h"
 
 namespace gfs::master {
 
@@ -65,6 +66,7 @@ class RepairLoop {
 
   // State.
   RepairPlanner planner_;
+  ReplicaComparison comparison_;
   Instant planned_{};                                           // last
   bool ended_ = false;                                          // an order has ended since then
   std::set<ChunkHandle> postponed_;                             // the orders that are about to end this way

@@ -23,10 +23,11 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
   Need need;
   const bool drains = state_.directives().any_drains();
   bool settle = configuration.salvage || !configuration.joining.empty();
-  std::size_t damaged = 0, damaged_staying = 0;
+  std::size_t damaged = 0, damaged_staying = 0, lost = 0;
   for (ServerId server : configuration.members) {
     if (servers_.gone(server, now)) {
-      settle = true;
+      ++lost;
+      settle = settle || !state_.servers().contains(server) || state_.directives().drains(server);
       continue;
     }
     const Held* held = servers_.held(server, handle);
@@ -56,6 +57,8 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
   settle = settle || (damaged > 0 && !as_it_is);
   // More members than the goal, which may have been lowered.
   settle = settle || (need.sound > chunk.goal && need.sound == configuration.members.size());
+  const bool is_cold = configuration.settled == configuration.version && need.sound > 0 && damaged == 0;
+  settle = settle || (lost > 0 && (!is_cold || need.staying >= chunk.goal));
   if (settle || restarted_(handle, chunk)) return need;
   need.action = Action::copy;
   if (need.staying >= chunk.goal) return std::nullopt;
@@ -63,12 +66,15 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
     return servers_.up(one.first, now) && !configuration.has(one.first) && one.second.space.takes_replicas(now) &&
            !state_.directives().spared(one.first, wall_);
   });
-  if (!any_can_join) return std::nullopt;
+  if (!any_can_join && lost == 0) return std::nullopt;
+  need.awaits_member = !any_can_join;
+  if (lost > 0 && !wait(handle, need)) need.action = Action::settle;
   return need;
 }
 
 std::optional<RepairClock::Wait> RepairPlanner::wait(ChunkHandle handle, const Need& need) const {
   if (state_.directives().repair().paused == 1) return RepairClock::Wait{{}, "repair is paused by an operator"};
+  if (need.awaits_member) return RepairClock::Wait{{}, "a member is away, and no other server can take its place"};
   return clock_.wait(servers_, handle, need.heard);
 }
 

@@ -1,9 +1,12 @@
 // RepairPlanner: which chunks need repair, and which of them first.
 //
-//   settle  the configuration is wrong or not active: a member is lost, damaged, missing or in doubt, the primary
-//           restarted, joining members were never resynced; or there are more members than needed
+//   settle  the configuration is wrong or not active: a member is damaged, missing or in doubt, or is lost and can be
+//           replaced now; a mutation was interrupted, or joining members were never resynced; or there are more members
+//           than needed
 //   copy    fewer members that count, and stay, than there could be, for `heal_after`: a server should join. This waits
 //           for servers that are away (repair_clock.h), and while an operator has paused repair
+//
+// Until then a lost server stays a member, so its return costs nothing for the chunks that nobody has written to.
 //
 // Each tick looks at a piece of the chunk table, so that its cost does not grow with the table. After servers were lost
 // or came back, the pieces follow one another faster until the whole table was seen. The chunks that need repair wait
@@ -48,7 +51,7 @@ class RepairPlanner {
   using Redundancy = std::function<void(ChunkHandle, bool whole)>;
   void on_redundancy(Redundancy redundancy) { redundancy_ = std::move(redundancy); }
 
-  // The primary's process is not the one that made the version active.
+  // The loss or restart of a server has left the chunk unsettled.
   using Restarted = std::function<bool(ChunkHandle, const Chunk&)>;
 
   struct Settings {
@@ -73,6 +76,7 @@ class RepairPlanner {
     std::size_t sound = 0;    // members that count and are available
     std::size_t staying = 0;  // those of them that do not drain
     std::size_t heard = 0;    // those of them that the master hears
+    bool awaits_member = false;  // a member is lost, and no other server can take its place
   };
   // What this chunk needs. Nothing: it needs no repair.
   std::optional<Need> examine(ChunkHandle handle, const Chunk& chunk, Instant now) const;

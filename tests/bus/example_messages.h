@@ -348,6 +348,8 @@ void each_example_message(Visit&& visit) {
         CollectionStatus::Reply{{CollectionStatus::Server{server, "tcp://127.0.0.1:7510", 3, 5000, 60000, 2, 1, 4}},
                                 "the master has just started"});
   visit("server.copy_chunk", CopyChunk{handle, version, ChunkHandle{0x1235}});
+  visit("server.read_positions", ReadPositions{{handle}});
+  visit("server.read_positions.reply", ReadPositions::Reply{{{version, Serial{9}, 5000}}});
   visit("server.read_origins", ReadOrigins{{handle}});
   visit("server.read_origins.reply",
         ReadOrigins::Reply{{{handle, InodeId{7}, 2, ChunkHandle{0x1233}, ChunkHandle{0x1200}}}, {{handle, 1700000000000000001}}});
@@ -533,6 +535,8 @@ void each_example_message(Visit&& visit) {
   visit("master.list_usage.reply",
         ListUsage::Reply{ListUsage::Directory{"", 3, 2, 5000}, {ListUsage::Directory{"b", 2, 1, 4000}}, "b/c"});
   visit("master.set_retention", SetRetention{"/a", 60000, 5000, true});
+  visit("master.set_expiry", SetExpiry{"/a", 60000, 5000, false, true});
+  visit("master.set_expiry.reply", SetExpiry::Reply{10, 9000, 4, 4000});
   const MasterId master{7}, second{8};
   visit("master.group", GroupMessage{3,
                                      master,

@@ -288,6 +288,26 @@ struct ReadOrigins {
   GFS_FIELDS(handles);
 };
 
+// Asks how far these replicas have come. The server reads nothing from its disks for the answer.
+struct ReadPositions {
+  static constexpr std::string_view kind = "server.read_positions";
+  static constexpr Roles senders = kMaster;
+  static constexpr std::size_t kHandlesMax = 1024;
+  struct Position {
+    Version version;  // 0: the chunk is not held
+    Serial serial;
+    std::uint64_t length = 0;
+    GFS_FIELDS(version, serial, length);
+    bool operator==(const Position&) const = default;
+  };
+  struct Reply {
+    std::vector<Position> positions;  // in the order of `handles`
+    GFS_FIELDS(positions);
+  };
+  std::vector<ChunkHandle> handles;
+  GFS_FIELDS(handles);
+};
+
 // Order to a primary: after the answer this process leads no version up to this one. No file has the chunk any more, or
 // it will get another primary. Deletes nothing. With `settle` the primary takes no more mutations at once, and sends
 // those in flight to all members before it answers, for at most 2 s.
