@@ -60,7 +60,7 @@ void add_memory(Sheet& sheet, const Replica& replica) {
   sheet.gauges("gfs_master_memory_bytes", "Estimated from the number of entries.", "kind",
                {{"namespace", (names.files() + names.directories() + names.trashed().files) * kPerName},
                 {"chunks", replica.state.chunks().size() * kPerChunk},
-                {"locations", replica.servers.holdings() * (sizeof(Held) + kPerMapEntry)},
+                {"locations", replica.servers.holdings() * (sizeof(ChunkHandle) + sizeof(Held))},
                 {"dedup", replica.state.sessions().records() * (sizeof(ClientSessions::Record) + kPerMapEntry)},
                 {"other", replica.events.memory()}});
 }

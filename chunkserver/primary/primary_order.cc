@@ -344,16 +344,26 @@ void PrimaryOrder::answer(Chunk chunk, OrderedWrite& write) {
   waiters.tell();
 }
 
-// Answers are kept only for chunks in use.
+// Answers are kept only for chunks in use. If there are many active versions, the idle ones end, as at a restart. The
+// readers of a chunk that takes appends need its primary, and so does a seal that the master has not logged.
 void PrimaryOrder::forget_idle() {
   const Instant now = endpoint_.executor().now();
   if (now < forget_next_) return;
   forget_next_ = now + settings_.records_age / 4;
+  std::vector<std::pair<Instant, ChunkHandle>> idle;
   for (auto& [handle, chunk] : chunks_) {
     if (!chunk->pending.empty() || chunk->used + settings_.records_age > now) continue;
+    const bool is_needed = chunk->sealed ? !chunk->seal_logged : disks_.find(handle).value_or(ChunkInfo()).appended;
+    if (!is_needed && chunk.use_count() == 1) idle.emplace_back(chunk->used, handle);
     chunk->done.clear();
     chunk->done_order.clear();
     chunk->floors.clear();
+  }
+  std::ranges::sort(idle);
+  for (const auto& [used, handle] : idle) {
+    if (chunks_.size() <= settings_.idle_versions) break;
+    PROBE("an idle version ended");
+    end_below(handle, leads(handle).next());
   }
 }
 

@@ -47,6 +47,7 @@ struct WriteSettings {
   Duration push_within = 10s;     // a member that lacks a mutation's bytes for longer is reported
   std::size_t pending_max = 256;  // of one chunk
   Duration records_age = 5min;    // an idle chunk forgets its answers; no client repeats for that long
+  std::size_t idle_versions = 4096;  // with more active versions, such chunks lose theirs
   Duration announce_after = 5ms;  // if no other order follows
   Duration lag_max = 2s;          // ack=primary: wait for a secondary that is further behind than this ...
   std::size_t backlog_max = 64;   // ... or has more pending mutations than this

@@ -34,9 +34,8 @@ Task<> Checkpoints::checkpoint_now() {
 }
 
 Task<> Checkpoints::write_meta(ChunkHandle handle) {
-  auto found = chunks_.all().find(handle);
-  if (found == chunks_.all().end() || found->second->leaving) co_return;  // quarantine brings its files up to date
-  Chunk* chunk = found->second.get();
+  Chunk* chunk = chunks_.look_up(handle);
+  if (chunk == nullptr || chunk->leaving) co_return;  // quarantine brings its files up to date
   ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
   Semaphore::Held alone = co_await activity.meta.take(1);
@@ -105,7 +104,8 @@ Task<> Checkpoints::checkpoint() {
   co_await write_index(through);
   co_await core_.journal.remove_through(through);
   checkpointed_ = through;
-  chunks_.make_room_for_checksums();
+  chunks_.make_room_for_checksums(SIZE_MAX);
+  chunks_.cool_down(SIZE_MAX);
 }
 
 Task<> Checkpoints::write_metas(std::vector<ChunkHandle> due) {
@@ -149,7 +149,7 @@ Task<> Checkpoints::write_index(Lsn through) {
 }
 
 Task<> Checkpoints::fill_index(Lsn through) {
-  const bool whole = core_.index.due(chunks_.all().size());
+  const bool whole = core_.index.due(chunks_.count());
   if (whole) co_await core_.index.begin();
   bool more = true;
   for (ChunkHandle at; more;) {
@@ -164,13 +164,13 @@ Task<> Checkpoints::fill_index(Lsn through) {
 
 IndexPage Checkpoints::next_of_all(ChunkHandle& at) {
   IndexPage page;
-  for (auto it = chunks_.all().upper_bound(at); it != chunks_.all().end() && page.chunks.size() < kIndexedMax; ++it) {
-    at = it->first;
-    if (rests(*it->second)) {
-      page.chunks.push_back({state_of(*it->second), it->second->appended});
-    } else {
-      core_.index.missing().insert(at);
+  while (page.chunks.size() < kIndexedMax) {
+    const std::vector<ChunkHandle> next = chunks_.handles(at, kIndexedMax - page.chunks.size());
+    if (next.empty()) break;
+    for (const ChunkHandle handle : next) {
+      if (!add_if_resting(handle, page)) core_.index.missing().insert(handle);
     }
+    at = next.back();
   }
   return page;
 }
@@ -180,19 +180,17 @@ IndexPage Checkpoints::next_of_missing(ChunkHandle& at) {
   std::set<ChunkHandle>& missing = core_.index.missing();
   for (auto it = missing.upper_bound(at); it != missing.end() && page.chunks.size() < kIndexedMax;) {
     at = *it;
-    auto found = chunks_.all().find(at);
-    const bool gone = found == chunks_.all().end();
-    const bool rested = !gone && rests(*found->second);
-    if (rested) page.chunks.push_back({state_of(*found->second), found->second->appended});
-    it = gone || rested ? missing.erase(it) : std::next(it);
+    it = !chunks_.contains(at) || add_if_resting(at, page) ? missing.erase(it) : std::next(it);
   }
   return page;
 }
 
-// The metadata file has all changes, and its name survives a power cut.
-bool Checkpoints::rests(const Chunk& chunk) const {
-  return chunk.meta_lsn != 0 && !chunk.dirty() && !chunk.leaving &&
-         (unsynced_folders_.empty() || !unsynced_folders_.contains(chunk_folder(chunk.handle)));
+// The metadata file must have all changes, and its name must survive a power cut.
+bool Checkpoints::add_if_resting(ChunkHandle handle, IndexPage& page) const {
+  std::optional<IndexedChunk> chunk = chunks_.at_rest(handle);
+  if (!chunk || (!unsynced_folders_.empty() && unsynced_folders_.contains(chunk_folder(handle)))) return false;
+  page.chunks.push_back(*std::move(chunk));
+  return true;
 }
 
 // Removes an index that could not be written: an index with wrong contents is worse than none. Also after a failed

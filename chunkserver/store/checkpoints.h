@@ -37,7 +37,7 @@ class Checkpoints {
   Task<> fill_index(Lsn through);
   IndexPage next_of_all(ChunkHandle& at);
   IndexPage next_of_missing(ChunkHandle& at);
-  bool rests(const Chunk& chunk) const;
+  bool add_if_resting(ChunkHandle handle, IndexPage& page) const;
   Task<> or_without_index(Result<> done);
 
   StoreCore& core_;

@@ -44,9 +44,9 @@ Task<> ChunkCopies::install_copy(ChunkHandle handle, Version promised, CopyTarge
 }
 
 void ChunkCopies::drop_copy(ChunkHandle handle) {
-  auto found = chunks_.all().find(handle);
-  if (found == chunks_.all().end() || !found->second->copy) return;
-  found->second->copy->dropped = true;
+  Chunk* found = chunks_.look_up(handle);
+  if (found == nullptr || !found->copy) return;
+  found->copy->dropped = true;
   core_.tasks.spawn(remove_copy(handle));
 }
 
@@ -118,7 +118,7 @@ Task<> ChunkCopies::bring_over(Chunk* chunk, std::shared_ptr<File> from, Install
 Task<std::vector<BlockAtHand>> ChunkCopies::begin_copy_now(ChunkHandle handle) {
   co_await core_.usable();
   co_await chunks_.staying(handle);
-  if (!chunks_.all().contains(handle)) co_await core_.room_for(0);
+  if (!chunks_.contains(handle)) co_await core_.room_for(0);
   Chunk* chunk = chunks_.entry(handle);
   ChunkUse use(chunk);
   co_await open_copy(chunk);

@@ -6,24 +6,73 @@
 
 namespace gfs::chunkserver {
 
+namespace {
+
+constexpr std::size_t kCooledAtOnce = 64;
+
+ChunkInfo info_of_cold(const IndexedChunk& chunk) {
+  const ChunkMeta& meta = chunk.meta;
+  return {meta.handle,     meta.version, meta.primary, meta.serial,    meta.length, meta.damaged,
+          meta.distrusted, meta.sealed,  meta.suspect, chunk.appended, meta.fence,  meta.fenced_primary};
+}
+
+bool is_at_rest(const Chunk& chunk) { return chunk.meta_lsn != 0 && !chunk.dirty() && !chunk.leaving; }
+
+// A restart would give it the same state.
+bool may_cool(const Chunk& chunk) {
+  return is_at_rest(chunk) && !chunk.loaded && !chunk.activity && !chunk.copy && chunk.fence == chunk.promised &&
+         chunk.fenced_primary == chunk.promised_to && (chunk.length == 0 || (chunk.name_durable && !chunk.bulk_unsynced()));
+}
+
+}  // namespace
+
 std::optional<ChunkInfo> ChunkRegistry::find(ChunkHandle handle) const {
-  auto found = chunks_.find(handle);
-  if (found == chunks_.end() || !found->second->known() || found->second->leaving) return std::nullopt;
-  return info_of(*found->second);
+  return staying(handle) ? known(handle) : std::nullopt;
 }
 
 std::optional<ChunkInfo> ChunkRegistry::known(ChunkHandle handle) const {
   auto found = chunks_.find(handle);
-  if (found == chunks_.end() || !found->second->known()) return std::nullopt;
+  if (found == chunks_.end()) return cold_.find(handle).transform(info_of_cold);
+  if (!found->second->known()) return std::nullopt;
   return info_of(*found->second);
 }
 
 std::vector<ChunkInfo> ChunkRegistry::page(ChunkHandle after, std::size_t limit) const {
   std::vector<ChunkInfo> out;
-  for (auto it = chunks_.upper_bound(after); it != chunks_.end() && out.size() < limit; ++it) {
-    if (it->second->version.value != 0 && !it->second->leaving) out.push_back(info_of(*it->second));
+  while (out.size() < limit) {
+    const std::vector<ChunkHandle> next = handles(after, limit - out.size());
+    if (next.empty()) break;
+    for (const ChunkHandle handle : next) {
+      if (const std::optional<ChunkInfo> held = find(handle); held && held->version.value != 0) out.push_back(*held);
+    }
+    after = next.back();
   }
   return out;
+}
+
+std::vector<ChunkHandle> ChunkRegistry::handles(ChunkHandle after, std::size_t limit) const {
+  std::vector<ChunkHandle> all = cold_.handles(after, limit);
+  const std::size_t cold = all.size();
+  for (auto it = chunks_.upper_bound(after); it != chunks_.end() && all.size() - cold < limit; ++it)
+    all.push_back(it->first);
+  std::ranges::inplace_merge(all, all.begin() + static_cast<std::ptrdiff_t>(cold));
+  all.resize(std::min(all.size(), limit));
+  return all;
+}
+
+std::optional<IndexedChunk> ChunkRegistry::at_rest(ChunkHandle handle) const {
+  auto found = chunks_.find(handle);
+  if (found == chunks_.end()) return cold_.find(handle);
+  if (!is_at_rest(*found->second)) return std::nullopt;
+  return IndexedChunk{state_of(*found->second), found->second->appended};
+}
+
+Chunk* ChunkRegistry::look_up(ChunkHandle handle) {
+  if (auto found = chunks_.find(handle); found != chunks_.end()) return found->second.get();
+  const std::optional<IndexedChunk> cold = cold_.find(handle);
+  if (!cold) return nullptr;
+  cold_.erase(handle);
+  return (chunks_[handle] = chunk_of(*cold)).get();
 }
 
 ChunkInfo ChunkRegistry::info_of(const Chunk& chunk) const {
@@ -42,11 +91,11 @@ ChunkInfo ChunkRegistry::info_of(const Chunk& chunk) const {
 }
 
 Result<Chunk*> ChunkRegistry::held(ChunkHandle handle) {
-  auto found = chunks_.find(handle);
-  if (found == chunks_.end()) return fail(Code::not_found, "chunk {}: not held here", handle);
+  Chunk* chunk = look_up(handle);
+  if (chunk == nullptr) return fail(Code::not_found, "chunk {}: not held here", handle);
   Result<> stays = staying(handle);
   if (!stays) return fail(std::move(stays));
-  return found->second.get();
+  return chunk;
 }
 
 Result<> ChunkRegistry::staying(ChunkHandle handle) const {
@@ -56,13 +105,11 @@ Result<> ChunkRegistry::staying(ChunkHandle handle) const {
 }
 
 Chunk* ChunkRegistry::entry(ChunkHandle handle) {
-  std::unique_ptr<Chunk>& chunk = chunks_[handle];
-  if (!chunk) {
-    chunk = std::make_unique<Chunk>();
-    chunk->handle = handle;
-    chunk->loaded = true;
-    ++loaded_;
-  }
+  if (Chunk* found = look_up(handle)) return found;
+  std::unique_ptr<Chunk>& chunk = chunks_[handle] = std::make_unique<Chunk>();
+  chunk->handle = handle;
+  chunk->loaded = true;
+  ++loaded_;
   return chunk.get();
 }
 
@@ -93,6 +140,7 @@ Task<> ChunkRegistry::read_meta(Chunk* chunk) {
   std::string path = meta_path(chunk->handle);
   std::shared_ptr<File> file = co_await core_.disk.open(path, Disk::Mode::read);
   Bytes bytes = co_await file->read(0, kMetaSizeMax + 1);
+  cool_down(kCooledAtOnce, chunk);
   ChunkMeta meta = co_await decode_meta(bytes, chunk->handle);
   if (chunk->loaded) co_return;  // another coroutine was faster
   if (meta.lsn != chunk->meta_lsn || meta.length != chunk->length)
@@ -105,11 +153,10 @@ Task<> ChunkRegistry::read_meta(Chunk* chunk) {
 
 // Frees the checksums and records of chunks at rest that have a metadata file. Each call looks at some chunks and the
 // next one goes on from there.
-void ChunkRegistry::make_room_for_checksums() {
-  constexpr std::size_t kLookedAtOnce = 1024;
+void ChunkRegistry::make_room_for_checksums(std::size_t most) {
   std::size_t looked = 0;
   auto it = chunks_.upper_bound(evict_from_);
-  while (loaded_ >= core_.settings.loaded_chunks && looked++ < std::min(chunks_.size(), kLookedAtOnce)) {
+  while (loaded_ >= core_.settings.loaded_chunks && looked++ < std::min(chunks_.size(), most)) {
     if (it == chunks_.end()) it = chunks_.begin();
     Chunk& chunk = *it->second;
     if (chunk.loaded && !chunk.dirty() && !chunk.activity && !chunk.copy) {
@@ -120,6 +167,16 @@ void ChunkRegistry::make_room_for_checksums() {
     }
     evict_from_ = chunk.handle;
     ++it;
+  }
+}
+
+void ChunkRegistry::cool_down(std::size_t most, const Chunk* spared) {
+  for (most = std::min(most, chunks_.size()); most > 0; --most) {
+    auto it = chunks_.upper_bound(cool_from_);
+    if (it == chunks_.end()) it = chunks_.begin();
+    const Chunk& chunk = *it->second;
+    cool_from_ = chunk.handle;
+    if (&chunk != spared && may_cool(chunk) && cold_.add({state_of(chunk), chunk.appended})) chunks_.erase(it);
   }
 }
 
@@ -165,10 +222,23 @@ void ChunkRegistry::commit_install(Chunk* chunk, const InstallRecord& install, A
   dirty_.insert(chunk->handle);
 }
 
+void ChunkRegistry::add(const IndexedChunk& chunk) {
+  remove(chunk.meta.handle);
+  if (!cold_.add(chunk)) chunks_[chunk.meta.handle] = chunk_of(chunk);
+}
+
 std::unique_ptr<Chunk> ChunkRegistry::remove(ChunkHandle handle) {
-  std::unique_ptr<Chunk> chunk = std::move(chunks_.extract(handle).mapped());
-  if (chunk->loaded) --loaded_;
-  return chunk;
+  cold_.erase(handle);
+  auto found = chunks_.extract(handle);
+  if (!found) return nullptr;
+  if (found.mapped()->loaded) --loaded_;
+  return std::move(found.mapped());
+}
+
+void ChunkRegistry::clear() {
+  chunks_.clear();
+  cold_ = {};
+  loaded_ = 0;
 }
 
 }  // namespace gfs::chunkserver

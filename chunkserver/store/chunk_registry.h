@@ -1,5 +1,6 @@
 // ChunkRegistry: the chunks of a store in memory. It loads their checksums on demand, evicts them again, and records
-// damage.
+// damage. A chunk that is not in use becomes *cold*, and is kept in a compact form until it is needed again. So a coroutine
+// must hold a ChunkUse if it keeps a Chunk* while it waits.
 //
 // Part of a ChunkStore, whose header has the rules that all parts keep.
 #pragma once
@@ -12,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chunkserver/store/cold_chunks.h"
 #include "chunkserver/store/store_core.h"
 
 namespace gfs::chunkserver {
@@ -41,23 +43,36 @@ class ChunkRegistry {
   std::optional<ChunkInfo> known(ChunkHandle handle) const;
   // Ascending by handle, beginning after `after`.
   std::vector<ChunkInfo> page(ChunkHandle after, std::size_t limit) const;
-  std::size_t count() const { return chunks_.size(); }
+  std::size_t count() const { return chunks_.size() + cold_.size(); }
 
   // For the other parts of the store.
   ChunkInfo info_of(const Chunk& chunk) const;
+  bool contains(ChunkHandle handle) const { return chunks_.contains(handle) || cold_.contains(handle); }
+  // Of all entries. Ascending, beginning after `after`.
+  std::vector<ChunkHandle> handles(ChunkHandle after, std::size_t limit) const;
+  // The contents of its metadata file, if that has all changes.
+  std::optional<IndexedChunk> at_rest(ChunkHandle handle) const;
+  // nullptr: there is no entry.
+  Chunk* look_up(ChunkHandle handle);
   Result<Chunk*> held(ChunkHandle handle);
   Result<> staying(ChunkHandle handle) const;  // unavailable while its files are being moved
   Chunk* entry(ChunkHandle handle);  // creates the entry; find() ignores it until there is a promise or a replica
   void forget_nothing(ChunkHandle handle);
   Task<> load(Chunk* chunk);
   Task<> read_meta(Chunk* chunk);
-  void make_room_for_checksums();
+  void make_room_for_checksums(std::size_t most = 1024);
+  // Makes unused chunks cold, except `spared`. It looks at up to `most` chunks, and the next call goes on from there.
+  void cool_down(std::size_t most, const Chunk* spared = nullptr);
   void damage(Chunk* chunk, std::uint32_t block, std::string reason);
   void suspect(Chunk* chunk);
   void commit_install(Chunk* chunk, const InstallRecord& install, AppendRecords records, Lsn lsn);
-  // Takes a chunk out of memory.
+  // Adds or replaces a chunk, as its metadata file has it.
+  void add(const IndexedChunk& chunk);
+  // Takes a chunk out of memory, if it is there. A cold one is not returned.
   std::unique_ptr<Chunk> remove(ChunkHandle handle);
-  auto& all(this auto& self) { return self.chunks_; }
+  void clear();
+  // The chunks that are not cold.
+  const auto& warm() const { return chunks_; }
   // The chunks with changes that are not in their metadata files.
   std::set<ChunkHandle>& dirty() { return dirty_; }
   // For Recovery, which keeps the checksums that it has read while there is room for them.
@@ -69,9 +84,10 @@ class ChunkRegistry {
   const OnDamage on_damage_;
 
   std::map<ChunkHandle, std::unique_ptr<Chunk>> chunks_;
+  ColdChunks cold_;
   std::set<ChunkHandle> dirty_;
   std::size_t loaded_ = 0;
-  ChunkHandle evict_from_;
+  ChunkHandle evict_from_, cool_from_;
 };
 
 }  // namespace gfs::chunkserver

@@ -28,10 +28,12 @@ Task<> ChunkRepairs::doubt_all() {
   std::size_t looked = kAtOnce;
   for (ChunkHandle at; looked == kAtOnce;) {
     co_await core_.usable();
-    looked = 0;
-    for (auto it = chunks_.all().upper_bound(at); it != chunks_.all().end() && looked < kAtOnce; ++it, ++looked) {
-      at = it->first;
-      if (it->second->version.value != 0 && !it->second->suspect) chunks_.suspect(it->second.get());
+    const std::vector<ChunkHandle> handles = chunks_.handles(at, kAtOnce);
+    looked = handles.size();
+    for (const ChunkHandle handle : handles) {
+      at = handle;
+      Chunk* chunk = chunks_.look_up(handle);
+      if (chunk->version.value != 0 && !chunk->suspect) chunks_.suspect(chunk);
     }
     Result<> synced = co_await core_.journal.sync().outcome();
     if (core_.journal.broken()) core_.break_down(*core_.journal.broken());

@@ -120,9 +120,9 @@ Task<> ChunkSyncs::settle_rested_now() {
     if (it == chunks_.dirty().end()) it = chunks_.dirty().begin();
     const ChunkHandle handle = *it++;
     rested_from_ = handle;
-    auto found = chunks_.all().find(handle);
-    if (found == chunks_.all().end()) continue;
-    const Chunk& chunk = *found->second;
+    Chunk* found = chunks_.look_up(handle);
+    if (found == nullptr) continue;
+    const Chunk& chunk = *found;
     if (chunk.lsn > rested || chunk.lsn <= chunk.mark_after || chunk.version.value == 0 || chunk.suspect ||
         chunk.leaving)
       continue;
@@ -134,9 +134,8 @@ Task<> ChunkSyncs::settle_rested_now() {
 }
 
 Task<> ChunkSyncs::settle_rested_chunk(ChunkHandle handle, Lsn lsn) {
-  auto found = chunks_.all().find(handle);
-  if (found == chunks_.all().end() || found->second->lsn != lsn || found->second->leaving) co_return;
-  Chunk* chunk = found->second.get();
+  Chunk* chunk = chunks_.look_up(handle);
+  if (chunk == nullptr || chunk->lsn != lsn || chunk->leaving) co_return;
   ChunkUse use(chunk);
   if (chunk->bulk_unsynced()) co_await sync_data(chunk);
   // The records are synced with this one, or before it.

@@ -8,7 +8,7 @@ namespace gfs::chunkserver {
 Task<> ChunkVersions::promise(ChunkHandle handle, Version version, ServerId primary) {
   co_await core_.usable();
   co_await chunks_.staying(handle);
-  if (!chunks_.all().contains(handle)) co_await core_.room_for(0);
+  if (!chunks_.contains(handle)) co_await core_.room_for(0);
   co_await fence(chunks_.entry(handle), version, primary);
   co_await detached(core_.tasks, promise_now(handle, version, primary));
 }
@@ -16,7 +16,7 @@ Task<> ChunkVersions::promise(ChunkHandle handle, Version version, ServerId prim
 Task<> ChunkVersions::adopt(ChunkHandle handle, Version version, ServerId primary, bool create) {
   co_await core_.usable();
   co_await chunks_.staying(handle);
-  if (!chunks_.all().contains(handle)) {
+  if (!chunks_.contains(handle)) {
     if (!create) co_await fail(Code::not_found, "chunk {}: not held here", handle);
     co_await core_.room_for(0);
   }

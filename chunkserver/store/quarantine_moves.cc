@@ -130,9 +130,8 @@ Task<ChunkInfo> QuarantineMoves::restore_now(ChunkHandle handle, Version at_leas
     co_await fail(Code::refused, "chunk {}: version {} is in quarantine, and version {} has been acknowledged since",
                   handle, last->version, at_least);
   }
-  auto there = chunks_.all().find(handle);
-  if (there != chunks_.all().end()) {
-    const Chunk& chunk = *there->second;
+  if (const Chunk* there = chunks_.look_up(handle)) {
+    const Chunk& chunk = *there;
     if (chunk.known() || chunk.activity || chunk.copy || chunk.leaving) {
       co_await fail(Code::already_exists, "chunk {}: version {} is held here, {} promised", handle, chunk.version,
                     chunk.fence);
@@ -144,10 +143,10 @@ Task<ChunkInfo> QuarantineMoves::restore_now(ChunkHandle handle, Version at_leas
   Result<ChunkMeta> meta = co_await take_back(*last).outcome();
   chunks_.remove(handle);
   ChunkMeta back = co_await std::move(meta);
-  chunks_.all()[handle] = chunk_of(back);
+  chunks_.add({back, !back.records.empty()});
   core_.quarantine.remove(*last);
   log::info("chunk_restored", {{"chunk", handle}, {"version", back.version}, {"bytes", last->bytes}});
-  co_return chunks_.info_of(*chunks_.all()[handle]);
+  co_return chunks_.info_of(*chunks_.look_up(handle));
 }
 
 Task<ChunkMeta> QuarantineMoves::take_back(Quarantined entry) {

@@ -29,11 +29,11 @@ Task<> Recovery::run() {
   co_await settle_all();
   co_await note_suspects();
   co_await remove_copies();
-  for (auto& [handle, chunk] : store_.chunks_.all()) {
+  for (const auto& [handle, chunk] : store_.chunks_.warm()) {
     if (chunk->dirty()) store_.chunks_.dirty().insert(handle);
     if (MUTANT("records_not_persisted")) chunk->records = {};
   }
-  log::info("store_recovered", {{"chunks", store_.chunks_.all().size()},
+  log::info("store_recovered", {{"chunks", store_.chunks_.count()},
                                 {"settled_chunks", tails_.size()},
                                 {"suspect_chunks", suspects_.size()},
                                 {"last_lsn", last_lsn_}});
@@ -122,25 +122,25 @@ void Recovery::take(SegmentContents contents) {
     } else if (auto* synced = std::get_if<SyncedRecord>(&entry.record)) {
       synced_[synced->handle] = std::max(synced_[synced->handle], synced->through);
     } else if (auto* damage = std::get_if<DamageRecord>(&entry.record)) {
-      auto found = store_.chunks_.all().find(damage->handle);
-      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
-      found->second->damaged = true;
-      found->second->lsn = entry.lsn;
+      Chunk* found = store_.chunks_.look_up(damage->handle);
+      if (found == nullptr || entry.lsn <= found->lsn) continue;
+      found->damaged = true;
+      found->lsn = entry.lsn;
     } else if (auto* distrust = std::get_if<DistrustRecord>(&entry.record)) {
-      auto found = store_.chunks_.all().find(distrust->handle);
-      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
-      found->second->damaged = found->second->distrusted = true;
-      found->second->lsn = entry.lsn;
+      Chunk* found = store_.chunks_.look_up(distrust->handle);
+      if (found == nullptr || entry.lsn <= found->lsn) continue;
+      found->damaged = found->distrusted = true;
+      found->lsn = entry.lsn;
     } else if (auto* repair = std::get_if<RepairRecord>(&entry.record)) {
-      auto found = store_.chunks_.all().find(repair->handle);
-      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
-      found->second->damaged = false;
-      found->second->lsn = entry.lsn;
+      Chunk* found = store_.chunks_.look_up(repair->handle);
+      if (found == nullptr || entry.lsn <= found->lsn) continue;
+      found->damaged = false;
+      found->lsn = entry.lsn;
     } else if (auto* suspect = std::get_if<SuspectRecord>(&entry.record)) {
-      auto found = store_.chunks_.all().find(suspect->handle);
-      if (found == store_.chunks_.all().end() || entry.lsn <= found->second->lsn) continue;
-      found->second->suspect = true;
-      found->second->lsn = entry.lsn;
+      Chunk* found = store_.chunks_.look_up(suspect->handle);
+      if (found == nullptr || entry.lsn <= found->lsn) continue;
+      found->suspect = true;
+      found->lsn = entry.lsn;
     }
   }
 }
@@ -148,7 +148,7 @@ void Recovery::take(SegmentContents contents) {
 template <class Record>
 void Recovery::take_version(Lsn lsn, const Record& record, bool this_boot) {
   if (broken_meta_.contains(record.handle)) return;
-  if (!record.created && !store_.chunks_.all().contains(record.handle)) {
+  if (!record.created && !store_.chunks_.contains(record.handle)) {
     const Error missing{Code::corrupt, "its metadata file is missing", {}};
     lose(record.handle, missing);
     return;
@@ -175,9 +175,9 @@ void Recovery::take_fork(Lsn lsn, InstallRecord fork) {
 
 // Returns the chunk if the record is newer than its state. Intents after `previous` had failed and are dropped.
 Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool this_boot) {
-  auto found = store_.chunks_.all().find(handle);
-  if (found == store_.chunks_.all().end() || lsn <= found->second->lsn) return nullptr;
-  Chunk* chunk = found->second.get();
+  Chunk* found = store_.chunks_.look_up(handle);
+  if (found == nullptr || lsn <= found->lsn) return nullptr;
+  Chunk* chunk = found;
   std::erase_if(tails_[handle], [previous](const Tail& before) {
     return before.lsn > previous && std::holds_alternative<IntentRecord>(before.record);
   });
@@ -188,21 +188,21 @@ Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool thi
 
 void Recovery::take_doubts() {
   for (const auto& [handle, through] : synced_) {
-    auto found = store_.chunks_.all().find(handle);
-    if (found != store_.chunks_.all().end()) found->second->mark_after = std::max(found->second->mark_after, through);
+    Chunk* found = store_.chunks_.look_up(handle);
+    if (found != nullptr) found->mark_after = std::max(found->mark_after, through);
   }
   for (const auto& [handle, lsn] : changed_earlier_) {
-    auto found = store_.chunks_.all().find(handle);
+    Chunk* found = store_.chunks_.look_up(handle);
     auto synced = synced_.find(handle);
-    if (found == store_.chunks_.all().end() || (synced != synced_.end() && synced->second >= lsn)) continue;
-    found->second->suspect = true;
+    if (found == nullptr || (synced != synced_.end() && synced->second >= lsn)) continue;
+    found->suspect = true;
     suspects_.insert(handle);
   }
 }
 
 void Recovery::lose(ChunkHandle handle, const Error& error) {
   broken_meta_.insert(handle);
-  store_.chunks_.all().erase(handle);
+  store_.chunks_.remove(handle);
   store_.chunks_.dirty().erase(handle);
   log::error("metadata_damaged", {{"path", meta_path(handle)}, {"reason", error.text()}});
 }
@@ -225,9 +225,9 @@ Task<> Recovery::settle_all() {
     std::vector<Task<>> batch;
     auto end = next;
     for (; end != tails_.end() && batch.size() < kFilesAtOnce; ++end) {
-      auto found = store_.chunks_.all().find(end->first);
-      if (found != store_.chunks_.all().end() && !found->second->loaded)
-        batch.push_back(store_.chunks_.read_meta(found->second.get()));
+      Chunk* found = store_.chunks_.look_up(end->first);
+      if (found != nullptr && !found->loaded)
+        batch.push_back(store_.chunks_.read_meta(found));
     }
     (void)co_await all_of(std::move(batch));  // settle() tries a failed one again and handles the error
     for (; next != end; ++next) co_await settle(next->first);
@@ -235,9 +235,9 @@ Task<> Recovery::settle_all() {
 }
 
 Task<> Recovery::settle(ChunkHandle handle) {
-  auto found = store_.chunks_.all().find(handle);
-  if (found == store_.chunks_.all().end()) co_return;
-  Chunk* chunk = found->second.get();
+  Chunk* found = store_.chunks_.look_up(handle);
+  if (found == nullptr) co_return;
+  Chunk* chunk = found;
   std::vector<Tail>& tails = tails_[handle];
   Lsn durable = durable_.contains(handle) ? durable_[handle] : 0;
   for (std::size_t i = 0; i + 1 < tails.size(); ++i) {
@@ -400,9 +400,9 @@ Task<bool> Recovery::append_is_there(Chunk* chunk, const IntentRecord& intent) {
 // chunk are synced.
 Task<> Recovery::note_suspects() {
   for (ChunkHandle handle : suspects_) {
-    auto found = store_.chunks_.all().find(handle);
-    if (found == store_.chunks_.all().end()) continue;
-    Chunk* chunk = found->second.get();
+    Chunk* found = store_.chunks_.look_up(handle);
+    if (found == nullptr) continue;
+    Chunk* chunk = found;
     if (chunk->version.value == 0 || MUTANT("ignore_suspect")) {
       chunk->suspect = false;
     } else {

@@ -20,7 +20,7 @@ Task<> Recovery::read_index() {
   if (taken.error().code == Code::overloaded) co_await std::move(taken);  // says nothing about the index
   // Without the index in memory, later changes could not be struck from the file.
   log::warn("index_ignored", {{"reason", taken.error().text()}, {"then", "all metadata files are read"}});
-  store_.chunks_.all().clear();
+  store_.chunks_.clear();
   co_await store_.core_.index.remove();
 }
 
@@ -41,10 +41,10 @@ Task<> Recovery::take_index() {
 }
 
 void Recovery::take_page(const IndexPage& page) {
-  for (ChunkHandle handle : page.struck) store_.chunks_.all().erase(handle);
+  for (ChunkHandle handle : page.struck) store_.chunks_.remove(handle);
   for (const IndexedChunk& chunk : page.chunks) {
     last_lsn_ = std::max(last_lsn_, chunk.meta.lsn);
-    store_.chunks_.all().insert_or_assign(store_.chunks_.all().end(), chunk.meta.handle, chunk_of(chunk));
+    store_.chunks_.add(chunk);
   }
 }
 
@@ -101,22 +101,22 @@ Task<> Recovery::list_folder(std::string folder) {
 // The metadata files to read, sorted by folder. Chunks that are in the index but have no file are dropped.
 Task<std::vector<Recovery::MetaFile>> Recovery::not_indexed() {
   std::vector<MetaFile> files = std::move(metas_);
-  if (store_.chunks_.all().empty()) co_return files;
+  if (store_.chunks_.count() == 0) co_return files;
   std::ranges::sort(files, {}, &MetaFile::handle);
   std::vector<MetaFile> unknown;
-  auto held = store_.chunks_.all().begin();
-  std::size_t seen = 0;
-  for (const MetaFile& file : files) {
-    while (held != store_.chunks_.all().end() && held->first < file.handle) held = store_.chunks_.all().erase(held);
-    if (held != store_.chunks_.all().end() && held->first == file.handle) {
-      ++held;
-    } else {
-      unknown.push_back(file);
+  auto file = files.begin();
+  for (std::vector<ChunkHandle> held = store_.chunks_.handles({}, kChunksAtOnce); !held.empty();
+       held = store_.chunks_.handles(held.back(), kChunksAtOnce)) {
+    for (const ChunkHandle handle : held) {
+      for (; file != files.end() && file->handle < handle; ++file) unknown.push_back(*file);
+      const bool has_file = file != files.end() && file->handle == handle;
+      if (has_file) ++file;
+      if (!has_file) store_.chunks_.remove(handle);
     }
-    if (++seen % kChunksAtOnce == 0) co_await store_.core_.executor.sleep(Duration::zero());
+    if (held.size() == kChunksAtOnce) co_await store_.core_.executor.sleep(Duration::zero());
   }
-  store_.chunks_.all().erase(held, store_.chunks_.all().end());
-  std::ranges::sort(unknown, {}, [](const MetaFile& file) { return std::pair(file.handle.value & 0xff, file.handle); });
+  unknown.insert(unknown.end(), file, files.end());
+  std::ranges::sort(unknown, {}, [](const MetaFile& one) { return std::pair(one.handle.value & 0xff, one.handle); });
   co_return unknown;
 }
 
@@ -139,15 +139,15 @@ Task<> Recovery::read_meta(MetaFile named) {
     lose(handle, meta.error());
     co_return;
   }
-  std::unique_ptr<Chunk> chunk = chunk_of(*meta);
+  store_.chunks_.add({*meta, !meta->records.empty()});
   last_lsn_ = std::max(last_lsn_, meta->lsn);
   if (keep) {
+    Chunk* chunk = store_.chunks_.look_up(handle);
     chunk->checksums = std::move(meta->checksums);
     chunk->records = std::move(meta->records);
     chunk->loaded = true;
     store_.chunks_.note_loaded();
   }
-  store_.chunks_.all()[handle] = std::move(chunk);
   // The previous process may have ended between the file's rename and the sync of its folder.
   store_.checkpoints_.note_unsynced(chunk_folder(handle));
   if (store_.core_.index.there()) store_.core_.index.missing().insert(handle);

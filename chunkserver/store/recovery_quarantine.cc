@@ -26,8 +26,8 @@ Task<> Recovery::read_quarantine() {
     last_lsn_ = std::max(last_lsn_, entry.lsn);
     auto file = data.find(entry.path());
     const bool has_data = file != data.end();
-    auto held = store_.chunks_.all().find(entry.handle);
-    if (held != store_.chunks_.all().end() && held->second->meta_lsn <= entry.lsn) {
+    Chunk* held = store_.chunks_.look_up(entry.handle);
+    if (held != nullptr && held->meta_lsn <= entry.lsn) {
       co_await undo_quarantine(entry, has_data);
     } else {
       if (has_data) entry.bytes = file->second;
@@ -38,8 +38,8 @@ Task<> Recovery::read_quarantine() {
   }
   for (const auto& [path, size] : data) {
     Quarantined alone = *quarantined_of(path.substr(kQuarantineFolder.size() + 1), "");
-    auto held = store_.chunks_.all().find(alone.handle);
-    if (held != store_.chunks_.all().end() && held->second->meta_lsn <= alone.lsn) {
+    Chunk* held = store_.chunks_.look_up(alone.handle);
+    if (held != nullptr && held->meta_lsn <= alone.lsn) {
       co_await undo_quarantine(alone, true);
     } else if (broken_meta_.contains(alone.handle)) {
       log::warn("foreign_file_ignored", {{"path", path + ".data"}});
@@ -71,7 +71,7 @@ Task<> Recovery::undo_quarantine(Quarantined entry, bool has_data) {
 // The move out of quarantine was interrupted after the data file. The chunk is not held, so its data file goes back.
 Task<> Recovery::finish_quarantine() {
   for (Quarantined& entry : without_data_) {
-    if (store_.chunks_.all().contains(entry.handle) || broken_meta_.contains(entry.handle)) continue;
+    if (store_.chunks_.contains(entry.handle) || broken_meta_.contains(entry.handle)) continue;
     if (store_.core_.quarantine.void_through(entry.handle) != entry.lsn) continue;
     std::string place = data_path(entry.handle);
     const bool there = co_await store_.core_.disk.exists(place);

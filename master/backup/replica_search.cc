@@ -94,13 +94,12 @@ Task<> ReplicaSearch::empty_quarantine(ServerId server) {
 Task<> ReplicaSearch::read_origins(ServerId server) {
   (void)co_await reach(server);
   std::vector<ChunkHandle> handles;
-  for (const auto& [number, held] : servers_.find(server)->holdings) {
-    const ChunkHandle handle{number};
-    if (!is_of_earlier_epoch(state_.epoch(), handle)) continue;
+  servers_.find(server)->holdings.walk({}, [&](ChunkHandle handle, const Held& held) {
+    if (!is_of_earlier_epoch(state_.epoch(), handle)) return false;
     const std::optional<Chunk> known = state_.chunks().find(handle);
     if (!known || restores_.is_short(*known, held.length)) handles.push_back(handle);
-  }
-  std::ranges::sort(handles);
+    return true;
+  });
   for (std::span<const ChunkHandle> rest = handles; !rest.empty();) {
     const auto some = rest.first(std::min(rest.size(), bus::ReadOrigins::kHandlesMax));
     rest = rest.subspan(some.size());

@@ -173,7 +173,7 @@ Result<bool> ServerTable::report(const bus::ReportChunks& page) {
     return true;
   }
   for (const bus::ReportChunks::Held& held : page.chunks) {
-    Held& known = server->holdings[held.handle.value];
+    Held& known = server->holdings[held.handle];
     // The page is older than the resync for the newer version.
     if (known.noted && known.version > held.version) continue;
     // Damage may have been reported while this page was on its way: only a resync clears it.
@@ -189,32 +189,32 @@ Result<bool> ServerTable::report(const bus::ReportChunks& page) {
 
 void ServerTable::damage(const bus::ReportDamage& report) {
   Server* server = session(report.server, report.session);
-  if (server != nullptr) server->holdings[report.handle.value].damaged = !report.mended;
+  if (server != nullptr) server->holdings[report.handle].damaged = !report.mended;
 }
 
 void ServerTable::note(ServerId id, ChunkHandle handle, Version version, std::uint64_t length, bool damaged) {
   auto found = servers_.find(id);
   if (found == servers_.end()) return;
-  Held& held = found->second.holdings[handle.value];
+  Held& held = found->second.holdings[handle];
   if (version > held.version) {
     held.in_doubt = false;
     // The version that was damaged is not always known.
     held.damaged = damaged || (held.damaged && held.version.value == 0);
   }
   held.version = std::max(held.version, version);
-  held.length = std::max(held.length, length);
+  held.length = std::max<std::uint64_t>(held.length, length);
   held.noted = true;
 }
 
 void ServerTable::note_missing(ServerId id, ChunkHandle handle) {
   auto found = servers_.find(id);
-  if (found != servers_.end()) found->second.holdings.erase(handle.value);
+  if (found != servers_.end()) found->second.holdings.erase(handle);
 }
 
 void ServerTable::note_in_doubt(ServerId id, ChunkHandle handle) {
   auto found = servers_.find(id);
   if (found == servers_.end()) return;
-  found->second.holdings[handle.value].in_doubt = true;
+  found->second.holdings[handle].in_doubt = true;
 }
 
 void ServerTable::note_dead(ServerId id) {
@@ -311,7 +311,7 @@ void ServerTable::note_tick(Instant now) {
 
 void ServerTable::forget(const std::function<bool(ChunkHandle)>& gone) {
   for (auto& [id, server] : servers_) {
-    std::erase_if(server.holdings, [&](const auto& one) { return gone(ChunkHandle{one.first}); });
+    server.holdings.erase_if([&](const auto& one) { return gone(one.first); });
   }
 }
 
@@ -369,8 +369,7 @@ ServerTable::Replica ServerTable::replica(ServerId id, ChunkHandle handle, bool 
 const Held* ServerTable::held(ServerId id, ChunkHandle handle) const {
   const Server* server = find(id);
   if (server == nullptr) return nullptr;
-  auto found = server->holdings.find(handle.value);
-  return found == server->holdings.end() ? nullptr : &found->second;
+  return server->holdings.find(handle);
 }
 
 }  // namespace gfs::master

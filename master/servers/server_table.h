@@ -22,11 +22,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "base/id.h"
 #include "base/result.h"
+#include "base/sorted_map.h"
 #include "base/time.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "master/servers/loss_detector.h"
@@ -39,11 +39,11 @@ namespace gfs::master {
 // What a server reports to hold of a chunk.
 struct Held {
   Version version;
-  std::uint64_t length = 0;
-  bool damaged = false;
-  bool in_doubt = false;  // may have lost bytes in a power cut
-  bool sealed = false;
-  bool noted = false;  // from the answer to an order in this session: no older report overwrites it
+  std::uint64_t length : 56 = 0;
+  bool damaged : 1 = false;
+  bool in_doubt : 1 = false;  // may have lost bytes in a power cut
+  bool sealed : 1 = false;
+  bool noted : 1 = false;  // from the answer to an order in this session: no older report overwrites it
 };
 
 struct Server {
@@ -82,7 +82,7 @@ struct Server {
     Instant moved{};
   };
   std::optional<Awaited> awaited;
-  std::unordered_map<std::uint64_t, Held> holdings;  // by handle; looked up only
+  SortedMap<ChunkHandle, Held> holdings;
 
   LossSigns signs() const { return {heard, answered, lived, believed_dead, doubted}; }
   bool registered() const { return !session.nil() && !left; }

@@ -131,7 +131,7 @@ TEST_F(ServerTableTest, X07_AnOldReportDoesNotOverwriteAnOrder) {
   table.note(ask.server, {6}, {2}, 10);
   EXPECT_TRUE(report({{{5}, {1}}, {{6}, {1}}}).value());
   EXPECT_EQ(replica(6), Replica::ok);
-  EXPECT_EQ(table.find(ask.server)->holdings.at(6).version, Version{2});
+  EXPECT_EQ(table.find(ask.server)->holdings.find(ChunkHandle{6})->version, Version{2});
   table.note(ask.server, {9}, {1}, 0);
   EXPECT_EQ(replica(9), Replica::ok);
 }
