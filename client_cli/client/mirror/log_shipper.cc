@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/transfer/comparison.h"
 
