@@ -47,6 +47,15 @@ TEST_F(MirrorBacklog, TooManyNamesBecomeAWalkOfTheirDirectory) {
   EXPECT_EQ(walks[0].since, at(5));
 }
 
+TEST_F(MirrorBacklog, CollapsedNamesDoNotWaitForAFailedWalk) {
+  backlog.add(Lane::walk, {.name = "photos", .since = at(1)});
+  backlog.finish(backlog.take(Lane::walk, 1).at(0), fail(Code::no_space, "full"));
+  ASSERT_TRUE(backlog.take(Lane::walk, 1).empty());
+  for (std::uint64_t i = 0; i < 1000; ++i)
+    backlog.add(Lane::compare, {.name = fmt::format("photos/{}", i), .since = at(2 + i)});
+  EXPECT_EQ(backlog.take(Lane::walk, 1).size(), 1U);
+}
+
 TEST_F(MirrorBacklog, RecallAffectsOnlyNamesAtOrBelowTheDirectory) {
   for (const char* name : {"a", "a.b", "a/b", "ab"}) backlog.add(Lane::file, {.name = name});
   backlog.recall("a");

@@ -111,6 +111,9 @@ void Backlog::collapse() {
       work.lane = Lane::walk;
       work.doubt = Doubt::none;
       work.expired = false;
+      // These names must not wait for the retry of other names that the walk has replaced.
+      if (const auto walk = queue(Lane::walk).find(name); walk != queue(Lane::walk).end())
+        work.not_before = walk->second.not_before = std::min(work.not_before, walk->second.not_before);
       insert(std::move(work));
     }
   }
