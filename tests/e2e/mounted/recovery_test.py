@@ -31,16 +31,16 @@ class Recovery(ClusterTest):
         cluster = self.cluster
         cluster.wait_voters(3)
         mount = self.enterContext(mounts.Mount(cluster, options="timeout=60s"))
-        old = os.open(f"{mount.path}/old", APPEND)
+        old, copied = (os.open(f"{mount.path}/{name}", APPEND) for name in ("old", "copied"))
         files = {"log": os.open(f"{mount.path}/log", APPEND),
                  "image": os.open(f"{mount.path}/image", os.O_WRONLY | os.O_CREAT)}
         cluster.make_leader(cluster.master)
-        append(old, b"kept\n")
+        append(copied, b"kept\n")
         cluster.master.kill()
 
-        cluster.cli("snapshot", "create", "/old", "s")  # so the next appends go to a new chunk
+        cluster.cli("snapshot", "create", "/copied", "s")  # so the next appends go to a copy of the chunk
         files["new"] = os.open(f"{mount.path}/new", APPEND)
-        for descriptor in 2 * [old, *files.values()]:
+        for descriptor in 2 * [old, copied, *files.values()]:
             append(descriptor, bytes(MIB))
         for master in cluster.other_masters:
             master.kill()
@@ -56,13 +56,18 @@ class Recovery(ClusterTest):
             stored = cluster.cli("cat", f"/{name}").stdout.endswith(b"u" * MIB)
             self.assertIn(number, (0, errno.EIO) if stored else (errno.EIO,), name)
 
+        # The recovered master has adopted the copy, so this file has lost nothing.
+        append(copied, b"end\n")
+        self.assertEqual(errno_of_close(copied), 0)
+        self.assertEqual(cluster.cli("cat", "/copied").stdout, b"kept\n" + bytes(2 * MIB) + b"end\n")
+
         # The file lacks bytes that this descriptor wrote, although they were synced.
         self.assertRaises(OSError, append, old, b"after the loss\n")
         self.assertEqual(errno_of_close(old), errno.EIO)
         old = os.open(f"{mount.path}/old", APPEND)
         append(old, b"recovered\n")
         os.close(old)
-        self.assertRegex(cluster.cli("cat", "/old").stdout, b"^kept\n(after the loss\n)?recovered\n$")
+        self.assertRegex(cluster.cli("cat", "/old").stdout, b"^(after the loss\n)?recovered\n$")
 
 
 if __name__ == "__main__":
