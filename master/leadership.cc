@@ -88,7 +88,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       trash_(state_, journal_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       retention_(
           executor_, state_, journal_, [this] { return collector_.held_back(); }, settings_.let_go_every),
-      expiry_(executor_, state_, journal_, [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
+      expiry_(
+          executor_, state_, journal_, [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
@@ -275,9 +276,9 @@ void Leadership::start(Addresses addresses) {
   addresses_ = std::move(addresses);
   state_.start_clock(executor_.now(), executor_.wall_now());
   state_.on_attach([this](InodeId directory, InodeId inode) {
- layout_.freezer.note_opened(directory, inode);
- expiry_.note_attached(directory, inode);
-});
+    layout_.freezer.note_opened(directory, inode);
+    expiry_.note_attached(directory, inode);
+  });
   serve();
   if (gossip_bus_ != nullptr) join_gossip(addresses_);
   note_host({});

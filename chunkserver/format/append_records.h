@@ -95,7 +95,8 @@ class AppendRecords {
   std::string encode() const;
   static Result<AppendRecords> decode(std::string_view bytes);
   bool operator==(const AppendRecords& other) const {
-    return clients_ == other.clients_ && expired_ms_ == other.expired_ms_ && origin_ == other.origin_ && truncated_at_ == other.truncated_at_;
+    return clients_ == other.clients_ && expired_ms_ == other.expired_ms_ && origin_ == other.origin_ &&
+           truncated_at_ == other.truncated_at_;
   }
 
  private:

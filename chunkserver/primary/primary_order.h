@@ -44,18 +44,18 @@ struct WriteSettings {
   Duration data_wait = 1s;
   Duration try_time = 1s;  // for one ApplyWrite
   int tries = 3;
-  Duration push_within = 10s;     // a member that lacks a mutation's bytes for longer is reported
-  std::size_t pending_max = 256;  // of one chunk
-  Duration records_age = 5min;    // an idle chunk forgets its answers; no client repeats for that long
+  Duration push_within = 10s;        // a member that lacks a mutation's bytes for longer is reported
+  std::size_t pending_max = 256;     // of one chunk
+  Duration records_age = 5min;       // an idle chunk forgets its answers; no client repeats for that long
   std::size_t idle_versions = 4096;  // with more active versions, such chunks lose theirs
-  Duration announce_after = 5ms;  // if no other order follows
-  Duration lag_max = 2s;          // ack=primary: wait for a secondary that is further behind than this ...
-  std::size_t backlog_max = 64;   // ... or has more pending mutations than this
-  Duration freeze_time = 2s;      // for mutations ordered before a freeze; the master waits 5 s for the answer
-  Duration stall = 2s;            // the process counts as paused if the loop did not run for this long
-  Duration report_every = 500ms;  // the same member of a chunk
-  Duration retry_first = 2s;      // a refused mutation is retried after this, then after twice that and so on ...
-  Duration retry_most = 30s;      // ... up to this, even if there are no new mutations
+  Duration announce_after = 5ms;     // if no other order follows
+  Duration lag_max = 2s;             // ack=primary: wait for a secondary that is further behind than this ...
+  std::size_t backlog_max = 64;      // ... or has more pending mutations than this
+  Duration freeze_time = 2s;         // for mutations ordered before a freeze; the master waits 5 s for the answer
+  Duration stall = 2s;               // the process counts as paused if the loop did not run for this long
+  Duration report_every = 500ms;     // the same member of a chunk
+  Duration retry_first = 2s;         // a refused mutation is retried after this, then after twice that and so on ...
+  Duration retry_most = 30s;         // ... up to this, even if there are no new mutations
   std::uint64_t chunk_size = kChunkSize;
 };
 

@@ -50,7 +50,8 @@ Task<bus::InspectChunk::Reply> InspectService::inspect(bus::InspectChunk ask, bu
 
 Task<bus::ReadPositions::Reply> InspectService::read_positions(bus::ReadPositions ask, bus::Caller) {
   if (ask.handles.size() > bus::ReadPositions::kHandlesMax)
-    co_await fail(Code::too_large, "{} chunks: at most {} at once", ask.handles.size(), bus::ReadPositions::kHandlesMax);
+    co_await fail(Code::too_large, "{} chunks: at most {} at once", ask.handles.size(),
+                  bus::ReadPositions::kHandlesMax);
   bus::ReadPositions::Reply reply;
   for (const ChunkHandle handle : ask.handles) {
     const ChunkInfo held = disks_.find(handle).value_or(ChunkInfo());

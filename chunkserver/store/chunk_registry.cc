@@ -21,7 +21,8 @@ bool is_at_rest(const Chunk& chunk) { return chunk.meta_lsn != 0 && !chunk.dirty
 // A restart would give it the same state.
 bool may_cool(const Chunk& chunk) {
   return is_at_rest(chunk) && !chunk.loaded && !chunk.activity && !chunk.copy && chunk.fence == chunk.promised &&
-         chunk.fenced_primary == chunk.promised_to && (chunk.length == 0 || (chunk.name_durable && !chunk.bulk_unsynced()));
+         chunk.fenced_primary == chunk.promised_to &&
+         (chunk.length == 0 || (chunk.name_durable && !chunk.bulk_unsynced()));
 }
 
 }  // namespace
@@ -55,7 +56,7 @@ std::vector<ChunkHandle> ChunkRegistry::handles(ChunkHandle after, std::size_t l
   const std::size_t cold = all.size();
   for (auto it = chunks_.upper_bound(after); it != chunks_.end() && all.size() - cold < limit; ++it)
     all.push_back(it->first);
-  std::ranges::inplace_merge(all, all.begin() + static_cast<std::ptrdiff_t>(cold));
+  std::ranges::sort(all);
   all.resize(std::min(all.size(), limit));
   return all;
 }

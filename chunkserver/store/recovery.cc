@@ -226,8 +226,7 @@ Task<> Recovery::settle_all() {
     auto end = next;
     for (; end != tails_.end() && batch.size() < kFilesAtOnce; ++end) {
       Chunk* found = store_.chunks_.look_up(end->first);
-      if (found != nullptr && !found->loaded)
-        batch.push_back(store_.chunks_.read_meta(found));
+      if (found != nullptr && !found->loaded) batch.push_back(store_.chunks_.read_meta(found));
     }
     (void)co_await all_of(std::move(batch));  // settle() tries a failed one again and handles the error
     for (; next != end; ++next) co_await settle(next->first);

@@ -194,8 +194,9 @@ bool InodeTable::FrozenDetails::next(std::string& piece) {
       const Inode* inode = page->find(i);
       if (inode == nullptr || !inode->has_details()) continue;
       put(piece, number * kPage + i);
-      put(piece, static_cast<std::uint8_t>(static_cast<std::uint8_t>(inode->special) |
-                                           (inode->has_atime ? kHasAtime : 0) | (inode->incomplete ? kIncomplete : 0) | (inode->written != 0 ? kHasWritten : 0)));
+      put(piece,
+          static_cast<std::uint8_t>(static_cast<std::uint8_t>(inode->special) | (inode->has_atime ? kHasAtime : 0) |
+                                    (inode->incomplete ? kIncomplete : 0) | (inode->written != 0 ? kHasWritten : 0)));
       put(piece, static_cast<std::uint64_t>(inode->ctime_ns));
       if (inode->has_atime) put(piece, static_cast<std::uint64_t>(inode->atime_ns));
       if (inode->written != 0) put(piece, static_cast<std::uint64_t>(inode->written) << kWriterBits | inode->writer);
@@ -215,7 +216,8 @@ Result<> InodeTable::load_details(std::string_view piece) {
     const auto atime_ns = has_atime ? static_cast<std::int64_t>(reader.u64()) : 0;
     const auto written = (flags & kHasWritten) != 0 ? static_cast<std::int64_t>(reader.u64()) : 0;
     Inode* inode = reader.failed() ? nullptr : change(id);
-    const bool sound = inode != nullptr && !inode->has_details() && ctime_ns >= 0 && written >= 0 && special <= Special::further_name &&
+    const bool sound = inode != nullptr && !inode->has_details() && ctime_ns >= 0 && written >= 0 &&
+                       special <= Special::further_name &&
                        (special == Special::none || (inode->type == FileType::file && inode->chunks == 0));
     if (!sound) return fail(Code::malformed, "the details of inode {} are damaged, or it does not exist", id);
     inode->special = special;

@@ -69,7 +69,9 @@ struct Inode {
   // Whether it has what InodeTable::FrozenAttributes stores.
   bool has_attributes() const { return has_mode || timed || mtime_ns != 0 || owner != 0; }
   // Whether it has what InodeTable::FrozenDetails stores.
-  bool has_details() const { return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0; }
+  bool has_details() const {
+    return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0;
+  }
   bool is_regular() const { return type == FileType::file && special == Special::none; }
   // The size as clients see it.
   std::uint64_t bytes() const { return special == Special::none ? size : 0; }

@@ -36,10 +36,11 @@ RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout,
       copies_(copies),
       decisions_(decisions),
       endpoint_(endpoint),
-      planner_(state, servers, settings, [&](ChunkHandle handle, const Chunk& chunk) {
-        return layout.active.is_unsettled(handle, chunk) ||
-               may_be_longer(state, servers, layout.active, handle, chunk);
-      }),
+      planner_(state, servers, settings,
+               [&](ChunkHandle handle, const Chunk& chunk) {
+                 return layout.active.is_unsettled(handle, chunk) ||
+                        may_be_longer(state, servers, layout.active, handle, chunk);
+               }),
       comparison_(state, servers, layout.active, endpoint) {
   (void)state_.take_dropped();  // by the replayed log: long ago
   planner_.on_deferred([this](ChunkHandle handle, const RepairClock::Wait& wait) {

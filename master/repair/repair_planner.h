@@ -73,9 +73,9 @@ class RepairPlanner {
 
   struct Need {
     Action action = Action::settle;
-    std::size_t sound = 0;    // members that count and are available
-    std::size_t staying = 0;  // those of them that do not drain
-    std::size_t heard = 0;    // those of them that the master hears
+    std::size_t sound = 0;       // members that count and are available
+    std::size_t staying = 0;     // those of them that do not drain
+    std::size_t heard = 0;       // those of them that the master hears
     bool awaits_member = false;  // a member is lost, and no other server can take its place
   };
   // What this chunk needs. Nothing: it needs no repair.

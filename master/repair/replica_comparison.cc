@@ -92,8 +92,7 @@ Task<> ReplicaComparison::ask_server(ServerId server, std::vector<ChunkHandle> h
     (*positions)[handles[i]].push_back(has_answered ? Position(reply.positions[i]) : std::nullopt);
 }
 
-bool ReplicaComparison::is_settled(ChunkHandle handle, const Chunk& chunk,
-                                   std::span<const Position> held) const {
+bool ReplicaComparison::is_settled(ChunkHandle handle, const Chunk& chunk, std::span<const Position> held) const {
   if (held.empty() || MUTANT("returned_replica_not_compared")) return true;
   const Version version = chunk.configuration.version;
   // An older chunkserver cannot answer. Chunks that were written under this leader may have been interrupted.

@@ -352,7 +352,8 @@ void each_example_message(Visit&& visit) {
   visit("server.read_positions.reply", ReadPositions::Reply{{{version, Serial{9}, 5000}}});
   visit("server.read_origins", ReadOrigins{{handle}});
   visit("server.read_origins.reply",
-        ReadOrigins::Reply{{{handle, InodeId{7}, 2, ChunkHandle{0x1233}, ChunkHandle{0x1200}}}, {{handle, 1700000000000000001}}});
+        ReadOrigins::Reply{{{handle, InodeId{7}, 2, ChunkHandle{0x1233}, ChunkHandle{0x1200}}},
+                           {{handle, 1700000000000000001}}});
   visit("server.copy_chunk.reply", CopyChunk::Reply{5000, 0xdeadbeef});
   visit("master.create_snapshot", CreateSnapshot{"/a", "monday"});
   visit("master.create_snapshot.reply", CreateSnapshot::Reply{file, 2, 1, 3});

@@ -56,6 +56,7 @@ gfs_e2e(files_packs files/packs)
 
 gfs_e2e(mount mount)
 gfs_e2e(mounted_recovery mounted/recovery)
+gfs_e2e(mounted_expiry mounted/expiry)
 gfs_e2e(mounted_writes mounted/writes Writes)
 gfs_e2e(mounted_full mounted/writes FullCluster)
 gfs_e2e(mounted_mirror_databases mounted/mirror Databases)

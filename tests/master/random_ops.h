@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/random.h"
+#include "master/expiry/expirable.h"
 #include "master/state/op.h"
 #include "master/state/state.h"
 #include "master/state/tree_chunks.h"
@@ -169,10 +170,22 @@ class RandomOps {
     return op;
   }
 
+  ExpireFilesOp expiring(const MasterState& state) {
+    ExpireFilesOp op;
+    op.keep = static_cast<WallMs>(random_.below(2) * 5000);
+    for (const auto& [directory, rule] : state.expiry().all()) {
+      if (!op.files.empty()) break;
+      op.directory = directory;
+      const InodeId oldest = file(state), name = name_under_rule(state, directory, oldest);
+      if (name.value != 0) op.files.push_back({oldest, ages_from(state.names(), name, rule)});
+    }
+    return op;
+  }
+
   OpBody body(const MasterState& state) {
     if (mounts_ && random_.chance(0.3)) return mounting(state);
     if (random_.chance(0.08)) return copying(state);
-    switch (random_.below(53)) {
+    switch (random_.below(55)) {
       case 0:
       case 1:
       case 2:
@@ -371,6 +384,11 @@ class RandomOps {
       case 52:
         return SetPackGoalOp{state.names().packs().first().value_or(Pack{}).inode,
                              static_cast<std::uint32_t>(random_.below(4))};
+      case 53:
+        return SetExpiryOp{path(), static_cast<WallMs>(random_.below(1000)), random_.below(1 << 20),
+                           random_.chance(0.2)};
+      case 54:
+        return expiring(state);
       case 46:
         return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                           static_cast<std::uint32_t>(random_.below(4))};

@@ -201,7 +201,7 @@ struct TruncateChunk {
   ChunkHandle handle;
   Version version;
   std::uint64_t length = 0;
-  std::uint64_t number = 0;  // rises with each order to cut this chunk
+  std::uint64_t number = 0;   // rises with each order to cut this chunk
   std::int64_t ctime_ns = 0;  // of the file before the truncation, for ReadOrigins; 0: the chunk records none
   GFS_FIELDS(handle, version, length, number, ctime_ns);
 };

@@ -55,13 +55,13 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
   const Configuration& configuration = chunk.configuration;
   // If the table does not know whether the version was active, everything that servers hold may be newer.
   const bool active = !configuration.unwritten && configuration.settled == configuration.version;
-  const bool members_have_it =
-      active && std::ranges::all_of(configuration.members, [&](ServerId server) {
-        const Server* known = servers_.find(server);
-        const Held* held = servers_.held(server, handle);
-        return known != nullptr && known->reported && held != nullptr && held->version <= configuration.version &&
- !(awaits_search() && is_short(chunk, held->length));
-      });
+  const bool members_have_it = active && std::ranges::all_of(configuration.members, [&](ServerId server) {
+                                 const Server* known = servers_.find(server);
+                                 const Held* held = servers_.held(server, handle);
+                                 return known != nullptr && known->reported && held != nullptr &&
+                                        held->version <= configuration.version &&
+                                        !(awaits_search() && is_short(chunk, held->length));
+                               });
   Finding finding;
   if (members_have_it) return finding;
   for (const auto& [id, server] : servers_.all()) {

@@ -25,6 +25,18 @@ AppendRecord record(std::uint64_t first, std::uint32_t count = 1, std::int64_t t
           .time_ms = time_ms};
 }
 
+TEST(AppendRecords, OriginAndTruncationAreStoredAloneOrTogether) {
+  for (int parts = 1; parts < 8; ++parts) {
+    AppendRecords records;
+    if ((parts & 1) != 0) records.add(client(1), record(1));
+    const std::uint32_t digest = records.digest();
+    if ((parts & 2) != 0) records.set_origin(ChunkOrigin{{7}, 2, {5}, {3}});
+    if ((parts & 4) != 0) records.note_truncation(1234);
+    EXPECT_EQ(AppendRecords::decode(records.encode()).value_or(AppendRecords()), records) << parts;
+    EXPECT_EQ(records.digest(), digest);
+  }
+}
+
 TEST(AppendRecords, AppendsAreCheckedAgainstTheRecords) {
   AppendRecords known;  // client 1 has 10..12 and 13; client 9 expired at 500
   known.add(client(9), record(1, 1, 500));

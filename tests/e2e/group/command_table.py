@@ -70,6 +70,7 @@ UNRESTRICTED = [
     Row("setrep 2 {work}/file"),
     Row("rappend {work}/log", r"\A0\n\d+\n\Z", stdin=b"three\nfour\n"),
     Row("setpolicy {work}/log --keep 1d,1GiB"),
+    Row("setpolicy {work} --expire 30d,1GiB"),
     Row("setpolicy {work}/a --ack primary"),
     Row("consume {work}/log --group {n} --count 2", r"\Athree\nfour\n\Z"),
     Row("group rm {work}/log {n}"),

@@ -127,6 +127,20 @@ TEST_F(RepairPlannerTest, AMemberIsReplacedOnlyWhenItIsLost) {
   EXPECT_EQ(need(handle), "settle 2");
 }
 
+TEST_F(RepairPlannerTest, ALostMemberStaysUntilAnotherServerCanReplaceIt) {
+  for (int number : {1, 2, 3}) open(number);
+  const ChunkHandle handle = chunk({1, 2, 3});
+  silent.insert(server(3));
+  for (int second = 0; second < 60; ++second) {
+    now += 1s;
+    beat();
+    ASSERT_TRUE(plan().empty());
+  }
+  EXPECT_EQ(need(handle), "copy 2");
+  open(4);
+  EXPECT_EQ(need(handle), "settle 2");
+}
+
 // A writer went on without a silent server. Repair waits for it, unless the master hears only one member: other silent
 // members may be lost as well.
 TEST_F(RepairPlannerTest, AChunkWithOneHeardMemberDoesNotWait) {

@@ -37,16 +37,17 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
   if (!policy) return fail(std::move(policy));
   const Policy& holds = policy->effective;
   if (out.json()) {
-    out.object({{"path", *path},
-                {"type", policy->type == FileType::directory ? "dir" : "file"},
-                {"own", policy_json(policy->own)},
-                {"effective", policy_json(holds)},
-                {"files", policy->files},
-                {"directories", policy->directories},
-                {"bytes", policy->bytes},
-                {"keep", {{"ms", policy->keep_ms}, {"bytes", policy->keep_bytes}, {"from", policy->keep_from}}},
-                {"begin", policy->begin},
-                {"expire", {{"ms", policy->expire_ms}, {"bytes", policy->expire_bytes}, {"from", policy->expire_from}}}});
+    out.object(
+        {{"path", *path},
+         {"type", policy->type == FileType::directory ? "dir" : "file"},
+         {"own", policy_json(policy->own)},
+         {"effective", policy_json(holds)},
+         {"files", policy->files},
+         {"directories", policy->directories},
+         {"bytes", policy->bytes},
+         {"keep", {{"ms", policy->keep_ms}, {"bytes", policy->keep_bytes}, {"from", policy->keep_from}}},
+         {"begin", policy->begin},
+         {"expire", {{"ms", policy->expire_ms}, {"bytes", policy->expire_bytes}, {"from", policy->expire_from}}}});
     return kOk;
   }
   const bool terminal = out.to_terminal();
@@ -79,9 +80,9 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
                      {"keep-bytes", size_limit(policy->keep_bytes)},
                      {"keep-from", policy->keep_from.empty() ? "-" : out.name(policy->keep_from)},
                      {"begin", std::to_string(policy->begin)},
-{"expire-time", time_limit(policy->expire_ms)},
-{"expire-bytes", size_limit(policy->expire_bytes)},
-{"expire-from", policy->expire_from.empty() ? "-" : out.name(policy->expire_from)}});
+                     {"expire-time", time_limit(policy->expire_ms)},
+                     {"expire-bytes", size_limit(policy->expire_bytes)},
+                     {"expire-from", policy->expire_from.empty() ? "-" : out.name(policy->expire_from)}});
   return kOk;
 }
 

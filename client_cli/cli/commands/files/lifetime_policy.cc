@@ -46,8 +46,10 @@ Result<Lifetime> lifetime_of(const Arguments& arguments, const LifetimeOption& o
     const Result<Duration> age = parse_duration(part);
     const Result<std::uint64_t> size = parse_size(part);
     if (option.refuses_ambiguous && size && part.find_last_of("mM") == part.size() - 1) {
-      return fail(Code::invalid_argument, "--{} {}: m is ambiguous: write min for minutes, MiB for a size, or days, as in "
-                  "180d, for months", option.name, shown);
+      return fail(Code::invalid_argument,
+                  "--{} {}: m is ambiguous: write min for minutes, MiB for a size, or days, as in "
+                  "180d, for months",
+                  option.name, shown);
     }
     if (age && lifetime.age_ms == 0 && to_ms(*age) > 0) {
       lifetime.age_ms = to_ms(*age);
@@ -95,8 +97,8 @@ Task<bool> has_only_whole_files(Filesystem& filesystem, FileInfo top) {
 
 std::string describe_expiry(const bus::SetExpiry::Reply& reply, bool dry_run) {
   return fmt::format("{} of {} {} {} removed now ({} of {})", reply.due_files, reply.files,
-                     reply.files == 1 ? "file" : "files", dry_run ? "would be" : "will be", format_size(reply.due_bytes),
-                     format_size(reply.bytes));
+                     reply.files == 1 ? "file" : "files", dry_run ? "would be" : "will be",
+                     format_size(reply.due_bytes), format_size(reply.bytes));
 }
 
 }  // namespace
@@ -113,8 +115,10 @@ Result<int> set_keep(Session& session, const Arguments& arguments) {
   explain_units(session, arguments.value("keep"));
   auto search = [top = *done](Filesystem& filesystem) { return has_only_whole_files(filesystem, top); };
   if (keep->has_limit() && session.run<bool>(search) == true) {
-    session.warn(fmt::format("--keep applies only to appended files, and none was found at {}. To remove old whole files, "
-                             "use --expire", escape_for_terminal(*path)));
+    session.warn(
+        fmt::format("--keep applies only to appended files, and none was found at {}. To remove old whole files, "
+                    "use --expire",
+                    escape_for_terminal(*path)));
   }
   Json json{{"path", *path}};
   if (done->type == FileType::file) {
@@ -137,8 +141,13 @@ Result<int> set_expiry(Session& session, const Arguments& arguments) {
   Output& out = session.out();
   if (!out.json() && (ask.dry_run || (!out.quiet() && (limits->has_limit() || done->files > 0))))
     out.line(describe_expiry(*done, ask.dry_run));
-  print_mutation(session, arguments, {{"path", *path}, {"dry_run", ask.dry_run}, {"files", done->files}, {"bytes", done->bytes},
-                  {"due_files", done->due_files}, {"due_bytes", done->due_bytes}});
+  print_mutation(session, arguments,
+                 {{"path", *path},
+                  {"dry_run", ask.dry_run},
+                  {"files", done->files},
+                  {"bytes", done->bytes},
+                  {"due_files", done->due_files},
+                  {"due_bytes", done->due_bytes}});
   return kOk;
 }
 

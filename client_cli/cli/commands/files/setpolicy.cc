@@ -100,7 +100,8 @@ Result<> check_alone(const Arguments& arguments, std::string_view option) {
   for (const Rule& rule : kRules) others.push_back(rule.option);
   for (const std::string_view other : others) {
     if (other != option && arguments.has(option) && arguments.has(other))
-      return fail(Code::invalid_argument, "--{} and --{} are two changes: give them one after the other", option, other);
+      return fail(Code::invalid_argument, "--{} and --{} are two changes: give them one after the other", option,
+                  other);
   }
   return {};
 }
@@ -135,7 +136,7 @@ const Command kSetpolicy{
     .group = "Policies and quotas",
     .usage =
         "PATH [--ack MODE] [--replicas N] [--min N] [--trash TIME] [--quota-files N] [--quota-bytes SIZE] [--keep HOW] "
-"[--expire HOW [--dry-run]]",
+        "[--expire HOW [--dry-run]]",
     .summary = "set replication, quotas, retention and expiry",
     .help =
         "A directory's policy applies to everything below it, unless a subdirectory\n"
@@ -165,15 +166,16 @@ const Command kSetpolicy{
         "Example: setpolicy /cameras --expire 30d,500GiB --dry-run\n"
         "Example: setpolicy /logs --keep 7d\n"
         "Example: setpolicy /metrics --ack primary --trash off --quota-bytes 200GiB",
-    .options = with_request_options({{0, "ack", "primary|all", "when a write is acknowledged"},
-                                     {0, "replicas", "N", "number of replicas for new files"},
-                                     {0, "min", "N", "minimum number of replicas that a chunk needs for writes"},
-                                     {0, "trash", "TIME", "how long removed files are kept (default 3d), or off"},
-                                     {0, "quota-files", "N", "maximum number of files and directories"},
-                                     {0, "quota-bytes", "SIZE", "maximum size, counting each file once"},
-                                     {0, "keep", "HOW", "retention: 7d, 10GiB, 7d,10GiB, all, or inherit"},
-{0, "expire", "HOW", "expiry of whole files: 30d, 500GiB, 30d,500GiB, off, or inherit"},
-{'n', "dry-run", "", "with --expire: only print how much would be removed"}}),
+    .options =
+        with_request_options({{0, "ack", "primary|all", "when a write is acknowledged"},
+                              {0, "replicas", "N", "number of replicas for new files"},
+                              {0, "min", "N", "minimum number of replicas that a chunk needs for writes"},
+                              {0, "trash", "TIME", "how long removed files are kept (default 3d), or off"},
+                              {0, "quota-files", "N", "maximum number of files and directories"},
+                              {0, "quota-bytes", "SIZE", "maximum size, counting each file once"},
+                              {0, "keep", "HOW", "retention: 7d, 10GiB, 7d,10GiB, all, or inherit"},
+                              {0, "expire", "HOW", "expiry of whole files: 30d, 500GiB, 30d,500GiB, off, or inherit"},
+                              {'n', "dry-run", "", "with --expire: only print how much would be removed"}}),
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_setpolicy,

@@ -1,0 +1,122 @@
+// Expiry removes the oldest whole files, and only those that its rule makes due.
+#include <gtest/gtest.h>
+
+#include "master/expiry/expiry_queue.h"
+#include "tests/master/through_checkpoint.h"
+
+namespace gfs::master {
+namespace {
+
+class ExpiryTest : public testing::Test {
+ protected:
+  static constexpr WallMs kMinute = 60'000;
+
+  ExpiryTest() {
+    run(SetLevelOp{kLevelOfExpiry});
+    top = run(MakeDirectoryOp{"/top"}).info.inode;
+  }
+
+  Decision run(OpBody body) {
+    Op op{{{}, 0, time}, std::move(body)};
+    (void)encode_op(op);
+    return state.apply(op);
+  }
+  // Takes a minute.
+  InodeId store(const std::string& path) {
+    run(MakeDirectoryOp{path.substr(0, path.rfind('/')), true});
+    files.push_back(run(CreateFileOp{path, 3}).info.inode);
+    write(files.back());
+    time += kMinute;
+    return files.back();
+  }
+  void write(InodeId file) { run(SetSizeOp{.inode = file, .size = 100, .changed = true, .complete = true}); }
+  ExpiryQueue scan(std::size_t capacity = 100) {
+    ExpiryQueue queue(state, top, capacity, time);
+    for (const InodeId file : files) queue.add_file(file, time);
+    return queue;
+  }
+  std::uint64_t expire() { return run(scan().plan(time)).files; }
+  bool exists(const std::string& path) const { return state.names().find(path).has_value(); }
+
+  MasterState state;
+  WallMs time = 1000;
+  InodeId top;
+  std::vector<InodeId> files;
+};
+
+TEST_F(ExpiryTest, TheOldestFilesGoUntilTheSizeFits) {
+  for (const char* path : {"/top/b/1", "/top/a/2", "/top/a/3"}) store(path);
+  run(SetExpiryOp{"/top", 0, 300});
+  EXPECT_EQ(expire(), 0U);
+  run(SetExpiryOp{"/top", 0, 199});
+  EXPECT_EQ(expire(), 2U);
+  EXPECT_TRUE(exists("/top/a/3"));
+  EXPECT_FALSE(exists("/top/b")) << "expiry has left it empty";
+}
+
+TEST_F(ExpiryTest, AFileThatIsWrittenAfterThePlanStays) {
+  const InodeId file = store("/top/f");
+  run(SetExpiryOp{"/top", kMinute, 0});
+  const ExpireFilesOp planned = scan().plan(time);
+  ASSERT_EQ(planned.files.size(), 1U);
+  write(file);
+  EXPECT_EQ(run(planned).files, 0U);
+  time += kMinute - 1;
+  EXPECT_EQ(expire(), 0U);
+  time += 1;
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top"));
+}
+
+TEST_F(ExpiryTest, ALimitThatIsRaisedAfterThePlanApplies) {
+  store("/top/f");
+  run(SetExpiryOp{"/top", kMinute, 0});
+  const ExpireFilesOp planned = scan().plan(time);
+  run(SetExpiryOp{"/top", 2 * kMinute, 0});
+  EXPECT_EQ(run(planned).files, 0U);
+}
+
+TEST_F(ExpiryTest, ExemptFilesAndDirectoriesWithAPolicyStay) {
+  for (const char* path : {"/top/.gfs-mirror/f", "/top/.gfs-f", "/top/off/f", "/top/kept/f"}) store(path);
+  run(SetSizeOp{.inode = store("/top/open"), .size = 200, .writing = true});
+  run(SetExpiryOp{"/top/off", 0, 0});
+  run(SetRetentionOp{"/top/kept", kMinute, 0});
+  run(SetExpiryOp{"/top", 1, 0});
+  time += kMinute;
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_FALSE(exists("/top/kept/f"));
+  EXPECT_TRUE(exists("/top/kept"));
+}
+
+TEST_F(ExpiryTest, AFileFromTheTrashAgesAnew) {
+  const InodeId file = store("/top/f");
+  run(SetExpiryOp{"/top", kMinute, 0});
+  ExpireFilesOp planned = scan().plan(time);
+  planned.keep = 10 * kMinute;
+  ASSERT_EQ(run(planned).files, 1U);
+  ASSERT_TRUE(run(RestoreOp{file, "/top/f"}).ok());
+  EXPECT_EQ(expire(), 0U);
+}
+
+TEST_F(ExpiryTest, AQueueThatHasRunOutAsksForAScan) {
+  for (const char* path : {"/top/1", "/top/2", "/top/3"}) store(path);
+  run(SetExpiryOp{"/top", 1, 0});
+  ExpiryQueue queue = scan(2);
+  EXPECT_EQ(run(queue.plan(time)).files, 2U);
+  EXPECT_TRUE(queue.plan(time).files.empty());
+  EXPECT_TRUE(queue.has_run_out());
+  EXPECT_TRUE(exists("/top/3"));
+}
+
+TEST_F(ExpiryTest, ACheckpointKeepsRulesAndAges) {
+  store("/top/1");
+  store("/top/2");
+  run(SetExpiryOp{"/top", 2 * kMinute, 1000});
+  Result<MasterState> loaded = through_checkpoint(state);
+  ASSERT_TRUE(loaded);
+  EXPECT_EQ(loaded->dump(), state.dump());
+  EXPECT_EQ(loaded->apply({{{}, 0, time}, scan().plan(time)}).files, 1U);
+}
+
+}  // namespace
+}  // namespace gfs::master
