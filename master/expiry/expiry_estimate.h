@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "bus/messages/client/policy.h"
-#include "master/expiry/expiry_rules.h"
+#include "master/expiry/state/expiry_rules.h"
 
 namespace gfs::master {
 

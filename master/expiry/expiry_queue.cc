@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "master/expiry/expirable.h"
+#include "master/expiry/state/expirable.h"
 
 namespace gfs::master {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "master/expiry/expiry_ops.h"
+#include "master/expiry/state/expiry_ops.h"
 #include "master/state/state.h"
 
 namespace gfs::master {

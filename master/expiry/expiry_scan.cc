@@ -1,6 +1,6 @@
 #include "master/expiry/expiry_scan.h"
 
-#include "master/expiry/expirable.h"
+#include "master/expiry/state/expirable.h"
 #include "master/namespace/tree_walk.h"
 
 namespace gfs::master {

@@ -4,9 +4,9 @@
 
 #include "base/log.h"
 #include "base/probe.h"
-#include "master/expiry/expirable.h"
 #include "master/expiry/expiry_estimate.h"
 #include "master/expiry/expiry_scan.h"
+#include "master/expiry/state/expirable.h"
 
 namespace gfs::master {
 

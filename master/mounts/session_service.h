@@ -6,7 +6,7 @@
 #include "base/monitoring/sheet.h"
 #include "bus/endpoint.h"
 #include "master/mounts/lock_fence.h"
-#include "master/services/open_packs.h"
+#include "master/packs/open_packs.h"
 
 namespace gfs::master {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/after_effects.h"
-#include "master/expiry/expirable.h"
+#include "master/expiry/state/expirable.h"
 #include "master/namespace/rules.h"
 
 namespace gfs::master {

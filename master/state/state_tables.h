@@ -9,10 +9,11 @@
 
 #include "bus/messages/cluster/masters.h"
 #include "master/chunks/chunk_table.h"
-#include "master/expiry/expiry_rules.h"
+#include "master/expiry/state/expiry_rules.h"
 #include "master/keys/state/key_table.h"
 #include "master/mounts/state/mount_sessions.h"
 #include "master/namespace/namespace.h"
+#include "master/packs/state/pack_holds.h"
 #include "master/queues/state/consumer_groups.h"
 #include "master/queues/state/directory_groups.h"
 #include "master/state/alerts.h"
@@ -21,7 +22,6 @@
 #include "master/state/directives.h"
 #include "master/state/loss_table.h"
 #include "master/state/ops/server_ops.h"
-#include "master/state/pack_holds.h"
 #include "master/state/snapshot_schedules.h"
 
 namespace gfs::master {

@@ -33,9 +33,9 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # Folders that are joined by "|" form one part.
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
-    "|consensus/state"
-    " < journal < events servers < keys checkpoint < layout < queues repair recovery < backup < consensus < services"
-    " < health mounts < alerts shadow < web < .",
+    "|consensus/state|expiry/state|packs/state"
+    " < journal < events servers < keys checkpoint < layout < queues repair recovery < backup < consensus"
+    " < expiry packs < services < health mounts < alerts shadow < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
     " < operations transfer < mirror",
@@ -50,8 +50,10 @@ PURE = (
     "master/chunks",
     "master/consensus/raft",
     "master/consensus/state",
+    "master/expiry/state",
     "master/keys/state",
     "master/mounts/state",
+    "master/packs/state",
     "master/queues/state",
     "master/state",
     "chunkserver/format",

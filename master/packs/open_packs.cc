@@ -1,4 +1,4 @@
-#include "master/services/open_packs.h"
+#include "master/packs/open_packs.h"
 
 #include <algorithm>
 #include <utility>

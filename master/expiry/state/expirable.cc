@@ -1,4 +1,4 @@
-#include "master/expiry/expirable.h"
+#include "master/expiry/state/expirable.h"
 
 #include <algorithm>
 #include <ranges>

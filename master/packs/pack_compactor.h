@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "master/layout/layout.h"
-#include "master/services/pack_plan.h"
+#include "master/packs/pack_plan.h"
 
 namespace gfs::master {
 

@@ -1,4 +1,4 @@
-#include "master/state/ops/pack_ops.h"
+#include "master/packs/state/pack_ops.h"
 
 #include <algorithm>
 #include <span>

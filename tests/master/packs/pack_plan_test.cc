@@ -1,9 +1,9 @@
 // Which files leave a pack, and which packs are kept for a backup.
-#include "master/services/pack_plan.h"
+#include "master/packs/pack_plan.h"
 
 #include <gtest/gtest.h>
 
-#include "master/state/pack_holds.h"
+#include "master/packs/state/pack_holds.h"
 
 namespace gfs::master {
 namespace {

@@ -1,4 +1,4 @@
-#include "master/services/pack_service.h"
+#include "master/packs/pack_service.h"
 
 namespace gfs::master {
 

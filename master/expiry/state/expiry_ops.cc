@@ -1,9 +1,9 @@
-#include "master/expiry/expiry_ops.h"
+#include "master/expiry/state/expiry_ops.h"
 
 #include <algorithm>
 
 #include "bus/messages/client/policy.h"
-#include "master/expiry/expirable.h"
+#include "master/expiry/state/expirable.h"
 #include "master/namespace/removal.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"

@@ -18,7 +18,7 @@
 #include "bus/messages/client/open_pack.h"
 #include "bus/security/keyring.h"
 #include "master/layout/layout.h"
-#include "master/services/pack_service.h"
+#include "master/packs/pack_service.h"
 
 namespace gfs::master {
 

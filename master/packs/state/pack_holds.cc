@@ -1,4 +1,4 @@
-#include "master/state/pack_holds.h"
+#include "master/packs/state/pack_holds.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "master/services/pack_compactor.h"
+#include "master/packs/pack_compactor.h"
 
 #include <algorithm>
 #include <array>

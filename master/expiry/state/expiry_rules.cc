@@ -1,4 +1,4 @@
-#include "master/expiry/expiry_rules.h"
+#include "master/expiry/state/expiry_rules.h"
 
 #include "base/encoding/little_endian.h"
 

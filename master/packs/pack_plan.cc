@@ -1,4 +1,4 @@
-#include "master/services/pack_plan.h"
+#include "master/packs/pack_plan.h"
 
 #include <algorithm>
 #include <map>
