@@ -111,7 +111,7 @@ struct ChunkServer::Parts {
   QuarantineService::Settings quarantine_settings() const {
     QuarantineService::Settings out;
     out.limit = {settings.collect_limit, settings.collect_percent, settings.collect_window};
-    out.quarantine = settings.quarantine_time;
+    out.quarantine = out.limit.quarantine = settings.quarantine_time;
     out.purge_when_full = settings.purge_when_full;
     return out;
   }
@@ -175,7 +175,7 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       forks(parts.store),
       pushes(parts.endpoint, parts.staging),
       probes(parts.endpoint, identity.server, parts.settings.chunk_size),
-      quarantine(parts.executor, parts.store, heartbeats, parts.quarantine_settings()),
+      quarantine(parts.executor, parts.disk, parts.store, heartbeats, parts.quarantine_settings()),
       scrubber(parts.endpoint, parts.disk, parts.store, heartbeats, pace, identity.server,
                {parts.settings.scrub_pass, parts.settings.scrub_rate}),
       repairer(parts.endpoint, parts.store, heartbeats, identity.server),

@@ -76,6 +76,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       servers_(replica.servers),
       endpoint_(replica.endpoint),
       executor_(replica.environment.executor),
+      memory_([&replica] { return replica.group->heap(); }),
       journal_(executor_, *replica.group, state_, std::move(fatal)),
       census_(state_, servers_),
       decisions_(executor_),
@@ -135,6 +136,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       presences_(executor_, state_, journal_, servers_,
                  [this](bus::Event event) { events_.notice(std::move(event)); }) {
   journal_.use_reserve(replica.reserve);
+  journal_.use_memory_guard(memory_);
   journal_.keep_in(replica.recent);
   if (settings_.keys != nullptr)
     journal_.name_clients([&replica](ClientId client) { return replica.keys.name_of(client); });
@@ -188,7 +190,9 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   admin_.watch_groups([this] { return groups_.monitor().any_stalled(); });
   admin_.watch_disk(replica.disk_watch);
   admin_.show_group(*replica.group);
-  trash_.give_way([this] { return admin_.space().due_from_trash; });
+  admin_.watch_memory(memory_);
+  admin_.watch_packs(compactor_);
+  trash_.give_way([this] { return admin_.space(); }, memory_);
   repair_.on_redundancy([this](ChunkHandle handle, bool whole) {
     events_.notice_of_chunk(whole ? "chunk.whole" : "chunk.under_replicated", handle);
   });

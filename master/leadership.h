@@ -96,6 +96,7 @@ class Leadership {
   bus::Endpoint& endpoint_;
   Executor& executor_;
 
+  MemoryGuard memory_;
   Journal journal_;
   ChunkCensus census_;
   DecisionLog decisions_;

@@ -352,6 +352,7 @@ int run(const Options& options, Settings settings) {
   if (!options.alert.empty())
     settings.send_alert = [&alerts](AlertMessage message) { return alerts.send(std::move(message)); };
   settings.history = true;
+  settings.measure_heap = [meter = std::make_shared<HeapMeter>()] { return meter->measure(); };
   const bus::HttpService* page = nullptr;
   settings.page_url = [&page](const std::string& host) { return page == nullptr ? std::string() : page->url(host); };
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);

@@ -16,6 +16,7 @@
 #include "base/monitoring/sheet.h"
 #include "base/random.h"
 #include "base/runtime/executor.h"
+#include "base/runtime/heap_meter.h"
 #include "bus/bus.h"
 #include "bus/security/key_file.h"
 #include "bus/security/keyring.h"
@@ -89,6 +90,7 @@ struct Settings {
   bool history = false;         // the leader measures load and trends, for the page
   std::function<std::string(const std::string& host)> page_url;  // as bus::HttpService::url(); empty: there is no page
   std::function<Task<std::string>(std::string part)> report;     // of the process (bus::Monitor); empty: it has none
+  std::function<HeapUse()> measure_heap;                         // empty: memory sets no limit
   std::shared_ptr<DiskLock> lock;  // the directory's, if the caller has taken it; the master keeps it to its end
 };
 

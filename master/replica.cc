@@ -237,7 +237,8 @@ Task<> Replica::recover() {
                                         .election_max = 2 * settings.election_timeout,
                                         .term_skip = kTermSkip},
                                        settings.election_timeout_max,
-                                       settings.suspect_after + settings.heartbeat};
+                                       settings.suspect_after + settings.heartbeat,
+                                       settings.measure_heap};
   const RaftDriver::Parts parts{endpoint, votes, log, state, recent, *entries, checkpoints, events, environment.disk};
   group = std::make_unique<RaftDriver>(parts, for_group, callbacks, place, std::move(rest));
 }

@@ -254,9 +254,13 @@ Future<Disk::Space> PosixDisk::space() {
   return parts_->workers->run<Space>([root = root_]() -> Result<Space> {
     struct statvfs status{};
     if (::statvfs(root.c_str(), &status) != 0) return errno_failure(errno, "look at", root);
-    return Space{.capacity = std::uint64_t{status.f_blocks} * status.f_frsize,
-                 .available = std::uint64_t{status.f_bavail} * status.f_frsize,
-                 .read_only = (status.f_flag & ST_RDONLY) != 0};
+    Space space{.capacity = std::uint64_t{status.f_blocks} * status.f_frsize,
+                .available = std::uint64_t{status.f_bavail} * status.f_frsize,
+                .read_only = (status.f_flag & ST_RDONLY) != 0};
+    // Scarce inodes count as the same share of free space, so that the same guards act before they run out.
+    if (status.f_favail < status.f_files / 8)
+      space.available = std::min<std::uint64_t>(space.available, space.capacity / status.f_files * status.f_favail);
+    return space;
   });
 }
 

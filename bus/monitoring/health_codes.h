@@ -32,6 +32,11 @@ inline constexpr std::array kHealthCodes{
                "the master's disk is full, so only deletions are accepted; free some space on that disk"},
     HealthCode{"GFS_MASTER_DISK_NEARLY_FULL",
                "the master's disk is nearly full; free some space on it, or creating and changing files will fail"},
+    HealthCode{"GFS_MASTER_MEMORY_FULL",
+               "the smallest master has no memory for more files, so none can be created; remove files or snapshots, "
+               "or add memory"},
+    HealthCode{"GFS_MASTER_MEMORY_LOW",
+               "the smallest master has little memory left for more files; remove files or snapshots, or add memory"},
     HealthCode{"GFS_CLUSTER_FULL",
                "too few servers have space for a new chunk, so new files cannot be written; remove files, run `trash "
                "purge` and `gc purge`, or add disks"},

@@ -4,6 +4,17 @@
 
 namespace gfs::bus {
 
+std::vector<std::pair<std::string, std::uint64_t>> shares_of(const ClusterStatus::Space& space) {
+  return {{"files", space.files},           {"snapshots", space.snapshots}, {"trash", space.trash},
+          {"quarantine", space.quarantine}, {"dead", space.dead},           {"other", space.other}};
+}
+
+nlohmann::ordered_json json_of(const ClusterStatus::Space& space) {
+  nlohmann::ordered_json json;
+  for (const auto& [name, bytes] : shares_of(space)) json[name] = bytes;
+  return json;
+}
+
 nlohmann::ordered_json json_of(const ClusterStatus::Reply& s) {
   nlohmann::ordered_json json{
       {"cluster", s.cluster.text()},
@@ -21,6 +32,7 @@ nlohmann::ordered_json json_of(const ClusterStatus::Reply& s) {
       {"used", s.used},
       {"capacity", s.capacity},
       {"trash", {{"items", s.trash_items}, {"files", s.trash_files}, {"bytes", s.trash_bytes}}}};
+  if (s.space != ClusterStatus::Space()) json["space"] = json_of(s.space);
   if (s.masters > 1) json["masters"] = {{"total", s.masters}, {"spare", s.masters_spare}};
   if (s.may_go_back) json["may_go_back"] = true;
   if (s.follows.empty()) return json;

@@ -9,6 +9,9 @@
 
 namespace gfs::bus {
 
+// Each use of the space, by the name that people and programs see.
+std::vector<std::pair<std::string, std::uint64_t>> shares_of(const ClusterStatus::Space& space);
+nlohmann::ordered_json json_of(const ClusterStatus::Space& space);
 nlohmann::ordered_json json_of(const ClusterStatus::Reply& status);
 // As in `server info`.
 nlohmann::ordered_json json_of(const std::vector<DiskInfo>& disks);

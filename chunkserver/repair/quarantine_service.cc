@@ -32,6 +32,7 @@ void QuarantineService::serve(bus::Endpoint& endpoint) {
 }
 
 Task<> QuarantineService::run() {
+  if (const Result<TurnoverFile::Saved> saved = co_await file_.load().outcome()) earlier_ = *saved;
   while (true) {
     co_await executor_.sleep(kTurn);
     Result<> done = co_await turn().outcome();
@@ -47,6 +48,7 @@ Task<> QuarantineService::turn() {
   remember_earlier_lives(now_ms);
   const std::uint64_t made = disks_.made();
   limit_.came(made - std::exchange(made_, made), disks_.count(), executor_.now());
+  (void)co_await file_.save({now_ms, limit_.turnover()}).outcome();  // a full disk must still be purged
   if (jumped_ahead(now_ms)) {
     put_off_until_ = executor_.now() + settings_.quarantine;
     log::warn("purge_put_off", {{"reason", "the master's time jumped ahead"}});
@@ -156,7 +158,19 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
 
 void QuarantineService::remember_earlier_lives(std::int64_t now_ms) {
   if (std::exchange(remembered_, true)) return;
-  limit_.took(disks_.quarantined().count_since(now_ms - to_ms(settings_.limit.window)), executor_.now());
+  const Quarantines quarantined = disks_.quarantined();
+  const Instant now = executor_.now();
+  const WallMs window_begin = now_ms - to_ms(settings_.limit.window);
+  if (!earlier_ || earlier_->time > now_ms || earlier_->time < now_ms - to_ms(settings_.quarantine)) {
+    limit_.resume({.taken = quarantined.count_since(window_begin), .charged = quarantined.size()}, {}, now);
+    return;
+  }
+  limit_.resume(earlier_->turnover, std::chrono::milliseconds(now_ms - earlier_->time), now);
+  // What went after the file was written.
+  const std::uint64_t all = quarantined.count_since(earlier_->time);
+  const std::uint64_t recent = std::min(all, quarantined.count_since(window_begin));
+  limit_.took(all - recent, now - settings_.limit.window);
+  limit_.took(recent, now);
 }
 
 Task<bus::AllowCollection::Reply> QuarantineService::allow(bus::AllowCollection ask, bus::Caller caller) {

@@ -17,6 +17,7 @@
 #include "chunkserver/disks/disk_set.h"
 #include "chunkserver/heartbeat/master_link.h"
 #include "chunkserver/repair/quarantine_limit.h"
+#include "chunkserver/repair/turnover_file.h"
 
 namespace gfs::chunkserver {
 
@@ -28,8 +29,14 @@ class QuarantineService {
     bool purge_when_full = false;
   };
 
-  QuarantineService(Executor& executor, DiskSet& disks, MasterLink& master, Settings settings)
-      : executor_(executor), disks_(disks), master_(master), settings_(settings), limit_(settings.limit) {}
+  // `first_disk` has the server's own files.
+  QuarantineService(Executor& executor, Disk& first_disk, DiskSet& disks, MasterLink& master, Settings settings)
+      : executor_(executor),
+        disks_(disks),
+        master_(master),
+        settings_(settings),
+        limit_(settings.limit),
+        file_(first_disk) {}
 
   void serve(bus::Endpoint& endpoint);
   // Unlinks old replicas. Runs until it is cancelled.
@@ -67,6 +74,8 @@ class QuarantineService {
 
   // State.
   QuarantineLimit limit_;
+  TurnoverFile file_;
+  std::optional<TurnoverFile::Saved> earlier_;  // what the last process had counted
   bool remembered_ = false;
   std::uint64_t made_ = 0;                   // chunks that began here, as the limit knows it
   std::map<ChunkHandle, Instant> restored_;  // restored by an operator: not collected again until then

@@ -4,7 +4,8 @@ namespace gfs::chunkserver {
 
 Task<bus::CopyChunk::Reply> ForkService::copy(bus::CopyChunk ask, bus::Caller) {
   ForkSource source{ask.source, ask.version, {}, ask.inode, ask.index};
-  if (ask.part) source.part = ForkSource::Part{ask.offset, ask.size};
+  if (ask.part) source.parts.push_back({ask.offset, ask.size});
+  for (const bus::CopyChunk::Part& part : ask.parts) source.parts.push_back({part.offset, part.size});
   bus::ReplicaState state = co_await disks_.fork(source, ask.handle);
   if (on_forked) on_forked(ask.source, ask.handle);
   co_return bus::CopyChunk::Reply{state.length, state.digest};

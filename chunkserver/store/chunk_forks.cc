@@ -1,6 +1,8 @@
 #include "chunkserver/store/chunk_forks.h"
 
 #include <algorithm>
+#include <iterator>
+#include <span>
 
 #include "base/log.h"
 #include "chunkserver/store/chunk_use.h"
@@ -30,10 +32,29 @@ std::optional<ChunkOrigin> origin_of_copy(const ForkSource& source, const std::o
   return ChunkOrigin{source.inode, source.index, source.handle, same_file ? of_source->root : source.handle};
 }
 
+std::uint64_t size_of(std::span<const ForkSource::Part> parts) {
+  std::uint64_t size = 0;
+  for (const ForkSource::Part& part : parts) size += part.size;
+  return size;
+}
+
+// How many of the parts the next read covers, and its range.
+std::pair<std::size_t, ForkSource::Part> next_read(std::span<const ForkSource::Part> parts) {
+  ForkSource::Part range = parts.front();
+  std::size_t count = 1;
+  for (const ForkSource::Part& part : parts.subspan(1)) {
+    const std::uint64_t end = range.offset + range.size, size = part.offset + part.size - range.offset;
+    if (part.offset < end || part.offset - end > kBlockSize || size > kFragmentMax) break;
+    range.size = size;
+    ++count;
+  }
+  return {count, range};
+}
+
 }  // namespace
 
 Task<bus::ReplicaState> ChunkForks::fork(ForkSource source, ChunkHandle handle) {
-  return detached(core_.tasks, fork_now(source, handle));
+  return detached(core_.tasks, fork_now(std::move(source), handle));
 }
 
 Task<> ChunkForks::name_fork(ChunkHandle handle) {
@@ -44,7 +65,8 @@ Task<> ChunkForks::name_fork(ChunkHandle handle) {
 
 Task<bus::ReplicaState> ChunkForks::fork_now(ForkSource source, ChunkHandle handle) {
   co_await core_.usable();
-  const bool too_large = source.part && source.part->size > kFragmentMax;
+  const auto is_too_large = [](const ForkSource::Part& part) { return part.size > kFragmentMax; };
+  const bool too_large = std::ranges::any_of(source.parts, is_too_large) || size_of(source.parts) > kChunkSize;
   if (handle.value == 0 || handle == source.handle || source.version.value == 0 || too_large) {
     co_await fail(Code::invalid_argument, "chunk {} as a copy of chunk {} version {}{}", handle, source.handle,
                   source.version, too_large ? ": the part is too large" : "");
@@ -66,15 +88,16 @@ Task<bus::ReplicaState> ChunkForks::fork_now(ForkSource source, ChunkHandle hand
 // is held, and a chunk that is held does not pass may_begin().
 Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   const ChunkHandle handle = chunk->handle;
+  const bool is_whole = source.parts.empty();
   ChunkUse use(chunk);
   Semaphore::Held turn = co_await chunk->activity->gate.take(1);
   co_await core_.usable();
   Chunk* from = co_await forkable(source.handle, source.version);
   if (chunk->version == kFirst && chunk->serial.value == 0) {
     std::uint32_t expected = 0;
-    if (source.part) {
-      const Bytes bytes = co_await read_part(source);
-      expected = state_digest(bytes.size(), false, wire_checksums(0, bytes), AppendRecords().digest());
+    if (!is_whole) {
+      const std::vector<std::uint32_t> checksums = co_await join_parts(source, nullptr);
+      expected = state_digest(size_of(source.parts), false, checksums, AppendRecords().digest());
     } else {
       expected = (co_await reads_.state(source.handle)).digest;
     }
@@ -94,16 +117,16 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
     co_await drained(from);
   }
   from = co_await forkable(source.handle, source.version);  // may have changed while we waited
-  const std::uint64_t length = source.part ? source.part->size : from->length;
+  const std::uint64_t length = is_whole ? from->length : size_of(source.parts);
   co_await core_.room_for(length);
   co_await chunks_.load(from);
   const std::uint64_t taken = std::min(core_.space.available, length);
   core_.space.available -= taken;
-  AppendRecords records = source.part ? AppendRecords() : from->records;
+  AppendRecords records = is_whole ? from->records : AppendRecords();
   records.set_origin(origin_of_copy(source, records.origin()));
   // No lock is held during the copy, because the source is frozen. If it changes all the same, the copy is discarded.
   const Standstill before(*from);
-  Task<InstallRecord> gathering = source.part ? gather_part(source, handle) : gather_fork(from, handle);
+  Task<InstallRecord> gathering = is_whole ? gather_fork(from, handle) : gather_parts(source, handle);
   Result<InstallRecord> fork = co_await std::move(gathering).outcome();
   Result<> still = may_begin(*chunk);  // a promise does not take the gate
   if (still && !(before.still && before == Standstill(*from)))
@@ -112,7 +135,7 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   if (fork && !still) fork = fail(std::move(still).error());
   Result<> begun = fork ? co_await begin_as(chunk, std::move(*fork), std::move(records)).outcome()
                         : Result<>(fail(std::move(fork).error()));
-  if (begun && !source.part) core_.evicted.note_forked(source.handle, handle);
+  if (begun && is_whole) core_.evicted.note_forked(source.handle, handle);
   if (!begun && chunk->version.value == 0 && !core_.broken && !core_.journal.end_in_doubt()) {
     std::string path = fork_path(handle);
     (void)co_await core_.disk.remove(path).outcome();
@@ -185,32 +208,46 @@ Task<> ChunkForks::sync_fork(std::shared_ptr<File> file, ChunkHandle handle) {
   co_await fail(std::move(synced).error());
 }
 
-Task<Bytes> ChunkForks::read_part(ForkSource source) {
-  const auto [offset, size] = *source.part;
-  const ReadBytes got = co_await reads_.read(source.handle, offset, size);
-  if (got.bytes.size() != size) {
-    co_await fail(Code::invalid_argument, "chunk {} has {} bytes: not {} from {} on", source.handle, got.length, size,
-                  offset);
+// Neighbouring parts share a read, so that a block of the source is verified once.
+Task<std::vector<std::uint32_t>> ChunkForks::join_parts(ForkSource source, std::shared_ptr<File> target) {
+  std::vector<std::uint32_t> checksums;
+  std::string joined;
+  std::uint64_t written = 0;
+  for (std::span<const ForkSource::Part> left(source.parts); !left.empty();) {
+    const auto [count, range] = next_read(left);
+    const ReadBytes got = co_await reads_.read(source.handle, range.offset, range.size);
+    if (got.bytes.size() != range.size) {
+      co_await fail(Code::invalid_argument, "chunk {} has {} bytes: not {} from {} on", source.handle, got.length,
+                    range.size, range.offset);
+    }
+    for (const ForkSource::Part& part : left.first(count))
+      joined += got.bytes.view().substr(part.offset - range.offset, part.size);
+    left = left.subspan(count);
+    if (!left.empty() && joined.size() < kFragmentMax) continue;
+    const std::size_t size = left.empty() ? joined.size() : joined.size() / kBlockSize * kBlockSize;
+    const Bytes piece = Bytes::of(joined.substr(0, size));
+    joined.erase(0, size);
+    std::ranges::copy(wire_checksums(written, piece), std::back_inserter(checksums));
+    if (target) co_await target->write(written, piece);
+    written += size;
   }
-  co_return got.bytes;
+  co_return checksums;
 }
 
-Task<InstallRecord> ChunkForks::gather_part(ForkSource source, ChunkHandle handle) {
-  const Bytes bytes = co_await read_part(source);
+Task<InstallRecord> ChunkForks::gather_parts(ForkSource source, ChunkHandle handle) {
   std::string path = fork_path(handle);
   std::string folder = chunk_folder(handle);
   co_await core_.disk.make_directories(folder);
   std::shared_ptr<File> file = co_await core_.disk.open(path, Disk::Mode::write);
-  co_await file->write(0, bytes);
-  co_await file->truncate(bytes.size());  // an earlier try may have left more
-  co_await sync_fork(std::move(file), handle);
   InstallRecord fork;
   fork.created = true;
   fork.handle = handle;
   fork.version = kFirst;
-  fork.length = bytes.size();
-  fork.checksums = wire_checksums(0, bytes);
+  fork.length = size_of(source.parts);
+  fork.checksums = co_await join_parts(source, file);
   fork.copied.resize(fork.checksums.size());
+  co_await file->truncate(fork.length);  // an earlier try may have left more
+  co_await sync_fork(std::move(file), handle);
   co_return fork;
 }
 

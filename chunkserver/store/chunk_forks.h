@@ -1,7 +1,7 @@
 // ChunkForks: creates a chunk as a copy of another chunk on the same disk.
 //
 //   gather   clones the source's data file to <handle>.fork (sharing blocks if the file system can), truncates, syncs;
-//            or reads a part of it, verified, and writes that
+//            or reads parts of it, verified, and writes those
 //   record   appends the journal record: the chunk exists, with the source's checksums, seal and append records
 //   name     renames the file to the data file; the name is synced before the chunk's metadata file is written
 //
@@ -12,8 +12,8 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
+#include <vector>
 
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "chunkserver/store/checkpoints.h"
@@ -30,9 +30,9 @@ struct ForkSource {
     std::uint64_t offset = 0, size = 0;
   };
   ChunkHandle handle;
-  Version version;           // that must be held
-  std::optional<Part> part;  // nullopt: all of it
-  InodeId inode = {};        // with `index`: the place of the new chunk, for its origin; 0: it gets none
+  Version version;          // that must be held
+  std::vector<Part> parts;  // empty: all of it
+  InodeId inode = {};       // with `index`: the place of the new chunk, for its origin; 0: it gets none
   std::uint32_t index = 0;
 };
 
@@ -47,8 +47,8 @@ class ChunkForks {
   // suspect, corrupt: the source is not held, is at another version, or is not sound. conflict: `handle` is already
   // held, promised, being copied or in quarantine. io_error: the new chunk may exist and be in doubt, because its file
   // could not be renamed. After any other error it does not exist.
-  // With a part, the new chunk has only these bytes, and no append records; they are verified and read into memory, so a
-  // part has at most kFragmentMax bytes.
+  // With parts, the new chunk has only these bytes, and no append records; they are verified and read into memory, so
+  // each part has at most kFragmentMax bytes.
   Task<bus::ReplicaState> fork(ForkSource source, ChunkHandle handle);
 
   // For Recovery.
@@ -62,8 +62,9 @@ class ChunkForks {
   Task<InstallRecord> gather_fork(Chunk* from, ChunkHandle handle);
   // The new file is complete: its bytes and its name are on the disk afterwards.
   Task<> sync_fork(std::shared_ptr<File> file, ChunkHandle handle);
-  Task<Bytes> read_part(ForkSource source);
-  Task<InstallRecord> gather_part(ForkSource source, ChunkHandle handle);
+  // Returns the checksums of the joined parts, and writes them to `target` unless that is null.
+  Task<std::vector<std::uint32_t>> join_parts(ForkSource source, std::shared_ptr<File> target);
+  Task<InstallRecord> gather_parts(ForkSource source, ChunkHandle handle);
   Task<> clone_data(Chunk* from, std::string target);
   Task<> begin_as(Chunk* chunk, InstallRecord fork, AppendRecords records);
 

@@ -39,6 +39,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The master's disk has less room than its log needs until old parts of it go"}
+      - alert: GfsMasterMemoryFull
+        expr: max by (code) (gfs_health_check{code="GFS_MASTER_MEMORY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The smallest master has no memory for more files"}
+      - alert: GfsMasterMemoryLow
+        expr: max by (code) (gfs_health_check{code="GFS_MASTER_MEMORY_LOW"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The smallest master has little memory left for more files"}
       - alert: GfsClusterFull
         expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_FULL"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m

@@ -182,11 +182,20 @@ void RaftDriver::send(const raft::Message& message, std::vector<std::uint32_t> s
   out.address = settings_.address;
   out.epoch = settings_.epoch;
   out.servers = servers_heard_;
+  if (settings_.measure_heap) out.memory_mib = (settings_.measure_heap().limit + (1 << 20) - 1) >> 20;
   if (message.kind == raft::Message::Kind::ask_vote) out.stamp = now().time_since_epoch().count();
   out.sizes = std::move(sizes);
   out.payload = Bytes::of(std::move(entries));
   // Lost messages are sent again: the algorithm expects nothing else.
   (void)parts_.endpoint.cast(bus::Peer::at(to), std::move(out));
+}
+
+HeapUse RaftDriver::heap() const {
+  HeapUse heap = settings_.measure_heap ? settings_.measure_heap() : HeapUse();
+  for (const auto& [master, mib] : memory_mib_) {
+    if (mib > 0 && mib <= heap.limit >> 20 && raft_.members().has(master)) heap.limit = mib << 20;
+  }
+  return heap;
 }
 
 void RaftDriver::send_entries() {
@@ -257,6 +266,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   watch_loop();
   measure(*heard);
   followers_.note_servers(message.from, message.servers);
+  if (raft_.members().has(message.from)) memory_mib_[message.from] = message.memory_mib;
   align();
   const auto match = [&] {
     return raft_.progress().contains(message.from) ? raft_.progress().at(message.from).match : 0;

@@ -25,6 +25,7 @@
 #include <string>
 #include <vector>
 
+#include "base/runtime/heap_meter.h"
 #include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/masters.h"
@@ -51,6 +52,7 @@ class RaftDriver final : public OpLog {
     raft::Settings raft;
     Duration election_limit = 10s;  // however slow disks and links are
     Duration servers_heard = 4s;    // a chunkserver that has been silent for longer cannot reach this master
+    std::function<HeapUse()> measure_heap = {};  // may be empty
   };
   // What the group's log is for. They outlive the driver.
   struct Parts {
@@ -98,6 +100,8 @@ class RaftDriver final : public OpLog {
   // invalid_argument; unavailable.
   Result<> hand_over(MasterId to);
   const FollowerProgress& followers() const { return followers_; }
+  // This master's use, and the lowest limit of the members that it has heard from.
+  HeapUse heap() const;
   // The log entry at an index after the applied ones; null if there is none. A mark is empty.
   const std::string* unapplied(std::uint64_t index) const {
     return index >= tail_begin_ && index <= tail_end() ? &entry(index) : nullptr;
@@ -181,6 +185,7 @@ class RaftDriver final : public OpLog {
   FollowerProgress followers_{executor(), raft_, timing_, settings_.raft.election_max};
   std::optional<CatchUp> applied_;  // while it follows
   std::uint32_t servers_heard_ = 0;
+  std::map<MasterId, std::uint64_t> memory_mib_;  // of the other members
   Instant servers_counted_{};
   std::optional<Instant> cut_off_since_;  // a follower hears from far more chunkservers
   std::optional<Instant> overtaken_;      // a follower has the entries that are being written here

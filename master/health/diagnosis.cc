@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <map>
 
@@ -41,6 +42,22 @@ std::string clock_error(std::int64_t ahead_ms) {
 
 bool has_code(const HealthFacts& facts, std::string_view code) {
   return std::ranges::count(facts.status.codes, code) > 0;
+}
+
+// Names the largest use of the space.
+std::string advice_on_space(const bus::ClusterStatus::Space& space) {
+  const std::array<std::pair<std::uint64_t, std::string_view>, 6> uses{
+      {{space.files, "Remove files, let them expire with `gfs-cli setpolicy --expire`, or add a disk."},
+       {space.snapshots, "Snapshots take the most space: remove some, see `gfs-cli snapshot ls`."},
+       {space.trash, "The trash takes the most space: run `gfs-cli trash purge --all`."},
+       {space.quarantine, "The quarantine takes the most space: run `gfs-cli gc purge all --older-than 0s`."},
+       {space.dead,
+        "Dead bytes in packs take the most space. They are being compacted; take a new backup, because the last one "
+        "holds old packs."},
+       {space.other,
+        "Other data takes the most space: look for foreign files on these disks, and for garbage in `gfs-cli gc "
+        "status`."}}};
+  return std::string(std::ranges::max_element(uses, {}, [](const auto& use) { return use.first; })->second);
 }
 
 // Collects each machine's part in the active codes, and the first cause for each code.
@@ -96,7 +113,7 @@ class HealthFindings {
 
   void look_at(const HealthFacts::Chunkserver& one) {
     const std::string why = fmt::format("`gfs-cli why server {}` shows the details.", one.machine);
-    const std::string more_space = "Remove files, or add a disk.";
+    const std::string more_space = advice_on_space(facts_.status.space);
     if (one.state == "lost" && !one.maint)
       add(one, "GFS_SERVERS_LOST", "has not answered for " + spoken_time(one.silence), {});
     if (one.unreachable) add(one, "GFS_SERVERS_UNREACHABLE", "cannot be reached by the other servers", why);
@@ -236,6 +253,7 @@ HealthCause cause_of_code(const HealthFacts& facts, const std::string& code) {
   HealthCause cause{meaning.substr(0, std::min(end, meaning.find(" ("))),
                     meaning.substr(std::min(end + 2, meaning.size()))};
   cause.text.front() = static_cast<char>(std::tolower(cause.text.front()));
+  if (code == "GFS_CLUSTER_FULL" || code == "GFS_CLUSTER_NEARLY_FULL") cause.advice = advice_on_space(status.space);
   if (cause.advice.empty()) return cause;
   cause.advice.front() = static_cast<char>(std::toupper(cause.advice.front()));
   if (!cause.advice.ends_with('.')) cause.advice += '.';

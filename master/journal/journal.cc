@@ -7,23 +7,12 @@
 #include "base/mutant.h"
 #include "base/trace/span.h"
 #include "master/journal/log_format.h"
+#include "master/journal/op_costs.h"
 #include "master/monitoring/counters.h"
 
 namespace gfs::master {
 
 namespace {
-
-// At once or later, on the master or on the chunkservers.
-bool frees_space(const OpBody& body) {
-  if (const auto* batch = std::get_if<MountBatchOp>(&body)) {
-    return std::ranges::all_of(batch->steps,
-                               [](const bus::MountStep& step) { return step.kind == bus::MountStep::Kind::remove; });
-  }
-  return std::holds_alternative<RemoveOp>(body) || std::holds_alternative<ExpireOp>(body) ||
-         std::holds_alternative<PurgeOp>(body) || std::holds_alternative<TruncateOp>(body) ||
-         std::holds_alternative<CloseClientOp>(body) || std::holds_alternative<RemoveSnapshotOp>(body) ||
-         std::holds_alternative<TrimHeadOp>(body) || std::holds_alternative<CloseMountOp>(body);
-}
 
 // The log is as it was.
 bool is_refusal(Code code) { return code == Code::no_space || code == Code::unavailable; }
@@ -74,6 +63,7 @@ Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t di
   if (reserve_ != nullptr && reserve_->spent() && !frees_space(op.body))
     co_await fail(Code::no_space,
                   "the master's disk is full: until it has space again, only changes that free space are accepted");
+  if (memory_ != nullptr) co_await memory_->check_growth(memory_growth(state_, op.body));
   // A larger record could be written, but not read back.
   if (text.size() > kRecordMax)
     co_await fail(Code::too_large, "a change of {} bytes: at most {} are possible", text.size(), kRecordMax);

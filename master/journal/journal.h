@@ -21,6 +21,7 @@
 #include "base/runtime/executor.h"
 #include "base/runtime/task_group.h"
 #include "master/journal/log_reserve.h"
+#include "master/journal/memory_guard.h"
 #include "master/journal/op_log.h"
 #include "master/journal/recent_log.h"
 #include "master/state/state.h"
@@ -50,6 +51,8 @@ class Journal {
 
   // Space for the log when the disk is full. Before the first commit; outlives this.
   void use_reserve(LogReserve& reserve) { reserve_ = &reserve; }
+  // Outlives this.
+  void use_memory_guard(const MemoryGuard& memory) { memory_ = &memory; }
   // The name of the key behind a client's requests, for the log.
   void name_clients(std::function<std::string(ClientId)> name) { name_of_ = std::move(name); }
   // Ops are refused with the guard's error while it returns one.
@@ -102,6 +105,7 @@ class Journal {
   std::function<std::string(ClientId)> name_of_;
   std::function<void()> applied_;
   LogReserve* reserve_ = nullptr;
+  const MemoryGuard* memory_ = nullptr;
   RecentLog* recent_ = nullptr;
 
   // State.

@@ -18,7 +18,18 @@ bool proves_damage(const Bytes& bytes, std::size_t from, const SegmentHeader& se
 
 Result<SegmentContent> read(const std::string& name, const Bytes& bytes, bool last, std::uint64_t through,
                             std::uint64_t* bad) {
-  SegmentContent content;
+  Result<SegmentContent> content = begin_segment(name, bytes, bad);
+  if (!content) return content;
+  const Bytes rest = bytes.slice(kSegmentHeaderSize, bytes.size() - kSegmentHeaderSize);
+  const SegmentPiece piece = last ? SegmentPiece::rest_of_last : SegmentPiece::rest;
+  if (Result<> sound = continue_segment(name, rest, piece, *content, bad, through); !sound)
+    return fail(std::move(sound));
+  return content;
+}
+
+}  // namespace
+
+Result<SegmentContent> begin_segment(const std::string& name, const Bytes& bytes, std::uint64_t* bad) {
   if (bad != nullptr) *bad = parse_segment_name(name);
   Result<SegmentHeader> header = decode_segment_header(bytes);
   if (!header) {
@@ -27,46 +38,51 @@ Result<SegmentContent> read(const std::string& name, const Bytes& bytes, bool la
     return fail(Code::corrupt, "log segment {} is damaged at offset 0, index {}: {}", name, parse_segment_name(name),
                 header.error().message);
   }
-  content.header = *header;
   if (header->first != parse_segment_name(name)) {
     return fail(Code::corrupt,
                 "log segment {} is damaged at offset 0, index {}: its header says that it begins at index {}", name,
                 parse_segment_name(name), header->first);
   }
-  std::uint64_t index = header->first;
-  std::uint32_t before = header->crc;
-  std::size_t at = kSegmentHeaderSize;
-  while (at < bytes.size() && index <= through) {
-    Result<RecordHeader> record = decode_record(bytes, at, header->salt);
+  SegmentContent content;
+  content.header = *header;
+  content.end = kSegmentHeaderSize;
+  content.next = header->first;
+  content.before = header->crc;
+  return content;
+}
+
+Result<> continue_segment(const std::string& name, const Bytes& bytes, SegmentPiece piece, SegmentContent& content,
+                          std::uint64_t* bad, std::uint64_t through) {
+  content.records.clear();
+  for (std::size_t at = 0; at < bytes.size() && content.next <= through;) {
+    Result<RecordHeader> record = decode_record(bytes, at, content.header.salt);
     std::string wrong;
     if (!record) {
       wrong = record.error().message;
-    } else if (record->index != index) {
+    } else if (record->index != content.next) {
       wrong = fmt::format("a record with index {} is there", record->index);
-    } else if (record->before != before || record->epoch != header->epoch) {
+    } else if (record->before != content.before || record->epoch != content.header.epoch) {
       wrong = "the record does not follow the one before it";
     }
     if (!wrong.empty()) {
-      bool damage = !last || record.has_value() || proves_damage(bytes, at + 1, *header, index);
-      if (damage) {
-        if (bad != nullptr) *bad = index;
-        return fail(Code::corrupt, "log segment {} is damaged at offset {}, index {}: {}", name, at, index, wrong);
+      if (piece == SegmentPiece::inner) break;
+      if (piece == SegmentPiece::rest || record || proves_damage(bytes, at + 1, content.header, content.next)) {
+        if (bad != nullptr) *bad = content.next;
+        return fail(Code::corrupt, "log segment {} is damaged at offset {}, index {}: {}", name, content.end,
+                    content.next, wrong);
       }
       content.torn = true;
       content.torn_reason = wrong;
       break;
     }
-    std::size_t end = at + kRecordHeaderSize + record->size;
-    content.records.push_back({*record, bytes.slice(at + kRecordHeaderSize, record->size), end});
-    before = record->crc;
-    ++index;
-    at = end;
+    content.end += kRecordHeaderSize + record->size;
+    content.records.push_back({*record, bytes.slice(at + kRecordHeaderSize, record->size), content.end});
+    content.before = record->crc;
+    ++content.next;
+    at += kRecordHeaderSize + record->size;
   }
-  content.end = at;
-  return content;
+  return {};
 }
-
-}  // namespace
 
 Result<SegmentContent> read_segment(const std::string& name, const Bytes& bytes, bool last, std::uint64_t* bad) {
   return read(name, bytes, last, UINT64_MAX, bad);

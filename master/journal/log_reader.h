@@ -20,6 +20,8 @@ struct SegmentContent {
   std::uint64_t end = 0;  // of the last good record
   bool torn = false;      // the bytes after `end` are an unfinished write, to be cut off
   std::string torn_reason;
+  std::uint64_t next = 0;    // the index of the record at `end`
+  std::uint32_t before = 0;  // the crc that it must follow
 };
 
 // `last`: this is the last segment, the only one that may be torn. `name` is for messages.
@@ -27,7 +29,15 @@ struct SegmentContent {
 Result<SegmentContent> read_segment(const std::string& name, const Bytes& bytes, bool last,
                                     std::uint64_t* bad = nullptr);
 
-// The same, up to the record `through`; what follows is ignored. Also corrupt if there is no such record.
+// For a segment that is read piece by piece: its header, without records.
+Result<SegmentContent> begin_segment(const std::string& name, const Bytes& bytes, std::uint64_t* bad);
+// An inner piece ends before its first incomplete or damaged record, without an error.
+enum class SegmentPiece : std::uint8_t { inner, rest, rest_of_last };
+// Replaces `content.records` by those of `bytes`, which begin at `content.end`. Errors are those of read_segment().
+Result<> continue_segment(const std::string& name, const Bytes& bytes, SegmentPiece piece, SegmentContent& content,
+                          std::uint64_t* bad, std::uint64_t through = UINT64_MAX);
+
+// As read_segment(), up to the record `through`; what follows is ignored. Also corrupt if there is no such record.
 Result<SegmentContent> read_segment_up_to(const std::string& name, const Bytes& bytes, std::uint64_t through);
 
 }  // namespace gfs::master

@@ -5,15 +5,14 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/journal/segment_stream.h"
 
 namespace gfs::master {
 
 namespace {
 
 const std::string kDirectory = "log";
-// open() rewrites the end of the log from such a border on: kernels drop whole pages after a failed sync.
 constexpr std::size_t kRestEvery = 4 << 20;
-constexpr std::uint64_t kRewriteBorder = 64 * 1024;
 constexpr std::size_t kReadPiece = 16 << 20;
 
 std::string path_of(const std::string& name) { return kDirectory + "/" + name; }
@@ -126,38 +125,41 @@ Task<> LogStore::read_segment_file(std::string name, bool last, std::uint64_t af
                                    const Rest& rest) {
   std::string path = path_of(name);
   std::shared_ptr<File> file = co_await disk_.open(path, last ? Disk::Mode::write : Disk::Mode::read);
-  Bytes bytes = co_await read_whole(file);
+  const std::uint64_t size = co_await file->size();
+  const Bytes head = co_await file->read(0, kSegmentHeaderSize);
   // The first segment was complete before the directory got its identity: if it is not complete now, ops are lost.
-  if (last && last_index_ > 0 && bytes.size() <= kSegmentHeaderSize && !decode_segment_header(bytes) &&
-      decode_segment_header(bytes).error().code == Code::malformed) {
+  if (last && last_index_ > 0 && size <= kSegmentHeaderSize && !decode_segment_header(head) &&
+      decode_segment_header(head).error().code == Code::malformed) {
     // The process died while it made this segment, which never had a record.
     co_await check_reach(path);
     log::warn("log_segment_unfinished", {{"file", path}, {"index", last_index_ + 1}});
     co_await create_segment(last_index_ + 1);
     co_return;
   }
-  std::uint64_t bad = 0;
-  Result<SegmentContent> read = read_segment(name, bytes, last, &bad);
-  if (!read && read.error().code == Code::corrupt) read.error().message += cut_advice(std::max(bad, after + 1));
-  SegmentContent content = co_await std::move(read);
-  co_await check_header(content.header, path);
-  header_ = content.header;
-  before_ = content.header.crc;
-  std::uint64_t synced = content.header.first - 1;
+  SegmentStream stream(file, name, size, last);
+  const SegmentContent& content = stream.content();
   std::size_t since_rest = 0;
-  for (const LogRecord& record : content.records) {
-    co_await check_record(record, after, path, replay);
-    if (record.header.index > after) bytes_ += kRecordHeaderSize + record.op.size();
-    checks_.note(record.header.index, record.header.crc);
-    term_ = std::max<std::uint64_t>(record.header.term, 1);
-    last_index_ = record.header.index;
-    before_ = record.header.crc;
-    synced = std::max(synced, record.header.synced);
-    since_rest += record.op.size();
-    if (!rest || since_rest < kRestEvery) continue;
-    since_rest = 0;
-    co_await rest();
-  }
+  do {
+    const bool is_header = content.end == 0;
+    Result<> read = co_await stream.advance().outcome();
+    if (!read && read.error().code == Code::corrupt)
+      read.error().message += cut_advice(std::max(stream.damaged(), after + 1));
+    co_await std::move(read);
+    if (is_header) co_await check_header(content.header, path);
+    header_ = content.header;
+    for (const LogRecord& record : content.records) {
+      co_await check_record(record, after, path, replay);
+      if (record.header.index > after) bytes_ += kRecordHeaderSize + record.op.size();
+      checks_.note(record.header.index, record.header.crc);
+      term_ = std::max<std::uint64_t>(record.header.term, 1);
+      last_index_ = record.header.index;
+      since_rest += record.op.size();
+      if (!rest || since_rest < kRestEvery) continue;
+      since_rest = 0;
+      co_await rest();
+    }
+  } while (!stream.has_ended());
+  before_ = content.before;
   if (!last) co_return;
   co_await check_reach(path);
   file_ = std::move(file);
@@ -166,18 +168,12 @@ Task<> LogStore::read_segment_file(std::string name, bool last, std::uint64_t af
     log::warn("log_tail_cut", {{"file", path},
                                {"offset", end_},
                                {"index", last_index_ + 1},
-                               {"bytes", bytes.size() - end_},
+                               {"bytes", size - end_},
                                {"why", content.torn_reason}});
     co_await file_->truncate(end_);
   }
   // The end of the log may be in memory only, or marked as clean after a failed sync: it is written again, then synced.
-  std::uint64_t unsure = kSegmentHeaderSize;
-  for (const LogRecord& record : content.records) {
-    if (record.header.index <= synced) unsure = record.end;
-  }
-  unsure -= unsure % kRewriteBorder;
-  Bytes again = bytes.slice(unsure, end_ - unsure);
-  if (!again.empty()) co_await file_->write(unsure, again);
+  co_await stream.rewrite_end();
   co_await sync_file(file_, path);
   co_await sync_names(disk_, kDirectory);
 }

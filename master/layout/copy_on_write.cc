@@ -1,12 +1,14 @@
 #include "master/layout/copy_on_write.h"
 
 #include <algorithm>
+#include <iterator>
 #include <list>
 #include <set>
 
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/keys/path_limit.h"
 #include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
@@ -73,6 +75,17 @@ Task<> CopyOnWrite::move_out(std::vector<InodeId> files) {
   co_await std::move(copied);
 }
 
+Task<> CopyOnWrite::repack(ChunkHandle pack, std::vector<RepackOp::Part> parts) {
+  const std::optional<Chunk> chunk = state_.chunks().find(pack);
+  if (!chunk) co_return;
+  Together together{{}, chunk->references, std::move(parts)};
+  for (const RepackOp::Part& part : together.parts) std::ranges::copy(part.files, std::back_inserter(together.sharers));
+  const Place place{together.sharers.back(), 0};
+  together.sharers.pop_back();
+  Task<> copied = copies_.join(place, copy(place, pack, std::move(together))).landing;
+  co_await std::move(copied);
+}
+
 Task<> CopyOnWrite::wait_until_readable(InodeId file, std::uint32_t first, std::uint32_t count) {
   while (true) {
     auto found = moving_.lower_bound({file, first});
@@ -122,15 +135,10 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
     const Inode* inode = state_.names().inode(file);
     if (!chunk || chunk->frozen != frozen || inode == nullptr) co_return;
     const std::size_t least = std::max<std::size_t>(placer_.minimum(file, inode->replicas), 1);
-    bus::CopyChunk ask{shared, chunk->configuration.version, handle};
-    if (const std::optional<ChunkPart> part = state_.chunks().part(file); part && index == 0) {
-      ask.part = true;
-      ask.offset = part->offset;
-      ask.size = part->size;
-    } else if (state_.level() >= kLevelOfOrigins && !MUTANT("origin_not_recorded")) {
-      ask.inode = file;
-      ask.index = index;
-    }
+    bus::CopyChunk ask = copy_request(place, together);
+    ask.source = shared;
+    ask.version = chunk->configuration.version;
+    ask.handle = handle;
     Result<std::vector<ServerId>> copied = co_await copy_on_members(*std::move(chunk), ask, least).outcome();
     const bool again = !copied && (copied.error().code == Code::stale_version || copied.error().code == Code::conflict);
     if (again && round < kRoundsMax) {
@@ -154,12 +162,32 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
   const bool leads = std::ranges::find(members, chunk->configuration.primary) != members.end();
   const ServerId primary = leads ? chunk->configuration.primary : members.front();
   ReplaceChunkOp op{file, index, shared, frozen, handle, std::move(members), primary};
-  OpBody body = sharers.empty() ? OpBody(std::move(op)) : OpBody(MovePackedOp{std::move(op), std::move(sharers)});
+  OpBody body = sharers.empty() ? OpBody(op) : OpBody(MovePackedOp{op, std::move(sharers)});
+  if (together && !together->parts.empty()) body = RepackOp{op, std::string(kOpenPackName), together->parts};
   Result<Decision> replaced = co_await journal_.commit(std::move(body)).outcome();
   // A conflict: the chunk was not shared all the time, or the file has it no more. The caller looks again.
   if (!replaced && replaced.error().code != Code::conflict) co_await fail(std::move(replaced));
   give_back(place);
   if (replaced) log::debug("shared_chunk_copied", {{"chunk", handle}, {"shared", shared}, {"file", file}});
+}
+
+bus::CopyChunk CopyOnWrite::copy_request(Place place, const std::optional<Together>& together) const {
+  const auto [file, index] = place;
+  bus::CopyChunk ask;
+  if (together && !together->parts.empty()) {
+    for (const RepackOp::Part& part : together->parts) {
+      ask.parts.push_back({part.offset, part.size});
+      ask.size += part.size;
+    }
+  } else if (const std::optional<ChunkPart> part = state_.chunks().part(file); part && index == 0) {
+    ask.part = true;
+    ask.offset = part->offset;
+    ask.size = part->size;
+  } else if (state_.level() >= kLevelOfOrigins && !MUTANT("origin_not_recorded")) {
+    ask.inode = file;
+    ask.index = index;
+  }
+  return ask;
 }
 
 struct CopyOnWrite::Copying {
@@ -238,7 +266,7 @@ Task<> CopyOnWrite::copy_on_member(std::shared_ptr<Copying> copying, std::size_t
     answer = co_await endpoint_.call(std::move(peer), std::move(ask), options).outcome();
   }
   // An older server copies all of the chunk. Its copy is of no use.
-  if (answer && copying->ask.part && answer->length != copying->ask.size)
+  if (answer && (copying->ask.part || !copying->ask.parts.empty()) && answer->length != copying->ask.size)
     answer = fail(Code::unavailable, "it cannot copy a part of a chunk: it needs a newer program");
   copying->answers[member] = std::move(answer);
   if (copying->all()) copying->enough.set({});

@@ -42,6 +42,8 @@ class CopyOnWrite {
   // Moves files that have the same part of a pack into one new chunk, which they share. They may still be in the pack
   // afterwards, if files have joined or left it meanwhile.
   Task<> move_out(std::vector<InodeId> files);
+  // The same for several parts of one pack, which become a new pack.
+  Task<> repack(ChunkHandle pack, std::vector<RepackOp::Part> parts);
   // Until none of these chunks is between fence and replace.
   Task<> wait_until_readable(InodeId file, std::uint32_t first, std::uint32_t count);
   // Servers are copying a chunk to this handle, which no chunk has yet.
@@ -72,6 +74,7 @@ class CopyOnWrite {
   struct Together {
     std::vector<InodeId> sharers;
     std::uint64_t references;
+    std::vector<RepackOp::Part> parts = {};  // of repack()
   };
   struct Readers {
     std::size_t moves = 0;
@@ -83,6 +86,7 @@ class CopyOnWrite {
   Instant now() const { return endpoint_.executor().now(); }
   Task<> copy(Place place, ChunkHandle shared, std::optional<Together> together = {});
   Task<> copy_and_replace(Place place, ChunkHandle shared, std::optional<Together> together);
+  bus::CopyChunk copy_request(Place place, const std::optional<Together>& together) const;
   // The members that have the same copy. stale_version: the chunk has another version by now · conflict: the copies
   // differ, or the handle cannot be used again.
   Task<std::vector<ServerId>> copy_on_members(Chunk chunk, bus::CopyChunk ask, std::size_t least);

@@ -76,6 +76,12 @@ void note_packed(Namespace& names, InodeId pack, std::uint64_t files) {
   names.packs().add(*std::move(item));
 }
 
+InodeId add_pack(Namespace& names, std::string path, std::size_t files, WallMs now) {
+  const InodeId pack = names.inodes().add({.type = FileType::file, .replicas = 1, .chunks = 1});
+  names.packs().add({pack, std::move(path), now, static_cast<std::int64_t>(files)});
+  return pack;
+}
+
 void drop_pack(Namespace& names, InodeId pack) {
   names.packs().erase(pack);
   names.retention().erase(pack);  // it may have been appended to before it became a pack

@@ -22,5 +22,7 @@ Result<NamedInode> add_packed(Namespace& names, std::string_view path, Inode fil
 // Turns an unfinished file into a pack of that many files, or adds them to a pack.
 void note_packed(Namespace& names, InodeId pack, std::uint64_t files);
 void drop_pack(Namespace& names, InodeId pack);
+// Creates the inode of a pack that the master fills itself.
+InodeId add_pack(Namespace& names, std::string path, std::size_t files, WallMs now);
 
 }  // namespace gfs::master

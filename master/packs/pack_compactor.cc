@@ -12,7 +12,7 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kTick = 10s;
+constexpr Duration kTick = 10s, kPressedTick = 2s;
 constexpr Duration kPause = 1ms;  // between two slices of a scan, so that requests are served
 constexpr Duration kSettledKept = 24h;
 constexpr std::size_t kSlice = 5000;            // packs or places that are visited without a pause
@@ -24,7 +24,7 @@ constexpr std::size_t kSharersMax = 4096;       // files in one entry of the log
 Task<> PackCompactor::run() {
   Instant forgotten = executor_.now();
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await executor_.sleep(is_pressed() ? kPressedTick : kTick);
     if (state_.pack_holds().expired(journal_.now())) {
       const HoldPacksOp op{.release_before = journal_.now() - PackHolds::kHoldMax};
       (void)co_await journal_.commit(op).outcome();
@@ -62,7 +62,10 @@ PackCompactor::Batch PackCompactor::changed_packs() {
     const ChunkHandle handle = state_.chunks().at(pack.inode, 0);
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     const auto known = settled_.find(handle);
-    const bool changed = chunk && chunk->shared() && (known == settled_.end() || known->second != chunk->references);
+    const bool changed = chunk && chunk->shared() &&
+                         (known == settled_.end() || known->second.references != chunk->references ||
+                          known->second.sparse_quarters < sparse_quarters(chunk->configuration.members));
+    if (chunk) count_waste(handle, *chunk);
     if (changed && !changing_.contains(handle) && !layout_.activator.is_open_pack(handle, *chunk)) {
       batch[handle] = {pack.inode, chunk->references, {}};
       files += chunk->references;
@@ -72,7 +75,31 @@ PackCompactor::Batch PackCompactor::changed_packs() {
     return !full;
   });
   changing_.clear();
+  if (cursor_.inode.value == 0) waste_ = std::exchange(counted_, {});
   return batch;
+}
+
+// A pack without files is kept for a backup.
+void PackCompactor::count_waste(ChunkHandle handle, const Chunk& chunk) {
+  const auto known = settled_.find(handle);
+  Waste waste = known != settled_.end() ? known->second.waste : Waste();
+  if (!chunk.shared()) waste = {.dead = length_of(handle, chunk)};
+  counted_.dead += waste.dead * chunk.configuration.members.size();
+  counted_.snapshots += waste.snapshots * chunk.configuration.members.size();
+}
+
+std::uint32_t PackCompactor::sparse_quarters(const std::vector<ServerId>& members) const {
+  std::uint32_t quarters = 1;
+  for (const ServerId member : members) {
+    const Server* server = servers_.find(member);
+    if (server != nullptr && servers_.up(member, executor_.now()) && state_.has_level(kLevelOfRepacking))
+      quarters = std::max(quarters, sparse_quarters_on(server->space.space()));
+  }
+  return quarters;
+}
+
+bool PackCompactor::is_pressed() const {
+  return std::ranges::any_of(servers_.all(), [this](const auto& one) { return sparse_quarters({one.first}) > 1; });
 }
 
 Task<PackCompactor::Batch> PackCompactor::find_files(Batch batch) {
@@ -117,11 +144,14 @@ Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
   std::optional<Chunk> chunk = current();
   const std::uint64_t length = chunk ? length_of(handle, *chunk) : 0;
   if (length == 0 || found.files.size() + 1 != found.references) co_return;
-  PackPlan plan = plan_pack(found.files, length);
-  for (std::vector<InodeId>& files : plan.moves) {
+  const PackRules rules{sparse_quarters(chunk->configuration.members), state_.has_level(kLevelOfRepacking)};
+  PackPlan plan = plan_pack(found.files, length, rules);
+  Settled settled{.sparse_quarters = static_cast<std::uint32_t>((plan.used * 4 - 1) / length),
+                  .waste = {length - std::min(length, plan.used), bytes_of_snapshots(found.files)}};
+  for (std::vector<RepackOp::Part>& parts : plan.moves) {
     if (!current()) co_return;  // a new snapshot, for example, has files that must move along
-    found.references -= files.size();
-    co_await move_out(std::move(files));
+    for (const RepackOp::Part& part : parts) found.references -= part.files.size();
+    co_await move_out(handle, std::move(parts));
   }
   chunk = current();
   if (!chunk || plan.goal == 0) co_return;
@@ -129,13 +159,29 @@ Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
     const SetPackGoalOp op{found.pack, plan.goal};
     (void)co_await journal_.commit(op);
   }
-  if (current()) settled_[handle] = found.references;
+  settled.references = found.references;
+  if (current() && plan.moves.empty()) settled_[handle] = settled;
 }
 
-Task<> PackCompactor::move_out(std::vector<InodeId> files) {
+std::uint64_t PackCompactor::bytes_of_snapshots(const std::vector<PackedFile>& files) const {
+  std::map<std::uint64_t, std::uint64_t> sizes;  // by offset; 0: a file outside the snapshots has the part
+  for (const PackedFile& file : files) {
+    std::uint64_t& size = sizes.try_emplace(file.part.offset, file.part.size).first->second;
+    if (state_.names().inode(file.inode) == nullptr || !state_.names().is_in_snapshot(file.inode)) size = 0;
+  }
+  std::uint64_t bytes = 0;
+  for (const auto& [offset, size] : sizes) bytes += size;
+  return bytes;
+}
+
+Task<> PackCompactor::move_out(ChunkHandle pack, std::vector<RepackOp::Part> parts) {
   PROBE("a file was moved out of its pack in the background");
+  if (parts.size() > 1) {
+    PROBE("files were moved into a new pack");
+    co_return co_await layout_.copies.repack(pack, std::move(parts));
+  }
   const std::size_t together = state_.has_level(MovePackedOp::traits.level) ? kSharersMax : 1;
-  const std::span<const InodeId> all(files);
+  const std::span<const InodeId> all(parts.front().files);
   for (std::size_t first = 0; first < all.size(); first += together) {
     const std::span<const InodeId> some = all.subspan(first, std::min(together, all.size() - first));
     std::vector<InodeId> group(some.begin(), some.end());

@@ -1,7 +1,7 @@
 // PackCompactor: keeps each pack in line with the files that it still has, as pack_plan.h decides.
 //
 // A pack does not list its files. Finding them takes a scan of the chunk table's borrowed places, so a pack is examined
-// only after its number of files or a file's replica count has changed, and many packs share one scan. An open
+// only after its number of files or a file's replica count has changed, or its disks have become fuller, and many packs share one scan. An open
 // pack is left alone until it is closed.
 //
 // Owned by Master; lives on its loop. Its records are soft state: a new leader examines every pack once.
@@ -27,6 +27,13 @@ class PackCompactor {
   // Called after the replica count of a file has changed.
   void note_replicas(InodeId file);
 
+  // Bytes of packs on all servers, as of their last examination.
+  struct Waste {
+    std::uint64_t dead = 0;       // no file has them
+    std::uint64_t snapshots = 0;  // only snapshots have them
+  };
+  Waste waste() const { return waste_; }
+
  private:
   struct Examined {
     InodeId pack;
@@ -35,10 +42,21 @@ class PackCompactor {
   };
   using Batch = std::map<ChunkHandle, Examined>;
 
+  struct Settled {
+    std::uint64_t references = 0;
+    std::uint32_t sparse_quarters = 0;  // the highest PackRules::sparse_quarters that would leave it alone
+    Waste waste;
+  };
+
+  // Of the fullest of these servers.
+  std::uint32_t sparse_quarters(const std::vector<ServerId>& members) const;
+  bool is_pressed() const;
   Batch changed_packs();
+  void count_waste(ChunkHandle handle, const Chunk& chunk);
   Task<Batch> find_files(Batch batch);
   Task<> maintain(ChunkHandle handle, Examined found);
-  Task<> move_out(std::vector<InodeId> files);
+  Task<> move_out(ChunkHandle pack, std::vector<RepackOp::Part> parts);
+  std::uint64_t bytes_of_snapshots(const std::vector<PackedFile>& files) const;
   // Returns 0 if no member has reported the chunk.
   std::uint64_t length_of(ChunkHandle handle, const Chunk& chunk) const;
 
@@ -48,7 +66,8 @@ class PackCompactor {
   const ServerTable& servers_;
   Layout& layout_;
   Pack cursor_;                                   // changed_packs() continues after this pack
-  std::map<ChunkHandle, std::uint64_t> settled_;  // packs that need no work, and their references at that time
+  std::map<ChunkHandle, Settled> settled_;  // packs that needed no work
+  Waste waste_, counted_;  // of the last pass over all packs, and of the current one
   std::set<ChunkHandle> changing_;                // packs in which a replica count changed during this tick
 };
 

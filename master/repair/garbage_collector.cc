@@ -120,10 +120,8 @@ GarbagePlanner::Counts GarbageCollector::counts() const {
 }
 
 std::size_t GarbageCollector::count_willing() const {
-  const Instant now = endpoint_.executor().now();
-  return static_cast<std::size_t>(std::ranges::count_if(servers_.all(), [&](const auto& one) {
-    return servers_.up(one.first, now) && planner_.counts(one.first).refused == 0;
-  }));
+  return static_cast<std::size_t>(
+      std::ranges::count_if(servers_.all(), [this](const auto& one) { return is_willing(one.first); }));
 }
 
 Task<bus::CollectionStatus::Reply> GarbageCollector::status(bus::CollectionStatus, bus::Caller) {

@@ -34,7 +34,7 @@ class GarbageCollector {
         endpoint_(endpoint),
         after_(after),
         planner_(state, servers, after, endpoint.executor().now()),
-        located_(endpoint.executor().now()) {
+        located_(endpoint.executor().now(), state.last_handle()) {
     planner_.spare_readers(
         [this](ChunkHandle handle) { return located_.contains(handle, endpoint_.executor().now()); });
   }
@@ -59,6 +59,9 @@ class GarbageCollector {
   GarbagePlanner::Counts counts() const;
   // Servers that are up and refuse nothing: what is deleted now frees space there.
   std::size_t count_willing() const;
+  bool is_willing(ServerId server) const {
+    return servers_.up(server, endpoint_.executor().now()) && planner_.counts(server).refused == 0;
+  }
 
  private:
   struct Walk {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <set>
 #include <utility>
 
@@ -22,8 +23,8 @@ class LocatedChunks {
   static constexpr Duration kKept = 30s;
   static constexpr std::size_t kMax = 65536;  // of each generation
 
-  // What an earlier process of the master said is not known.
-  explicit LocatedChunks(Instant started) : begun_(started) { before_.every = true; }
+  // An earlier leader may have told readers of any chunk up to `inherited`.
+  LocatedChunks(Instant started, ChunkHandle inherited) : begun_(started) { before_.up_to = inherited; }
 
   void note(ChunkHandle handle, Instant now) {
     if (now >= begun_ + kKept) {
@@ -34,7 +35,7 @@ class LocatedChunks {
     if (latest_.chunks.size() < kMax) {
       latest_.chunks.insert(handle);
     } else {
-      latest_.every = true;
+      latest_.up_to = ChunkHandle{UINT64_MAX};
     }
   }
   // True for at least kKept after note().
@@ -45,8 +46,8 @@ class LocatedChunks {
  private:
   struct Generation {
     std::set<ChunkHandle> chunks;
-    bool every = false;
-    bool has(ChunkHandle handle) const { return every || chunks.contains(handle); }
+    ChunkHandle up_to;  // all of these count as well
+    bool has(ChunkHandle handle) const { return handle <= up_to || chunks.contains(handle); }
   };
 
   Instant begun_;

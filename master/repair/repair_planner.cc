@@ -74,7 +74,7 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
 
 std::optional<RepairClock::Wait> RepairPlanner::wait(ChunkHandle handle, const Need& need) const {
   if (state_.directives().repair().paused == 1) return RepairClock::Wait{{}, "repair is paused by an operator"};
-  if (need.awaits_member) return RepairClock::Wait{{}, "a member is away, and no other server can take its place"};
+  if (need.awaits_member) return RepairClock::Wait{{}, "a member is away, and no other server can take a replica"};
   return clock_.wait(servers_, handle, need.heard);
 }
 

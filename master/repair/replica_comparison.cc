@@ -10,7 +10,6 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kCompareEvery = 250ms, kComparePause = 2ms;
-constexpr int kAsksMax = 3;
 
 }  // namespace
 
@@ -58,7 +57,7 @@ Task<> ReplicaComparison::compare(Batch batch) {
   std::map<ServerId, std::vector<ChunkHandle>> handles;
   for (const auto& [handle, chunk] : batch) {
     for (const ServerId member : chunk.configuration.members) {
-      if (servers_.up(member, now())) handles[member].push_back(handle);
+      if (!servers_.gone(member, now())) handles[member].push_back(handle);
     }
   }
   Positions positions;
@@ -67,6 +66,7 @@ Task<> ReplicaComparison::compare(Batch batch) {
   for (auto& [server, its] : handles) questions.push_back(ask_server(server, std::move(its), &positions));
   (void)co_await all_of(std::move(questions));
   for (const auto& [handle, chunk] : batch) {
+    if (positions[handle].empty()) continue;
     if (!is_settled(handle, chunk, positions[handle])) {
       PROBE("a chunk was interrupted by the loss or restart of a member");
       active_.note_unsettled(handle);
@@ -78,22 +78,23 @@ Task<> ReplicaComparison::compare(Batch batch) {
 }
 
 Task<> ReplicaComparison::ask_server(ServerId server, std::vector<ChunkHandle> handles, Positions* positions) {
-  bus::ReadPositions::Reply reply;
-  for (int attempt = 0; attempt < kAsksMax && reply.positions.empty(); ++attempt) {
-    if (!servers_.up(server, now())) break;
+  Result<bus::ReadPositions::Reply> answer = fail(Code::unavailable, "the server is silent");
+  if (servers_.up(server, now())) {
     bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
     bus::ReadPositions ask{handles};
-    Result<bus::ReadPositions::Reply> answer = co_await endpoint_.call(std::move(peer), std::move(ask)).outcome();
-    if (!answer && answer.error().code == Code::unknown_kind) break;
-    if (answer) reply = *std::move(answer);
+    answer = co_await endpoint_.call(std::move(peer), std::move(ask)).outcome();
   }
-  const bool has_answered = reply.positions.size() == handles.size();
+  if (!answer && answer.error().code != Code::unknown_kind) {
+    sessions_.erase(server);  // its chunks are compared again when it is back, or lost
+    co_return;
+  }
+  const bool has_answered = answer && answer->positions.size() == handles.size();
   for (std::size_t i = 0; i < handles.size(); ++i)
-    (*positions)[handles[i]].push_back(has_answered ? Position(reply.positions[i]) : std::nullopt);
+    (*positions)[handles[i]].push_back(has_answered ? Position(answer->positions[i]) : std::nullopt);
 }
 
 bool ReplicaComparison::is_settled(ChunkHandle handle, const Chunk& chunk, std::span<const Position> held) const {
-  if (held.empty() || MUTANT("returned_replica_not_compared")) return true;
+  if (MUTANT("returned_replica_not_compared")) return true;
   const Version version = chunk.configuration.version;
   // An older chunkserver cannot answer. Chunks that were written under this leader may have been interrupted.
   if (!std::ranges::all_of(held, &Position::has_value)) return !active_.has(handle, version);

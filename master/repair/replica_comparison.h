@@ -32,7 +32,7 @@ class ReplicaComparison {
 
  private:
   using Batch = std::vector<std::pair<ChunkHandle, Chunk>>;
-  using Position = std::optional<bus::ReadPositions::Position>;  // nothing: the member did not answer
+  using Position = std::optional<bus::ReadPositions::Position>;  // nothing: the member is too old to answer
   using Positions = std::map<ChunkHandle, std::vector<Position>>;
 
   // The servers that were lost, or have reported in a new session, since the last call.

@@ -1,14 +1,16 @@
 #include "master/servers/cluster_space.h"
 
 #include <algorithm>
+#include <span>
 #include <vector>
 
 namespace gfs::master {
 
-ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::size_t replicas, Instant now) {
+ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::size_t replicas, std::uint64_t deleted,
+                           Instant now) {
   ClusterSpace all;
   std::size_t fits = 0, fits_well = 0;
-  std::vector<std::uint64_t> due;
+  std::vector<std::pair<std::uint64_t, ServerId>> due;
   for (const auto& [id, server] : servers.all()) {
     if (!servers.up(id, now)) continue;
     const ServerSpace& space = server.space;
@@ -21,13 +23,20 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
     fits_well += !space.space().full() && !space.nearly_full();
     // What is in quarantine comes back first.
     const std::uint64_t lacks = space.space().due_from_trash();
-    due.push_back(lacks - std::min(lacks, server.quarantined_bytes));
+    due.emplace_back(lacks - std::min(lacks, server.quarantined_bytes), id);
   }
   if (due.size() < needed || due.empty()) return all;  // room would not help
   all.no_chunk_fits = fits < needed;
   all.few_fit = fits_well < needed;
   std::ranges::sort(due);
-  all.due_from_trash = due[std::max<std::size_t>(needed, 1) - 1] * due.size() / std::max<std::size_t>(replicas, 1);
+  all.due_from_trash =
+      due[std::max<std::size_t>(needed, 1) - 1].first * due.size() / std::max<std::size_t>(replicas, 1);
+  for (const auto& [bytes, id] : std::span(due).first(std::min(replicas, due.size()))) {
+    const Server& server = *servers.find(id);
+    const FreeSpace& space = server.space.space();
+    const bool could_take_a_chunk = space.free + server.quarantined_bytes + deleted >= space.chunk;
+    if (bytes > 0 && could_take_a_chunk) all.due_for_replicas[id] = bytes;
+  }
   return all;
 }
 

@@ -79,9 +79,35 @@ std::size_t AdminService::needed_for_writing() const {
 
 ClusterSpace AdminService::space() const {
   const std::size_t needed = needed_for_writing();
-  ClusterSpace space = measure_space(servers_, needed, settings_.replicas, now());
+  ClusterSpace space = measure_space(servers_, needed, settings_.replicas, state_.names().trashed().bytes, now());
   // While servers refuse to put garbage away, more of it frees nothing there. The others may be enough.
   if (collector_.count_willing() < needed) space.due_from_trash = 0;
+  std::erase_if(space.due_for_replicas, [this](const auto& one) { return !collector_.is_willing(one.first); });
+  return space;
+}
+
+// The trash is known only by the sizes of its files, so it is taken to have the default number of replicas.
+bus::ClusterStatus::Space AdminService::divide_space(const ChunkCounts& chunks, std::uint64_t used) const {
+  const auto take = [](std::uint64_t& left, std::uint64_t bytes) {
+    bytes = std::min(left, bytes);
+    left -= bytes;
+    return bytes;
+  };
+  bus::ClusterStatus::Space space;
+  std::uint64_t servers = 0;
+  for (const auto& [id, server] : servers_.all()) {
+    const std::string_view state = servers_.state(id, now());
+    if (state != "up" && state != "suspect") continue;
+    space.quarantine += take(used, server.quarantined_bytes);
+    ++servers;
+  }
+  const PackCompactor::Waste waste = compactor_ != nullptr ? compactor_->waste() : PackCompactor::Waste();
+  space.files = take(used, chunks.bytes);
+  space.other = used;
+  space.dead = take(space.files, waste.dead);
+  space.snapshots = take(space.files, chunks.bytes_of_snapshots + waste.snapshots);
+  space.trash =
+      take(space.files, state_.names().trashed().bytes * std::min<std::uint64_t>(settings_.replicas, servers));
   return space;
 }
 
@@ -140,6 +166,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   reply.trash_items = trash.items;
   reply.trash_files = trash.usage.files;
   reply.trash_bytes = trash.usage.bytes;
+  reply.space = divide_space(chunks, reply.used);
   if (group_ != nullptr && !group_->raft().alone()) {
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());
@@ -158,6 +185,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
   if (schedule_fails_ && schedule_fails_()) reply.codes.emplace_back("GFS_SNAPSHOTS_FAILING");
   if (reserve_.spent()) reply.codes.emplace_back("GFS_MASTER_DISK_FULL");
+  if (memory_ != nullptr && memory_->is_nearly_full())
+    reply.codes.emplace_back(memory_->is_full() ? "GFS_MASTER_MEMORY_FULL" : "GFS_MASTER_MEMORY_LOW");
   const bool second = !servers_.other_master().empty();
   if (second) reply.codes.emplace_back("GFS_OTHER_MASTER");
   if (!reserve_.spent() && disk_ != nullptr && disk_->nearly_full())

@@ -14,6 +14,7 @@
 #include "master/journal/log_reserve.h"
 #include "master/journal/log_store.h"
 #include "master/layout/chunk_activator.h"
+#include "master/packs/pack_compactor.h"
 #include "master/repair/chunk_census.h"
 #include "master/repair/garbage_collector.h"
 #include "master/repair/repair_loop.h"
@@ -53,6 +54,8 @@ class AdminService {
   void show_group(const RaftDriver& group) { group_ = &group; }
   // Outlives this.
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
+  void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
+  void watch_packs(const PackCompactor& compactor) { compactor_ = &compactor; }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
   void watch_groups(std::function<bool()> stalled) { group_stalled_ = std::move(stalled); }
   // The number of servers that a new chunk needs.
@@ -69,6 +72,7 @@ class AdminService {
   Task<bus::Checkpoint::Reply> checkpoint(bus::Checkpoint ask, bus::Caller caller);
 
  private:
+  bus::ClusterStatus::Space divide_space(const ChunkCounts& chunks, std::uint64_t used) const;
   Instant now() const { return endpoint_->executor().now(); }
   bus::ListChunks::Chunk describe(InodeId file, ChunkHandle handle, const Chunk& chunk) const;
   // Of its program; empty: not known.
@@ -88,6 +92,8 @@ class AdminService {
   const RepairLoop& repair_;
   const Settings settings_;
   const DiskWatch* disk_ = nullptr;
+  const MemoryGuard* memory_ = nullptr;
+  const PackCompactor* compactor_ = nullptr;
   const RaftDriver* group_ = nullptr;
   std::function<bool()> schedule_fails_, group_stalled_;
   std::string address_;

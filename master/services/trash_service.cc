@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "master/namespace/tree_walk.h"
 #include "master/services/answers/name_answers.h"
+#include "master/services/room_plan.h"
 
 namespace gfs::master {
 
@@ -13,9 +14,7 @@ namespace {
 constexpr std::size_t kPurgedAtOnce = 1000;
 constexpr std::uint64_t kLingeringMin = 100'000;  // items that may linger, however small the trash is
 constexpr WallMs kNoteAfter = 10ll * 60 * 1000;
-constexpr std::size_t kLookedAtOnce = 10'000;
-constexpr Duration kFreedAfter = 12s;            // from the end of an item to free space on a full server
-constexpr std::uint64_t kUnknownSize = 1 << 20;  // of a file whose writer died
+constexpr Duration kFreedAfter = 12s;  // from the end of an item to free space on a full server
 
 }  // namespace
 
@@ -54,7 +53,8 @@ Task<bus::PurgeTrash::Reply> TrashService::purge(bus::PurgeTrash ask, bus::Calle
 Task<> TrashService::run() {
   while (true) {
     co_await endpoint_->executor().sleep(kTick);
-    const Result<> room = co_await make_room().outcome();
+    Result<> room = co_await make_room().outcome();
+    if (room) room = co_await free_memory().outcome();
     Result<> done = co_await delete_due().outcome();
     if (done) done = room;
     if (done) done = co_await drop_unfinished().outcome();
@@ -69,7 +69,8 @@ Task<> TrashService::note_time() {
   const Namespace& names = state_.names();
   const bool ages =
       names.trash().size() > 0 || names.unfinished().size() > 0 || !names.retention().rules().empty() ||
-      !state_.alerts().all().empty() || !state_.schedules().all().empty() || !state_.mounts().all().empty() ||
+      !state_.expiry().all().empty() || !state_.alerts().all().empty() || !state_.schedules().all().empty() ||
+      !state_.mounts().all().empty() ||
       std::ranges::any_of(state_.cursors().all(), [](const auto& one) { return one.second.status.due > 0; });
   if (!ages || journal_.now() - state_.last_time() < kNoteAfter) co_return;
   ExpireOp nothing;
@@ -88,27 +89,55 @@ Task<> TrashService::drop_unfinished() {
 Task<> TrashService::make_room() {
   const Instant now = endpoint_->executor().now();
   while (!given_.empty() && given_.front().when + kFreedAfter <= now) given_.pop_front();
-  std::uint64_t due = due_ && held_back_().empty() ? due_() : 0;
+  const ClusterSpace space = space_ && held_back_().empty() ? space_() : ClusterSpace();
+  std::uint64_t due = space.due_from_trash;
+  std::function<bool(const Chunk&)> frees_room;
+  if (due == 0) {
+    for (const auto& [server, bytes] : space.due_for_replicas) due = std::max(due, bytes);
+    frees_room = [&space](const Chunk& chunk) {
+      const auto is_short = [&space](ServerId member) { return space.due_for_replicas.contains(member); };
+      return std::ranges::any_of(chunk.configuration.members, is_short);
+    };
+  }
   for (const Given& one : given_) due -= std::min(due, one.bytes);
+  const std::optional<TrashItem> after = std::exchange(searched_, std::nullopt);
   if (due == 0) co_return;
-  const Namespace& names = state_.names();
+  RoomPlan plan = plan_room(state_, due, frees_room, after);
+  if (plan.items.empty()) {
+    searched_ = std::move(plan.last);
+    if (!searched_ && given_.empty() && space.due_from_trash > 0) co_await release_held_packs();
+    co_return;
+  }
+  log::write_limited(log::Level::warn, "trash_gives_way", {{"items", plan.items.size()}, {"bytes", plan.bytes}});
+  given_.push_back({now, plan.bytes});
+  ExpireOp expire{std::move(plan.items)};
+  (void)co_await journal_.commit(std::move(expire));
+}
+
+// The last resort: a restore of the last backup will lack the small files that have moved out of these packs.
+Task<> TrashService::release_held_packs() {
+  const std::optional<WallMs> oldest = state_.pack_holds().oldest();
+  if (!oldest) co_return;
+  log::write_limited(log::Level::warn, "backup_gives_way", {{"then", "take a new backup"}});
+  const HoldPacksOp release{.release_before = *oldest + 1};
+  (void)co_await journal_.commit(release);
+}
+
+// Items that a mount may have open, or that a backup needs, stay.
+Task<> TrashService::free_memory() {
+  if (memory_ == nullptr || !memory_->needs_trash() || !held_back_().empty()) co_return;
+  const Trash& trash = state_.names().trash();
+  if (const std::optional<TrashItem> next = trash.first(); !next || next->until == Trash::kNow) co_return;
   ExpireOp expire;
-  std::uint64_t bytes = 0;
-  std::size_t looked = 0;
-  names.trash().walk(Trash::kNow + 1, {}, [&](const TrashItem& item) {
-    const Inode& inode = *names.inode(names.resolve(item.inode));
-    const bool file = inode.type == FileType::file;
-    const Usage below =
-        file ? Usage{.files = inode.chunks, .bytes = names.whole(item.inode).bytes} : names.usage(item.inode);
-    if (below.files > 0) {  // the others free nothing
-      expire.items.push_back(item.inode);
-      bytes += below.bytes > 0 ? below.bytes : kUnknownSize;
-    }
-    return bytes < due && expire.items.size() < kPurgedAtOnce && ++looked < kLookedAtOnce;
+  std::uint64_t names = 0, examined = 0;
+  trash.walk(0, {}, [&](const TrashItem& item) {
+    if (item.removed == kLingering) return ++examined < kLingeringMin;
+    expire.items.push_back(item.inode);
+    names += state_.names().whole(item.inode).names();
+    return names < kPurgedAtOnce && expire.items.size() < kPurgedAtOnce;
   });
   if (expire.items.empty()) co_return;
-  log::write_limited(log::Level::warn, "trash_gives_way", {{"items", expire.items.size()}, {"bytes", bytes}});
-  given_.push_back({now, bytes});
+  log::write_limited(log::Level::warn, "trash_gives_way", {{"items", expire.items.size()}, {"for", "memory"}});
   (void)co_await journal_.commit(std::move(expire));
 }
 

@@ -17,6 +17,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/client/trash.h"
 #include "master/journal/journal.h"
+#include "master/servers/cluster_space.h"
 
 namespace gfs::master {
 
@@ -34,8 +35,11 @@ class TrashService {
       : state_(state), journal_(journal), held_back_(std::move(held_back)), settings_(settings) {}
 
   void serve(bus::Endpoint& endpoint);
-  // `due` returns how many bytes of files the trash has to give back now.
-  void give_way(std::function<std::uint64_t()> due) { due_ = std::move(due); }
+  // `space` says how much the disks need now. `memory` outlives this.
+  void give_way(std::function<ClusterSpace()> space, const MemoryGuard& memory) {
+    space_ = std::move(space);
+    memory_ = &memory;
+  }
   // Runs for ever.
   Task<> run();
 
@@ -46,15 +50,19 @@ class TrashService {
  private:
   Task<> delete_due();
   Task<> note_time();
-  // Makes the oldest items due, as far as the disks need their space.
   Task<> drop_unfinished();
+  // Makes the oldest items due, as far as the disks need their space.
   Task<> make_room();
+  Task<> release_held_packs();
+  Task<> free_memory();
 
   const MasterState& state_;
   Journal& journal_;
   const std::function<std::string()> held_back_;
   const Settings settings_;
-  std::function<std::uint64_t()> due_;
+  std::function<ClusterSpace()> space_;
+  const MemoryGuard* memory_ = nullptr;
+  std::optional<TrashItem> searched_;  // the items up to here free nothing
   struct Given {
     Instant when{};
     std::uint64_t bytes = 0;

@@ -61,7 +61,7 @@ using OpBody =
                  TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
                  SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
                  OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp,
-                 TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp>;
+                 TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp>;
 
 struct Op {
   OpHeader header;

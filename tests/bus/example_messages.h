@@ -347,7 +347,8 @@ void each_example_message(Visit&& visit) {
   visit("master.collection_status.reply",
         CollectionStatus::Reply{{CollectionStatus::Server{server, "tcp://127.0.0.1:7510", 3, 5000, 60000, 2, 1, 4}},
                                 "the master has just started"});
-  visit("server.copy_chunk", CopyChunk{handle, version, ChunkHandle{0x1235}});
+  visit("server.copy_chunk",
+        CopyChunk{.source = handle, .version = version, .handle = ChunkHandle{0x1235}, .parts = {{100, 20}}});
   visit("server.read_positions", ReadPositions{{handle}});
   visit("server.read_positions.reply", ReadPositions::Reply{{{version, Serial{9}, 5000}}});
   visit("server.read_origins", ReadOrigins{{handle}});
@@ -539,25 +540,16 @@ void each_example_message(Visit&& visit) {
   visit("master.set_expiry", SetExpiry{"/a", 60000, 5000, false, true});
   visit("master.set_expiry.reply", SetExpiry::Reply{10, 9000, 4, 4000});
   const MasterId master{7}, second{8};
-  visit("master.group", GroupMessage{3,
-                                     master,
-                                     second,
-                                     "tcp://127.0.0.1:7500",
-                                     1,
-                                     2,
-                                     true,
-                                     true,
-                                     true,
-                                     905,
-                                     2,
-                                     904,
-                                     2,
-                                     900,
-                                     1234567,
-                                     {GroupMessage::Members{905, {master}, {second}}},
-                                     {5},
-                                     Bytes::of("entry"),
-                                     3});
+  visit("master.group", GroupMessage{3,       master,
+                                     second,  "tcp://127.0.0.1:7500",
+                                     1,       2,
+                                     true,    true,
+                                     true,    905,
+                                     2,       904,
+                                     2,       900,
+                                     1234567, {GroupMessage::Members{905, {master}, {second}}},
+                                     {5},     Bytes::of("entry"),
+                                     3,       512});
   visit("master.join", JoinMasters{second, "tcp://127.0.0.1:7600", "tcp://127.0.0.1:7500", master, true});
   visit("master.join.reply", JoinMasters::Reply{cluster, 2, 64 << 20});
   visit("master.list_masters", ListMasters{});

@@ -61,7 +61,7 @@ class Events(ClusterTest):
 
         # The next process with that name continues after the last event.
         self.cluster.cli("mkdir", "/more")
-        more = self.cluster.json("watch", "--name", "still", "--count", "1")
+        more = self.cluster.json("watch", "--name", "still", "--kind", "dir.created", "--count", "1")
         self.assertEqual(more[0]["path"], "/more")
 
     def test_every_record_is_consumed_though_a_consumer_dies(self):

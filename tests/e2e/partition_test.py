@@ -284,8 +284,8 @@ class StoppedServerOfThree(StoppedServer):
         self.start_reader()
         self.stop(0)
         self.watch(0, 1, "it to be lost", lambda views: views["master"] == "lost", 60)
-        # The chunks get new versions without it.
-        wait_for("it to leave its chunks", lambda: self.is_current_at(0) == [], 60)
+        wait_for("its replicas to count as missing", lambda: self.cluster.status()["chunks"]["under"] == self.files, 60)
+        self.assertEqual(len(self.chunks_of(0)), self.files, "it stays in the chunks that nobody writes to")
         self.go_on(0)
         self.watch(0, 1, "the set to be whole",
                    lambda views: self.is_whole() and len(self.is_current_at(0)) == self.files, 120)

@@ -116,7 +116,7 @@ Task<bus::CopyChunk::Reply> FakeServer::copy(bus::CopyChunk ask, bus::Caller) {
   if (source == nullptr) co_await fail(Code::not_found, "chunk {}: not held here", ask.source);
   if (source->version != ask.version)
     co_await fail(Code::stale_version, "chunk {} has version {}", ask.source, source->version);
-  const std::uint64_t length = ask.part && copies_parts ? ask.size : source->length;
+  const std::uint64_t length = (ask.part || !ask.parts.empty()) && copies_parts ? ask.size : source->length;
   hold(ask.handle, Version{1});
   co_return bus::CopyChunk::Reply{length, copy_digest};
 }

@@ -22,6 +22,12 @@ class RandomOps {
     return *this;
   }
 
+  // The same sequence as with 0.4.0.
+  RandomOps& as_released() {
+    released_ = true;
+    return *this;
+  }
+
   // The caller gives the op its index in the log.
   Op next(const MasterState& state) {
     time_ += random_.below(2000);
@@ -170,7 +176,9 @@ class RandomOps {
     return op;
   }
 
-  ExpireFilesOp expiring(const MasterState& state) {
+  OpBody expiring(const MasterState& state) {
+    if (random_.chance(0.5))
+      return SetExpiryOp{path(), static_cast<WallMs>(random_.below(1000)), random_.below(1 << 20), random_.chance(0.2)};
     ExpireFilesOp op;
     op.keep = static_cast<WallMs>(random_.below(2) * 5000);
     for (const auto& [directory, rule] : state.expiry().all()) {
@@ -185,7 +193,8 @@ class RandomOps {
   OpBody body(const MasterState& state) {
     if (mounts_ && random_.chance(0.3)) return mounting(state);
     if (random_.chance(0.08)) return copying(state);
-    switch (random_.below(55)) {
+    if (!released_ && random_.chance(0.04)) return expiring(state);
+    switch (random_.below(53)) {
       case 0:
       case 1:
       case 2:
@@ -271,6 +280,8 @@ class RandomOps {
         ReplaceChunkOp op{inode,   index,     shared, chunk ? chunk->frozen : Version{}, state.last_handle(),
                           members, members[0]};
         if (!state.chunks().part(inode) || random_.chance(0.5)) return op;
+        if (const std::optional<ChunkPart> part = state.chunks().part(inode); part && !released_ && random_.chance(0.5))
+          return RepackOp{op, "/pack", {{part->offset, part->size, {inode, file(state)}}}};
         return MovePackedOp{op, {borrowed(state).first, file(state)}};
       }
       case 25: {
@@ -384,11 +395,6 @@ class RandomOps {
       case 52:
         return SetPackGoalOp{state.names().packs().first().value_or(Pack{}).inode,
                              static_cast<std::uint32_t>(random_.below(4))};
-      case 53:
-        return SetExpiryOp{path(), static_cast<WallMs>(random_.below(1000)), random_.below(1 << 20),
-                           random_.chance(0.2)};
-      case 54:
-        return expiring(state);
       case 46:
         return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                           static_cast<std::uint32_t>(random_.below(4))};
@@ -401,7 +407,7 @@ class RandomOps {
 
   Random random_;
   std::uint64_t width_;
-  bool mounts_ = false;
+  bool mounts_ = false, released_ = false;
   WallMs time_ = 1000;
   std::uint64_t last_sequence_ = 0;
 };

@@ -571,6 +571,8 @@ const std::vector<Mutant>& mutants() {
        restoring_late},
       {"returned_replica_not_compared", kMaster, "a mutation that a restart has interrupted stays on some members only",
        "-", kCrashes, hard},
+      {"repacked_at_old_offset", kMaster, "a file keeps its offset when it moves to another pack", "-", kCrashes,
+       packing},
       {"expiry_by_mtime", kMaster, "a file with an old mtime expires as soon as it is stored", "-", {}, expiring},
       {"open_file_expires", kMaster, "a file expires while its writer has it open", "-", {}, expiring},
       {"expired_snapshot_not_held",

@@ -77,9 +77,9 @@ const std::set<std::string> kKinds = {
     "server.report_written",
     "server.truncate_chunk",
 };
-const std::set<std::string> kOnlyAfterFailures = {"master.begin_file", "master.drop_file",    "master.finish_file",
-                                                  "master.find_chunk", "server.accuse",       "server.copy_chunk",
-                                                  "server.log_seen",   "server.release_chunk"};
+const std::set<std::string> kOnlyAfterFailures = {"master.begin_file", "master.drop_file",      "master.finish_file",
+                                                  "master.find_chunk", "server.accuse",         "server.copy_chunk",
+                                                  "server.log_seen",   "server.read_positions", "server.release_chunk"};
 
 struct MessageMatrix : testing::Test {
   MessageMatrix() {

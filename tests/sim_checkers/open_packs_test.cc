@@ -259,6 +259,26 @@ TEST_F(OpenPacksTest, AClosedPackIsCompacted) {
   expect_intact({"/kept"});
 }
 
+TEST_F(OpenPacksTest, LiveFilesMoveToANewPackThatSurvivesARestart) {
+  start(3);
+  std::vector<std::string> kept;
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_TRUE(store(kept.emplace_back(fmt::format("/kept{}", i))));
+    ASSERT_TRUE(run(store_in(*filesystem, "/large", std::string(5000, 'l'))));
+    ASSERT_TRUE(run(filesystem->remove_now("/large")));
+  }
+  const ChunkHandle old = handle_of(kept.front());
+  for (int life = 0; life < 2; ++life) {
+    cluster->kill_master();
+    cluster->start_master();
+    world.run_for(1min);
+    EXPECT_NE(handle_of(kept.front()), old);
+    EXPECT_EQ(handle_of(kept.front()), handle_of(kept.back()));
+    EXPECT_TRUE(packed(kept.back()));
+    expect_intact(kept);
+  }
+}
+
 TEST_F(OpenPacksTest, WithoutAPackTheFileGetsAChunkAndEmptyPacksAreDropped) {
   start(3);
   lost = "chunk.add_to_pack";

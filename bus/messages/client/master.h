@@ -381,6 +381,14 @@ struct ClusterStatus {
   static constexpr std::string_view kind = "master.status";
   static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
+  // Divides Reply::used. All 0: the master does not know.
+  struct Space {
+    std::uint64_t files = 0, snapshots = 0, trash = 0, quarantine = 0;
+    std::uint64_t dead = 0;   // in packs, and of no file
+    std::uint64_t other = 0;  // not in the replicas of known chunks
+    GFS_FIELDS(files, snapshots, trash, quarantine, dead, other);
+    bool operator==(const Space&) const = default;
+  };
   struct Reply {
     ClusterId cluster;
     std::string health;              // OK|WARN|ERROR
@@ -409,10 +417,11 @@ struct ClusterStatus {
     std::uint32_t fullest_percent = 0;             // how full it is
     std::uint32_t masters = 1, masters_spare = 0;  // in the group; that may fail now before the cluster stops
     bool may_go_back = false;                      // to the program before the last update, until FinishUpgrade
+    Space space = {};
     GFS_FIELDS(cluster, health, codes, address, term, index, up, suspect, lost, files, directories, chunks_total,
                chunks_full, chunks_under, chunks_lost, chunks_corrupt, used, capacity, epoch, follows, behind_ms,
                trash_items, trash_files, trash_bytes, racks, maint, drain, slow, by_sound, quarantined, fullest,
-               fullest_percent, masters, masters_spare, may_go_back);
+               fullest_percent, masters, masters_spare, may_go_back, space);
   };
   bool detail = false;
   GFS_FIELDS(detail);

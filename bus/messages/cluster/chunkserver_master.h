@@ -250,6 +250,10 @@ struct CopyChunk {
     std::uint32_t digest = 0;  // as in ReplicaState
     GFS_FIELDS(length, digest);
   };
+  struct Part {
+    std::uint64_t offset = 0, size = 0;
+    GFS_FIELDS(offset, size);
+  };
   ChunkHandle source;
   Version version;
   ChunkHandle handle;
@@ -257,7 +261,8 @@ struct CopyChunk {
   std::uint64_t offset = 0, size = 0;
   InodeId inode = {};  // the file that gets the copy, which records its origin; 0: it records none
   std::uint32_t index = 0;
-  GFS_FIELDS(source, version, handle, part, offset, size, inode, index);
+  std::vector<Part> parts = {};  // instead of `part`: the new chunk has these bytes, one part after the other
+  GFS_FIELDS(source, version, handle, part, offset, size, inode, index, parts);
 };
 
 // Asks which files these chunks were copied for, and when they were last truncated. A restored master does not know the

@@ -16,6 +16,9 @@ namespace {
 constexpr Duration kFlushTime = 1s;
 constexpr Duration kReportTime = 50ms;  // from fdatasync() to the step that sets the mtime
 constexpr int kStoresMax = 4;           // while the file is open; each one wastes the space of the one before
+// A file of this size that keeps getting small changes is cheaper in a chunk of its own.
+constexpr std::uint64_t kPatchedSizeMin = 16 << 10;
+constexpr std::uint8_t kPatchesMax = 2;
 constexpr int kAnnounceAttemptsMax = 3;
 constexpr int kStoreAttemptsMax = 4;
 constexpr std::uint64_t kUnsyncedMax = 16384;  // writes; the client keeps a checksum of each
@@ -267,6 +270,7 @@ bool File::has_grown() const { return appends_.unsynced() || std::max(dirty_.end
 bool File::fits_in_pack(std::uint64_t size) const {
   const InodeRecord& record = view_.record();
   const std::uint64_t limit = std::min(client::PackWriter::kFileMax, services_.connection.chunk_size() / 2);
+  if (record.pack.value != 0 && node_.patches >= kPatchesMax) return false;
   return !has_chunks_ && stores_ < kStoresMax && !record.appends && (record.chunks == 0 || record.pack.value != 0) &&
          size > 0 && size <= limit;
 }
@@ -288,6 +292,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     if (!new_size) dirty_.collect({0, content.size()}, patches);
     apply_patches(patches, 0, content);
     const Bytes bytes = Bytes::of(std::move(content));
+    const bool is_patch = !new_size && base.size >= kPatchedSizeMin && dirty_.cost() < base.size / 4;
     if (!new_size) since_store_.emplace();
     MountStep step = pending_.step(view_.inode());
     const auto add = [&] {
@@ -307,6 +312,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     const Result<Session::Applied> applied = co_await services_.session.submit(std::move(step)).outcome();
     if (applied) {
       ++stores_;
+      node_.patches = is_patch ? node_.patches + 1 : 0;
       last_store_ = LastStore{applied->record.pack, added->offset, bus::epoch_of(node_.stamp)};
       // The record shows the file after the whole batch, when another mount may have stored it again.
       const bool ours = applied->record.offset == added->offset && applied->record.ctime_ns == time_ns;

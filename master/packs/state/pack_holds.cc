@@ -1,6 +1,7 @@
 #include "master/packs/state/pack_holds.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/encoding/little_endian.h"
 
@@ -19,9 +20,12 @@ std::vector<InodeId> PackHolds::release(WallMs moved_before) {
   return released;
 }
 
-bool PackHolds::expired(WallMs now) const {
-  return std::ranges::any_of(moved_, [now](const auto& held) { return held.second < now - kHoldMax; });
+std::optional<WallMs> PackHolds::oldest() const {
+  if (moved_.empty()) return std::nullopt;
+  return std::ranges::min(std::views::values(moved_));
 }
+
+bool PackHolds::expired(WallMs now) const { return oldest().value_or(now) < now - kHoldMax; }
 
 std::string PackHolds::freeze() const {
   std::string piece;

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,8 @@ class PackHolds {
     return last_backup_ > 0 && created <= last_backup_ && now - last_backup_ <= kHoldMax;
   }
   bool holds(InodeId pack) const { return moved_.contains(pack); }
+  // The earliest of the last moves.
+  std::optional<WallMs> oldest() const;
   // Whether a pack has been held for longer than kHoldMax.
   bool expired(WallMs now) const;
 

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/mutant.h"
 #include "master/namespace/naming.h"
 #include "master/namespace/uploads.h"
 #include "master/state/event_builder.h"
@@ -149,6 +150,43 @@ Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
 void report(EventBuilder& events, const MovePackedOp& op, const Decision& decision) {
   report(events, op.first, decision);
 }
+
+Decision apply_op(StateUpdate& update, const RepackOp& op) {
+  const ReplaceChunkOp& copy = op.copy;
+  std::vector<std::pair<InodeId, ChunkPart>> moves;
+  std::uint64_t length = 0;
+  for (const RepackOp::Part& part : op.parts) {
+    for (const InodeId file : part.files) {
+      if (update.chunks.at(file, 0) == copy.shared && update.chunks.part(file) == ChunkPart{part.offset, part.size})
+        moves.emplace_back(file, ChunkPart{MUTANT("repacked_at_old_offset") ? part.offset : length, part.size});
+    }
+    length += part.size;
+  }
+  const std::optional<Chunk> old = update.chunks.find(copy.shared);
+  if (moves.empty() || !old || old->frozen != copy.frozen || length > update.state.chunk_size() ||
+      copy.handle > update.tables.last_handle || update.chunks.has(copy.handle) || copy.members.empty())
+    return refusal(Code::conflict, fmt::format("pack {} has changed since it was copied", copy.shared));
+
+  const InodeId pack = add_pack(update.names, op.path, moves.size(), update.now);
+  update.chunks.add(copy.handle, Chunk{pack, 0, 1, configuration_of_copy(copy, bus::AckMode::all)});
+  std::uint32_t goal = 1;
+  for (const auto& [file, part] : moves) {
+    update.before_change(file);
+    (void)update.chunks.drop(file, 0);
+    update.chunks.share(copy.handle, file, part);
+    goal = std::max<std::uint32_t>(goal, update.names.inode(file)->replicas);
+  }
+  update.chunks.set_goal(copy.handle, goal);
+  update.names.inodes().change(pack)->replicas = static_cast<std::uint8_t>(goal);
+  if (const std::optional<Pack> left = update.names.packs().find(old->inode))
+    update.tables.pack_holds.note_move(left->inode, left->begun, update.now);
+  update.release_pack(copy.shared);
+  Decision decision;
+  decision.handle = copy.handle;
+  return decision;
+}
+
+void report(EventBuilder& events, const RepackOp& op, const Decision& decision) { report(events, op.copy, decision); }
 
 Decision apply_op(StateUpdate& update, const SetPackGoalOp& op) {
   if (!update.names.packs().contains(op.pack))

@@ -54,6 +54,23 @@ struct MovePackedOp {
 Decision apply_op(StateUpdate& update, const MovePackedOp& op);
 void report(EventBuilder& events, const MovePackedOp& op, const Decision& decision);
 
+// Moves files into a new pack, whose chunk the members have copied from parts of the old one. `copy` is as in
+// ReplaceChunkOp, without a file. A file that no longer has its part is ignored; conflict if that leaves none.
+struct RepackOp {
+  static constexpr OpTraits traits{"repack", kLevelOfRepacking};
+  struct Part {
+    std::uint64_t offset = 0, size = 0;  // in the old pack
+    std::vector<InodeId> files;          // a file and its copies in snapshots
+    GFS_FIELDS(offset, size, files);
+  };
+  ReplaceChunkOp copy;
+  std::string path;         // of the new pack
+  std::vector<Part> parts;  // in their order in the new pack
+  GFS_FIELDS(copy, path, parts);
+};
+Decision apply_op(StateUpdate& update, const RepackOp& op);
+void report(EventBuilder& events, const RepackOp& op, const Decision& decision);
+
 // Sets the number of replicas of a pack.
 struct SetPackGoalOp {
   static constexpr OpTraits traits{"set_pack_goal", 5};

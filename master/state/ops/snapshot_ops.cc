@@ -65,6 +65,15 @@ Decision apply_op(StateUpdate& update, const ReserveHandleOp& op) {
   return decision;
 }
 
+// All members hold the first version; no client writes before the second one is active.
+Configuration configuration_of_copy(const ReplaceChunkOp& op, bus::AckMode ack) {
+  Configuration first{.version = {2}, .members = op.members, .primary = op.primary, .unwritten = false, .ack = ack};
+  first.settled = {1};
+  first.settled_members = op.members;
+  if (ack == bus::AckMode::primary) first.lone.push_back(op.primary);
+  return first;
+}
+
 Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
   // A file that leaves its pack keeps its bytes, so it may be in a snapshot.
   const bool packed = op.index == 0 && update.chunks.part(op.inode).has_value();
@@ -79,13 +88,7 @@ Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
                    fmt::format("chunk {} of file {} is no longer the shared chunk {}", op.index, op.inode, op.shared));
   }
   const Inode& inode = *update.names.inode(op.inode);
-  // All members hold the first version; no client writes before the second one is active.
-  Configuration first{
-      .version = {2}, .members = op.members, .primary = op.primary, .unwritten = false, .ack = inode.ack};
-  first.settled = {1};
-  first.settled_members = op.members;
-  if (first.ack == bus::AckMode::primary) first.lone.push_back(op.primary);
-  Chunk own{op.inode, op.index, inode.replicas, std::move(first)};
+  Chunk own{op.inode, op.index, inode.replicas, configuration_of_copy(op, inode.ack)};
   own.sealed = shared->sealed;
   own.sealed_length = shared->sealed_length;
   update.chunks.replace(op.shared, op.handle, own);

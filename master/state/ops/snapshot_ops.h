@@ -1,6 +1,7 @@
 // Ops on copies of trees that share chunks, and the end of sharing (op_traits.h).
 #pragma once
 
+#include "master/chunks/chunk.h"
 #include "master/state/op_traits.h"
 
 namespace gfs::master {
@@ -74,6 +75,7 @@ struct ReplaceChunkOp {
   ServerId primary;
   GFS_FIELDS(inode, index, shared, frozen, handle, members, primary);
 };
+Configuration configuration_of_copy(const ReplaceChunkOp& op, bus::AckMode ack);
 Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op);
 void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision& decision);
 

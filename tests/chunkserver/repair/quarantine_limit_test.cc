@@ -46,7 +46,7 @@ TEST_F(LimitTest, HundredReplicasOrFivePercentAnHour) {
 TEST_F(LimitTest, AtMostHalfIsInQuarantine) {
   held = 10000;
   std::uint64_t went = 0;
-  for (int hour = 0; hour < 100; ++hour) {
+  for (int hour = 0; hour < 70; ++hour) {  // nothing is purged so soon
     went += take(10000);
     now += 61min;
   }
@@ -86,6 +86,24 @@ TEST_F(LimitTest, AsManyMayGoAsCome) {
   }
   EXPECT_EQ(held, 20u);
   EXPECT_EQ(quarantined, 10'000u);
+}
+
+// Ten minutes' worth of a stream waits for collection when it ends, which is far more than its live files.
+TEST_F(LimitTest, AFastStreamIsCollectedAfterItsEndAndARestart) {
+  held = 0;
+  for (int second = 0; second < 3 * 3600; ++second) {
+    now += 1s;
+    limit.came(1, ++held, now);
+    if (held > 605) (void)take(held - 605);
+  }
+  ASSERT_EQ(held, 605U);
+  const QuarantineLimit::Turnover saved = limit.turnover();
+  limit.resume({}, 0s, now);
+  limit.resume(saved, 1min, now);
+  EXPECT_GE(take(600), 500U);
+  now += 61min;
+  (void)take(held - 5);
+  EXPECT_EQ(held, 5U);
 }
 
 // It keeps the files of a week, and deletes those of the oldest day at once, every night.

@@ -107,7 +107,7 @@ TEST_F(ForkTest, APartBeginsTheNewChunk) {
   hold();
   const std::uint64_t begin = kBlockSize - 7, size = kBlockSize + 20;
   const auto part = [&](std::uint64_t offset, std::uint64_t bytes) {
-    return world.run(store().forks().fork({kChunk, Version{2}, ForkSource::Part{offset, bytes}}, kNew));
+    return world.run(store().forks().fork({kChunk, Version{2}, {{offset, bytes}}}, kNew));
   };
   EXPECT_EQ(part(text.size() - 5, 6).error().code, Code::invalid_argument) << "beyond the end";
   EXPECT_EQ(part(0, kFragmentMax + 1).error().code, Code::invalid_argument);
@@ -123,6 +123,22 @@ TEST_F(ForkTest, APartBeginsTheNewChunk) {
     if (life == 0) open();
     if (life == 1) checkpoint_and_reopen();
   }
+}
+
+TEST_F(ForkTest, PartsAreJoined) {
+  hold();
+  ForkSource parts{kChunk, Version{2}, {}};
+  std::string joined;
+  for (std::uint64_t i = 0; joined.size() < 2 * kFragmentMax; ++i) {
+    const ForkSource::Part part{i % 7 * 20'000, 19'000 + i};
+    parts.parts.push_back(part);
+    joined += text.substr(part.offset, part.size);
+  }
+  ASSERT_TRUE(world.run(store().forks().fork(parts, kNew)));
+  platter->power_cut();
+  open();
+  EXPECT_TRUE(*all_of_chunk(kNew) == joined);
+  EXPECT_EQ(world.run(store().forks().fork(parts, kNew))->length, joined.size()) << "a repeat";
 }
 
 TEST_F(ForkTest, WritesToOneDoNotChangeTheOther) {

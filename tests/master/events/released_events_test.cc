@@ -15,7 +15,7 @@ TEST(ReleasedEvents, ALogOfLevelSixGivesTheSameEvents) {
     MasterState state;
     EventBuilder builder(state);
     RandomOps ops(seed, 2 + seed % 3);
-    ops.with_mounts();
+    ops.with_mounts().as_released();
     for (int i = 0; i < 1000 && state.names().inodes().size() < 1000; ++i) {
       const Op op = ops.next(state);
       if (level_of(op.body) > kLevelOfMounts || std::holds_alternative<SetCursorOp>(op.body)) continue;

@@ -105,6 +105,26 @@ class LogStoreTest : public testing::Test {
   std::uint64_t epoch = 1;  // the highest that is allowed
 };
 
+TEST_F(LogStoreTest, ASegmentOfManyPiecesIsReadWithItsTornEndOrItsDamage) {
+  settings.segment_max = 64 << 20;
+  std::map<std::uint64_t, std::string> written;
+  {
+    LogStore log(*disk, random, settings);
+    ASSERT_TRUE(world.run(log.format(cluster, 1)));
+    ASSERT_TRUE(open(log));
+    for (std::uint64_t index = 1; index <= 14; ++index) {
+      written[index] = op(index) + std::string(700'000, '.');
+      ASSERT_TRUE(world.run(log.append(std::vector{written[index]})));
+    }
+  }
+  const std::string whole = file(kFirst);
+  put_file(kFirst, whole + "torn");
+  EXPECT_TRUE(reopen() == written);
+  EXPECT_TRUE(file(kFirst) == whole);
+  ASSERT_TRUE(platter.flip_bit(kFirst, 5'000'000, 1));
+  expect_refused("damage in the second piece", {"index 8"});
+}
+
 TEST_F(LogStoreTest, ReadsBackAllRecordsOfManySegments) {
   settings.segment_max = 1000;
   fill(100);

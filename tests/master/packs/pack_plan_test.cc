@@ -8,20 +8,46 @@
 namespace gfs::master {
 namespace {
 
-using Moves = std::vector<std::vector<InodeId>>;
+// The files of each new pack or chunk, with the parts apart.
+std::string moves_of(const PackPlan& plan) {
+  std::string text;
+  for (const std::vector<RepackOp::Part>& parts : plan.moves) {
+    text += "[";
+    for (const RepackOp::Part& part : parts) {
+      for (const InodeId file : part.files) text += std::to_string(file.value);
+      text += &part == &parts.back() ? "]" : " ";
+    }
+  }
+  return text;
+}
+
+const std::vector<PackedFile> kQuarterOfAHundred{{{1}, {0, 20}, 3}, {{2}, {20, 5}, 3}, {{9}, {0, 20}, 3}};
 
 TEST(PackPlan, CountsBytesAndCountsSharedBytesOnce) {
-  const std::vector<PackedFile> files{{{1}, {0, 20}, 3}, {{2}, {20, 5}, 3}, {{9}, {0, 20}, 3}};
-  EXPECT_EQ(plan_pack(files, 99).moves, Moves{});
-  const PackPlan plan = plan_pack(files, 100);
-  EXPECT_EQ(plan.moves, (Moves{{InodeId{1}, InodeId{9}}, {InodeId{2}}}));
+  EXPECT_EQ(moves_of(plan_pack(kQuarterOfAHundred, 99, {})), "");
+  const PackPlan plan = plan_pack(kQuarterOfAHundred, 100, {});
+  EXPECT_EQ(moves_of(plan), "[19][2]");
   EXPECT_EQ(plan.goal, 0U);
 }
 
+TEST(PackPlan, FilesMoveTogetherAndSoonerOnAFullDisk) {
+  constexpr std::uint64_t kGiB = 1 << 30;
+  const auto moves = [](std::uint64_t length, std::uint64_t percent_free) {
+    return moves_of(
+        plan_pack(kQuarterOfAHundred, length, {sparse_quarters_on({100 * kGiB, percent_free * kGiB}), true}));
+  };
+  EXPECT_EQ(moves(100, 50), "[19 2]");
+  EXPECT_EQ(moves(50, 50), "");
+  EXPECT_EQ(moves(50, 9), "[19 2]");
+  EXPECT_EQ(moves(34, 9), "");
+  EXPECT_EQ(moves(34, 7), "[19 2]");
+  EXPECT_EQ(moves(33, 0), "");
+}
+
 TEST(PackPlan, FollowsTheReplicaCountOfMostFiles) {
-  const PackPlan plan = plan_pack({{{1}, {0, 10}, 2}, {{2}, {10, 10}, 5}, {{3}, {20, 10}, 2}}, 30);
+  const PackPlan plan = plan_pack({{{1}, {0, 10}, 2}, {{2}, {10, 10}, 5}, {{3}, {20, 10}, 2}}, 30, {});
   EXPECT_EQ(plan.goal, 2U);
-  EXPECT_EQ(plan.moves, Moves{{InodeId{2}}});
+  EXPECT_EQ(moves_of(plan), "[2]");
 }
 
 TEST(PackHolds, HoldsOnlyPacksThatARecentBackupMayNeed) {

@@ -133,8 +133,9 @@ TEST_F(GarbagePlannerTest, GarbageGoesSoonWhenDisksFillButNotFromReaders) {
 
 TEST(LocatedChunksTest, KeepsEachForAtLeastTheTimeThatClientsUseIt) {
   Instant now{100s};
-  LocatedChunks located(now);
+  LocatedChunks located(now, {1});
   EXPECT_TRUE(located.contains({1}, now + 29s)) << "an earlier process may have told a reader";
+  EXPECT_FALSE(located.contains({2}, now)) << "it is newer than that process";
   now += LocatedChunks::kKept;
   EXPECT_FALSE(located.contains({1}, now));
   for (const Duration pause : {0s, 1s, 29s, 31s, 100s}) {

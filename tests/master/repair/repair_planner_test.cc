@@ -129,6 +129,7 @@ TEST_F(RepairPlannerTest, AMemberIsReplacedOnlyWhenItIsLost) {
 
 TEST_F(RepairPlannerTest, ALostMemberStaysUntilAnotherServerCanReplaceIt) {
   for (int number : {1, 2, 3}) open(number);
+  state.apply({{}, AddServerOp{server(3), "tcp://three"}});
   const ChunkHandle handle = chunk({1, 2, 3});
   silent.insert(server(3));
   for (int second = 0; second < 60; ++second) {

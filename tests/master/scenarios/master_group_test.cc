@@ -111,6 +111,7 @@ TEST_F(MasterGroupTest, AMasterThatStopsStillVotesForItsHeir) {
   make_group();
   Node& away = leader() == nodes[2].get() ? *nodes[1] : *nodes[2];
   kill(away);
+  world.clock.run_for(1s);  // until the leader has noticed, it may choose the dead master as its heir
   ASSERT_TRUE(world.clock.run(leader()->master->stop()));
   ASSERT_TRUE(start(away, false));
   const Instant began = world.clock.now();

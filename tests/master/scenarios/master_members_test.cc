@@ -20,7 +20,7 @@ TEST_F(MembersTest, I01_NoServerHearsOfAVersionBeforeItIsDurable) {
   add_servers(4);
   InodeId file = make_file("/f");
   bus::ChunkLayout layout = locate(file).value();
-  for (int life = 0; life < 5; ++life) {
+  for (int life = 0; life < 20; ++life) {
     FakeServer& primary = server(found(layout.handle).chunk.primary);
     bus::AccuseMember ask{primary.id,    primary.session_now,
                           layout.handle, found(layout.handle).chunk.version,
@@ -28,13 +28,24 @@ TEST_F(MembersTest, I01_NoServerHearsOfAVersionBeforeItIsDurable) {
                           true,          "full"};
     TaskGroup group;
     group.spawn(primary.endpoint().call(bus::Peer::at(kMasterAddress), std::move(ask)));
-    world.clock.run_for(std::chrono::microseconds(200 + world.random.below(2000)));
+    // An early order would arrive before a slow sync ends, and a power cut loses only some unsynced entries.
+    world.platter.set_faults({.sync_max = life % 2 == 0 ? 100ms : 0ms});
+    const Version before = found(layout.handle).chunk.version;
+    const auto last_ordered = [this] {
+      Version last;
+      for (const auto& one : servers) {
+        for (const bus::Configure& order : one->configured) last = std::max(last, order.version);
+      }
+      return last;
+    };
+    if (life % 2 == 0) {
+      ASSERT_TRUE(wait([&] { return last_ordered() > before; }));
+    } else {
+      world.clock.run_for(std::chrono::microseconds(200 + world.random.below(2000)));
+    }
     kill_master(true);
     group.cancel();
-    Version ordered;
-    for (const auto& one : servers) {
-      for (const bus::Configure& order : one->configured) ordered = std::max(ordered, order.version);
-    }
+    const Version ordered = last_ordered();
     ASSERT_TRUE(start_master());
     ASSERT_TRUE(call_until_ok(bus::Exists{"/"}));
     EXPECT_LE(ordered, found(layout.handle).chunk.version);

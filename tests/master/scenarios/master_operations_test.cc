@@ -126,7 +126,7 @@ TEST_F(RepairDelayTest, ALostServerThatReturnsIsUsedAgain) {
   FakeServer& away = secondary(layout);
   away.die();
   add_servers(1);
-  ASSERT_TRUE(wait([&] { return members(layout.handle).size() == 2; }, 20s)) << "it is dropped, so that writers go on";
+  ASSERT_TRUE(wait([&] { return shown_state(away.id) == "lost"; }, 20s));
   world.clock.run_for(15s);
   EXPECT_EQ(cloned(), 0u);
   const bus::ListRepairs::Reply waiting = repairs();
@@ -135,8 +135,10 @@ TEST_F(RepairDelayTest, ALostServerThatReturnsIsUsedAgain) {
   EXPECT_THAT(waiting.repairs[0].why, HasSubstr("was lost just now"));
   EXPECT_EQ(waiting.by_sound, (std::vector<std::uint64_t>{0, 0, 1, 0}));
   restart(away);
-  ASSERT_TRUE(settled(layout.handle, 3));
+  world.clock.run_for(1min);
   EXPECT_THAT(members(layout.handle), Contains(away.id));
+  EXPECT_EQ(cloned(), 0u);
+  EXPECT_EQ(repairs().known, 0u);
 }
 
 TEST_F(RepairDelayTest, AServerThatStaysAwayIsReplacedAfter30Seconds) {
@@ -145,9 +147,10 @@ TEST_F(RepairDelayTest, AServerThatStaysAwayIsReplacedAfter30Seconds) {
   const Instant died = world.clock.now();
   secondary(layout).die();
   add_servers(1);
-  ASSERT_TRUE(wait([&] { return members(layout.handle).size() == 2; }, 20s));
-  ASSERT_TRUE(settled(layout.handle, 3, 60s));
+  ASSERT_TRUE(wait([&] { return cloned() > 0; }, 60s));
   EXPECT_GT(world.clock.now() - died, 39s);
+  world.clock.run_for(5s);
+  ASSERT_TRUE(settled(layout.handle, 3));
   EXPECT_THAT(members(layout.handle), Contains(servers.back()->id));
 }
 
@@ -209,8 +212,9 @@ TEST_F(OperationsTest, OnlyALostServerWithoutChunksIsForgotten) {
   FakeServer& gone = secondary(layout);
   EXPECT_EQ(call(bus::ForgetServer{gone.id}).error().code, Code::conflict);
   gone.die();
-  ASSERT_TRUE(wait([&] { return members(layout.handle).size() == 2; }, 20s));
+  ASSERT_TRUE(wait([&] { return shown_state(gone.id) == "lost"; }, 20s));
   ASSERT_TRUE(call(bus::ForgetServer{gone.id}, request(1)));
+  ASSERT_TRUE(wait([&] { return members(layout.handle).size() == 2; }, 20s));
   EXPECT_TRUE(call(bus::ForgetServer{gone.id}, request(1))) << "a repeat";
   EXPECT_EQ(call(bus::ForgetServer{gone.id}).error().code, Code::not_found);
   EXPECT_EQ(shown_state(gone.id), "unknown");
@@ -271,7 +275,7 @@ TEST_F(OperationsTest, RepairStatusCountsWhatLacksAReplica) {
   EXPECT_EQ(repairs().known, 1u);
   EXPECT_EQ(repairs().by_sound, (std::vector<std::uint64_t>{0, 0, 1, 0}));
   EXPECT_THAT(why(), HasSubstr("no other server can take a replica"));
-  EXPECT_THAT(call(bus::Explain{layout.handle}).value().now, Contains(HasSubstr("it lacks a replica")));
+  EXPECT_THAT(call(bus::Explain{layout.handle}).value().now, Contains(HasSubstr("a member is away")));
   add_servers(1);
   ASSERT_TRUE(settled(layout.handle, 3, 60s));
   EXPECT_EQ(under(), 0u);
@@ -315,7 +319,7 @@ TEST_F(OperationsTest, PausedRepairCopiesNothing) {
   secondary(layout).die();
   add_servers(1);
   world.clock.run_for(60s);
-  EXPECT_EQ(members(layout.handle).size(), 2u) << "the lost member is dropped anyway";
+  EXPECT_EQ(members(layout.handle).size(), 3u) << "the lost member stays until it can be replaced";
   EXPECT_EQ(cloned(), 0u);
   EXPECT_THAT(codes(), Contains("GFS_REPAIR_PAUSED"));
   EXPECT_THAT(repairs().held_back, HasSubstr("operator"));

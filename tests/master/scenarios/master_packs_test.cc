@@ -92,7 +92,7 @@ TEST_F(MasterPacksTest, AWriterAndAnOldReaderGetAChunkOfTheirOwn) {
   EXPECT_EQ(call(bus::FinishPack{pack, {{"/d", 0, 1}}}).error().code, Code::not_found);
 }
 
-TEST_F(MasterPacksTest, TheLastFilesOfAPackLeaveIt) {
+TEST_F(MasterPacksTest, TheLastFilesOfAPackMoveToANewOne) {
   update_servers();
   const InodeId pack = make_pack();
   std::vector<File> files;
@@ -103,7 +103,9 @@ TEST_F(MasterPacksTest, TheLastFilesOfAPackLeaveIt) {
   EXPECT_TRUE(call(bus::FindChunk{handle})) << "six of twenty are left";
   ASSERT_TRUE(call(bus::Remove{"/14", false, true}));
   EXPECT_TRUE(wait([&] { return !call(bus::FindChunk{handle}); }, 2min));
-  EXPECT_FALSE(read("/19")->layout[0].packed);
+  EXPECT_TRUE(read("/19")->layout[0].packed);
+  EXPECT_EQ(read("/19")->layout[0].handle, read("/15")->layout[0].handle);
+  EXPECT_EQ(servers[0]->copied.size(), 1U);
 }
 
 TEST_F(MasterPacksTest, AFileLeavesItsPackTogetherWithItsSnapshots) {
@@ -134,6 +136,24 @@ TEST_F(MasterPacksTest, APackThatABackupNeedsIsKeptUntilTheNextBackup) {
   EXPECT_TRUE(call(bus::FindChunk{handle}));
   back_up(true);
   EXPECT_FALSE(call(bus::FindChunk{handle}));
+}
+
+TEST_F(MasterPacksTest, FullDisksCompactSoonerAndGiveUpTheBackupLast) {
+  update_servers();
+  ASSERT_EQ(name(make_pack(), {{"/a", 0, 30}, {"/b", 30, 30}, {"/gone", 60, 40}}).done, 3U);
+  const bus::BeginBackup::Reply begun = call(bus::BeginBackup{}).value();
+  ASSERT_TRUE(call(bus::ReadBackup{begun.backup, begun.size}));
+  ASSERT_TRUE(call(bus::Remove{"/gone", false, true}));
+  world.clock.run_for(1min);
+  ASSERT_EQ(read("/a")->layout[0].handle, handle);
+  for (const auto& server : servers) server->capacity = std::uint64_t{1000} << 30;
+  servers[0]->free = std::uint64_t{70} << 30;
+  servers[1]->free = servers[2]->free = std::uint64_t{500} << 30;
+  world.clock.run_for(1min);
+  EXPECT_NE(read("/a")->layout[0].handle, handle);
+  EXPECT_TRUE(call(bus::FindChunk{handle})) << "writers still have room";
+  servers[1]->free = servers[0]->free;
+  EXPECT_TRUE(wait([&] { return !call(bus::FindChunk{handle}); }, 1min));
 }
 
 TEST_F(MasterPacksTest, ASnapshotSharesThePartsOfAPack) {

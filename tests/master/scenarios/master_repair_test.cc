@@ -30,10 +30,12 @@ TEST_F(RepairLoopTest, AServerCopiesTheChunkBeforeItJoins) {
 
 TEST_F(RepairLoopTest, AServerWithAnOldCopyIsPreferred) {
   add_servers(3);
-  bus::ChunkLayout layout = locate(make_file("/f")).value();
+  const InodeId file = make_file("/f");
+  bus::ChunkLayout layout = locate(file).value();
   FakeServer& back = secondary(layout);
   back.die();
   world.clock.run_for(15s);
+  ASSERT_TRUE(locate(file)) << "a writer continues without it";
   ASSERT_EQ(members(layout.handle).size(), 2u);
   restart(back);
   add_servers(2);
@@ -88,7 +90,8 @@ TEST_F(RepairLoopTest, AJoiningMemberThatDiesIsDroppedAgain) {
   bus::ChunkLayout layout = locate(file).value();
   FakeServer& lost = secondary(layout);
   lost.die();
-  ASSERT_TRUE(wait([&] { return members(layout.handle).size() == 2; }, 20s));
+  world.clock.run_for(15s);
+  ASSERT_EQ(locate(file).value().members.size(), 2u);
   add_servers(1);
   FakeServer& spare = *servers.back();
   for (const auto& one : servers) one->configure_replies_lost = one.get() == &spare ? 0 : 1;

@@ -109,6 +109,41 @@ TEST_F(SpaceTest, TheOldestOfTheTrashGivesWayAsFarAsNeeded) {
   EXPECT_EQ(trash(), 4u);
 }
 
+TEST_F(SpaceTest, OnlyTrashThatGainsAReplicaGivesWayForOneFullServer) {
+  start_servers(3);
+  const auto make_trash = [&](const std::string& path) {
+    const InodeId file = make_file(path);
+    EXPECT_TRUE(locate(file));
+    EXPECT_TRUE(call(bus::SetSize{file, 60 * kMiB}));
+    EXPECT_TRUE(call(bus::Remove{path}));
+  };
+  make_trash("/everywhere");
+  set_free(0, 0);
+  world.clock.run_for(1min);
+  EXPECT_EQ(trash(), 1U) << "no chunk would fit there afterwards";
+  make_trash("/elsewhere");
+  world.clock.run_for(1min);
+  const bus::ListTrash::Reply left = call(bus::ListTrash{}).value();
+  ASSERT_EQ(left.items.size(), 1U);
+  EXPECT_EQ(left.items[0].path, "/elsewhere");
+}
+
+TEST_F(SpaceTest, StatusSaysWhereTheSpaceIs) {
+  start_servers(3);
+  for (const std::string path : {"/live", "/trashed", "/old"}) {
+    const InodeId file = make_file(path);
+    ASSERT_TRUE(locate(file));
+    ASSERT_TRUE(call(bus::SetSize{file, path.size() * kMiB}));
+  }
+  ASSERT_TRUE(call(bus::Remove{"/trashed"}));
+  for (const auto& one : servers) one->capacity = 101 * kMiB;
+  set_free(kMiB);
+  const bus::ClusterStatus::Space space = call(bus::ClusterStatus{}).value().space;
+  EXPECT_EQ(space.files + space.trash + space.other, 300 * kMiB);
+  EXPECT_EQ(space.files, 27 * kMiB);
+  EXPECT_THAT(call(bus::Diagnose{}).value().advice, HasSubstr("Other data"));
+}
+
 // A server that was away for long has more old replicas than it may put away at once. That must not fill the others.
 TEST_F(SpaceTest, TheTrashGivesWayWhileOneServerOfThreeRefusesGarbage) {
   settings.collect_after = 10s;

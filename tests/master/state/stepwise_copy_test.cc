@@ -33,9 +33,20 @@ std::string describe_tree(const MasterState& state, InodeId id, const std::strin
 }
 
 // Only a restore, which ends the copy, changes whether a chunk is written without activating it. And the leader packs
-// only files whose chunk has been written.
+// only files whose chunk has been written. A file of the copy that moves with its bytes would only change its description.
 bool leader_would_log(const MasterState& state, const Op& op) {
   if (std::holds_alternative<RestoreChunkOp>(op.body)) return false;
+  const auto is_in_copy = [&state](InodeId file) {
+    return state.names().pending_copy() && file >= state.names().pending_copy()->head;
+  };
+  std::vector<InodeId> moved;
+  if (const auto* move = std::get_if<ReplaceChunkOp>(&op.body)) moved = {move->inode};
+  if (const auto* move = std::get_if<RepackOp>(&op.body)) moved = move->parts.front().files;
+  if (const auto* move = std::get_if<MovePackedOp>(&op.body)) {
+    moved = move->sharers;
+    moved.push_back(move->first.inode);
+  }
+  if (std::ranges::any_of(moved, is_in_copy)) return false;
   const auto* pack = std::get_if<FinishPackOp>(&op.body);
   const std::optional<Chunk> chunk = pack != nullptr ? state.chunks().find(pack->handle) : std::nullopt;
   return !chunk || !chunk->configuration.unwritten;

@@ -80,7 +80,7 @@ class Cameras {
     std::set<std::string> paths;
     const bus::ListTree::Reply page = co_await filesystem.tree_page(kDirectory);
     for (const bus::ListTree::Entry& entry : page.entries) {
-      if (entry.info.type == bus::FileType::file) paths.insert(kDirectory + "/" + entry.info.path);
+      if (entry.info.type == bus::FileType::file) paths.insert(entry.info.path);
     }
     co_return paths;
   }

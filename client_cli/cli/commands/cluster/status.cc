@@ -62,6 +62,12 @@ Result<int> run_status(Session& session, const Arguments&) {
   } else if (explained) {
     added.emplace_back("cause", diagnosis.summary);
   }
+  std::vector<std::string> shares;
+  for (const auto& [name, bytes] : bus::shares_of(s.space)) {
+    if (bytes > 0) shares.push_back(fmt::format("{} {}", name, format_size(bytes)));
+  }
+  if (!shares.empty())
+    (out.to_terminal() ? fields : added).emplace_back("space", fmt::format("{}", fmt::join(shares, "  ")));
   if (!diagnosis.page.empty()) (out.to_terminal() ? fields : added).emplace_back("page", out.name(diagnosis.page));
   print_fields(out, fields);
   if (Result<> flushed = out.flush(); !flushed) return fail(std::move(flushed));
