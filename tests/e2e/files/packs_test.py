@@ -106,11 +106,13 @@ class Packs(ClusterTest):
         self.compare(small)
         self.cluster.cli("backup", f"{self.work}/backup")
 
-        # Only the small files remain, so the pack is compacted.
+        # Only the small files remain, so they move to a new pack.
+        old = self.handles("packed", untouched)
         self.both("rm --now " + " ".join(f"/@/{name}" for name in large))
         self.both("snapshot rm @")
         self.both("snapshot create /@ @")
-        wait_for("compaction", lambda: len(self.handles("packed", untouched)) == len(untouched), 60)
+        wait_for("compaction", lambda: old.isdisjoint(self.handles("packed", untouched)), 60)
+        self.assertEqual(len(self.handles("packed", untouched)), 1)
         self.compare(small)
 
         for master in self.cluster.masters:
