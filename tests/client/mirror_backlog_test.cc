@@ -56,6 +56,13 @@ TEST_F(MirrorBacklog, CollapsedNamesDoNotWaitForAFailedWalk) {
   EXPECT_EQ(backlog.take(Lane::walk, 1).size(), 1U);
 }
 
+TEST_F(MirrorBacklog, ARecalledFileDoesNotJoinABatchOfSmallFiles) {
+  backlog.add(Lane::file, {.name = "database"});
+  ASSERT_EQ(backlog.take(Lane::file, 1).size(), 1U);
+  backlog.recall("database");
+  EXPECT_TRUE(backlog.take(Lane::compare, 1).at(0).alone);
+}
+
 TEST_F(MirrorBacklog, RecallAffectsOnlyNamesAtOrBelowTheDirectory) {
   for (const char* name : {"a", "a.b", "a/b", "ab"}) backlog.add(Lane::file, {.name = name});
   backlog.recall("a");

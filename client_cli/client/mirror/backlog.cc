@@ -219,7 +219,11 @@ void Backlog::recall(const std::string& name) {
     if (affected) recalled.push_back(work);
     return affected;
   });
-  for (Work& work : recalled) add(Lane::compare, std::move(work));
+  for (Work& work : recalled) {
+    // As a small file it would recall the next copy of its name, and the two could cancel each other forever.
+    work.alone = work.alone || work.lane == Lane::file;
+    add(Lane::compare, std::move(work));
+  }
 }
 
 void Backlog::carry_doubts(const Work& from, const std::string& to) {
