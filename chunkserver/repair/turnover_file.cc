@@ -12,7 +12,8 @@ namespace {
 
 constexpr const char* kTurnoverPath = "turnover";
 constexpr std::uint64_t kTurnoverMagic = 0x314e525554534647;  // "GFSTURN1"
-constexpr std::size_t kTurnoverSize = 6 * 8 + 4;
+constexpr std::uint32_t kTurnoverFormat = 1;
+constexpr std::size_t kTurnoverSize = 8 + 4 + 5 * 8 + 4;
 constexpr WallMs kSaveBusyEvery = 5'000, kSaveEvery = 600'000;
 constexpr std::uint64_t kBusyChange = 10;  // replicas
 
@@ -27,9 +28,11 @@ Task<TurnoverFile::Saved> TurnoverFile::load() {
   const Bytes bytes = co_await file->read(0, kTurnoverSize);
   ByteReader in(bytes.span());
   const std::uint64_t magic = in.u64();
+  const std::uint32_t format = in.u32();
   const Saved saved{static_cast<WallMs>(in.u64()), {in.u64(), in.u64(), in.u64(), in.u64()}};
   const std::uint32_t checksum = in.u32();
-  if (in.failed() || magic != kTurnoverMagic || checksum != crc32c(bytes.data(), kTurnoverSize - 4))
+  if (in.failed() || magic != kTurnoverMagic || format != kTurnoverFormat ||
+      checksum != crc32c(bytes.data(), kTurnoverSize - 4))
     co_await fail(Code::corrupt, "{} is damaged", kTurnoverPath);
   co_return saved;
 }
@@ -42,8 +45,10 @@ Task<> TurnoverFile::save(Saved saved) {
   if (counts == before || waited < (is_busy ? kSaveBusyEvery : kSaveEvery)) co_return;
   written_ = saved;
   LittleEndianWriter out;
-  for (const std::uint64_t number : {kTurnoverMagic, static_cast<std::uint64_t>(saved.time), counts.replacing,
-                                     counts.replaced, counts.taken, counts.charged})
+  out.u64(kTurnoverMagic);
+  out.u32(kTurnoverFormat);
+  for (const std::uint64_t number :
+       {static_cast<std::uint64_t>(saved.time), counts.replacing, counts.replaced, counts.taken, counts.charged})
     out.u64(number);
   out.u32(crc32c(out.view()));
   const std::shared_ptr<File> file = co_await disk_.open(kTurnoverPath, Disk::Mode::write);
