@@ -67,7 +67,9 @@ Task<Copied> FileCopy::copy_ordinary(const Work& work, ClusterFile& source, std:
     if (!staged || staged->entry.incomplete != open || staged->entry.log) co_return Copied::compare_again;
     if (staged->is_new()) {
       if (to.there) co_await kept_.before_replacing({to.place});
-      co_await context_.target.replace(staged->copy, to.place, {open, staged->similar});
+      Result<> replaced = co_await context_.target.replace(staged->copy, to.place, {open, staged->similar}).outcome();
+      if (to.place != work.name) open_copies_.note(work.name);
+      co_await std::move(replaced);
       if (!there) context_.totals.turnover.note_created();
       ++context_.totals.files;
       *rewritten += staged->rewritten;

@@ -8,11 +8,11 @@ Task<> OpenCopies::load() {
   for (bool more = true; more; more = !after.empty()) {
     Page page = co_await context_.target.list(kOpenName, after);
     for (const Entry& entry : page.entries) {
-      if (!entry.is_directory()) names_.insert(entry.name.substr(kOpenName.size() + 1));
+      if (!entry.is_directory()) note(entry.name.substr(kOpenName.size() + 1));
     }
     after = std::move(page.next);
   }
-  for (const std::string& name : names_) context_.backlog.add(Lane::compare, {.name = name});
+  for (const auto& [name, noted] : names_) context_.backlog.add(Lane::compare, {.name = name});
   if (names_.empty()) co_await context_.target.discard(kOpenName);
 }
 
@@ -20,19 +20,21 @@ Task<std::string> OpenCopies::prepare(std::string name) {
   const std::string place = place_of(name);
   const std::optional<Entry> there = co_await context_.target.find(place);
   if (there && there->is_directory()) co_await drop(name);
-  names_.insert(name);
+  note(name);
   if (!co_await context_.make_directories(parent_name(place)))
     co_await fail(Code::unavailable, "the copy of another open file is in the way of {}", place);
   co_return place;
 }
 
 Task<> OpenCopies::drop(std::string name) {
-  const auto is_affected = [&name](const std::string& one) { return is_at_or_below(one, name); };
+  const auto is_affected = [&name](const auto& one) { return is_at_or_below(one.first, name); };
   const auto below = names_.lower_bound(name.empty() ? name : name + "/");
   if (!has(name) && (below == names_.end() || !is_affected(*below))) co_return;
   const bool all = std::ranges::all_of(names_, is_affected);
+  const std::uint64_t before = notes_;
   co_await context_.target.discard(all ? kOpenName : place_of(name));
-  std::erase_if(names_, is_affected);
+  // A copy that was made during the deletion may still exist.
+  std::erase_if(names_, [&](const auto& one) { return is_affected(one) && one.second <= before; });
 }
 
 }  // namespace gfs::mirror

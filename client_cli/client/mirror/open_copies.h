@@ -1,7 +1,7 @@
 // OpenCopies: the directory kOpenName, which has the copies of open files whose names still show a whole version.
 #pragma once
 
-#include <set>
+#include <map>
 
 #include "client_cli/client/mirror/context.h"
 
@@ -18,12 +18,15 @@ class OpenCopies {
   bool has(const std::string& name) const { return names_.contains(name); }
   // Creates the directories of the copy, and returns its name.
   Task<std::string> prepare(std::string name);
+  // The file may have a copy. Call this after writing one, because drop() may have run since prepare().
+  void note(const std::string& name) { names_[name] = ++notes_; }
   // Deletes the copies at and below a name.
   Task<> drop(std::string name);
 
  private:
   Context& context_;
-  std::set<std::string> names_;
+  std::map<std::string, std::uint64_t> names_;  // with the number of their last note
+  std::uint64_t notes_ = 0;
 };
 
 }  // namespace gfs::mirror

@@ -23,6 +23,7 @@ class LateRestore {
     co_await op_.command("create the files", std::bind_front(&LateRestore::create, this));
     TaskGroup programs;
     programs.spawn(stage_.repeat("program", std::bind_front(&LateRestore::write, this)));
+    co_await op_.wait_until("the log exists, so that the backup has it", [this] { return !appended_.empty(); });
     co_await op_.pause(3 * kScheduleEvery, 20);
     // The schedule in the backup keeps all its snapshots, so they can be read at any time after the restore.
     co_await op_.command("read the snapshots", std::bind_front(&LateRestore::read_snapshots, this));
