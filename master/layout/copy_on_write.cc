@@ -161,6 +161,9 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
   if (!chunk || chunk->frozen != frozen || (together && together->references != chunk->references)) co_return;
   const bool leads = std::ranges::find(members, chunk->configuration.primary) != members.end();
   const ServerId primary = leads ? chunk->configuration.primary : members.front();
+  // Before this level, MovePackedOp would drop their further chunks. They move in a later round.
+  if (!state_.has_level(kLevelOfRepacking))
+    std::erase_if(sharers, [this](InodeId sharer) { return state_.chunks().end(sharer) > 1; });
   ReplaceChunkOp op{file, index, shared, frozen, handle, std::move(members), primary};
   OpBody body = sharers.empty() ? OpBody(op) : OpBody(MovePackedOp{op, std::move(sharers)});
   if (together && !together->parts.empty()) body = RepackOp{op, std::string(kOpenPackName), together->parts};

@@ -279,6 +279,29 @@ TEST_F(OpenPacksTest, LiveFilesMoveToANewPackThatSurvivesARestart) {
   }
 }
 
+TEST_F(OpenPacksTest, AFileThatMovesKeepsTheChunksAfterItsPackedOne) {
+  start(3);
+  // One file moves together with its snapshot. Several move into a new pack.
+  for (const std::vector<std::string>& paths : {std::vector<std::string>{"/alone"}, {"/one", "/other"}}) {
+    for (const std::string& path : paths) ASSERT_TRUE(store(path));
+    const std::string &path = paths.front(), copy = path + "-copy";
+    ASSERT_TRUE(run(store_in(*filesystem, "/large", std::string(5000, 'l'))));
+    ASSERT_TRUE(run(filesystem->remove_now("/large")));
+    const std::shared_ptr<client::File> file = run(filesystem->open(path, Filesystem::Open::write)).value();
+    ASSERT_TRUE(run(file->write(plan.chunk_size, Bytes::of(std::string("later")))));
+    ASSERT_TRUE(run(file->close()));
+    ASSERT_TRUE(run(filesystem->create_snapshot(path, copy)));
+    const ChunkHandle old = handle_of(path);
+    const std::string content = get(path).value();
+    cluster->kill_master();
+    cluster->start_master();
+    world.run_for(1min);
+    EXPECT_NE(handle_of(path), old);
+    EXPECT_TRUE(get(path).value() == content) << path;
+    EXPECT_TRUE(get(copy).value() == content) << copy;
+  }
+}
+
 TEST_F(OpenPacksTest, WithoutAPackTheFileGetsAChunkAndEmptyPacksAreDropped) {
   start(3);
   lost = "chunk.add_to_pack";

@@ -137,9 +137,11 @@ Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
   Decision decision = apply_op(update, op.first);
   if (!decision.ok()) return decision;
   std::uint32_t goal = update.names.inode(op.first.inode)->replicas;
+  // Older masters also drop the chunks after the packed one, and all masters must reach the same state.
+  const std::uint32_t end = update.state.has_level(kLevelOfRepacking) ? 1 : UINT32_MAX;
   for (const InodeId sharer : op.sharers) {
     if (update.chunks.at(sharer, 0) != op.first.shared || update.chunks.part(sharer) != part) continue;
-    (void)update.drop_chunks(sharer, 0);
+    (void)update.drop_chunks(sharer, 0, end);
     update.chunks.share(op.first.handle, sharer);
     goal = std::max<std::uint32_t>(goal, update.names.inode(sharer)->replicas);
   }
@@ -172,7 +174,7 @@ Decision apply_op(StateUpdate& update, const RepackOp& op) {
   std::uint32_t goal = 1;
   for (const auto& [file, part] : moves) {
     update.before_change(file);
-    (void)update.chunks.drop(file, 0);
+    (void)update.chunks.drop(file, 0, 1);
     update.chunks.share(copy.handle, file, part);
     goal = std::max<std::uint32_t>(goal, update.names.inode(file)->replicas);
   }

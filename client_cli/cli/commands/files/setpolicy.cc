@@ -161,8 +161,8 @@ const Command kSetpolicy{
         "\n"
         "--expire removes the oldest whole files below a directory: those that were last\n"
         "written longer ago than the given time, and more until the rest fits into the\n"
-        "given size. They go to the trash. Open files stay. The command prints how much\n"
-        "is about to be removed. --expire cannot be combined with other policies.\n"
+        "given size. They go to the trash. Files that are being written stay. The command\n"
+        "prints how much is about to go. --expire cannot be combined with other policies.\n"
         "Example: setpolicy /cameras --expire 30d,500GiB --dry-run\n"
         "Example: setpolicy /logs --keep 7d\n"
         "Example: setpolicy /metrics --ack primary --trash off --quota-bytes 200GiB",
