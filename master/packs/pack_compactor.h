@@ -65,10 +65,10 @@ class PackCompactor {
   Journal& journal_;
   const ServerTable& servers_;
   Layout& layout_;
-  Pack cursor_;                                   // changed_packs() continues after this pack
+  Pack cursor_;                             // changed_packs() continues after this pack
   std::map<ChunkHandle, Settled> settled_;  // packs that needed no work
-  Waste waste_, counted_;  // of the last pass over all packs, and of the current one
-  std::set<ChunkHandle> changing_;                // packs in which a replica count changed during this tick
+  Waste waste_, counted_;                   // of the last pass over all packs, and of the current one
+  std::set<ChunkHandle> changing_;          // packs in which a replica count changed during this tick
 };
 
 }  // namespace gfs::master
