@@ -544,7 +544,7 @@ const std::vector<Mutant>& mutants() {
        "a mirror shows a database beside the journal of another moment",
        "-",
        {},
-       [](Plan& plan) { mirror_with(plan, "cluster"); }},
+       [](Plan& plan) { mirror_with(plan, "disk"); }},
       {"gaps_copied_to_disk",
        kClient,
        "the copy of a log on a disk has zeros for its gaps",
@@ -580,7 +580,10 @@ const std::vector<Mutant>& mutants() {
        "a schedule frees the chunks of a snapshot that the last backup has",
        "-",
        {},
-       restoring_late},
+       [](Plan& plan) {
+         restoring_late(plan);
+         plan.quarantine_time = 60s;
+       }},
       {"quarantine_not_searched",
        kMaster,
        "a restored master leaves its chunks in quarantine",

@@ -11,7 +11,7 @@
 
 namespace gfs::mirror {
 
-class MirrorDisk final : public transfer::DiskTree {
+class MirrorDisk : public transfer::DiskTree {
  public:
   // `top` is absolute.
   explicit MirrorDisk(std::string top) : top_(std::move(top)), trash_(top_) {}

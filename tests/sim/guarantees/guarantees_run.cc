@@ -115,7 +115,7 @@ Task<> exercise(Stage& stage, std::string& counts) {
     (void)co_await filesystem.make_directory(kDirectory, true);
   });
 
-  if (plan.procedures.contains("late_restore") || (plan.procedures.empty() && plan.seed % 5 == 0)) {
+  if (plan.restores_late()) {
     stage.site.procedure = "late_restore";
     counts = fmt::format("guarantees: {} files of a backup checked", co_await restore_late(stage));
     co_return;

@@ -10,7 +10,7 @@ using client::Filesystem;
 const std::string kOverwritten = kDirectory + "/overwritten", kAppended = kDirectory + "/appended";
 const std::string kEmptied = kDirectory + "/emptied", kChangedOnce = kDirectory + "/changed-once";
 const std::string kShortened = kDirectory + "/shortened", kExtended = "/extended-again";
-const std::string kUnshared = "/shortened-without-snapshots";
+const std::string kUnshared = "/shortened-without-snapshots", kEmptiedAlone = "/emptied-without-snapshots";
 const std::string kOldText = "old text", kNewText = "new text";
 constexpr std::size_t kShortSize = 3;
 constexpr Duration kScheduleEvery = 10s;
@@ -34,8 +34,7 @@ class LateRestore {
                          [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
     co_await op_.command("shorten files", shorten);
     co_await take_time();
-    co_await op_.command("empty a file",
-                         [](Filesystem& filesystem) -> Task<> { (void)co_await filesystem.truncate(kEmptied, 0); });
+    co_await op_.command("empty files", empty);
     co_await op_.pause(stage_.site.plan().collect_after * 2 + 4 * kScheduleEvery);
 
     const std::vector<Daemon*> lost = stage_.site.members(bus::kMaster);
@@ -69,6 +68,10 @@ class LateRestore {
     for (const std::string& path : {kShortened, kUnshared}) (void)co_await filesystem.truncate(path, kShortSize);
   }
 
+  static Task<> empty(Filesystem& filesystem) {
+    for (const std::string& path : {kEmptied, kEmptiedAlone}) (void)co_await filesystem.truncate(path, 0);
+  }
+
   static Task<std::string> read(Filesystem& filesystem, std::string path) {
     co_return co_await read_rest(co_await filesystem.open(std::move(path), Filesystem::Open::read));
   }
@@ -82,7 +85,8 @@ class LateRestore {
   }
 
   Task<> create(Filesystem& filesystem) {
-    for (const std::string& path : {kOverwritten, kEmptied, kChangedOnce, kShortened, kUnshared, kExtended})
+    for (const std::string& path :
+         {kOverwritten, kEmptied, kEmptiedAlone, kChangedOnce, kShortened, kUnshared, kExtended})
       co_await overwrite(filesystem, path, kOldText);
     for (const std::size_t size : {kShortSize, kOldText.size()}) (void)co_await filesystem.truncate(kExtended, size);
     co_await set_schedule(filesystem, 900);
@@ -112,7 +116,7 @@ class LateRestore {
     expected[kShortened] = expected[kUnshared] = kOldText.substr(0, kShortSize);
     expected[kExtended] = expected[kShortened] + std::string(kOldText.size() - kShortSize, '\0');
     // A user has deleted these bytes, so they last only as long as the quarantine.
-    if (stage_.site.plan().quarantine_time >= 24h) expected[kEmptied] = kOldText;
+    if (stage_.site.plan().quarantine_time >= 24h) expected[kEmptied] = expected[kEmptiedAlone] = kOldText;
     checked_ = expected.size() + 2;
     for (const auto& [path, text] : expected) {
       const std::string found = co_await read(filesystem, path);

@@ -1,5 +1,9 @@
 #include "tests/sim/mirror/mirror_checker.h"
 
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
 #include "client_cli/client/record_reader.h"
 #include "client_cli/client/transfer/paths.h"
 #include "tests/sim/mirror/contents.h"
@@ -94,6 +98,17 @@ Task<> MirrorChecker::inspect_database() {
   if (!before || !after || before->inode != after->inode) co_return;
   if (const std::string why = why_not_recoverable(database.view(), journal.view()); !why.empty())
     found("the database is corrupt: " + why);
+}
+
+void MirrorChecker::inspect_database_on_disk() {
+  const auto read = [this](const std::string& name) {
+    std::ostringstream bytes;
+    bytes << std::ifstream(target_.disk + "/" + name).rdbuf();
+    return std::move(bytes).str();
+  };
+  if (!std::filesystem::exists(target_.disk + "/" + kDatabase)) return;
+  if (const std::string why = why_not_recoverable(read(kDatabase), read(kDatabaseJournal)); !why.empty())
+    found("the database is corrupt between two steps: " + why);
 }
 
 Task<std::set<std::uint64_t>> MirrorChecker::ids_in_target(bool with_kept) {

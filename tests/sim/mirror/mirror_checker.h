@@ -20,6 +20,8 @@ class MirrorChecker {
 
   // Reads what is new in the target every second. Never ends.
   Task<> watch();
+  // Checks the database on a disk as a mirror that is killed now would leave it.
+  void inspect_database_on_disk();
   // Compares the records that watch() has seen with the offsets that the source has acknowledged.
   void check_offsets(const std::map<std::uint64_t, std::uint64_t>& acknowledged);
   // Returns a difference between the trees, or "". `exact`: the target has no additional names.

@@ -98,6 +98,7 @@ class MirrorScenario {
 
 Task<> MirrorScenario::run() {
   co_await set_up();
+  target_.before_replacing = [this] { checker_.inspect_database_on_disk(); };
   TaskGroup watching, users;
   watching.spawn(checker_.watch());
   users.spawn(users_.change_tree());

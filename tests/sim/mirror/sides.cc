@@ -13,6 +13,24 @@
 
 namespace gfs::sim {
 
+namespace {
+
+class ObservedDisk final : public mirror::MirrorDisk {
+ public:
+  explicit ObservedDisk(const Side& side) : MirrorDisk(side.disk), side_(side) {}
+
+  // This is the first step of each replacement.
+  Result<> set_incomplete(const std::string& name, bool incomplete) override {
+    side_.before_replacing();
+    return MirrorDisk::set_incomplete(name, incomplete);
+  }
+
+ private:
+  const Side& side_;
+};
+
+}  // namespace
+
 Side::Side(SimExecutor& world_given, Plan plan_given, std::string top_given)
     : world(world_given),
       plan(std::move(plan_given)),
@@ -36,7 +54,7 @@ void Side::use_disk() {
 
 std::unique_ptr<transfer::Target> Side::target(Executor& executor, client::Filesystem* filesystem) const {
   if (disk.empty()) return transfer::cluster_target(*filesystem, top);
-  auto tree = std::make_shared<mirror::MirrorDisk>(disk);
+  auto tree = std::make_shared<ObservedDisk>(*this);
   (void)tree->identify();
   return transfer::disk_target(executor, std::move(tree));
 }

@@ -35,6 +35,7 @@ struct Side {
   Cluster cluster;
   std::optional<ClientProcess> admin_process;
   ClientKey mirror_key;
+  std::function<void()> before_replacing = [] {};  // any file on the disk
   std::string
       disk;  // if this is not empty, the side is this directory of the real machine, and its cluster does not run
 };

@@ -166,6 +166,7 @@ Task<> Daemon::run_master(StartFlags flags) {
   settings.checkpoint_after = std::max<std::uint64_t>(site_.plan().checkpoint_after, 32 << 10);
   settings.repair_after = settings.repair_after_leaving = 10s;
   settings.mass_loss_pause = 15s;
+  if (site_.plan().restores_late()) settings.collect_after = site_.plan().collect_after;
   settings.fatal = [&process](const Error& error) { process.died.set(error); };
   if (site_.plan().keys) {
     if (flags.restore) {
@@ -195,6 +196,7 @@ Task<> Daemon::run_chunkserver() {
   settings.rack = name_;
   settings.chunk_size = kSiteChunkSize;
   settings.journal_segment = 2 << 20;
+  if (site_.plan().restores_late()) settings.quarantine_time = site_.plan().quarantine_time;
   if (keys.own) {
     for (const bus::Address& address : addresses_in(*keys.own)) {
       if (std::ranges::count(settings.masters, address) == 0) settings.masters.push_back(address);
