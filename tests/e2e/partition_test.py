@@ -285,7 +285,7 @@ class StoppedServerOfThree(StoppedServer):
         self.stop(0)
         self.watch(0, 1, "it to be lost", lambda views: views["master"] == "lost", 60)
         wait_for("its replicas to count as missing", lambda: self.cluster.status()["chunks"]["under"] == self.files, 60)
-        self.assertEqual(len(self.is_current_at(0)), self.files, "it stays in the chunks that nobody writes to")
+        self.assertEqual(len(self.is_current_at(0)), self.files, "it stays a member of unchanged chunks")
         self.go_on(0)
         self.watch(0, 1, "the set to be whole",
                    lambda views: self.is_whole() and len(self.is_current_at(0)) == self.files, 120)
