@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "master/state/epoch.h"
 
 namespace gfs::master {
 
@@ -11,7 +12,7 @@ Result<std::uint64_t> choose_epoch(const MasterState& state, const Identity& ide
                                    std::optional<std::uint64_t> adopt) {
   std::uint64_t epoch = identity.epoch;
   const bool begun = state.epoch() < identity.epoch;  // a crash interrupted its begin
-  if (adopt == 0u && !begun) ++epoch;
+  if (adopt == 0u && !begun) epoch = epoch_after(epoch, state.names().inodes().last());
   if (adopt && *adopt != 0) {
     if (*adopt < epoch)
       return fail(

@@ -6,6 +6,7 @@
 #include "master/journal/log_store.h"
 #include "master/recovery/directory_files.h"
 #include "master/recovery/epoch_adoption.h"
+#include "master/state/epoch.h"
 
 namespace gfs::master {
 
@@ -103,7 +104,7 @@ Task<LogCut> plan_log_cut(Disk& disk, std::uint64_t at) {
     co_await fail(Code::invalid_argument, "the log ends with index {}: there is nothing after it", at);
   Identity now = cut.identity;
   // An epoch whose begin is cut off counts as used.
-  ++now.epoch;
+  now.epoch = epoch_after(now.epoch, state.names().inodes().last());
   cut.identity.epoch = co_await choose_epoch(state, now, std::nullopt);
   cut.files = state.names().files();
   cut.directories = state.names().directories();

@@ -10,6 +10,7 @@
 // (docs/operations/master_directory.md).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/id.h"
@@ -23,6 +24,13 @@ constexpr ChunkHandle handles_of(std::uint64_t epoch) { return {epoch << 48}; }
 constexpr InodeId inodes_of(std::uint64_t epoch) { return {(epoch - 1) << 32}; }
 constexpr Version versions_of(std::uint64_t epoch) { return {(epoch - 1) << 32}; }
 constexpr std::uint64_t cuts_of(std::uint64_t epoch) { return (epoch - 1) << 48; }
+
+// The epoch for a restore. A cluster that has created billions of files has used the inode numbers of later epochs, so
+// these are skipped, with a margin for the files of the lost part of the log.
+constexpr std::uint64_t epoch_after(std::uint64_t epoch, InodeId last) {
+  constexpr std::uint64_t kMargin = 1ull << 31;
+  return std::max(epoch + 1, ((last.value + kMargin) >> 32) + 2);
+}
 
 // True if the chunk was made in an earlier epoch: perhaps in the part of the log that was lost.
 constexpr bool is_of_earlier_epoch(std::uint64_t epoch, ChunkHandle handle) {

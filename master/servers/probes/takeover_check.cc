@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "bus/messages/cluster/log_seen.h"
+#include "master/state/epoch.h"
 
 namespace gfs::master {
 
@@ -68,7 +69,8 @@ Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& s
                   "the cluster has a master: {} answers server {}. Stop that master permanently before you replace it",
                   said.master, said.server);
   }
-  co_return TakeoverCheck{std::max(epoch, said.epoch) + 1, servers.size(), said.answers, said.unsure};
+  const std::uint64_t next = epoch_after(std::max(epoch, said.epoch), state.names().inodes().last());
+  co_return TakeoverCheck{next, servers.size(), said.answers, said.unsure};
 }
 
 Result<> TakeoverCheck::expect_majority() const {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "master/checkpoint/frozen_state.h"
+#include "master/recovery/epoch_adoption.h"
 #include "master/state/epoch.h"
 #include "master/state/state.h"
 
@@ -45,6 +46,15 @@ TEST_F(StateEpochsTest, NoInodeNumberIsGivenAgain) {
   ASSERT_TRUE(apply(BeginEpochOp{3}).ok());
   EXPECT_GT(make("/b").value, second.value + (1ull << 31));
   EXPECT_EQ(state.epoch(), 3u);
+}
+
+TEST_F(StateEpochsTest, ARestoreIsPossibleAfterBillionsOfFiles) {
+  EXPECT_EQ(choose_epoch(state, {}, 0).value(), 2u);
+  EXPECT_EQ(epoch_after(1, InodeId{(1ull << 32) - 1}), 3u) << "the lost log may have passed the border";
+  const_cast<InodeTable&>(state.names().inodes()).skip(InodeId{5'000'000'000});  // no test can create so many
+  const InodeId last = make("/a");
+  ASSERT_TRUE(apply(BeginEpochOp{choose_epoch(state, {}, 0).value()}).ok());
+  EXPECT_GT(make("/b").value, last.value + (1ull << 31));
 }
 
 TEST_F(StateEpochsTest, AnEpochRisesAndHasABound) {
