@@ -88,6 +88,10 @@ struct BusLimits {
   Duration unused = 10min;             // a dialled connection without use for this long is closed
   std::size_t connections_max = 2048;  // dialled ones for control, and as many for data
   Duration handshake = 10s;            // the longest that a handshake may take
+  // Takes the place of `unused`, except for an address that was dialled again within `unused` of being closed.
+  Duration unused_at_first = Duration::max();
+  Duration ping_dialled = 2s;   // between pings on a dialled connection
+  Duration ping_accepted = 2s;  // the same for an accepted control connection
 };
 
 // invalid_argument: it cannot be the setting handshake_timeout.
@@ -121,6 +125,8 @@ class Bus {
     virtual void on_link_lost(const Peer& peer, const LinkLoss& loss) = 0;
     // Once after crowded() was true: the large messages for this peer have left, or were lost.
     virtual void on_room(const Peer&) {}
+    // While this is true, the connection does not count as unused.
+    virtual bool awaits_reply(const Peer&) const { return false; }
   };
 
   virtual ~Bus() = default;
@@ -169,6 +175,8 @@ class Bus {
     Duration quiet{};           // since something came
   };
   virtual Traffic traffic(const Address&) const { return {}; }
+  // Whether the control connection to this address answers its pings in time. False if that is not known.
+  virtual bool is_alive(const Address&) const { return false; }
   // Whether large messages for a peer that dialled this node still wait here. Whoever keeps back the next one until
   // on_room() can still withdraw it.
   virtual bool crowded(const Peer&) { return false; }

@@ -265,6 +265,7 @@ class Endpoint final : public Bus::Receiver {
   void on_event(const Address& publisher, std::string topic, Frames frames) override;
   void on_link_lost(const Peer& peer, const LinkLoss& loss) override;
   void on_room(const Peer& peer) override;
+  bool awaits_reply(const Peer& peer) const override { return waits_since(peer).has_value(); }
 
  private:
   struct DataMethod {

@@ -352,6 +352,11 @@ void SimBus::move_to(std::string address) {
   }
 }
 
+bool SimBus::is_alive(const Address& to) const {
+  const auto link = links_.find(to);
+  return link != links_.end() && !link->second.gone && !network_.is_silent(*this, link->second.target_host);
+}
+
 Bus::Traffic SimBus::traffic(const Address& to) const {
   using Lane = SimNetwork::Lane;
   Lane there{process_, 0, 0, Lane::Kind::data};

@@ -211,6 +211,7 @@ class SimBus final : public Bus {
   void hang_up(const Peer& peer) override;
   bool heard() const override;
   Traffic traffic(const Address& to) const override;
+  bool is_alive(const Address& to) const override;
   bool crowded(const Peer& to) override;
   BusCounters counters() const override { return counters_; }
   Ends ends(const Address& to) const override;

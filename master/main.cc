@@ -340,7 +340,9 @@ int run(const Options& options, Settings settings) {
   settings.make_admin = [path = options.data + "/admin.key"](ClusterId cluster, std::vector<bus::KnownMaster> masters) {
     return make_admin(path, cluster, std::move(masters));
   };
-  bus::NodeBus bus(loop, random, own.keys(), options.limits);
+  bus::BusLimits limits = options.limits;
+  limits.ping_accepted = 2min;  // each peer pings as often as it needs to, and a client may pay for the bytes
+  bus::NodeBus bus(loop, random, own.keys(), limits);
   bus::BusLimits for_gossip = gossip::bus_limits();
   for_gossip.handshake = options.limits.handshake;
   bus::NodeBus gossip(loop, random, own.keys(), for_gossip);

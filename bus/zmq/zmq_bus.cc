@@ -14,7 +14,8 @@ namespace {
 // A peer that sends requests and does not read must not fill our memory: replies beyond this are dropped.
 constexpr std::size_t kUnreadRepliesMax = std::size_t{512} << 20;
 
-constexpr Duration kSweepInterval = 1min;  // at most
+// So many unacknowledged bytes on a connection may be only its pings.
+constexpr std::uint64_t kPingBytesMax = 128;
 
 // Between two attempts to dial an address that refuses, however many messages for it there are.
 constexpr Duration kRest = 20ms;
@@ -39,7 +40,7 @@ ZmqBus::ZmqBus(EventLoop& loop, Random& random, BusLimits limits, NameService& n
       poller_(loop),
       alive_(std::make_shared<bool>(true)) {
   hosts_.on_change([this](const std::string& host) { follow_host(host); });
-  sweep_timer_ = loop_.after(std::min(kSweepInterval, limits_.unused), [this] { sweep(); });
+  sweep_timer_ = loop_.after(unused_.sweep_interval(), [this] { sweep(); });
 }
 
 ZmqBus::~ZmqBus() {
@@ -69,6 +70,7 @@ Result<ListenAt> ZmqBus::listen(const ListenAt& at) {
   SocketOptions data{.frame_max = limits_.frame_max,
                      .messages_max = limits_.data_queue_max,
                      .slow_frames = at.data.starts_with("tcp://")};
+  control.ping_every = limits_.ping_accepted;
   control.handshake = data.handshake = limits_.handshake;
   if (guards(at.control)) control.own = &keys_->own(), control.domain = door_->domain();
   if (guards(at.data)) data.own = &keys_->own(), data.domain = door_->domain();
@@ -188,6 +190,11 @@ Bus::Traffic ZmqBus::traffic(const Address& to) const {
     if (link != links->end()) return link->second->traffic();
   }
   return {};
+}
+
+bool ZmqBus::is_alive(const Address& to) const {
+  const auto found = controls_.find(to);
+  return found != controls_.end() && found->second->is_alive();
 }
 
 Result<> ZmqBus::send_back(const std::string& route, const Frames& frames) {
@@ -313,17 +320,24 @@ void ZmqBus::on_link_down(ZmqLink& link, const LinkLoss& loss) {
     receiver_->on_link_lost(Peer::at(address), refusals_.judge(address, loss, keys_, loop_.now()));
 }
 
+bool ZmqBus::is_busy(const ZmqLink& link) const {
+  if (link.waiting() || link.traffic().waiting > kPingBytesMax) return true;
+  return receiver_ != nullptr && receiver_->awaits_reply(Peer::at(link.address()));
+}
+
 void ZmqBus::sweep() {
   Instant now = loop_.now();
-  round_trip_ = {};
+  if (!controls_.empty()) round_trip_ = {};
   for (Links* all : {&controls_, &pushes_}) {
     for (auto link = all->begin(); link != all->end();) {
-      bool unused = link->second->last_used() + limits_.unused < now && !link->second->waiting();
+      const Instant last_used = is_busy(*link->second) ? now : link->second->last_used();
+      const bool unused = unused_.should_close(link->first, last_used, now);
       if (unused) link->second->close();
       if (!unused) round_trip_ = std::max(round_trip_, link->second->round_trip());
       link = unused ? all->erase(link) : std::next(link);
     }
   }
+  unused_.end_sweep(now);
   for (const auto& [publisher, subscription] : subscriptions_) (void)number_of(publisher);  // asks for old names again
   for (std::map<Address, Instant>* times : {&resting_, &tried_})
     std::erase_if(*times, [now](const auto& one) { return one.second < now; });
@@ -333,7 +347,7 @@ void ZmqBus::sweep() {
     const bool ended = !route.peer.empty() && peer_of(route.descriptor) != route.peer;
     return ended || route.heard + kRouteKept < now;
   });
-  sweep_timer_ = loop_.after(std::min(kSweepInterval, limits_.unused), [this] { sweep(); });
+  sweep_timer_ = loop_.after(unused_.sweep_interval(), [this] { sweep(); });
 }
 
 // ---- receiving

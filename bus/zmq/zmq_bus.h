@@ -8,7 +8,7 @@
 // ROUTER puts the route before them, an event begins with its topic. A message with another number of frames or over a
 // limit is dropped, counted and logged with its peer.
 //
-// The first message to an address dials it (ZmqLink). A connection that was not used for ten minutes is closed. A route
+// The first message to an address dials it (ZmqLink). An unused connection is closed (UnusedLinks). A route
 // is the id that our ROUTER gave to a connection; messages of peers that choose their own id are refused.
 //
 // With keys all connections are CURVE: encrypted, and each end proves its key. A message then says who sent it, and a key
@@ -34,6 +34,7 @@
 #include "bus/security/keyring.h"
 #include "bus/security/refusals.h"
 #include "bus/zmq/keys/zap_door.h"
+#include "bus/zmq/unused_links.h"
 #include "bus/zmq/zmq_link.h"
 #include "bus/zmq/zmq_poller.h"
 #include "bus/zmq/zmq_receiver.h"
@@ -65,6 +66,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   void hang_up(const Peer& peer) override;
   bool heard() const override { return !subscribed_.empty(); }
   Traffic traffic(const Address& to) const override;
+  bool is_alive(const Address& to) const override;
   bool crowded(const Peer& to) override;
   BusCounters counters() const override { return counters_; }
   ConnectionPool pool() const override;
@@ -140,6 +142,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   // Nil: it is not known yet.
   PublicKey key_of(const Address& publisher) const;
   void follow_host(const std::string& host);
+  bool is_busy(const ZmqLink& link) const;
   void sweep();
 
   // Set once.
@@ -163,6 +166,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   std::shared_ptr<ZmqReceiver> xpub_;
   Links controls_;
   Links pushes_;
+  UnusedLinks unused_{limits_};
   Duration round_trip_{};                                             // the longest of the links
   std::unordered_map<std::string, std::shared_ptr<LentBytes>> lent_;  // large answers on their way, by route
   std::map<Address, Instant> tried_;                                  // by reaches(): not again before this time

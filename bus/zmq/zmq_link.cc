@@ -125,6 +125,7 @@ Result<> ZmqLink::open_socket() {
   SocketOptions options{
       .frame_max = limits_.frame_max, .messages_max = queue_max(), .slow_frames = address_.starts_with("tcp://")};
   options.handshake = limits_.handshake;
+  options.ping_every = limits_.ping_dialled;
   if (!peer_.nil()) {
     options.own = &keys_->own();
     options.peer = peer_;
@@ -220,6 +221,11 @@ Bus::Traffic ZmqLink::traffic() const {
   return traffic;
 }
 
+bool ZmqLink::is_alive() const {
+  const std::optional<TcpTraffic> tcp = tcp_traffic(descriptor_);
+  return is_connected() && tcp && tcp->quiet < limits_.ping_dialled * 9 / 8 + round_trip_;
+}
+
 void ZmqLink::close() {
   state_ = State::closed;
   poller_.loop().cancel(timer_);
@@ -281,7 +287,7 @@ void ZmqLink::connected() {
     keys_->learn(address_, peer_);
     keys_->learn_beside(beside_);
   }
-  next_look_ = poller_.loop().now() + kSilenceMax;
+  next_look_ = poller_.loop().now() + silence_max();
   if (descriptor_ >= 0) set_timer(next_look_, &ZmqLink::look_for_life);
   poller_.touched(*this);
   owner_.on_link_up(*this);
@@ -295,8 +301,10 @@ void ZmqLink::look_for_life() {
   const bool sends = tcp->left > left_at_look_ && tcp->waiting + lent_->held() > 0;
   const bool stood_still = now > next_look_ + 1s;  // this process itself: the peer's signs of life may be on their way
   left_at_look_ = tcp->left;
-  const Duration rest = kSilenceMax - tcp->quiet;
-  if (rest <= kLookError && !sends && !stood_still) return lose(false, "no sign of life for 8 s");
+  const Duration rest = silence_max() - tcp->quiet;
+  const bool has_just_sent = std::exchange(was_sending_, sends);  // the ping was queued behind those bytes
+  if (rest <= kLookError && !sends && !has_just_sent && !stood_still)
+    return lose(false, fmt::format("no sign of life for {} s", to_ms(silence_max()) / 1000));
   next_look_ = now + (rest > kLookError ? rest : kPingEvery + 1s);
   set_timer(next_look_, &ZmqLink::look_for_life);
 }

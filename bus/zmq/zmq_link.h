@@ -9,7 +9,7 @@
 // such events, see InprocRegistry.
 //
 // Over tcp it watches the bytes of the connection: as long as some come, or large frames leave, however slowly, the peer
-// is alive. After kSilenceMax without any it is lost.
+// is alive. After a ping interval and kPongWait without any it is lost.
 //
 // Owned by ZmqBus; the loop's thread.
 #pragma once
@@ -64,6 +64,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   bool used() const { return given_ > 0; }
   const Bus::Ends& ends() const { return ends_; }
   Bus::Traffic traffic() const;
+  // As in Bus.
+  bool is_alive() const;
   // The shortest one of the handshake; zero if the link is not connected over tcp.
   Duration round_trip() const { return round_trip_; }
 
@@ -100,6 +102,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   void on_rest_over();
   void on_not_bound();
   std::size_t queue_max() const;
+  Duration silence_max() const { return limits_.ping_dialled + kPongWait; }
 
   ZmqPoller& poller_;
   Owner& owner_;
@@ -125,6 +128,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   std::uint64_t given_ = 0;         // bytes that send() took
   std::uint64_t come_ = 0;          // bytes of whole messages
   std::uint64_t left_at_look_ = 0;  // by look_for_life()
+  bool was_sending_ = false;        // at that look
   Instant next_look_;
   Duration round_trip_{};
   std::shared_ptr<LentBytes> lent_;

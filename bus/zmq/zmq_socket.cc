@@ -99,11 +99,11 @@ void set_options(zmq::socket_t& socket, zmq::socket_type type, const SocketOptio
   socket.set(option::rcvhwm, messages);
   if (type != socket_type::pair) {
     socket.set(option::handshake_ivl, static_cast<int>(to_ms(options.handshake)));
-    socket.set(option::heartbeat_ivl, static_cast<int>(to_ms(kPingEvery)));
+    socket.set(option::heartbeat_ivl, static_cast<int>(to_ms(options.ping_every)));
     const Duration patience = options.slow_frames ? kFrameTime : kPongWait;
     socket.set(option::heartbeat_timeout, static_cast<int>(to_ms(patience)));
     // The peer counts from our last ping, which may be as old as the next one is far.
-    socket.set(option::heartbeat_ttl, static_cast<int>(to_ms(kPingEvery + patience)));
+    socket.set(option::heartbeat_ttl, static_cast<int>(to_ms(options.ping_every + patience)));
     socket.set(option::tcp_maxrt, static_cast<int>(to_ms(kPingEvery + kSilenceMax)));
     // No message may wait for the next connection, so ZmqLink closes the socket when this one ends. ZeroMQ's options for
     // that (immediate, and no reconnecting) cut off a message that is being read, and end the process.

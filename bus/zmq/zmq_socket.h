@@ -55,7 +55,7 @@ class Parts {
 // ZeroMQ counts only whole frames as life. Where frames are large and the network may be slow, it gets kFrameTime;
 // silence is then found by the dialling side, which looks at bytes (ZmqLink), and by the kernel, if the peer's kernel
 // has gone, too.
-inline constexpr Duration kPingEvery = 2s;
+inline constexpr Duration kPingEvery = BusLimits().ping_dialled;
 inline constexpr Duration kPongWait = 6s;
 inline constexpr Duration kSilenceMax = kPingEvery + kPongWait;  // from the last sign of life to the end
 inline constexpr Duration kFrameTime = 5min;
@@ -69,6 +69,7 @@ struct SocketOptions {
   PublicKey peer = {};
   std::string domain = {};
   Duration handshake = BusLimits().handshake;  // a peer that says nothing holds a descriptor for so long
+  Duration ping_every = kPingEvery;
 };
 
 // Bytes of this process that ZeroMQ holds uncopied, on their way out. ZeroMQ's own limits count messages, not bytes.

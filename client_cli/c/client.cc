@@ -44,6 +44,9 @@ Result<client::Settings> settings_of(const char* masters, const gfs_options* giv
   Result<trace::Settings> traces = trace::settings_from_environment();
   if (!traces) return fail(std::move(traces));
   settings.trace = std::move(*traces);
+  const Result<bool> metered = client::metered_from_environment();
+  if (!metered) return fail(Error(metered.error()));
+  settings.metered = *metered;
   return settings;
 }
 

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "client_cli/c/stream.h"
+#include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/events/event_json.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/job_feed.h"
@@ -214,7 +215,7 @@ class EventSource final : public Source {
   }
   Task<Message> next() override {
     while (at_ == events_.size()) {
-      events_ = co_await subscriber_->next(request_.to_end ? 0s : request_.subscription.wait);
+      events_ = co_await subscriber_->next(request_.to_end ? 0s : client::kIdlePoll);
       at_ = 0;
       if (events_.empty() && request_.to_end) co_return end_of_stream();
       // The cursor of a watch that matches few events must not lapse.

@@ -11,6 +11,7 @@
 #include "base/runtime/event_loop.h"
 #include "base/trace/exporter.h"
 #include "bus/zmq/zmq_bus.h"
+#include "client_cli/client/cluster/idle_pace.h"
 
 namespace gfs::client {
 
@@ -49,7 +50,7 @@ struct Blocking::Parts {
     const trace::Origin origin{"gfs-client"};
     trace::Tracer tracer(loop, random.next(), origin, settings.trace, trace::make_exporter(settings.trace.to, origin));
     keys = settings.keys;
-    bus.emplace(loop, random);
+    bus.emplace(loop, random, bus_limits(settings));
     if (keys) bus->use_keys(*keys);
     filesystem.emplace(loop, random, *bus, std::move(settings));
     group.emplace();

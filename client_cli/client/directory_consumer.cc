@@ -9,12 +9,6 @@
 
 namespace gfs::client {
 
-namespace {
-
-constexpr Duration kIdleWait = 25s;
-
-}  // namespace
-
 Task<> DirectoryConsumer::begin() {
   if (directory_.value == 0) (void)co_await ask(0);
 }
@@ -22,7 +16,7 @@ Task<> DirectoryConsumer::begin() {
 Task<std::vector<Job>> DirectoryConsumer::take_jobs(std::size_t most) {
   co_await begin();
   while (true) {
-    if (!more_ && !taking_ && !co_await wait_for_turn(directory_, std::min(kIdleWait, settings().lease))) continue;
+    if (!more_ && !taking_ && !co_await wait_for_turn(directory_, std::min(kIdlePoll, settings().lease))) continue;
     taking_ = true;
     const std::size_t count = std::min<std::size_t>({most, settings().records, bus::TakeFiles::kCountMax});
     std::vector<Job> taken = accept(co_await ask(std::max<std::size_t>(count, 1)));

@@ -26,10 +26,14 @@ struct Settings {
   std::uint64_t read_ahead = 4ull << 20;
   Duration layout_age = 30s;   // a cached layout is used this long
   trace::Settings trace = {};  // for Blocking. A program with a loop of its own makes a trace::Tracer on that thread
+  bool metered = false;        // the link is paid by the byte: an idle client sends less, and notices failures later
 };
 
 // From a key file, as `gfs-cli join` writes it. The errors are those of bus::KeyFile::load().
 Result<std::shared_ptr<bus::Keyring>> keyring_of(const std::string& path);
+
+// Reads GFS_METERED. invalid_argument: it is neither 0 nor 1.
+Result<bool> metered_from_environment();
 
 // Where a user's own key is: ~/.config/gfs/key. Empty: there is no home.
 std::string own_key_path();

@@ -63,6 +63,9 @@ class Connection {
   std::int64_t time_ns() const;
   // `wall_ms` is the master's clock at some moment since `asked`.
   void note_clock(std::int64_t wall_ms, Instant asked);
+  // A mount is idle when it has had neither requests nor events for a few seconds. Its long polls are longer then.
+  void note_activity() { idle_from_ = now() + 5s; }
+  bool is_idle() const { return now() >= idle_from_; }
   const std::string& trouble() const { return trouble_; }
 
   client::Context context;
@@ -73,6 +76,7 @@ class Connection {
 
  private:
   std::string trouble_;
+  Instant idle_from_{};
   std::optional<Duration> master_ahead_;  // of this machine's monotonic clock; only while the wall clocks differ
 };
 

@@ -10,7 +10,7 @@ namespace gfs::mount {
 
 namespace {
 
-// If a reply is lost, the caches are stale until its request times out, so the wait is short.
+// If a reply is lost, the caches are stale until its request times out, so the wait of an active mount is short.
 constexpr Duration kEventsWait = 3s;
 constexpr Duration kFindAgain = 2s, kFollowAgain = 20ms;
 
@@ -70,6 +70,7 @@ Task<> Invalidator::find_root() {
     co_await fail(Code::not_a_directory, "{} is not a directory", source_);
   if (!reply.path.empty()) path_ = reply.path;
   writable_ = reply.writable;
+  connection.note_activity();
   position_ = position_after(reply.stamp);
   invalidate_all(reply.stamp);
   nodes.set_root(reply.record, reply.stamp);
@@ -80,7 +81,9 @@ Task<> Invalidator::follow() {
   while (true) {
     // The kernel would keep the pages of open files forever.
     const ScopedTimer cut_off(connection.executor(), connection.now() + kCacheTime, [this] { invalidate_all(0); });
-    const bus::ReadEvents::Reply reply = co_await connection.ask(request(position_, kEventsWait), kEventsWait);
+    const Duration wait = connection.is_idle() ? client::kIdlePoll : kEventsWait;
+    const bus::ReadEvents::Reply reply = co_await connection.ask(request(position_, wait), wait);
+    if (reply.count > 0) connection.note_activity();
     const std::vector<bus::Event> events = co_await client::events_of(reply);
     for (const bus::Event& event : events) {
       if (!apply(event)) co_return;

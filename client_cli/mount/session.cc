@@ -50,7 +50,15 @@ Task<> Session::begin() {
     co_await fail(Code::read_only, "{}", opened.error().message);
   if (!opened) co_await fail(Error(opened.error()));
   term_ = 1;
-  group_.spawn(poll(description_.mount));
+  connection_.note_activity();
+  start_polling();
+}
+
+void Session::note_activity() {
+  connection_.note_activity();
+  if (!std::exchange(polls_idly_, false)) return;
+  group_.cancel(poll_task_);
+  start_polling();
 }
 
 Task<> Session::barrier() {
@@ -70,6 +78,7 @@ Task<> Session::close() {
 }
 
 Task<Session::Applied> Session::submit(MountStep step, Duration delay) {
+  note_activity();
   if (step.time_ns == 0) step.time_ns = connection_.time_ns();
   std::erase_if(waiting_, [](const Waiting& one) { return one.promise.abandoned(); });
   waiting_.push_back({std::move(step), {}});
@@ -159,10 +168,22 @@ void Session::deliver(std::vector<Waiting>& batch, const bus::MountApply::Reply&
   }
 }
 
+void Session::start_polling() {
+  poll_task_ = group_.next_id();
+  group_.spawn(poll(description_.mount));
+}
+
+// Only locks need the lease, and a batch may be about to take one.
+Duration Session::poll_time() const {
+  if (connection_.is_idle() && !sending_ && connection_.context.lock_holders.empty()) return client::kIdlePoll;
+  return lease_end_ - connection_.now() > kLeaseTime / 2 ? kPollTime : Duration::zero();
+}
+
 Task<> Session::poll(std::uint64_t mount) {
   while (mount == description_.mount && !closed_) {
     const Instant asked = connection_.now();
-    const Duration wait = lease_end_ - asked > kLeaseTime / 2 ? kPollTime : Duration::zero();
+    const Duration wait = poll_time();
+    polls_idly_ = wait > kPollTime;
     observer_.fill_in(connection_.counters);
     bus::MountWait ask{mount,
                        term_,
@@ -171,6 +192,7 @@ Task<> Session::poll(std::uint64_t mount) {
                        static_cast<std::uint32_t>(to_ms(wait))};
     const Result<bus::MountWait::Reply> reply = co_await connection_.ask_once(std::move(ask), wait).outcome();
     if (mount != description_.mount || closed_) co_return;
+    polls_idly_ = false;
     if (!reply && reply.error().code == Code::not_found) {
       lose_locks(0);
       group_.spawn(open());  // without a session, removed files do not wait for this mount
@@ -209,6 +231,7 @@ void Session::lose_locks(std::uint64_t term) {
   if (term == 0) {
     choose_id();
     lease_end_ = {};
+    polls_idly_ = false;
   }
   observer_.locks_lost();
   for (Waiting& one : std::exchange(waiting_, {})) one.promise.set(fail(lost_locks_error()));

@@ -56,6 +56,9 @@ class Session {
   // Sends the delayed steps, and waits for all steps that have been submitted.
   Task<> barrier();
 
+  // Ends the long poll of an idle session, which does not keep the lease.
+  void note_activity();
+
   bool is_open() const { return term_ != 0; }
   bus::LockHolder holder() const { return {description_.mount, term_}; }
   bool has_lease() const;
@@ -77,6 +80,8 @@ class Session {
   std::vector<Waiting> take_batch();
   Task<> send(std::vector<Waiting>* batch);
   void deliver(std::vector<Waiting>& batch, const bus::MountApply::Reply& reply, bool same_term);
+  void start_polling();
+  Duration poll_time() const;
   Task<> poll(std::uint64_t mount);
   Task<> give_back(InodeId file);
   void extend_lease(Instant asked);
@@ -93,6 +98,8 @@ class Session {
   std::uint64_t term_ = 0;  // 0: the session is not open
   std::uint64_t last_batch_ = 0, finished_batch_ = 0;
   Instant lease_end_{};
+  std::uint64_t poll_task_ = 0;
+  bool polls_idly_ = false;
   bool sending_ = false, closed_ = false;
   std::deque<Waiting> waiting_;
   std::set<InodeId> returning_;

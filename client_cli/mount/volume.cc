@@ -170,7 +170,10 @@ bus::MountCounters& Volume::counters() {
 
 std::string Volume::describe(NodeId node) const { return parts_->nodes.describe(node); }
 
-void Volume::note_request(ThreadId thread) { parts_->kernel.note_request(thread); }
+void Volume::note_request(ThreadId thread) {
+  parts_->kernel.note_request(thread);
+  parts_->session.note_activity();
+}
 
 Task<Entry> Volume::lookup(NodeId directory, std::string name) {
   Parts& parts = *parts_;

@@ -11,7 +11,8 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kMountWaitMax = 5s;
+constexpr Duration kMountWaitMax = 30s;
+constexpr std::uint32_t kLockWaitMaxMs = 5000;
 constexpr Duration kReplyTravels = 200ms;  // a reply leaves this long before the caller's deadline
 constexpr Duration kRecallOutlasts = 2s;   // the request that caused it, to bridge the time until the next one
 constexpr std::size_t kRecalledMax = 4096;
@@ -28,6 +29,7 @@ Task<bus::MountWait::Reply> LockService::wait(bus::MountWait ask, bus::Caller ca
   const Instant until = end_of_wait(ask.wait_ms, caller);
   (void)co_await state_.mounts().find(ask.mount, key);
   leases_.renew(ask.mount);
+  leases_.note_poll(ask.mount, until);
   leases_.set_counters(ask.mount, ask.counters);
   std::ranges::sort(ask.returning);
   while (true) {
@@ -44,7 +46,7 @@ Task<bus::MountWait::Reply> LockService::wait(bus::MountWait ask, bus::Caller ca
 }
 
 Task<bus::MountAwaitLock::Reply> LockService::await_lock(bus::MountAwaitLock ask, bus::Caller caller) {
-  const Instant until = end_of_wait(ask.wait_ms, caller);
+  const Instant until = end_of_wait(std::min(ask.wait_ms, kLockWaitMaxMs), caller);
   const std::vector<bus::FileLock> wanted{ask.lock};
   co_await check_locks(wanted);
   co_await check_visible(state_.names(), ask.inode, limit_of(caller));

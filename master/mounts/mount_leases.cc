@@ -21,6 +21,19 @@ std::optional<Instant> MountLeases::heard(std::uint64_t mount) const {
   return found == leases_.end() ? std::nullopt : found->second.heard;
 }
 
+void MountLeases::note_poll(std::uint64_t mount, Instant until) {
+  leases_[mount].idle_until = until - executor_.now() > kLease / 2 ? until : Instant{};
+}
+
+Duration MountLeases::silence(std::uint64_t mount) const {
+  Instant since = heard(mount).value_or(began_);
+  const auto lease = leases_.find(mount);
+  const MountSession* session = state_.mounts().find(mount);
+  if (lease != leases_.end() && session != nullptr && session->files.empty())
+    since = std::max(since, std::min(lease->second.idle_until, executor_.now()));
+  return executor_.now() - since;
+}
+
 bus::MountCounters MountLeases::counters(std::uint64_t mount) const {
   const auto found = leases_.find(mount);
   return found == leases_.end() ? bus::MountCounters() : found->second.counters;

@@ -29,7 +29,10 @@ class MountLeases {
   void renew(std::uint64_t mount) { leases_[mount].heard = executor_.now(); }
   // nullopt: the session has sent nothing to this leader.
   std::optional<Instant> heard(std::uint64_t mount) const;
-  Duration silence(std::uint64_t mount) const { return executor_.now() - heard(mount).value_or(began_); }
+  // A poll that is longer than half a lease announces that an idle session will send nothing before `until`.
+  void note_poll(std::uint64_t mount, Instant until);
+  // The announced pause of a session without locks does not count.
+  Duration silence(std::uint64_t mount) const;
   bool expired(std::uint64_t mount) const { return silence(mount) > kLease; }
 
   void set_counters(std::uint64_t mount, const bus::MountCounters& counters) { leases_[mount].counters = counters; }
@@ -54,6 +57,7 @@ class MountLeases {
  private:
   struct Lease {
     std::optional<Instant> heard;
+    Instant idle_until{};
     bus::MountCounters counters;
     std::map<InodeId, Instant> recalls;
     WaitList<> news;

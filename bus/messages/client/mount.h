@@ -273,7 +273,7 @@ struct MountWait {
   std::uint64_t mount = 0, term = 0;
   std::vector<InodeId> returning;  // recalled tokens that the mount is working on; they do not end the wait
   MountCounters counters;
-  std::uint32_t wait_ms = 0;  // at most 5000
+  std::uint32_t wait_ms = 0;  // at most 30 s; a session with locks needs shorter waits to keep its lease
   GFS_FIELDS(mount, term, returning, counters, wait_ms);
 };
 

@@ -97,6 +97,9 @@ Result<> Session::connect() {
   settings.trace = std::move(*traces);
   settings.shadows = options_.shadows;
   settings.stale_ok = options_.stale_ok;
+  const Result<bool> metered = client::metered_from_environment();
+  if (!metered) return fail(Error(metered.error()));
+  settings.metered = *metered;
   settings.deadline = options_.timeout;
   settings.call_deadline = std::min<Duration>(settings.call_deadline, options_.timeout);
   blocking_ = std::make_unique<client::Blocking>(std::move(settings));

@@ -14,7 +14,31 @@ constexpr bus::Retry kProbePauses{bus::Retry::Kind::jittered, 20ms, 2s, 0};
 // When no master has answered for this long, the calls themselves try each one in turn, with growing pauses.
 constexpr Duration kAllSilent = 3s;
 
+// A long poll without news may end this much before or after its time.
+constexpr Duration kPollTolerance = 1s;
+
 }  // namespace
+
+LeaderWatch::Poll LeaderWatch::begin_poll(Duration wait) {
+  std::erase_if(polls_, [](const auto& one) { return one.expired(); });
+  Poll poll = std::make_shared<const Instant>(endpoint_.executor().now() + wait);
+  polls_.emplace_back(poll);
+  return poll;
+}
+
+void LeaderWatch::note_answered(const Poll& poll) {
+  const Instant now = endpoint_.executor().now();
+  if (now + kPollTolerance < *poll) active_until_ = now + pace_.watch_leader;
+}
+
+bool LeaderWatch::needs_probes(const bus::Peer& leader) const {
+  const Instant now = endpoint_.executor().now();
+  const auto is_overdue = [now](const std::weak_ptr<const Instant>& one) {
+    const Poll poll = one.lock();
+    return poll && now > *poll + kPollTolerance;
+  };
+  return now < active_until_ || !endpoint_.bus().is_alive(leader.address) || std::ranges::any_of(polls_, is_overdue);
+}
 
 Task<> LeaderWatch::ask(bus::Address master) {
   Probe& probe = probes_[master];
@@ -70,12 +94,13 @@ Task<> LeaderWatch::look() {
     }
     const Instant now = executor.now();
     if (!since) {
-      if (dozed && now - *polled >= kPatience) ask_others(leader);
+      if (dozed && now - *polled >= kPatience && needs_probes(leader)) ask_others(leader);
       continue;
     }
-    if (std::exchange(oldest, *since) != *since) next = oldest + kPatience;
+    const Duration patience = kPatience + endpoint_.bus().round_trip_to(leader.address).value_or(Duration::zero());
+    if (std::exchange(oldest, *since) != *since) next = oldest + patience;
     // The oldest one may be meant to take long.
-    if (const auto later = endpoint_.waits_since(leader, asked, false)) next = std::min(next, *later + kPatience);
+    if (const auto later = endpoint_.waits_since(leader, asked, false)) next = std::min(next, *later + patience);
     if (now < next) continue;
     asked = now;
     next = now + std::clamp<Duration>((now - oldest) / 8, kAgain, kAgainMax);

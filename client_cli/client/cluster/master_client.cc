@@ -161,7 +161,9 @@ Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, I
     options.stale_ok = settings_.stale_ok && from == AnswerFrom::any;
     bus::Peer peer = bus::Peer::at(to);
     if (masters_.several() && to == masters_.leader()) watch_.note_call(message.waits);
+    const LeaderWatch::Poll poll = message.waits ? watch_.begin_poll(usual - settings_.call_deadline) : nullptr;
     Result<bus::Frames> reply = co_await endpoint_.start_call(std::move(peer), message, options).outcome();
+    if (poll && reply) watch_.note_answered(poll);
     const Code code = reply ? Code::ok : reply.error().code;
     note_reached(to, reply ? nullptr : &reply.error());
     if (!hello && from == AnswerFrom::any) co_await note_source(to, *behind, code);

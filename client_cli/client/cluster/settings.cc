@@ -15,6 +15,13 @@ Result<std::shared_ptr<bus::Keyring>> keyring_of(const std::string& path) {
   return bus::remembering_keyring(std::move(*file));
 }
 
+Result<bool> metered_from_environment() {
+  const char* given = std::getenv("GFS_METERED");
+  const std::string_view text = given == nullptr ? "" : given;
+  if (text.empty() || text == "0" || text == "1") return text == "1";
+  return fail(Code::invalid_argument, "GFS_METERED: '{}' is neither 0 nor 1", text);
+}
+
 std::string own_key_path() {
   const char* config = std::getenv("XDG_CONFIG_HOME");
   if (config != nullptr && config[0] == '/') return std::string(config) + "/gfs/key";

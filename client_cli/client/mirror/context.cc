@@ -1,5 +1,6 @@
 #include "client_cli/client/mirror/context.h"
 
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
@@ -44,5 +45,7 @@ Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name) const {
     if (!set && !std::exchange(totals.lacks_xattrs, true)) options.warn(set.error().message);
   }
 }
+
+client::IdlePace Context::idle_pace() { return client::IdlePace::of(source.filesystem().parts().context.settings); }
 
 }  // namespace gfs::mirror

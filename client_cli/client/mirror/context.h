@@ -1,6 +1,7 @@
 // Context: what the parts of a running mirror share. Owned by Run, which outlives them. One thread.
 #pragma once
 
+#include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/mirror/backlog.h"
 #include "client_cli/client/mirror/marker.h"
@@ -40,6 +41,7 @@ struct Context {
   std::uint64_t chunk_size() const { return source.filesystem().chunk_size(); }
   // Whether the mirror runs until it is stopped, and reads the source directory itself instead of a snapshot.
   bool continuous() const { return !options.once && options.every == Duration::zero(); }
+  client::IdlePace idle_pace();
 
   // Fails if the source was restored or replaced since this run began. What was read from it may then be older than the copy.
   Task<> check_source_unchanged() const;

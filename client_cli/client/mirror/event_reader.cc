@@ -32,7 +32,7 @@ Task<> EventReader::run(bus::EventPosition end) {
       co_await backlog.changed();
     }
     ask.after = backlog.position();
-    ask.wait_ms = at_end ? 20'000 : 0;
+    ask.wait_ms = at_end ? static_cast<std::uint32_t>(to_ms(client::kIdlePoll)) : 0;
     Result<bus::ReadEvents::Reply> reply = co_await context_.source.filesystem().read_events(ask).outcome();
     if (!reply) {
       if (!client::is_temporary(reply.error().code)) co_await fail(std::move(reply));

@@ -104,7 +104,9 @@ Task<> LogShipper::follow() {
       settled = context_.executor.now();
     }
     if (has_news_) continue;
-    if (polling_.empty()) polling_.spawn(poll(), [this](const Result<>&) { wake(); });
+    // The next record of a log that has fallen silent is announced by an event.
+    const bool is_active = context_.executor.wall_now() - last_active_ < to_ms(context_.idle_pace().poll_log);
+    if (is_active && polling_.empty()) polling_.spawn(poll(), [this](const Result<>&) { wake(); });
     const auto wait = [](Future<void> woken) -> Task<> { co_await std::move(woken); };
     (void)co_await with_deadline(context_.executor, settled + kSettleEvery, "", wait(woken_.wait())).outcome();
   }

@@ -6,7 +6,7 @@ namespace gfs::mirror {
 
 namespace {
 
-constexpr Duration kBusyCheckpoint = 3s, kIdleCheckpoint = 30s;
+constexpr Duration kBusyCheckpoint = 3s;
 constexpr Duration kScanEvery = 24h, kVerifyEvery = 7 * 24h;
 
 bool is_older(WallMs time, Duration age, WallMs now) { return time < now - to_ms(age) || time > now + to_ms(age); }
@@ -84,7 +84,8 @@ Task<> Run::tick() {
 Task<> Run::supervise() {
   Backlog& backlog = context_.backlog;
   const Duration due = context_.options.due;
-  const Duration idle = due > Duration::zero() ? std::min(kIdleCheckpoint, due / 4) : kIdleCheckpoint;
+  const Duration longest = context_.idle_pace().mirror_report;
+  const Duration idle = due > Duration::zero() ? std::min(longest, due / 4) : longest;
   Instant last = context_.executor.now();
   std::uint64_t finished = 0, failed = 0;
   while (true) {

@@ -20,6 +20,7 @@
 #include "bus/security/roles.h"
 #include "bus/zmq/zmq_bus.h"
 #include "bus/zmq/zmq_context.h"
+#include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/embedded/cluster.h"
 #include "client_cli/mount/fuse/background.h"
 #include "client_cli/mount/fuse/mountpoint.h"
@@ -73,6 +74,9 @@ Result<> choose_cluster(Options& options, client::Settings& settings) {
       bus::master_addresses(options.masters.empty() ? variable("GFS_MASTER") : options.masters);
   if (!masters) return fail(masters.error());
   settings.master = fmt::format("{}", fmt::join(*masters, ","));
+  const Result<bool> metered = client::metered_from_environment();
+  if (!metered) return fail(Error(metered.error()));
+  settings.metered = options.metered || *metered;
   const Result<std::string> key = client::use_key(settings, options.key.empty() ? variable("GFS_KEY") : options.key);
   if (!key) return fail(key.error());
   if (settings.master.empty())
@@ -151,7 +155,7 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
   stop_on_signals(loop);
   Random random(Random::seed_from_machine());
   const std::shared_ptr<bus::Keyring> keys = settings.client.keys;  // outlives the bus
-  bus::ZmqBus bus(loop, random);
+  bus::ZmqBus bus(loop, random, client::bus_limits(settings.client));
   if (keys) bus.use_keys(*keys);
   Notifier notifier(loop);
   Volume volume(loop, random, bus, notifier, std::move(settings));

@@ -49,6 +49,8 @@ Result<> apply_option(Options& options, std::string_view option) {
     options.read_only = option == "ro";
   } else if (option == "allow_other") {
     options.allow_other = true;
+  } else if (option == "metered") {
+    options.metered = true;
   } else if (option == "xattr") {
     options.xattr = true;
   } else if (is_one_of(option, {"_netdev", "nofail"})) {
@@ -164,6 +166,7 @@ Options:
   -o ro            mount read-only
   -o allow_other   allow access by other users; always on for root. Needs user_allow_other in /etc/fuse.conf
   -o xattr         support extended attributes (user.*); this slows down small writes
+  -o metered       send less while idle, and notice failures later (default: $GFS_METERED)
   -o timeout=TIME  fail a call with EIO after it has waited this long for the cluster (default: no limit)
   -o local=DIR     run an embedded cluster that is stored in DIR
   -o nofail        mount even if no master answers; so does _netdev, and so does every mount from /etc/fstab

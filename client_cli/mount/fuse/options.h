@@ -28,6 +28,7 @@ struct Options {
   bool read_only = false;
   bool allow_other = false;
   bool xattr = false;
+  bool metered = false;
   bool needs_master = true;               // false: the mount may be part of a boot
   std::vector<std::string> kernel_flags;  // such as noexec, in their order
 };

@@ -2,6 +2,7 @@
 #include "client_cli/cli/commands/events/event_command.h"
 #include "client_cli/cli/commands/events/event_text.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
 
@@ -29,7 +30,7 @@ struct Watching {
 
 Task<Events> next(Watching& watching, Filesystem& filesystem) {
   if (!watching.subscriber) watching.subscriber = std::make_shared<Subscriber>(filesystem, watching.subscription);
-  if (!watching.behind) co_return co_await watching.subscriber->next();
+  if (!watching.behind) co_return co_await watching.subscriber->next(client::kIdlePoll);
   const Duration left = watching.acknowledged + kAcknowledgeEvery - filesystem.executor().now();
   co_return co_await watching.subscriber->next(std::clamp<Duration>(left, 0s, kAcknowledgeEvery));
 }

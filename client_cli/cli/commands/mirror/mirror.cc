@@ -12,6 +12,7 @@
 #include "bus/zmq/zmq_bus.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/mirror/fetch_back.h"
 #include "client_cli/client/mirror/mirror_disk.h"
 #include "client_cli/client/mirror/pairing.h"
@@ -41,7 +42,7 @@ struct MirrorJob {
 // The connection to the target cluster. It shares the thread of the source's client.
 struct TargetClient {
   TargetClient(EventLoop& loop, Random& random, const client::Settings& settings)
-      : keys(settings.keys), bus(loop, random) {
+      : keys(settings.keys), bus(loop, random, client::bus_limits(settings)) {
     if (keys) bus.use_keys(*keys);
     filesystem.emplace(loop, random, bus, settings);
   }
@@ -107,6 +108,7 @@ Result<> parse_mirror_target(Session& session, const Arguments& arguments, Mirro
   settings.deadline = session.options().timeout;
   settings.call_deadline = std::min(settings.call_deadline, settings.deadline);
   settings.window = kMirrorWindow;
+  settings.metered = client::metered_from_environment().value_or(false);  // the session reports a wrong value
   job.options.target = fmt::format("{} at {}", job.path, is_address ? to : absolute_path(to));
   return {};
 }
