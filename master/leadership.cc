@@ -90,7 +90,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       retention_(
           executor_, state_, journal_, [this] { return collector_.held_back(); }, settings_.let_go_every),
       expiry_(
-          executor_, state_, journal_, [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
+          executor_, state_, journal_, open_inodes_, [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
@@ -101,7 +101,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
       open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
                   {settings_.replicas, to_ms(settings_.trash)}),
-      mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, executor_,
+      mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, open_inodes_, executor_,
               {settings_.replicas, to_ms(settings_.trash)}),
       compactor_(executor_, state_, journal_, servers_, layout_),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,

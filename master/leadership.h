@@ -108,6 +108,7 @@ class Leadership {
   TreeService trees_;
   TrashService trash_;
   RetentionLoop retention_;
+  OpenInodes open_inodes_{executor_};
   ExpiryService expiry_;
   PolicyService policies_;
   Layout layout_;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client_cli/mount/files/open_report.h"
 #include "client_cli/mount/status.h"
 #include "client_cli/mount/volume_parts.h"
 
@@ -41,6 +42,7 @@ Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& 
   services.catch_up = [this] { return invalidator.catch_up(); };
   services.flush_all = [this] { files.each([](OpenFiles::Shared& shared) { shared.file.flush_within({}); }); };
   group.spawn(invalidator.run());
+  group.spawn(report_open_files(&services, &files));
   group.spawn(open_session(&invalidator, &session, &executor));
 }
 

@@ -7,8 +7,10 @@ namespace gfs::master {
 void ExpiryEstimate::add(InodeId file, WallMs from, std::uint64_t bytes, bool in_use) {
   ++totals_.files;
   totals_.bytes += bytes;
+  const bool is_oversized = rule_.is_too_large(bytes);
+  if (in_use && is_oversized) oversized_in_use_ += bytes;
   if (in_use) return;
-  if (rule_.is_too_old(from, now_)) {
+  if (is_oversized || rule_.is_too_old(from, now_)) {
     ++totals_.due_files;
     totals_.due_bytes += bytes;
   } else if (rule_.bytes > 0) {
@@ -33,7 +35,7 @@ void ExpiryEstimate::merge_runs() {
 bus::SetExpiry::Reply ExpiryEstimate::finish() && {
   std::ranges::sort(runs_);
   for (const Run& run : runs_) {
-    if (!rule_.is_too_large(totals_.bytes - totals_.due_bytes)) break;
+    if (!rule_.is_too_large(totals_.bytes - totals_.due_bytes - oversized_in_use_)) break;
     totals_.due_files += run.files;
     totals_.due_bytes += run.bytes;
   }

@@ -34,7 +34,8 @@ class ExpiryEstimate {
   const ExpiryRule rule_;
   const WallMs now_;
   bus::SetExpiry::Reply totals_;
-  std::vector<Run> runs_;  // the files that only the size limit could remove
+  std::uint64_t oversized_in_use_ = 0;  // bytes that displace no other file
+  std::vector<Run> runs_;               // the files that only the size limit could remove
 };
 
 }  // namespace gfs::master

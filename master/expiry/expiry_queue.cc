@@ -20,9 +20,10 @@ void ExpiryQueue::add_file(InodeId file, WallMs now) {
   const bool has_one_name = state_.names().further_names().of(file).empty();
   const InodeId name = has_one_name ? file : name_under_rule(state_, holder_, file);
   if (name.value == 0) return;
+  if (rule->is_too_large(state_.names().whole(name).bytes) && oversized_.size() < kCapacityMax) oversized_.insert(file);
   const Entry entry{ages_from(state_.names(), name, *rule), file};
   if (entry > horizon_ || !oldest_.insert(entry).second) return;
-  if (capacity_ < kCapacityMax && is_in_use(state_, file, now)) ++capacity_;
+  if (capacity_ < kCapacityMax && must_stay(name, now)) ++capacity_;
   if (oldest_.size() <= capacity_) return;
   oldest_.erase(std::prev(oldest_.end()));
   horizon_ = *oldest_.rbegin();
@@ -43,12 +44,37 @@ std::uint64_t ExpiryQueue::exempt_bytes() const {
   return bytes + (holder_ == Namespace::kRoot && snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
 }
 
+bool ExpiryQueue::must_stay(InodeId name, WallMs now) const {
+  const InodeId file = state_.names().resolve(name);
+  return open_.contains(file) || is_in_use(state_, file, now) || has_running_job(state_, name, now);
+}
+
+std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op) {
+  std::uint64_t all = 0;
+  for (auto at = oversized_.begin(); at != oversized_.end() && op.files.size() < kFilesPerOp;) {
+    const InodeId file = *at++, name = name_under_rule(state_, holder_, file);
+    const std::uint64_t bytes = name.value != 0 ? state_.names().whole(name).bytes : 0;
+    if (!rule.is_too_large(bytes)) {
+      oversized_.erase(file);
+      continue;
+    }
+    all += bytes;
+    if (!must_stay(name, now)) op.files.push_back({file, ages_from(state_.names(), name, rule)});
+  }
+  return all;
+}
+
 ExpireFilesOp ExpiryQueue::plan(WallMs now) {
   const Namespace& names = state_.names();
   const ExpiryRule& rule = *state_.expiry().find(holder_);
   ExpireFilesOp op{.directory = holder_, .files = {}, .exempt = exempt_bytes()};
   std::uint64_t used = names.usage(holder_).bytes;
-  used -= std::min(used, op.exempt);
+  used -= std::min(used, op.exempt + plan_oversized(rule, now, op));
+  if (!op.files.empty()) return op;
+  // Sudden growth may be that of one file, which only a scan can find.
+  const std::uint64_t before = std::exchange(used_before_, used).value_or(used);
+  needs_scan_ = rule.is_too_large(used) && used > before + rule.bytes / 4;
+  if (needs_scan_) return op;
   const auto is_due = [&](WallMs from) { return rule.is_too_old(from, now) || rule.is_too_large(used); };
   auto at = oldest_.begin();
   while (at != oldest_.end() && is_due(at->first) && op.files.size() < kFilesPerOp) {
@@ -61,11 +87,11 @@ ExpireFilesOp ExpiryQueue::plan(WallMs now) {
       continue;
     }
     ++at;
-    if (is_in_use(state_, file, now)) continue;
-    op.files.push_back({file, from});
+    if (oversized_.contains(file) || is_in_use(state_, file, now)) continue;
+    if (!must_stay(name, now)) op.files.push_back({file, from});
     used -= std::min(used, names.whole(name).bytes);
   }
-  has_run_out_ = at == oldest_.end() && is_due(horizon_.first);
+  needs_scan_ = at == oldest_.end() && is_due(horizon_.first);
   return op;
 }
 

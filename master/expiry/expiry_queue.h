@@ -3,13 +3,18 @@
 // It has every file that ages from before its horizon. A file that is written later is younger than all of them, so the
 // tree is scanned again only when the queue has run out. Entries are checked against the state when they come up.
 //
+// A file that exceeds the size limit by itself could never stay, so it goes first and displaces no others. A due file
+// that is open goes when it is closed, and no younger file goes in its place.
+//
 // Pure. Owned by ExpiryService.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "master/expiry/open_inodes.h"
 #include "master/expiry/state/expiry_ops.h"
 #include "master/state/state.h"
 
@@ -20,8 +25,8 @@ class ExpiryQueue {
   static constexpr std::size_t kFilesPerOp = 256;
 
   // `now`: the master's time at the start of the scan.
-  ExpiryQueue(const MasterState& state, InodeId holder, std::size_t capacity, WallMs now)
-      : state_(state), holder_(holder), capacity_(capacity), horizon_(now, InodeId{UINT64_MAX}) {}
+  ExpiryQueue(const MasterState& state, const OpenInodes& open, InodeId holder, std::size_t capacity, WallMs now)
+      : state_(state), open_(open), holder_(holder), capacity_(capacity), horizon_(now, InodeId{UINT64_MAX}) {}
 
   // For each file of the scan, and for each one that is moved into the tree.
   void add_file(InodeId file, WallMs now);
@@ -30,21 +35,27 @@ class ExpiryQueue {
   // Returns the next files that are due. They stay in the queue until they are gone.
   ExpireFilesOp plan(WallMs now);
   // After plan() has returned no files: whether one that the queue lacks may be due.
-  bool has_run_out() const { return has_run_out_; }
+  bool needs_scan() const { return needs_scan_; }
 
  private:
   using Entry = std::pair<WallMs, InodeId>;
 
   std::uint64_t exempt_bytes() const;
+  bool must_stay(InodeId name, WallMs now) const;
+  // Adds the files that exceed the size limit by themselves, and returns their bytes.
+  std::uint64_t plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op);
 
   const MasterState& state_;
+  const OpenInodes& open_;
   const InodeId holder_;
   std::size_t capacity_;
   Entry horizon_;
   std::set<Entry> oldest_;
   std::vector<InodeId> exempt_;
   std::uint64_t further_exempt_bytes_ = 0;  // of the entries that `exempt_` has no room for
-  bool has_run_out_ = false;
+  std::set<InodeId> oversized_;
+  std::optional<std::uint64_t> used_before_;  // at the last plan
+  bool needs_scan_ = false;
 };
 
 }  // namespace gfs::master

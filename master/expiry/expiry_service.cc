@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "bus/messages/client/mount.h"
 #include "master/expiry/expiry_estimate.h"
 #include "master/expiry/expiry_scan.h"
 #include "master/expiry/state/expirable.h"
@@ -14,6 +15,8 @@ namespace {
 
 constexpr Duration kExpiryRound = 2s;
 constexpr Duration kExemptTrusted = 1h;  // then new entries of gfs are looked for before more files go
+// Within this time, all mounts report their open files to a new leader.
+constexpr Duration kOpenFilesKnown = std::chrono::milliseconds(bus::MountLook::kOpenMs / 2);
 constexpr int kPausePerScan = 4;
 constexpr int kOpsPerTurn = 64;  // then the other rules come first
 constexpr std::size_t kQueuedInAll = 1 << 16, kQueuedMin = 64;
@@ -53,8 +56,12 @@ Task<bus::SetExpiry::Reply> ExpiryService::estimate(InodeId holder, ExpiryRule r
 }
 
 Task<> ExpiryService::run() {
+  const bool may_be_open = state_.names().files() > 0;
+  const Instant begin = executor_.now() + (may_be_open ? kOpenFilesKnown : Duration::zero());
   while (true) {
     co_await executor_.sleep(kExpiryRound);
+    open_.forget_lapsed();
+    if (executor_.now() < begin) continue;
     const Result<> done = co_await round().outcome();
     if (!done) log::write_limited(log::Level::warn, "expiry_waits", {{"why", done.error().text()}});
   }
@@ -106,7 +113,7 @@ Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
     if (!has_limit(holder)) co_return;
     ExpireFilesOp op = tree->queue->plan(journal_.now());
     const bool is_outdated = rules_.at(holder).bytes > 0 && executor_.now() - tree->scanned > kExemptTrusted;
-    if (op.files.empty() && !tree->queue->has_run_out()) co_return;
+    if (op.files.empty() && !tree->queue->needs_scan()) co_return;
     if (op.files.empty() || is_outdated) {
       tree->queue.reset();
       continue;
@@ -123,7 +130,7 @@ Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
 Task<> ExpiryService::scan(InodeId holder, Tree* tree) {
   const Instant start = executor_.now();
   const WallMs now = journal_.now();
-  ExpiryQueue queue(state_, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
+  ExpiryQueue queue(state_, open_, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
   ExpiryScan walk{.holder = holder,
                   .on_file = [&](InodeId file) { queue.add_file(file, now); },
                   .on_exempt = [&](InodeId entry) { queue.add_exempt(entry); }};

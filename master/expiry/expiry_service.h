@@ -22,9 +22,14 @@ namespace gfs::master {
 class ExpiryService {
  public:
   // `in_doubt` returns why nothing may be deleted now, or nothing. `trash` is the default time in the trash.
-  ExpiryService(Executor& executor, const MasterState& state, Journal& journal, std::function<std::string()> in_doubt,
-                WallMs trash)
-      : executor_(executor), state_(state), journal_(journal), in_doubt_(std::move(in_doubt)), trash_(trash) {}
+  ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open,
+                std::function<std::string()> in_doubt, WallMs trash)
+      : executor_(executor),
+        state_(state),
+        journal_(journal),
+        open_(open),
+        in_doubt_(std::move(in_doubt)),
+        trash_(trash) {}
 
   void serve(bus::Endpoint& endpoint);
   // Runs until it is cancelled.
@@ -51,6 +56,7 @@ class ExpiryService {
   Executor& executor_;
   const MasterState& state_;
   Journal& journal_;
+  OpenInodes& open_;
   const std::function<std::string()> in_doubt_;
   const WallMs trash_;
 

@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::uint32_t kListedMax = 1000;
 constexpr std::uint32_t kFirstChunks = 16;
+// A mount reports a file that stays open before this time is over.
+constexpr Duration kJustOpened = 5s;
 
 }  // namespace
 
@@ -29,6 +31,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   const bool by_inode = ask.path.empty() && ask.name.empty() && ask.names.empty();
   const bool own_snapshot = by_inode && is_in_own_snapshot(state_.names(), ask.inode, caller);
   const std::string limit = own_snapshot ? std::string() : limit_of(caller);
+  co_await hold_open(ask.open, limit_of(caller));
   const InodeId found = co_await find(ask, limit);
   bus::MountLook::Reply reply;
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
@@ -36,6 +39,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.wall_ms = executor_.wall_now();
   reply.writable = (caller.role & bus::kWriters) != 0 && state_.has_level(kLevelOfMounts);
   if (found.value == 0) co_return reply;
+  if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, kJustOpened);
   reply.record = record_of(state_, found);
   add_room(reply.record, state_, servers_, executor_.now());
   co_await add_details(reply, ask.wants, caller);
@@ -66,6 +70,17 @@ Task<bus::MountList::Reply> LookupService::list(bus::MountList ask, bus::Caller 
     return !reply.more;
   });
   co_return reply;
+}
+
+Result<> LookupService::hold_open(const std::vector<InodeId>& files, std::string_view limit) {
+  if (files.size() > bus::MountLook::kOpenMax)
+    return fail(Code::too_large, "{} open files in one request; the limit is {}", files.size(),
+                bus::MountLook::kOpenMax);
+  for (const InodeId file : files) {
+    if (check_visible(state_.names(), file, limit))
+      open_.hold(file, std::chrono::milliseconds(bus::MountLook::kOpenMs));
+  }
+  return {};
 }
 
 Result<InodeId> LookupService::find(const bus::MountLook& ask, std::string_view limit) const {

@@ -5,6 +5,7 @@
 
 #include "bus/endpoint.h"
 #include "bus/messages/client/mount.h"
+#include "master/expiry/open_inodes.h"
 #include "master/layout/layout_service.h"
 
 namespace gfs::master {
@@ -12,9 +13,9 @@ namespace gfs::master {
 class LookupService {
  public:
   // `replicas`: the cluster's default.
-  LookupService(const MasterState& state, const ServerTable& servers, LayoutService& layouts, Executor& executor,
-                std::uint32_t replicas)
-      : state_(state), servers_(servers), layouts_(layouts), executor_(executor), replicas_(replicas) {}
+  LookupService(const MasterState& state, const ServerTable& servers, LayoutService& layouts, OpenInodes& open,
+                Executor& executor, std::uint32_t replicas)
+      : state_(state), servers_(servers), layouts_(layouts), open_(open), executor_(executor), replicas_(replicas) {}
 
   void serve(bus::Endpoint& endpoint);
 
@@ -29,12 +30,14 @@ class LookupService {
   // See bus::MountLook::Reply::moved.
   Result<std::uint32_t> moved_names(InodeId id, const std::vector<bus::DirectoryEntry>& known,
                                     std::string_view limit) const;
+  Result<> hold_open(const std::vector<InodeId>& files, std::string_view limit);
   // Adds what `wants` asks for, except the layout.
   Result<> add_details(bus::MountLook::Reply& reply, std::uint32_t wants, const bus::Caller& caller) const;
 
   const MasterState& state_;
   const ServerTable& servers_;
   LayoutService& layouts_;
+  OpenInodes& open_;
   Executor& executor_;
   const std::uint32_t replicas_;
 };

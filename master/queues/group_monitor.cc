@@ -135,6 +135,7 @@ GroupMonitor::Group GroupMonitor::describe(const Key& key, const DirectoryGroup&
   Group shown = describe(key, group.jobs().size());
   shown.of_directory = true;
   shown.match = group.match();
+  shown.expired = group.expired();
   shown.backlog = group.waiting().size();
   const WallMs time = now();
   WallMs oldest = time;

@@ -688,7 +688,8 @@ void each_example_message(Visit&& visit) {
                        512,
                        50,
                        {range}};
-  visit("mount.look", MountLook{inode, "b", "/a/b", {named}, MountLook::kPath | MountLook::kGaps, 1767225600123456789});
+  visit("mount.look",
+        MountLook{inode, "b", "/a/b", {named}, MountLook::kPath | MountLook::kGaps, 1767225600123456789, {inode}});
   visit("mount.look.reply", MountLook::Reply{stamp,
                                              mounted,
                                              1,

@@ -145,8 +145,9 @@ struct ListGroups {
     std::uint32_t retries = 0;    // the part of `under_way` that has failed, and waits for its next attempt
     std::uint32_t consumers = 0;
     std::uint64_t stalled_ms = 0;  // if the group raises GFS_GROUP_STALLED: the time without progress
+    std::uint64_t expired = 0;     // files that expired before their jobs were done
     GFS_FIELDS(inode, path, name, frontier, under_way, of_directory, match, backlog, oldest_ms, retries, consumers,
-               stalled_ms);
+               stalled_ms, expired);
   };
   struct Reply {
     std::vector<Group> groups;

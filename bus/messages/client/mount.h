@@ -57,7 +57,8 @@ struct ExtendedAttribute {
 struct MountLook {
   static constexpr std::string_view kind = "mount.look";
   static constexpr Roles senders = kAnyClient;
-  static constexpr std::size_t kNamesMax = 8;
+  static constexpr std::size_t kNamesMax = 8, kOpenMax = 4096;
+  static constexpr std::uint32_t kOpenMs = 45'000;
   Places places() const { return Places::none(); }
   // Bits of `wants`.
   static constexpr std::uint32_t kPath = 1, kTarget = 2, kXattrs = 4, kGaps = 8, kLayout = 16, kSpace = 32;
@@ -90,7 +91,8 @@ struct MountLook {
   std::vector<DirectoryEntry> names;  // by which the mount knows the inode
   std::uint32_t wants = 0;
   std::int64_t known_ctime_ns = -1;  // no layout is sent if the inode still has this ctime
-  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns);
+  std::vector<InodeId> open = {};    // files that the mount has open; they do not expire for kOpenMs
+  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns, open);
 };
 
 // Asks for one page of a directory, by name. not_found, not_a_directory.

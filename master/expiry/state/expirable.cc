@@ -62,6 +62,18 @@ bool is_in_use(const MasterState& state, InodeId file, WallMs now) {
   return std::ranges::any_of(std::views::keys(state.mounts().all()), is_writer);
 }
 
+bool has_running_job(const MasterState& state, InodeId name, WallMs now) {
+  if (state.directory_groups().all().empty()) return false;
+  const Namespace& names = state.names();
+  for (InodeId at = names.inode(name)->parent; at.value != 0; at = names.inode(at)->parent) {
+    for (const auto& [key, group] : state.directory_groups().of(at)) {
+      const auto job = group.jobs().find(names.resolve(name));
+      if (job != group.jobs().end() && !job->second.member.nil() && job->second.until > now) return true;
+    }
+  }
+  return false;
+}
+
 bool is_referenced(const MasterState& state, InodeId directory) {
   const Namespace& names = state.names();
   if (state.expiry().find(directory) != nullptr || names.policies().find(directory) != nullptr ||

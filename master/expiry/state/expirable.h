@@ -24,6 +24,8 @@ InodeId name_under_rule(const MasterState& state, InodeId holder, InodeId file);
 WallMs ages_from(const Namespace& names, InodeId name, const ExpiryRule& rule);
 // Whether a program may have the file open, or a consumer group reads it.
 bool is_in_use(const MasterState& state, InodeId file, WallMs now);
+// Whether a worker of a group above this name is processing its file.
+bool has_running_job(const MasterState& state, InodeId name, WallMs now);
 // Whether a key, a mount, a policy, a schedule, a group, a cursor or an unfinished upload refers to the directory.
 bool is_referenced(const MasterState& state, InodeId directory);
 

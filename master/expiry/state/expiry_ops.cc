@@ -64,9 +64,10 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
   for (const ExpireFilesOp::File& file : op.files) {
     const InodeId name = name_under_rule(update.state, op.directory, file.inode);
     if (name.value == 0 || ages_from(names, name, *rule) != file.from) continue;
-    if (is_in_use(update.state, file.inode, update.now)) continue;
+    if (is_in_use(update.state, file.inode, update.now) || has_running_job(update.state, name, update.now)) continue;
     const std::uint64_t used = names.usage(op.directory).bytes;
     if (!rule->is_too_old(file.from, update.now) && !rule->is_too_large(used - std::min(used, op.exempt))) continue;
+    update.arrivals().note_expiring(name);
     InodeId parent = names.inode(name)->parent;
     path_bytes += discard(update, name, update.trash_period(parent, op.keep), decision);
     while (names.inode(parent)->size == 0 && path_bytes < kPathBytesMax && !is_referenced(update.state, parent))

@@ -92,6 +92,13 @@ void Arrivals::note_leaving(InodeId name) {
   });
 }
 
+void Arrivals::note_expiring(InodeId name) {
+  const InodeId file = names_.resolve(name);
+  each_group_above(names_.inode(name)->parent, [&](InodeId top, DirectoryGroup& group) {
+    if (!is_covered_outside(names_, top, group, file, name)) group.note_expiring(file);
+  });
+}
+
 void Arrivals::note_complete(InodeId file) {
   each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.add(file, now_); });
 }

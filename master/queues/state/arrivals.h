@@ -27,6 +27,8 @@ class Arrivals {
   std::vector<InodeId> note_moved(InodeId name, const NamePlace& from);
   // Before the name is removed.
   void note_leaving(InodeId name);
+  // Before expiry removes the name of a file.
+  void note_expiring(InodeId name);
 
   void note_complete(InodeId file);
   void note_incomplete(InodeId file);

@@ -9,7 +9,7 @@ namespace gfs::master {
 
 namespace {
 
-enum class GroupRow : std::uint8_t { head = 1, page = 2, job = 3 };
+enum class GroupRow : std::uint8_t { head = 1, page = 2, job = 3, expired = 4 };
 
 std::string begin_row(GroupRow kind) { return {static_cast<char>(kind)}; }
 
@@ -50,6 +50,10 @@ void DirectoryGroup::withdraw(InodeId file) {
   if (job == jobs_.end()) return;
   job->second.state = FileJob::State::withdrawn;
   if (job->second.member.nil()) (void)extract(file);
+}
+
+void DirectoryGroup::note_expiring(InodeId file) {
+  if (jobs_.contains(file) || waiting_.next_after(InodeId{file.value - 1}) == file) ++expired_;
 }
 
 void DirectoryGroup::settle(const SettledParts& settled, WallMs now) {
@@ -137,6 +141,7 @@ std::vector<std::string> DirectoryGroup::freeze() const {
   put_text(rows.back(), match_);
   for (const std::uint64_t number : {generation_, sweep_at_.value, sweep_end_.value}) put(rows.back(), number);
   put(rows.back(), static_cast<std::uint8_t>(new_first_));
+  if (expired_ > 0) put(rows.emplace_back(begin_row(GroupRow::expired)), expired_);
   for (const std::string& page : waiting_.freeze()) rows.push_back(begin_row(GroupRow::page) + page);
   for (const auto& [file, job] : jobs_) {
     std::string& row = rows.emplace_back(begin_row(GroupRow::job));
@@ -166,6 +171,10 @@ std::optional<DirectoryGroup> DirectoryGroup::load_head(ByteReader& row) {
 bool DirectoryGroup::load_row(ByteReader& row) {
   const std::uint8_t kind = row.u8();
   if (kind == static_cast<std::uint8_t>(GroupRow::page)) return waiting_.load(row);
+  if (kind == static_cast<std::uint8_t>(GroupRow::expired)) {
+    expired_ = row.u64();
+    return !row.failed();
+  }
   const InodeId file{row.u64()};
   FileJob job;
   job.member = row.uuid<ClientId>();

@@ -61,6 +61,9 @@ class DirectoryGroup {
   void add(InodeId file, WallMs now);
   // The file has left the directory, or is being rewritten.
   void withdraw(InodeId file);
+  // Counts the file if it is not done yet.
+  void note_expiring(InodeId file);
+  std::uint64_t expired() const { return expired_; }
 
   void settle(const SettledParts& settled, WallMs now);
   // Takes nothing while the member has a job from `claim.first` on.
@@ -82,6 +85,7 @@ class DirectoryGroup {
 
   std::string match_;
   std::uint64_t generation_;
+  std::uint64_t expired_ = 0;
   InodeSet waiting_;
   InodeId sweep_at_, sweep_end_;
   bool new_first_ = false;  // the latest job was a retry, so it is the turn of a new one

@@ -23,8 +23,9 @@ class DirectoryGroups {
     const auto found = self.groups_.find(key);
     return found == self.groups_.end() ? nullptr : &found->second;
   }
-  auto of(InodeId directory) {
-    return std::ranges::subrange(groups_.lower_bound({directory, {}}), groups_.lower_bound({directory.next(), {}}));
+  auto of(this auto& self, InodeId directory) {
+    return std::ranges::subrange(self.groups_.lower_bound({directory, {}}),
+                                 self.groups_.lower_bound({directory.next(), {}}));
   }
 
   // The group must not exist.

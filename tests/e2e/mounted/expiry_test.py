@@ -48,7 +48,26 @@ class Expiry(ClusterTest):
             os.fsync(recording.fileno())
             (self.top / "closed.jpg").write_bytes(b"whole")
             wait_for("the expiry of the closed file", lambda: self.names(self.top) == ["open.jpg"])
-        wait_for("the expiry of the other file", lambda: not self.names(self.top))
+        wait_for("the expiry of the other file", lambda: not self.names(self.top), 90)
+
+    def test_files_that_are_being_read_or_processed_stay_and_dropped_jobs_are_counted(self):
+        cluster, taken = self.cluster, Path(self.work, "taken")
+        cluster.cli("put", "-", "/cam/running.jpg", stdin=b"whole")
+        job = f"touch {taken}; while [ -e {taken} ]; do sleep 0.1; done"
+        worker = cluster.cli_start("consume", "/cam", "--group", "slow", "--batch", "1", "--exec", job)
+        self.addCleanup(worker.communicate)
+        self.addCleanup(worker.kill)
+        self.addCleanup(taken.unlink, missing_ok=True)
+        wait_for("the job", taken.exists)
+        for name in ("read.jpg", "waiting.jpg"):
+            cluster.cli("put", "-", f"/cam/{name}", stdin=b"whole")
+        with open(self.top / "read.jpg", "r+b", 0) as file:
+            cluster.restart_leader()
+            cluster.cli("setpolicy", "/cam", "--expire", "1s")
+            wait_for("the expiry", lambda: not (self.top / "waiting.jpg").exists(), 60)
+            self.assertEqual(self.names(self.top), ["read.jpg", "running.jpg"])
+            file.write(b"W")
+            self.assertEqual(cluster.json("group", "ls")[0]["expired"], 1)
 
     def test_unclear_limits_are_refused(self):
         (self.top / "file").write_bytes(b"whole")

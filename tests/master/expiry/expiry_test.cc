@@ -1,6 +1,7 @@
 // Expiry removes the oldest whole files, and only those that its rule makes due.
 #include <gtest/gtest.h>
 
+#include "base/runtime/sim_executor.h"
 #include "master/expiry/expiry_queue.h"
 #include "tests/master/through_checkpoint.h"
 
@@ -31,7 +32,7 @@ class ExpiryTest : public testing::Test {
   }
   void write(InodeId file) { run(SetSizeOp{.inode = file, .size = 100, .changed = true, .complete = true}); }
   ExpiryQueue scan(std::size_t capacity = 100) {
-    ExpiryQueue queue(state, top, capacity, time);
+    ExpiryQueue queue(state, open, top, capacity, time);
     for (const InodeId file : files) queue.add_file(file, time);
     return queue;
   }
@@ -39,6 +40,8 @@ class ExpiryTest : public testing::Test {
   bool exists(const std::string& path) const { return state.names().find(path).has_value(); }
 
   MasterState state;
+  SimExecutor clock;
+  OpenInodes open{clock};
   WallMs time = 1000;
   InodeId top;
   std::vector<InodeId> files;
@@ -104,8 +107,34 @@ TEST_F(ExpiryTest, AQueueThatHasRunOutAsksForAScan) {
   ExpiryQueue queue = scan(2);
   EXPECT_EQ(run(queue.plan(time)).files, 2U);
   EXPECT_TRUE(queue.plan(time).files.empty());
-  EXPECT_TRUE(queue.has_run_out());
+  EXPECT_TRUE(queue.needs_scan());
   EXPECT_TRUE(exists("/top/3"));
+}
+
+TEST_F(ExpiryTest, AnOpenFileGoesLaterAndNoOtherInItsPlace) {
+  open.hold(store("/top/1"), 5s);
+  store("/top/2");
+  run(SetExpiryOp{"/top", 0, 100});
+  EXPECT_EQ(expire(), 0U);
+  clock.run_for(5s);
+  open.forget_lapsed();
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top/2"));
+}
+
+TEST_F(ExpiryTest, AFileAboveTheLimitDisplacesNoOthers) {
+  for (const char* path : {"/top/1", "/top/2", "/top/large"}) store(path);
+  run(SetExpiryOp{"/top", 0, 300});
+  ExpiryQueue queue = scan();
+  EXPECT_TRUE(queue.plan(time).files.empty());
+  run(SetSizeOp{.inode = files.back(), .size = 1000, .writing = true});
+  EXPECT_TRUE(queue.plan(time).files.empty());
+  EXPECT_TRUE(queue.needs_scan());
+  EXPECT_EQ(expire(), 0U) << "it is still being written";
+  run(SetSizeOp{.inode = files.back(), .size = 1000, .complete = true});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_EQ(expire(), 0U);
+  EXPECT_FALSE(exists("/top/large"));
 }
 
 TEST_F(ExpiryTest, ACheckpointKeepsRulesAndAges) {

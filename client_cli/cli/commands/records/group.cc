@@ -11,6 +11,7 @@ namespace {
 void print_json(Output& out, const bus::ListGroups::Group& one) {
   Json json{{"path", one.path}, {"group", one.name}, {"frontier", one.frontier}, {"under_way", one.under_way}};
   json[one.of_directory ? "backlog_files" : "backlog_bytes"] = one.backlog;
+  if (one.expired > 0) json["expired"] = one.expired;
   if (!one.match.empty()) json["match"] = one.match;
   json.update({{"oldest_ms", one.oldest_ms},
                {"retries", one.retries},
@@ -26,6 +27,7 @@ std::vector<std::string> row_of(const Output& out, const bus::ListGroups::Group&
   std::string state = idle ? "idle" : "working";
   if (one.consumers == 0) state = "no consumers";
   if (one.stalled_ms > 0) state = "stalled";
+  if (one.expired > 0) state += fmt::format("; {} expired unprocessed", one.expired);
   return {std::move(path),
           out.name(one.name),
           one.of_directory ? fmt::format("{} {}", one.backlog, one.backlog == 1 ? "file" : "files")

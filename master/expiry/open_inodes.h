@@ -1,0 +1,37 @@
+// OpenInodes: the files that mounts have open, as far as the leader has heard. Expiry leaves them alone.
+//
+// Soft state, so that opening a file costs no log entry. An entry lapses unless its mount renews it.
+//
+// Owned by Leadership; lives on its loop.
+#pragma once
+
+#include <algorithm>
+#include <map>
+
+#include "base/id.h"
+#include "base/runtime/executor.h"
+
+namespace gfs::master {
+
+class OpenInodes {
+ public:
+  static constexpr std::size_t kMax = 1 << 17;
+
+  explicit OpenInodes(Executor& executor) : executor_(executor) {}
+
+  void hold(InodeId file, Duration time) {
+    if (until_.size() >= kMax && !until_.contains(file)) return;
+    Instant& until = until_[file];
+    until = std::max(until, executor_.now() + time);
+  }
+  bool contains(InodeId file) const { return until_.contains(file); }
+  void forget_lapsed() {
+    std::erase_if(until_, [now = executor_.now()](const auto& one) { return one.second <= now; });
+  }
+
+ private:
+  Executor& executor_;
+  std::map<InodeId, Instant> until_;
+};
+
+}  // namespace gfs::master
