@@ -386,6 +386,7 @@ Task<> Leadership::count_chunks() {
   while (true) {
     co_await executor_.sleep(kCensusTick);
     census_.advance(executor_.now());
+    admin_.advance_space_census(executor_.now());
   }
 }
 

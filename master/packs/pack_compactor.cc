@@ -65,7 +65,6 @@ PackCompactor::Batch PackCompactor::changed_packs() {
     const bool changed = chunk && chunk->shared() &&
                          (known == settled_.end() || known->second.references != chunk->references ||
                           known->second.sparse_quarters < sparse_quarters(chunk->configuration.members));
-    if (chunk) count_waste(handle, *chunk);
     if (changed && !changing_.contains(handle) && !layout_.activator.is_open_pack(handle, *chunk)) {
       batch[handle] = {pack.inode, chunk->references, {}};
       files += chunk->references;
@@ -75,17 +74,12 @@ PackCompactor::Batch PackCompactor::changed_packs() {
     return !full;
   });
   changing_.clear();
-  if (cursor_.inode.value == 0) waste_ = std::exchange(counted_, {});
   return batch;
 }
 
-// A pack without files is kept for a backup.
-void PackCompactor::count_waste(ChunkHandle handle, const Chunk& chunk) {
-  const auto known = settled_.find(handle);
-  Waste waste = known != settled_.end() ? known->second.waste : Waste();
-  if (!chunk.shared()) waste = {.dead = length_of(handle, chunk)};
-  counted_.dead += waste.dead * chunk.configuration.members.size();
-  counted_.snapshots += waste.snapshots * chunk.configuration.members.size();
+std::uint64_t PackCompactor::dead_bytes(ChunkHandle pack) const {
+  const auto known = settled_.find(pack);
+  return known != settled_.end() ? known->second.dead : 0;
 }
 
 std::uint32_t PackCompactor::sparse_quarters(const std::vector<ServerId>& members) const {
@@ -147,7 +141,7 @@ Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
   const PackRules rules{sparse_quarters(chunk->configuration.members), state_.has_level(kLevelOfRepacking)};
   PackPlan plan = plan_pack(found.files, length, rules);
   Settled settled{.sparse_quarters = static_cast<std::uint32_t>((plan.used * 4 - 1) / length),
-                  .waste = {length - std::min(length, plan.used), bytes_of_snapshots(found.files)}};
+                  .dead = length - std::min(length, plan.used)};
   for (std::vector<RepackOp::Part>& parts : plan.moves) {
     if (!current()) co_return;  // a new snapshot, for example, has files that must move along
     for (const RepackOp::Part& part : parts) found.references -= part.files.size();
@@ -161,17 +155,6 @@ Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
   }
   settled.references = found.references;
   if (current() && plan.moves.empty()) settled_[handle] = settled;
-}
-
-std::uint64_t PackCompactor::bytes_of_snapshots(const std::vector<PackedFile>& files) const {
-  std::map<std::uint64_t, std::uint64_t> sizes;  // by offset; 0: a file outside the snapshots has the part
-  for (const PackedFile& file : files) {
-    std::uint64_t& size = sizes.try_emplace(file.part.offset, file.part.size).first->second;
-    if (state_.names().inode(file.inode) == nullptr || !state_.names().is_in_snapshot(file.inode)) size = 0;
-  }
-  std::uint64_t bytes = 0;
-  for (const auto& [offset, size] : sizes) bytes += size;
-  return bytes;
 }
 
 Task<> PackCompactor::move_out(ChunkHandle pack, std::vector<RepackOp::Part> parts) {

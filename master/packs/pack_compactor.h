@@ -27,12 +27,8 @@ class PackCompactor {
   // Called after the replica count of a file has changed.
   void note_replicas(InodeId file);
 
-  // Bytes of packs on all servers, as of their last examination.
-  struct Waste {
-    std::uint64_t dead = 0;       // no file has them
-    std::uint64_t snapshots = 0;  // only snapshots have them
-  };
-  Waste waste() const { return waste_; }
+  // The bytes of a pack that no file had at its last examination.
+  std::uint64_t dead_bytes(ChunkHandle pack) const;
 
  private:
   struct Examined {
@@ -45,18 +41,16 @@ class PackCompactor {
   struct Settled {
     std::uint64_t references = 0;
     std::uint32_t sparse_quarters = 0;  // the highest PackRules::sparse_quarters that would leave it alone
-    Waste waste;
+    std::uint64_t dead = 0;
   };
 
   // Of the fullest of these servers.
   std::uint32_t sparse_quarters(const std::vector<ServerId>& members) const;
   bool is_pressed() const;
   Batch changed_packs();
-  void count_waste(ChunkHandle handle, const Chunk& chunk);
   Task<Batch> find_files(Batch batch);
   Task<> maintain(ChunkHandle handle, Examined found);
   Task<> move_out(ChunkHandle pack, std::vector<RepackOp::Part> parts);
-  std::uint64_t bytes_of_snapshots(const std::vector<PackedFile>& files) const;
   // Returns 0 if no member has reported the chunk.
   std::uint64_t length_of(ChunkHandle handle, const Chunk& chunk) const;
 
@@ -67,7 +61,6 @@ class PackCompactor {
   Layout& layout_;
   Pack cursor_;                             // changed_packs() continues after this pack
   std::map<ChunkHandle, Settled> settled_;  // packs that needed no work
-  Waste waste_, counted_;                   // of the last pass over all packs, and of the current one
   std::set<ChunkHandle> changing_;          // packs in which a replica count changed during this tick
 };
 

@@ -17,8 +17,6 @@ ChunkCensus::Replicas ChunkCensus::look(ChunkHandle handle, const Chunk& chunk) 
         !chunk.configuration.joins(server) || (held != nullptr && held->version == chunk.configuration.version);
     const auto place = std::ranges::lower_bound(here_, server);
     const bool here = place != here_.end() && *place == server;
-    if (here && replica != ServerTable::Replica::missing) ++replicas.stored;
-    if (held != nullptr) replicas.reported_length = std::max<std::uint64_t>(replicas.reported_length, held->length);
     if (here && counts && replica == ServerTable::Replica::in_doubt) replicas.in_doubt_here = true;
     if (here && counts && (replica == ServerTable::Replica::ok || replica == ServerTable::Replica::unknown)) {
       ++replicas.sound;
@@ -37,19 +35,8 @@ std::optional<std::size_t> ChunkCensus::lacking(ChunkHandle handle, const Chunk&
   return replicas.enough ? std::nullopt : std::optional(replicas.sound);
 }
 
-// Servers do not report the growth of a chunk, but its file's size shows it.
-std::uint64_t ChunkCensus::length_of(const Chunk& chunk, std::uint64_t reported) const {
-  if (chunk.sealed) return chunk.sealed_length;
-  const Inode* file = state_.names().inode(chunk.inode);
-  const std::uint64_t begin = chunk.index * state_.chunk_size();
-  return file == nullptr || file->size <= begin ? reported : std::min(file->size - begin, state_.chunk_size());
-}
-
 void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   const Replicas replicas = look(handle, chunk);
-  const std::uint64_t bytes = replicas.stored * length_of(chunk, replicas.reported_length);
-  walking_.bytes += bytes;
-  if (chunk.inode.value == 0) walking_.bytes_of_snapshots += bytes;
   const std::size_t sound = std::min<std::size_t>(replicas.sound, 3);
   ++walking_.total;
   ++walking_.by_sound[sound];

@@ -29,11 +29,9 @@ struct ChunkCounts {
   std::uint64_t withheld = 0;  // of the others: after a restore, their newest content has not been found yet
   // The chunks that lack replicas: under + lost.
   std::array<std::uint64_t, 4> lacking_by_sound{};
-  std::vector<ChunkHandle> lacking;      // the first ones, at most kLackingMax
-  std::uint64_t leased = 0;              // their primary is there
-  std::uint64_t in_one_rack = 0;         // with several sound replicas, though servers are in several racks
-  std::uint64_t bytes = 0;               // of all replicas on the servers that are there
-  std::uint64_t bytes_of_snapshots = 0;  // of these, in chunks that their first file no longer has
+  std::vector<ChunkHandle> lacking;  // the first ones, at most kLackingMax
+  std::uint64_t leased = 0;          // their primary is there
+  std::uint64_t in_one_rack = 0;     // with several sound replicas, though servers are in several racks
   // That any written chunk has sound replicas on; without such a chunk, all that are there.
   std::int64_t fewest_servers = 0, fewest_racks = 0;
 };
@@ -57,15 +55,13 @@ class ChunkCensus {
 
  private:
   struct Replicas {
-    std::size_t sound = 0, stored = 0;
-    std::uint64_t reported_length = 0;
+    std::size_t sound = 0;
     std::uint64_t racks = 0;                 // of the sound ones, a bit for each
     bool damaged = false, in_doubt = false;  // at least one
     bool in_doubt_here = false;
     bool enough = false;
   };
   Replicas look(ChunkHandle handle, const Chunk& chunk) const;
-  std::uint64_t length_of(const Chunk& chunk, std::uint64_t reported) const;
   void count(ChunkHandle handle, const Chunk& chunk);
 
   const MasterState& state_;

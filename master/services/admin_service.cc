@@ -86,28 +86,24 @@ ClusterSpace AdminService::space() const {
   return space;
 }
 
-// The trash is known only by the sizes of its files, so it is taken to have the default number of replicas.
-bus::ClusterStatus::Space AdminService::divide_space(const ChunkCounts& chunks, std::uint64_t used) const {
+bus::ClusterStatus::Space AdminService::divide_space(std::uint64_t used) {
   const auto take = [](std::uint64_t& left, std::uint64_t bytes) {
     bytes = std::min(left, bytes);
     left -= bytes;
     return bytes;
   };
   bus::ClusterStatus::Space space;
-  std::uint64_t servers = 0;
   for (const auto& [id, server] : servers_.all()) {
     const std::string_view state = servers_.state(id, now());
     if (state != "up" && state != "suspect") continue;
     space.quarantine += take(used, server.quarantined_bytes);
-    ++servers;
   }
-  const PackCompactor::Waste waste = compactor_ != nullptr ? compactor_->waste() : PackCompactor::Waste();
-  space.files = take(used, chunks.bytes);
+  const SpaceCensus::Space& counted = space_census_.space(now());
+  space.files = take(used, counted.files);
+  space.trash = take(used, counted.trash);
+  space.snapshots = take(used, counted.snapshots);
+  space.dead = take(used, counted.dead);
   space.other = used;
-  space.dead = take(space.files, waste.dead);
-  space.snapshots = take(space.files, chunks.bytes_of_snapshots + waste.snapshots);
-  space.trash =
-      take(space.files, state_.names().trashed().bytes * std::min<std::uint64_t>(settings_.replicas, servers));
   return space;
 }
 
@@ -166,7 +162,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   reply.trash_items = trash.items;
   reply.trash_files = trash.usage.files;
   reply.trash_bytes = trash.usage.bytes;
-  reply.space = divide_space(chunks, reply.used);
+  reply.space = divide_space(reply.used);
   if (group_ != nullptr && !group_->raft().alone()) {
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());

@@ -18,6 +18,7 @@
 #include "master/repair/chunk_census.h"
 #include "master/repair/garbage_collector.h"
 #include "master/repair/repair_loop.h"
+#include "master/repair/space_census.h"
 #include "master/servers/cluster_space.h"
 
 namespace gfs::master {
@@ -56,6 +57,7 @@ class AdminService {
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
   void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
   void watch_packs(const PackCompactor& compactor) { compactor_ = &compactor; }
+  void advance_space_census(Instant now) { space_census_.advance(now); }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
   void watch_groups(std::function<bool()> stalled) { group_stalled_ = std::move(stalled); }
   // The number of servers that a new chunk needs.
@@ -72,7 +74,7 @@ class AdminService {
   Task<bus::Checkpoint::Reply> checkpoint(bus::Checkpoint ask, bus::Caller caller);
 
  private:
-  bus::ClusterStatus::Space divide_space(const ChunkCounts& chunks, std::uint64_t used) const;
+  bus::ClusterStatus::Space divide_space(std::uint64_t used);
   Instant now() const { return endpoint_->executor().now(); }
   bus::ListChunks::Chunk describe(InodeId file, ChunkHandle handle, const Chunk& chunk) const;
   // Of its program; empty: not known.
@@ -94,6 +96,8 @@ class AdminService {
   const DiskWatch* disk_ = nullptr;
   const MemoryGuard* memory_ = nullptr;
   const PackCompactor* compactor_ = nullptr;
+  SpaceCensus space_census_{
+      state_, servers_, [this](ChunkHandle pack) { return compactor_ != nullptr ? compactor_->dead_bytes(pack) : 0; }};
   const RaftDriver* group_ = nullptr;
   std::function<bool()> schedule_fails_, group_stalled_;
   std::string address_;

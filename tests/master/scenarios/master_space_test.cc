@@ -135,12 +135,16 @@ TEST_F(SpaceTest, StatusSaysWhereTheSpaceIs) {
     ASSERT_TRUE(locate(file));
     ASSERT_TRUE(call(bus::SetSize{file, path.size() * kMiB}));
   }
-  ASSERT_TRUE(call(bus::Remove{"/trashed"}));
+  ASSERT_TRUE(call(bus::SetSize{make_file("/sparse"), 50 * kMiB}));
+  ASSERT_TRUE(call(bus::CreateSnapshot{"/live", "/clone"}));
+  ASSERT_TRUE(call(bus::CreateSnapshot{"/old", "/kept"}));
+  for (const std::string path : {"/trashed", "/sparse", "/clone", "/old"}) ASSERT_TRUE(call(bus::Remove{path}));
   for (const auto& one : servers) one->capacity = 101 * kMiB;
   set_free(kMiB);
   const bus::ClusterStatus::Space space = call(bus::ClusterStatus{}).value().space;
   EXPECT_EQ(space.files + space.trash + space.other, 300 * kMiB);
   EXPECT_EQ(space.files, 27 * kMiB);
+  EXPECT_EQ(space.trash, 24 * kMiB) << "holes and shared chunks free nothing";
   EXPECT_THAT(call(bus::Diagnose{}).value().advice, HasSubstr("Other data"));
 }
 
