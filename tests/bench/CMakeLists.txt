@@ -1,4 +1,4 @@
-# One program per *_bench.cc; the other files are shared. People and scripts run them, not ctest.
+# One program per *_bench.cc, and fill_chunks; the other files are shared. People and scripts run them, not ctest.
 add_custom_target(benchmarks)
 if(GFS_SANITIZE)
   return()  # they would measure the sanitizer
@@ -6,9 +6,9 @@ endif()
 if(GFS_TESTS STREQUAL "system")  # scripts/test builds them only with --ci
   set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
-file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_bench.cc)
+file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_bench.cc ${CMAKE_CURRENT_SOURCE_DIR}/fill_chunks.cc)
 file(GLOB shared CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-list(FILTER shared EXCLUDE REGEX "_bench\\.cc$")
+list(REMOVE_ITEM shared ${benches})
 
 add_library(gfs_bench_shared STATIC ${shared})
 target_link_libraries(gfs_bench_shared PUBLIC gfs_embedded)

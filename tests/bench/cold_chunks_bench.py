@@ -1,69 +1,137 @@
 #!/usr/bin/env python3
-"""Measures the memory, idle CPU time and start of a master and a chunkserver that hold many chunks.
+"""Measures what stored chunks cost three machines with three masters and keys.
 
-Usage: cold_chunks_bench.py [THOUSANDS_OF_CHUNKS...]    The default is 15 and 150. Each chunk takes 8 KiB in $TMPDIR.
+Usage: cold_chunks_bench.py [CHUNKS...]    The default is 150000 and 1500000. Each chunk takes 5 KiB in $TMPDIR.
 
-Each file has one byte, in a chunk of its own. Both daemons are restarted before they are measured.
+The chunks are synthetic: fill_chunks writes files of one byte and one chunk each into the stopped daemons' directories.
+Memory is the resident size of the largest master plus that of the largest chunkserver.
 """
 
+import contextlib
 import os
 import re
 import signal
+import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1] / "e2e"))
-from harness import Cluster, wait_for  # noqa: E402
+from harness import Cluster, Daemon, program, wait_for  # noqa: E402
 
-IDLE_SECONDS = 20
-
-
-def mib(process: int, field: str) -> float:
-    return int(re.findall(rf"{field}:\s+(\d+)", Path(f"/proc/{process}/status").read_text())[0]) / 1024
+IDLE_SECONDS = 30
+AWAY_SECONDS = 45  # the machine is declared lost, and repair becomes due
+TIMEOUT = 900
 
 
-def cpu_seconds(process: int) -> float:
-    fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
+def counter(daemon: Daemon, file: str, field: str) -> int:
+    return int(re.findall(rf"{field}:\s+(\d+)", Path(f"/proc/{daemon.process.pid}/{file}").read_text())[0])
+
+
+def cpu_seconds(daemon: Daemon) -> float:
+    fields = Path(f"/proc/{daemon.process.pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def measure(cluster: Cluster, chunks: int) -> None:
-    daemons = {"master": cluster.master, "chunkserver": cluster.chunkservers[0]}
-    for daemon in daemons.values():
-        daemon.kill(signal.SIGTERM)
+def memory(cluster: Cluster, field: str) -> str:
+    master, server = (max(counter(daemon, "status", field) for daemon in daemons if daemon.running()) // 1024
+                      for daemons in (cluster.masters, cluster.chunkservers))
+    return f"{master} + {server} = {master + server} MiB"
+
+
+@contextlib.contextmanager
+def phase(cluster: Cluster, name: str) -> Iterator[None]:
+    for daemon in filter(Daemon.running, cluster.daemons):
+        Path(f"/proc/{daemon.process.pid}/clear_refs").write_text("5")  # resets the peak
     begin = time.monotonic()
-    for daemon in daemons.values():
+    yield
+    print(f"  {name}: {time.monotonic() - begin:.1f} s, peak {memory(cluster, 'VmHWM')}", flush=True)
+
+
+def start(daemons: list[Daemon]) -> None:
+    for daemon in daemons:
         daemon.start()
-    wait_for("all chunks", lambda: (cluster.status() or {}).get("chunks", {}).get("full") == chunks, 600)
-    print(f"{chunks:,} chunks: all are counted {time.monotonic() - begin:.1f} s after the start")
-    time.sleep(5)
-    before = {name: cpu_seconds(daemon.process.pid) for name, daemon in daemons.items()}
+    for daemon in daemons:
+        daemon.wait_ready(TIMEOUT)
+
+
+def stop(cluster: Cluster) -> None:
+    for daemon in cluster.chunkservers + cluster.masters:
+        daemon.kill(signal.SIGTERM)
+
+
+def wait_until_usable(cluster: Cluster) -> None:
+    wait_for("a read", lambda: cluster.cli("cat", "/0/IMG_00000999.jpg", check=False).stdout == b"\0", TIMEOUT)
+    wait_for("a write", lambda: cluster.cli("put", "-f", "-", "/new", stdin=b"x", check=False).returncode == 0, TIMEOUT)
+
+
+def wait_until_counted(cluster: Cluster, kind: str, chunks: int) -> None:
+    def is_counted() -> bool:
+        time.sleep(1)
+        return bool(cluster.status().get("chunks", {}).get(kind, 0) >= chunks)
+
+    wait_for(f"{chunks} chunks to be {kind}", is_counted, TIMEOUT)
+
+
+def fill(cluster: Cluster, chunks: int) -> None:
+    stop(cluster.format_and_start())
+    subprocess.run([program("fill_chunks"), str(chunks), *(daemon.directory for daemon in cluster.daemons)], check=True)
+    with phase(cluster, "start without a checkpoint or a chunk index"):
+        start(cluster.daemons)
+        wait_until_usable(cluster)
+    with phase(cluster, "two masters join"):
+        cluster.cli("checkpoint", "now")
+        for name in ("master-2", "master-3"):
+            cluster.other_masters.append(cluster.new_master(name).start(cluster.join_options("master", name)))
+        wait_for("three voters", lambda: sum(row["role"] != "learner" for row in cluster.master_rows()) == 3, TIMEOUT)
+    cluster.address = ",".join(master.address for master in cluster.masters)
+    stop(cluster)
+
+
+def measure_idle(cluster: Cluster) -> None:
+    before = {daemon: cpu_seconds(daemon) for daemon in cluster.daemons}
     time.sleep(IDLE_SECONDS)
-    for name, daemon in daemons.items():
-        process = daemon.process.pid
-        idle = (cpu_seconds(process) - before[name]) / IDLE_SECONDS
-        print(f"  {name}: {mib(process, 'VmRSS'):.1f} MiB, at most {mib(process, 'VmHWM'):.1f} MiB, "
-              f"{idle:.1%} of a core when idle", flush=True)
+    master, server = (max(cpu_seconds(daemon) - before[daemon] for daemon in daemons) / IDLE_SECONDS
+                      for daemons in (cluster.masters, cluster.chunkservers))
+    print(f"  idle: {memory(cluster, 'VmRSS')}, {master:.1%} + {server:.1%} of a core", flush=True)
 
 
-def main() -> None:
-    cluster = Cluster(chunkservers=1)
-    try:
-        cluster.format_and_start()
-        source = Path(cluster.root, "source")
-        source.mkdir()
-        for number in range(1000):
-            (source / f"IMG_{number:08}.jpg").write_bytes(b"x")
-        stored = 0
-        for thousands in sorted(map(int, sys.argv[1:] or ["15", "150"])):
-            for directory in range(stored, thousands):
-                cluster.cli("put", "-r", "--rep", "1", str(source), f"/{directory}")
-            stored = thousands
-            measure(cluster, 1000 * thousands)
-    finally:
-        cluster.close()
+def measure_absence(cluster: Cluster, chunks: int) -> None:
+    returning, *staying = cluster.chunkservers
+    machine = [cluster.leader(), returning]
+    index = cluster.status()["master"]["index"]
+    read = sum(counter(daemon, "io", "rchar") for daemon in staying)
+    with phase(cluster, "failover, until a read and a write"):
+        for daemon in machine:
+            daemon.kill()
+        wait_until_usable(cluster)
+    with phase(cluster, "one machine is off"):
+        time.sleep(AWAY_SECONDS)
+        wait_until_counted(cluster, "under", chunks)
+    with phase(cluster, "it returns, until `status` has counted all replicas"):
+        start(machine)
+        wait_until_counted(cluster, "full", chunks)
+    read = sum(counter(daemon, "io", "rchar") for daemon in staying) - read
+    print(f"  its absence and return: {cluster.status()['master']['index'] - index} log entries; its chunkserver read "
+          f"{counter(returning, 'io', 'rchar') / 2**20:.1f} MiB, and the other two {read / 2**20:.1f} MiB", flush=True)
+
+
+def measure(cluster: Cluster, chunks: int) -> None:
+    print(f"{chunks:,} chunks", flush=True)
+    fill(cluster, chunks)
+    with phase(cluster, "start, until a read and a write"):
+        start(cluster.daemons)
+        wait_until_usable(cluster)
+    with phase(cluster, "then until `status` has counted all replicas"):
+        wait_until_counted(cluster, "full", chunks)
+    with phase(cluster, "checkpoint"):
+        cluster.cli("checkpoint", "now")
+    measure_idle(cluster)
+    measure_absence(cluster, chunks)
 
 
 if __name__ == "__main__":
-    main()
+    for count in sys.argv[1:] or ["150000", "1500000"]:
+        with contextlib.closing(Cluster(keys=True, master_settings='repair_after = "30s"')) as site:
+            measure(site, int(count))

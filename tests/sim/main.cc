@@ -52,6 +52,7 @@ struct Options {
   bool mount = false;
   bool guarantees = false;
   std::vector<std::string> procedures;
+  bool aging = false;
   std::string keys, hardware;  // empty: the seed chooses
   std::string scenario;
   int servers = 50;
@@ -74,6 +75,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   }
   std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : options.mount ? " --mount" : "";
   if (options.guarantees) deployment = " --guarantees";
+  if (options.aging) deployment += " --aging";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
   if (!options.keys.empty()) deployment += " --keys " + options.keys;
   if (!options.hardware.empty()) deployment += " --hardware " + options.hardware;
@@ -120,6 +122,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   plan.mirror = options.mirror;
   plan.mount = options.mount;
   plan.guarantees = options.guarantees;
+  if (options.aging) plan.procedures = {"aging"};
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
@@ -216,6 +219,8 @@ int main(int argc, char** argv) {
   app.add_flag("--guarantees", options.guarantees,
                "Run only the guarantees simulation: a mount, libraries and a queue through power cuts and restores")
       ->excludes("--site", "--mirror", "--mount", "--faults", "--masters");
+  app.add_flag("--aging", options.aging, "With --guarantees: age a site through many trash periods of --minutes each")
+      ->needs("--guarantees");
   app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::procedure_names()))

@@ -114,6 +114,7 @@ struct Plan {
   std::string mutant;
 
   bool has(const std::string& fault) const { return faults.contains(fault); }
+  bool ages() const { return guarantees && procedures.contains("aging"); }
   // Whether the run is the guarantees' procedure late_restore.
   bool restores_late() const {
     return guarantees && (procedures.contains("late_restore") || (procedures.empty() && seed % 5 == 0));

@@ -64,7 +64,7 @@ class Idle(ClusterTest):
             per_day = sent * 86400 / (time.monotonic() - begin) / 1e6
             print(f"{name}: {per_day:.1f} MB a day")
             self.assertLess(per_day, 60 if "default" in name else 20 if "mount" in name else 10, name)
-        self.assertEqual([row["state"] for row in self.cluster.json("mount", "ls")], ["up", "up"])
+        self.assertEqual([row["state"] for row in self.cluster.json("mounts")], ["up", "up"])
 
         with open(self.tops[1] / "first", "r+b") as held, open(self.tops[0] / "first", "r+b") as other:
             fcntl.flock(held, fcntl.LOCK_EX)

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "tests/sim/cluster/hardware.h"
+#include "tests/sim/guarantees/aging.h"
 #include "tests/sim/guarantees/expiry.h"
 #include "tests/sim/guarantees/file_jobs.h"
 #include "tests/sim/guarantees/late_restore.h"
@@ -115,6 +116,12 @@ Task<> exercise(Stage& stage, std::string& counts) {
     (void)co_await filesystem.make_directory(kDirectory, true);
   });
 
+  if (plan.ages()) {
+    stage.site.procedure = "aging";
+    counts = "aging: " + co_await age_site(stage);
+    co_return;
+  }
+
   if (plan.restores_late()) {
     stage.site.procedure = "late_restore";
     counts = fmt::format("guarantees: {} files of a backup checked", co_await restore_late(stage));
@@ -178,7 +185,8 @@ RunResult run(const Plan& plan) {
   tasks.spawn(exercise(stage, result.counts), [&site](const Result<>& done) {
     if (!done) site.found("procedure", done.error().text());
   });
-  if (!world.run_until([&] { return tasks.empty() || !site.violations().empty(); }, plan.faulty + 3h))
+  if (!world.run_until([&] { return tasks.empty() || !site.violations().empty(); },
+                       (plan.ages() ? kAgingPeriods : 1) * plan.faulty + 3h))
     site.found("procedure", "it does not end");
   result.violations = site.violations();
   result.trace = network.trace_hash() * 1099511628211ull ^ world.steps();

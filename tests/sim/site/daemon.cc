@@ -18,7 +18,6 @@ namespace gfs::sim {
 
 namespace {
 
-constexpr std::uint64_t kSiteChunkSize = 1 << 20;
 constexpr Duration kRestartAfter = 3s, kStopTimeout = 30s;
 
 }  // namespace
@@ -167,6 +166,11 @@ Task<> Daemon::run_master(StartFlags flags) {
   settings.repair_after = settings.repair_after_leaving = 10s;
   settings.mass_loss_pause = 15s;
   if (site_.plan().restores_late()) settings.collect_after = site_.plan().collect_after;
+  if (site_.plan().ages()) {
+    settings.trash = site_.plan().faulty;
+    settings.collect_after = settings.trash / 10;
+    settings.checkpoint_after = settings.events_kept = settings.events_kept_for_cursors = 64 << 10;
+  }
   settings.fatal = [&process](const Error& error) { process.died.set(error); };
   if (site_.plan().keys) {
     if (flags.restore) {
@@ -197,6 +201,10 @@ Task<> Daemon::run_chunkserver() {
   settings.chunk_size = kSiteChunkSize;
   settings.journal_segment = 2 << 20;
   if (site_.plan().restores_late()) settings.quarantine_time = site_.plan().quarantine_time;
+  if (site_.plan().ages()) {
+    settings.quarantine_time = site_.plan().faulty;
+    settings.scrub_pass = 5 * settings.quarantine_time;
+  }
   if (keys.own) {
     for (const bus::Address& address : addresses_in(*keys.own)) {
       if (std::ranges::count(settings.masters, address) == 0) settings.masters.push_back(address);

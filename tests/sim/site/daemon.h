@@ -23,6 +23,8 @@ namespace gfs::sim {
 class Site;
 struct Machine;
 
+inline constexpr std::uint64_t kSiteChunkSize = 1 << 20;
+
 // The flags of gfs-master that are given for one start only.
 struct StartFlags {
   bool format = false, recover_alone = false, new_admin = false;
