@@ -15,6 +15,7 @@ constexpr const char* kPath = "scrub";
 constexpr const char* kTemporaryPath = "scrub.tmp";
 constexpr std::size_t kPage = 1024;
 constexpr Duration kAskTime = 5s;
+constexpr Duration kMeasurePausePerChunk = 5ms;  // so that the CPU time of measuring does not grow with the data
 
 }  // namespace
 
@@ -27,7 +28,7 @@ Task<> Scrubber::run() {
     if (!done) co_await endpoint_.executor().sleep(kBetween);
     if (cursor_ == saved_ || endpoint_.executor().now() < save_at_) continue;
     save_at_ = endpoint_.executor().now() + kSaveEvery;
-    co_await measure();  // chunks grow meanwhile
+    if (endpoint_.executor().now() >= measure_at_) co_await measure();  // chunks grow meanwhile
     Result<> saved = co_await save().outcome();
     if (!saved) log::write_limited(log::Level::warn, "scrub_cursor_not_written", {{"why", saved.error().text()}});
   }
@@ -80,6 +81,7 @@ Task<> Scrubber::measure() {
     co_await endpoint_.executor().sleep(Duration::zero());
   }
   bytes_held_ = bytes;
+  measure_at_ = endpoint_.executor().now() + kMeasurePausePerChunk * static_cast<std::int64_t>(disks_.count());
 }
 
 Duration Scrubber::unverified_for() const {

@@ -100,7 +100,7 @@ class Scrubber {
   bool loaded_ = false;
   std::uint64_t bytes_held_ = 0;  // measured from time to time
   Instant next_{};                // when the next bytes may be read
-  Instant save_at_{};
+  Instant save_at_{}, measure_at_{};
   Semaphore saving_{1};  // one write at a time
 };
 
