@@ -42,7 +42,7 @@ def memory(cluster: Cluster, field: str) -> str:
 
 @contextlib.contextmanager
 def phase(cluster: Cluster, name: str) -> Iterator[None]:
-    for daemon in filter(Daemon.running, cluster.daemons):
+    for daemon in (one for one in cluster.daemons if one.running()):
         Path(f"/proc/{daemon.process.pid}/clear_refs").write_text("5")  # resets the peak
     begin = time.monotonic()
     yield

@@ -29,9 +29,9 @@ MOUNTED_AREAS = ("video", "sensors", "databases", "inbox")
 
 
 class Site:
-    def __init__(self, work: Path, logs: Path) -> None:
+    def __init__(self, work: Path, logs: Path, settings: dict[str, str] = SETTINGS) -> None:
         self.work, self.logs = work, logs
-        self.cluster = Cluster(chunkservers=0, root=str(work), keys=True, **SETTINGS)
+        self.cluster = Cluster(chunkservers=0, root=str(work), keys=True, **settings)
         self.machines = [Machine(self.cluster, number, size, logs) for number, size in enumerate(DISK_MEBIBYTES, 1)]
         self.usb = DiskImage(work / "usb", 2048)
         self.ledgers = {name: Ledger(logs, name) for name in WRITERS}
@@ -44,14 +44,14 @@ class Site:
         self.mounts = [self._add_mount(area, f"/site/{area}", self.keys[area]) for area in MOUNTED_AREAS]
         self.mounts.append(self._add_mount("viewer", "/site", self.cluster.new_key("reader", "viewer")))
         self.writers = [self._add_writer(name) for name in WRITERS]
-        self.workers = [self._add(f"worker-{group}-{number}", command, self.keys["queue"], restart_after=1)
+        self.workers = [self.add_service(f"worker-{group}-{number}", command, self.keys["queue"], restart_after=1)
                         for group, command in GROUPS.items() for number in (1, 2)]
-        self.file_workers = [self._add(f"worker-{language}-files", command, self.keys["inbox"], restart_after=1)
+        self.file_workers = [self.add_service(f"worker-{language}-files", command, self.keys["inbox"], restart_after=1)
                              for language, command in file_workers(logs).items()]
         self.workers += self.file_workers
         self.mirrors = self._add_mirrors()
-        self.backup = self._add("backup", ["gfs-cli", "backup", "-f", f"{self.usb.path}/gfs.backup"], self.cluster.key,
-                                DAY)
+        self.backup = self.add_service("backup", ["gfs-cli", "backup", "-f", f"{self.usb.path}/gfs.backup"],
+                                       self.cluster.key, DAY)
         self.cluster.cli("snapshot", "schedule", "/site", "--every", f"{DAY}s", "--keep", "7")
 
     def mountpoint(self, name: str) -> Path:
@@ -158,13 +158,14 @@ class Site:
             self.wait_for_voters(count)
         self.wait_for_redundancy()
 
-    def _add(self, name: str, command: list[str], key: str, restart_after: float | None = None) -> Service:
+    def add_service(self, name: str, command: list[str], key: str, restart_after: float | None = None) -> Service:
         self.services.append(Service(name, command, key, self.logs / f"{name}.log", restart_after))
         return self.services[-1]
 
     def _add_mount(self, name: str, source: str, key: str) -> Service:
         self.mountpoint(name).mkdir(parents=True)
-        return self._add(f"mount-{name}", ["gfs-mount", "-f", "-o", "_netdev", source, str(self.mountpoint(name))], key)
+        command = ["gfs-mount", "-f", "-o", "_netdev", source, str(self.mountpoint(name))]
+        return self.add_service(f"mount-{name}", command, key)
 
     def _start_mount(self, mount: Service) -> None:
         start = mount.log.stat().st_size if mount.log.exists() else 0
@@ -175,7 +176,7 @@ class Site:
         area = WRITERS[name].area
         directory = str(self.mountpoint(area) / name) if area in MOUNTED_AREAS else directory_of(name)
         command = [sys.executable, site_writers.__file__, name, directory, str(self.logs)]
-        return self._add(name, command, self.keys[area])
+        return self.add_service(name, command, self.keys[area])
 
     def _add_mirrors(self) -> list[Service]:
         self.centre = Cluster(chunkservers=1, root=str(DiskImage(self.work / "centre", 3072).path), keys=True,
@@ -187,5 +188,6 @@ class Site:
         targets = {"usb": [f"{self.usb.path}/site", "--to", "local"],
                    "centre": ["/site", "--to", self.centre.new_key("client", "site", "--path", "/site")]}
         key = self.cluster.new_key("client", "mirror", "--path", "/site")
-        return [self._add(f"mirror-{name}", ["gfs-cli", "mirror", "/site", *target, "--name", name, "--delete"], key, 5)
+        return [self.add_service(f"mirror-{name}", ["gfs-cli", "mirror", "/site", *target, "--name", name, "--delete"],
+                                 key, 5)
                 for name, target in targets.items()]

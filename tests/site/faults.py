@@ -106,21 +106,30 @@ def clients_outlive_power_cut(site: Site, random: Random) -> None:
 
 
 def machine_reboots(site: Site, random: Random) -> None:
-    machine = choose_machine(site, random)
+    reboot(site, choose_machine(site, random), random)
+
+
+def reboot(site: Site, machine: Machine, random: Random) -> None:
     random.choice([machine.shut_down, machine.lose_power])()
     site.run_for(random.uniform(0, 3))
     machine.start()
 
 
 def machine_hangs(site: Site, random: Random) -> None:
-    machine = choose_machine(site, random)
+    hang(site, choose_machine(site, random), random)
+
+
+def hang(site: Site, machine: Machine, random: Random) -> None:
     machine.send(signal.SIGSTOP)
     site.run_for(random.uniform(2, 15))  # it is declared lost after 10 s
     machine.send(signal.SIGCONT)
 
 
 def machine_stays_off(site: Site, random: Random) -> None:
-    machine = choose_machine(site, random)
+    stay_off(site, choose_machine(site, random), random)
+
+
+def stay_off(site: Site, machine: Machine, random: Random) -> None:
     machine.lose_power()
     site.run_for(random.uniform(10, 45))  # repair is due 30 s after it is declared lost
     site.wait_for_progress()

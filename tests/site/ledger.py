@@ -20,6 +20,8 @@ class Ledger:
         self.begun = self.checked = self.failures = 0
         self.durable: dict[int, int] = {}  # number -> size
         self.removing: set[int] = set()
+        self.longest_wait = 0.0  # seconds between two lines
+        self._last_time: datetime.datetime | None = None
         self._appender = (logs / f"{name}.ledger").open("ab", buffering=0)
         self._reader = (logs / f"{name}.ledger").open("rb")
         self._unfinished_line = b""
@@ -38,7 +40,10 @@ class Ledger:
     def refresh(self) -> None:
         *lines, self._unfinished_line = (self._unfinished_line + self._reader.read()).split(b"\n")
         for line in lines:
-            _, event, number, size = line.decode().split()
+            clock, event, number, size = line.decode().split()
+            time = datetime.datetime.fromisoformat(f"2000-01-01 {clock}")
+            self.longest_wait = max(self.longest_wait, (time - (self._last_time or time)).total_seconds())
+            self._last_time = time
             match event:
                 case "begun":
                     self.begun = int(number)

@@ -25,6 +25,7 @@ import isolation  # noqa: E402
 import job_results  # noqa: E402
 import lost_masters  # noqa: E402
 import mirror_copies  # noqa: E402
+import steady_state  # noqa: E402
 import stored_data  # noqa: E402
 from deployment import Site  # noqa: E402
 from timeline import note, require_none  # noqa: E402
@@ -54,6 +55,9 @@ def run_round(site, round_faults, random):
 def run_site(options):
     end = time.monotonic() + options.seconds
     random = Random(options.seed)
+    if options.turns:
+        return steady_state.run(Site(options.inside / "work", options.inside, steady_state.SETTINGS), options.turns,
+                                random)
     rounds = itertools.repeat([faults.BY_NAME[options.fault]]) if options.fault else faults.rounds(Random(options.seed))
     site = Site(options.inside / "work", options.inside)
     power_cuts = kills = 0
@@ -90,8 +94,9 @@ def run_isolated(options):
     note(f"seed {options.seed}; the logs are in {logs}")
     command = [sys.argv[0], f"--seed={options.seed}", f"--seconds={options.seconds}"]
     command += [f"--fault={options.fault}"] if options.fault else []
+    command += [f"--turns={options.turns}"] if options.turns else []
     if isolation.run_inside([sys.executable, "-u", *command, f"--inside={logs}"], logs / "work",
-                            2 * options.seconds + 900) != 0:
+                            2 * options.seconds + 300 * options.turns + 900) != 0:
         print(f"FAILED. The logs and ledgers are in {logs}. To repeat the same faults:\n"
               f"  GFS_BIN={BIN} python3 {' '.join(command)}")
         return 1
@@ -104,6 +109,7 @@ def main():
     parser.add_argument("--seed", type=int, default=Random().randrange(10**6), help="chooses the faults")
     parser.add_argument("--seconds", type=int, default=100, help="start new rounds for this long")
     parser.add_argument("--fault", choices=faults.BY_NAME, help="inject only this fault")
+    parser.add_argument("--turns", type=int, default=0, help="instead, turn full disks over this often (20 or more)")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not options.inside:
