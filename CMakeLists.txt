@@ -18,7 +18,7 @@ if(NOT GFS_LIBRARY_ONLY)
 endif()
 enable_language(CXX)
 
-# GCC 12 miscompiles coroutines silently (docs/design/decisions/002-toolchain.md), so a build with it must not exist.
+# GCC 12 miscompiles coroutines silently (docs/design/toolchain.md), so a build with it must not exist.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
   message(FATAL_ERROR "gfs needs clang 19 or newer, not ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}: "
     "GCC 12 miscompiles coroutines. Use a preset: cmake --preset dev (or scripts/build)")

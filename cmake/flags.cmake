@@ -15,7 +15,7 @@ gfs_own_options(
 target_link_options(gfs_flags INTERFACE -fuse-ld=lld -Wl,-z,relro,-z,now
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-pie>)
 
-# Hardening (what each flag buys: docs/design/decisions/002-toolchain.md).
+# Hardening (docs/design/toolchain.md).
 target_compile_definitions(gfs_flags INTERFACE _GLIBCXX_ASSERTIONS)
 gfs_own_options(-fstack-protector-strong -fstack-clash-protection -ftrivial-auto-var-init=zero)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|amd64")
@@ -36,7 +36,7 @@ else()
 endif()
 
 # gfs_inline_less(TARGET): for layers that consist of coroutines. The default thresholds copy destructors into each exit of
-# each coroutine, which doubles the time of the build (docs/design/decisions/002-toolchain.md).
+# each coroutine, which doubles the time of the build (docs/design/toolchain.md).
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   set(GFS_INLINE_LESS -mllvm=-inline-threshold=25 -mllvm=-inlinehint-threshold=50)
 endif()

@@ -1,5 +1,5 @@
 // hash64: XXH3, by xxHash. It distinguishes contents that a CRC does not: the CRC over data that ends with its own CRC
-// is always the same (docs/design/decisions/007-blocks-are-compared-by-a-hash.md). Not for security. Pure.
+// is always the same (docs/design/replication.md). Not for security. Pure.
 #pragma once
 
 #include <cstddef>

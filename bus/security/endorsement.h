@@ -3,7 +3,7 @@
 // Endorsements let a process trust masters that joined after its key file was written. It starts from the masters that
 // it knows, and follows their endorsements to the masters that they knew. An endorsement that is not newer than the
 // version that the process has seen does not count, so a master whose removal it has seen cannot come back.
-// docs/design/decisions/021-endorsed-masters.md has the reasons and the limits.
+// docs/design/keys.md has the reasons and the limits.
 //
 //   text := base64url of  signer 32  version u64  n x key 32  signature 64
 //

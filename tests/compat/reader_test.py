@@ -109,8 +109,8 @@ class Catalogue(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             for path, text in {"tests/a/b_test.cc": 'TEST(A, I07I08_Holds) {}\n Row{"M11: one", 1}, TEST(A, PlainName)',
-                               "docs/design/failure_catalogue.md": "| I07 | a |\n| I08 | b |\n| P13 | c |\n"}.items():
-                root.joinpath(path).parent.mkdir(parents=True)
+                               "tests/failure_catalogue.md": "| I07 | a |\n| I08 | b |\n| P13 | c |\n"}.items():
+                root.joinpath(path).parent.mkdir(parents=True, exist_ok=True)
                 root.joinpath(path).write_text(text)
             problems = check_catalogue(root)
         self.assertEqual(len(problems), 2, problems)

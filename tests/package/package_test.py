@@ -135,7 +135,7 @@ class Package(unittest.TestCase):
         self.assertNotIn("libfuse", machine.run("ldd", "/usr/bin/gfs-mount"))
 
     def idle_daemons_are_small(self, machine: Machine) -> None:
-        """If they are not: docs/design/decisions/020-small-when-idle.md."""
+        """If they are not: docs/design/toolchain.md."""
         machine.run("systemctl", "restart", *UNITS)
         time.sleep(45)  # of being idle
         for unit in UNITS:

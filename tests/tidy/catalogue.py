@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds docs/design/failure_catalogue.md to the tests: each code that a test's name carries (I07, M11) has one row
+"""Holds tests/failure_catalogue.md to the tests: each code that a test's name carries (I07, M11) has one row
 there, and each row has a test.
 
 Usage: catalogue.py ROOT
@@ -10,7 +10,7 @@ import re
 import sys
 from collections import Counter
 
-CATALOGUE = "docs/design/failure_catalogue.md"
+CATALOGUE = "tests/failure_catalogue.md"
 # Names of tests, and of rows in their tables: "I07: an append that reached only some members".
 NAME = re.compile(r'\bTEST(?:_F|_P)?\(\w+,\s*(\w+)\)|\bdef test_(\w+)|"([A-Z]\d{1,2}): ')
 CODES = re.compile(r"(?:[A-Z]\d{1,2}_?)+(?![a-z0-9])")
