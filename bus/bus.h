@@ -153,6 +153,9 @@ class Bus {
   // The same for the control connection to one address; nothing until its handshake has ended.
   virtual std::optional<Duration> round_trip_to(const Address&) const { return std::nullopt; }
 
+  // Whether the host in this address is one of this machine's network interfaces, as far as is known without waiting.
+  virtual bool is_own_host(const Address&) { return false; }
+
   // Topics are matched by prefix.
   virtual Result<> publish(std::string topic, Frames frames) = 0;
   // Whether there is any subscriber. Without one, events need not be built.

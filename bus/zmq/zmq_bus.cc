@@ -243,6 +243,12 @@ std::optional<Duration> ZmqBus::round_trip_to(const Address& to) const {
   return found->second->round_trip();
 }
 
+bool ZmqBus::is_own_host(const Address& address) {
+  const auto is_own = [this](std::string_view number) { return own_hosts_.contains(number, loop_.now()); };
+  const std::string name = host_name(address);
+  return name.empty() ? is_own(host_of(address)) : std::ranges::any_of(hosts_.known(name), is_own);
+}
+
 Result<> ZmqBus::send_on_link(ZmqLink::Kind kind, const Address& to, Frames frames) {
   Result<ZmqLink*> link = link_to(kind, to);
   if (!link) return fail(std::move(link));

@@ -31,6 +31,7 @@
 #include "base/runtime/event_loop.h"
 #include "bus/bus.h"
 #include "bus/names/host_cache.h"
+#include "bus/names/own_hosts.h"
 #include "bus/security/keyring.h"
 #include "bus/security/refusals.h"
 #include "bus/zmq/keys/zap_door.h"
@@ -60,6 +61,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   void connect_ahead(const Address& to, Port port) override;
   Duration round_trip() const override { return round_trip_; }
   std::optional<Duration> round_trip_to(const Address& to) const override;
+  bool is_own_host(const Address& address) override;
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;
@@ -160,6 +162,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   std::unique_ptr<ZapDoor> door_, event_door_;
   BusCounters counters_;
   HostCache hosts_;
+  OwnHosts own_hosts_;
   ZmqPoller poller_;
   std::shared_ptr<ZmqReceiver> router_;
   std::shared_ptr<ZmqReceiver> pull_;

@@ -384,6 +384,13 @@ TEST_F(ZmqBusTest, AConnectionThatIsMadeAheadIsUsedAndItsFailureIsNotReported) {
   EXPECT_TRUE(client.losses.empty());
 }
 
+TEST_F(ZmqBusTest, KnowsTheAddressesOfItsMachine) {
+  Node client(loop_);
+  EXPECT_TRUE(client.bus.is_own_host("tcp://127.0.0.1:7510"));
+  EXPECT_FALSE(client.bus.is_own_host("tcp://127.0.0.77:7510")) << "no interface has it";
+  EXPECT_FALSE(client.bus.is_own_host("inproc://server"));
+}
+
 TEST_F(ZmqBusTest, APeerThatAcceptsAndStaysSilentIsGivenUp) {
   RawTcp silent;
   Address address = silent.take_port(true);

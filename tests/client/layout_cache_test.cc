@@ -154,6 +154,10 @@ TEST(ReplicaChoice, PrefersReplicasThatAreUpThenThoseNearby) {
   EXPECT_NE(choice.order(chunk, kStart).front().control, "tcp://127.0.0.1:2");
   EXPECT_EQ(choice.order(chunk, kStart + 11s).front().control, "tcp://127.0.0.1:2")
       << "a failure counts only for a while";
+  for (const bus::Address own : {"tcp://10.0.0.1:1", "tcp://10.0.0.2:1"}) {
+    const ReplicaChoice on_lan(random, [&own](const bus::Address& address) { return address == own; });
+    EXPECT_EQ(on_lan.order(chunk, kStart).front().control, own);
+  }
 }
 
 TEST(ReplicaChoice, KeepsOneOrderForTheChunksOfAFileAndSpreadsFiles) {

@@ -28,7 +28,8 @@ Context::Context(Executor& executor_given, Random& random_given, bus::Bus& bus, 
       endpoint(executor, random, bus, {.role = bus::kClient, .program = "gfs-client " GFS_VERSION, .seeks = true}),
       master(endpoint, settings),
       layouts(MUTANT("layouts_kept") ? Duration(24h) : settings.layout_age, kLayoutsMax),
-      replicas(random) {
+      replicas(random,
+               [&bus](const bus::Address& address) { return on_this_host(address) || bus.is_own_host(address); }) {
   if (!settings.keys) return;
   key_watch.emplace(endpoint, *settings.keys);
   master.on_answer([this, first = true](const bus::Address& address) mutable {

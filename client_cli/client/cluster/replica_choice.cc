@@ -39,14 +39,13 @@ std::vector<bus::Member> ReplicaChoice::ranked(const std::vector<bus::Member>& m
       return found != servers.end() && found->second > now;
     };
     const bool unwell = !member.up || is_in(avoided_);
-    return (unwell ? 4 : is_in(slow_) ? 2 : 0) + (on_this_host(member.control) ? 0 : 1);
+    return (unwell ? 4 : is_in(slow_) ? 2 : 0) + (is_local_(member.control) ? 0 : 1);
   };
+  std::vector<std::pair<int, std::size_t>> ranks;
+  for (const bus::Member& member : members) ranks.emplace_back(rank(member), ranks.size());
+  std::ranges::sort(ranks);
   std::vector<bus::Member> ordered;
-  for (int wanted = 0; wanted <= 5; ++wanted) {
-    for (const bus::Member& member : members) {
-      if (rank(member) == wanted) ordered.push_back(member);
-    }
-  }
+  for (const auto& [its_rank, position] : ranks) ordered.push_back(members[position]);
   return ordered;
 }
 

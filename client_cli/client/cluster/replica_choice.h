@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -23,7 +24,9 @@ bool on_this_host(const bus::Address& address);
 
 class ReplicaChoice {
  public:
-  explicit ReplicaChoice(Random& random) : salt_(random.next()) {}
+  using IsLocal = std::function<bool(const bus::Address&)>;
+  explicit ReplicaChoice(Random& random, IsLocal is_local = on_this_host)
+      : salt_(random.next()), is_local_(std::move(is_local)) {}
 
   // All members, the best first.
   std::vector<bus::Member> order(const bus::ChunkLayout& layout, Instant now) const;
@@ -45,6 +48,7 @@ class ReplicaChoice {
   static void avoid(Until& servers, ServerId server, Instant now);
 
   const std::uint64_t salt_;
+  const IsLocal is_local_;
   Until avoided_, slow_;
 };
 
