@@ -32,7 +32,8 @@ struct InFlight {
   ClientId client;      // append: the client ...
   AppendRecord record;  // ... and its record; import: only the time
   std::unique_ptr<AppendRecords> imported;
-  bool bulk = false;  // its bytes are not in the journal
+  bool bulk = false;          // its bytes are not in the journal
+  std::vector<Bytes> blocks;  // an overwrite that others may follow: the new content of the blocks of `change`
   bool finished = false;
   std::optional<Error> failed;
   Promise<std::uint64_t> outcome;
@@ -52,6 +53,7 @@ struct Activity {
   Semaphore gate{1};                                // held while a mutation takes its place in the order
   std::deque<std::shared_ptr<InFlight>> in_flight;  // ascending serials; they complete in this order
   WaitList<> drained;
+  WaitList<> advanced;  // a mutation has finished
   Serial plan_serial;
   std::uint64_t plan_length = 0;
   std::uint32_t plan_tail = 0;  // checksum of the last block, if that is partial

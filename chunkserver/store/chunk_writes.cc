@@ -6,7 +6,9 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/probe.h"
 #include "chunkserver/store/chunk_use.h"
+#include "chunkserver/store/overwrite_overlay.h"
 
 namespace gfs::chunkserver {
 
@@ -119,8 +121,9 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   const bool cuts = mutation.what == MutationKind::truncate;
   const bool puts = mutation.what == MutationKind::write || mutation.what == MutationKind::append;
   const bool overwrites = mutation.what == MutationKind::write && mutation.offset < activity.plan_length;
-  const bool alone = overwrites || !puts;
-  if (alone) {
+  const bool overlays = overwrites && mutation.offset + size <= activity.plan_length;
+  const bool alone = !puts || (overwrites && !overlays);
+  if (alone || overlays != has_overlay(activity) || (overlays && !overlay_has_room(activity))) {
     co_await drained(chunk);
     activity.plan_length = chunk->length;
     activity.plan_tail = chunk->tail();
@@ -134,8 +137,12 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
     activity.tail_garbage = false;
   }
   BlockChange change;
+  std::map<std::uint32_t, Bytes> old;
   if (puts) {
-    change = co_await plan(chunk, mutation.offset, mutation.bytes, mutation.checksums);
+    old = co_await old_blocks(chunk, mutation.offset, size);
+    if (activity.failures == failures)
+      change =
+          change_of(activity.plan_length, activity.plan_tail, mutation.offset, mutation.bytes, mutation.checksums, old);
   } else if (cuts) {
     change = co_await plan_cut(chunk, mutation.offset);
   } else {
@@ -162,7 +169,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   intent.length = change.length;
   intent.first_block = change.first;
   intent.checksums = change.checksums;
-  intent.carries_bytes = size > 0 && (alone || worth_carrying(*chunk, mutation));
+  intent.carries_bytes = size > 0 && (alone || overlays || worth_carrying(*chunk, mutation));
   const std::shared_ptr<MutationJournal::Sequel> sequel = sequel_for(*chunk, mutation);
   MutationJournal::Appended appended =
       core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{}, sequel);
@@ -171,6 +178,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   fill(*entry, intent, appended.lsn);
   entry->change = std::move(change);
   entry->imported = std::move(imported);
+  if (overlays) entry->blocks = blocks_after(mutation.offset, mutation.bytes, std::exchange(old, {}));
   Future<std::uint64_t> outcome = entry->outcome.future();
   activity.in_flight.push_back(entry);
   activity.plan_serial = mutation.serial;
@@ -184,21 +192,23 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   chunk->lsn = appended.lsn;
   chunks_.dirty().insert(chunk->handle);
   const std::uint64_t length_before = chunk->length;
-  if (overwrites || cuts) {
-    activity.overwriting = true;
-    ++activity.overwrites;
-  }
   if (!alone) turn.release();
 
   Result<> done = co_await std::move(appended.written).outcome();
-  // Old bytes that no journal record can restore are changed only when this record is on the disk.
-  const bool destroys = cuts || (overwrites && mutation.offset < std::max(chunk->durable_length, chunk->hole_end));
-  if (done && (destroys || !chunk->marked())) done = co_await syncs_.sync_journal(chunk, appended.lsn).outcome();
+  if (done && overwrites) {
+    done = co_await wait_to_overwrite(chunk, appended.lsn, mutation.offset).outcome();
+  } else if (done && (cuts || !chunk->marked())) {
+    done = co_await syncs_.sync_journal(chunk, appended.lsn).outcome();
+  }
   bool touched = false;
   if (done && sequel && sequel->result) {
     done = std::move(*sequel->result);
   } else if (done && !activity.failing) {
     touched = true;
+    if (overwrites || cuts) {
+      activity.overwriting = true;
+      ++activity.overwrites;
+    }
     const bool small = mutation.what == MutationKind::append && size <= kCarriedMax;
     if (puts && small) done = co_await put_appended(chunk, mutation.offset, mutation.bytes).outcome();
     if (overwrites) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
@@ -210,7 +220,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   }
   if (!done) entry->failed = done.error();
   entry->finished = true;
-  if (overwrites || cuts) activity.overwriting = false;
+  if (touched && (overwrites || cuts)) activity.overwriting = false;
   settle(chunk);
   Result<std::uint64_t> length = co_await std::move(outcome).outcome();
   if (!length && (overwrites || cuts) && touched) {
@@ -268,15 +278,35 @@ Result<> ChunkWrites::check_place(const Chunk& chunk, const Mutation& mutation) 
   return {};
 }
 
-Task<BlockChange> ChunkWrites::plan(Chunk* chunk, std::uint64_t offset, Bytes bytes,
-                                    std::vector<std::uint32_t> checksums) {
+Task<std::map<std::uint32_t, Bytes>> ChunkWrites::old_blocks(Chunk* chunk, std::uint64_t offset, std::uint64_t size) {
   const std::uint64_t length = chunk->activity->plan_length;
   std::map<std::uint32_t, Bytes> old;
-  for (std::uint32_t block : blocks_to_merge(length, offset, bytes.size())) {
+  for (std::uint32_t block : blocks_to_merge(length, offset, size)) {
+    if (const Bytes* planned = overlaid_block(*chunk->activity, block)) {
+      PROBE("an overwrite was planned on top of one in flight");
+      old[block] = *planned;
+      continue;
+    }
     ChunkReads::Verified verified = co_await reads_.verified_blocks(chunk, block, block, length);
     old[block] = std::move(verified.bytes);
   }
-  co_return change_of(length, chunk->activity->plan_tail, offset, bytes, checksums, old);
+  co_return old;
+}
+
+// Old bytes that no journal record can restore are changed only when this record is on the disk. The old bytes may become
+// durable while the overwrite waits for its turn.
+Task<> ChunkWrites::wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offset) {
+  Activity& activity = *chunk->activity;
+  for (bool is_synced = MUTANT("overwrite_rides_earlier_sync") && activity.in_flight.size() > 1; !activity.failing;) {
+    if (!is_synced && (offset < std::max(chunk->durable_length, chunk->hole_end) || !chunk->marked())) {
+      co_await syncs_.sync_journal(chunk, lsn);
+      is_synced = true;
+    } else if (activity.in_flight.front()->lsn != lsn) {
+      co_await activity.advanced.wait();
+    } else {
+      break;
+    }
+  }
 }
 
 Task<BlockChange> ChunkWrites::plan_cut(Chunk* chunk, std::uint64_t length) {
@@ -345,6 +375,7 @@ void ChunkWrites::settle(Chunk* chunk) {
     Error cause = *activity.in_flight.front()->failed;
     roll_back(chunk, cause);
   }
+  activity.advanced.tell();
   if (activity.in_flight.empty()) activity.drained.tell();
 }
 

@@ -53,7 +53,10 @@ class ChunkWrites {
   std::shared_ptr<MutationJournal::Sequel> sequel_for(const Chunk& chunk, const Mutation& mutation);
   Result<> check_order(const Chunk& chunk, const Mutation& mutation) const;
   Result<> check_place(const Chunk& chunk, const Mutation& mutation) const;
-  Task<BlockChange> plan(Chunk* chunk, std::uint64_t offset, Bytes bytes, std::vector<std::uint32_t> checksums);
+  // The blocks that a write covers only in part, as the mutations in flight will leave them.
+  Task<std::map<std::uint32_t, Bytes>> old_blocks(Chunk* chunk, std::uint64_t offset, std::uint64_t size);
+  // Waits until the overwrite may change the data file, or an earlier one has failed.
+  Task<> wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offset);
   Task<BlockChange> plan_cut(Chunk* chunk, std::uint64_t length);
   // For small appends: those that arrive while one is being written are written together.
   Task<> put_appended(Chunk* chunk, std::uint64_t offset, Bytes bytes);
