@@ -49,6 +49,7 @@ gfs_e2e(group_lifecycle group/machines)
 
 gfs_e2e(webhook event_commands Webhook)  # scripts/campaign runs the class Mqtt
 gfs_e2e(protecting_data protecting_data)
+gfs_e2e(manual_start manual_start)
 
 gfs_e2e(files_commands files/commands)
 gfs_e2e(files_copies files/copies)
