@@ -130,7 +130,7 @@ Task<> MutationJournal::write_batch() {
   if (!ready) {
     std::deque<Waiting> failed = std::move(waiting_);
     waiting_.clear();
-    written_ = failed.back().lsn;
+    written_ = last_failed_ = failed.back().lsn;
     for (Waiting& waiting : failed) waiting.written.set(fail(ready.error()));
     co_return;
   }
@@ -162,6 +162,8 @@ Task<> MutationJournal::write_batch() {
     kept_ = batch.back().lsn;
   } else {
     tail_dirty_ = true;
+    for (Waiting& later : std::exchange(waiting_, {})) batch.push_back(std::move(later));
+    last_failed_ = batch.back().lsn;
   }
   segments_[segment_] = position_;
   written_ = batch.back().lsn;

@@ -4,7 +4,7 @@
 // * append() returns the record's lsn at once. Its future completes when the record is in the file: a crash of the
 //   process cannot lose it any more. sync() returns when everything appended before is on the disk.
 // * Records reach the file in the order of their lsns. If a batch fails, its remains are cut off before anything else
-//   is written.
+//   is written. The records that wait behind it fail too, because they may build on it.
 // * A new segment takes records only when the previous one is on the disk, so only the last segment can have a torn
 //   end.
 // * A failed sync is final: broken() is set, and every later operation fails.
@@ -60,6 +60,7 @@ class MutationJournal {
   // every later start finds at least these.
   Lsn kept() const { return kept_; }
   Lsn kept_on_disk() const { return kept_on_disk_; }
+  Lsn last_failed() const { return last_failed_; }
   // Everything appended so far is on the disk.
   bool at_rest() const { return durable_ >= last(); }
   std::uint64_t bytes_in_segments() const;
@@ -99,6 +100,7 @@ class MutationJournal {
   Lsn next_ = 1;
   Lsn written_ = 0;  // every record up to here is in the file, or has failed
   Lsn durable_ = 0;
+  Lsn last_failed_ = 0;
   Lsn kept_ = 0, kept_on_disk_ = 0;
   Lsn segment_ = 0;
   std::uint64_t position_ = 0;          // this much of the segment is written ...

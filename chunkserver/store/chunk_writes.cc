@@ -148,6 +148,9 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   } else {
     change.length = activity.plan_length;
   }
+  // Recovery would replay this record without the one that it builds on.
+  if (!activity.in_flight.empty() && core_.journal.last_failed() >= activity.in_flight.front()->lsn)
+    co_await drained(chunk);
   if (activity.failures != failures) {
     co_await fail(Code::out_of_order, "chunk {} version {}: the mutation before serial {} failed", mutation.handle,
                   mutation.version, mutation.serial);

@@ -55,6 +55,19 @@ TEST_F(SharedSync, APowerCutLeavesAPrefixOfThePages) {
   }
 }
 
+TEST_F(SharedSync, ARecordIsNotReplayedWithoutTheOneBeforeIt) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    begin(seed);
+    platter->set_faults({.write_error = 0.4});
+    ASSERT_TRUE(world.run_until([this] { return writers.empty(); }, 10s));
+    world.run_for(1s);
+    platter->set_faults({});
+    life.reset();
+    open(seed);
+    EXPECT_TRUE(read_all() == states.at(info().serial.value - 1)) << seed;
+  }
+}
+
 TEST_F(SharedSync, AfterAFailedOverwriteNoLaterOneIsApplied) {
   begin(1);
   ASSERT_TRUE(world.run_until([this] { return acknowledged >= kPages / 2; }, 10s));
