@@ -34,7 +34,8 @@ Task<bus::ServerInfo> find_server(Filesystem& filesystem, std::string name) {
   co_return *found;
 }
 
-Task<master::Backup> fetch_backup(Filesystem& filesystem) {
+// `replaces_older`: the master may then free what only older backups need.
+Task<master::Backup> fetch_backup(Filesystem& filesystem, bool replaces_older) {
   client::Context& context = filesystem.parts().context;
   const auto ask = [&context](auto request) {
     return context.master.ask(request, "create a backup", context.deadline(), client::MasterClient::AnswerFrom::master);
@@ -44,6 +45,7 @@ Task<master::Backup> fetch_backup(Filesystem& filesystem) {
   std::string checkpoint;
   while (checkpoint.size() < begun.size)
     checkpoint += (co_await ask(bus::ReadBackup{begun.backup, checkpoint.size()})).payload.view();
+  if (replaces_older) (void)co_await ask(bus::ReadBackup{begun.backup, begun.size});
   master::Backup backup;
   backup.about = {begun.cluster, begun.epoch, begun.index, begun.time_ms,
                   begun.program, begun.key,   begun.size,  begun.endorsements};
@@ -216,8 +218,9 @@ Task<> Operator::add_user() {
 
 Task<std::shared_ptr<const master::Backup>> Operator::back_up() {
   auto backup = std::make_shared<master::Backup>();
-  co_await command("backup",
-                   [&backup](Filesystem& filesystem) -> Task<> { *backup = co_await fetch_backup(filesystem); });
+  co_await command("backup", [this, &backup](Filesystem& filesystem) -> Task<> {
+    *backup = co_await fetch_backup(filesystem, site.plan().ages());
+  });
   co_return backup;
 }
 
