@@ -61,7 +61,7 @@ Task<bus::FinishPack::Reply> PackService::finish(bus::FinishPack ask, bus::Calle
     if (!named && named.error().code == Code::conflict) continue;
     const Decision done = co_await std::move(named);
     co_return bus::FinishPack::Reply{static_cast<std::uint32_t>(done.files),
-                                     static_cast<std::uint16_t>(done.directories), done.text};
+                                     static_cast<std::uint16_t>(done.file_error), done.text};
   }
   co_await fail(Code::unavailable, "the chunk of pack {} keeps changing", ask.inode);
   co_return bus::FinishPack::Reply{};

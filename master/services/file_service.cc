@@ -141,7 +141,7 @@ Task<bus::Remove::Reply> FileService::remove(bus::Remove ask, bus::Caller caller
   const std::uint32_t digest = digest_of(op);
   if (!ask.now) op.keep = defaults_.trash;
   Decision removed = co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
-  co_return bus::Remove::Reply{removed.files, removed.directories, removed.info.inode, removed.info.mtime_ms};
+  co_return bus::Remove::Reply{removed.files, removed.directories, removed.info.inode, removed.trash_until};
 }
 
 Task<bus::Done> FileService::set_size(bus::SetSize ask, bus::Caller caller) {

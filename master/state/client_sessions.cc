@@ -6,6 +6,20 @@
 
 namespace gfs::master {
 
+namespace {
+
+// In a checkpoint, `trash_until` shares a slot with `info.mtime_ms`, and `file_error` shares one with `directories`.
+// No op sets both fields of a pair. A record does not name its op, so load() copies each slot into both fields.
+WallMs time_slot(const Decision& decision) {
+  return decision.info.mtime_ms != 0 ? decision.info.mtime_ms : decision.trash_until;
+}
+
+std::uint64_t directories_slot(const Decision& decision) {
+  return decision.directories != 0 ? decision.directories : static_cast<std::uint64_t>(decision.file_error);
+}
+
+}  // namespace
+
 Decision refusal(Error error) {
   Decision decision;
   decision.code = error.code;
@@ -81,10 +95,10 @@ bool ClientSessions::Frozen::next(std::string& piece) {
     put(piece, decision.info.size);
     put(piece, decision.info.replicas);
     put(piece, decision.info.chunks);
-    put(piece, static_cast<std::uint64_t>(decision.info.mtime_ms));
+    put(piece, static_cast<std::uint64_t>(time_slot(decision)));
     put_text(piece, decision.info.path);
     put(piece, decision.files);
-    put(piece, decision.directories);
+    put(piece, directories_slot(decision));
     put(piece, decision.handle.value);
     put(piece, decision.index);
   }
@@ -111,9 +125,11 @@ Result<> ClientSessions::load(std::string_view piece) {
     decision.info.replicas = taker.number<std::uint32_t>();
     decision.info.chunks = taker.number<std::uint32_t>();
     decision.info.mtime_ms = static_cast<std::int64_t>(taker.number<std::uint64_t>());
+    decision.trash_until = decision.info.mtime_ms;
     decision.info.path = taker.text();
     decision.files = taker.number<std::uint64_t>();
     decision.directories = taker.number<std::uint64_t>();
+    decision.file_error = static_cast<Code>(decision.directories);
     decision.handle = ChunkHandle{taker.number<std::uint64_t>()};
     decision.index = taker.number<std::uint64_t>();
     if (taker.failed()) break;
@@ -134,7 +150,7 @@ std::string ClientSessions::dump() const {
     for (const auto& [sequence, record] : client->records) {
       text += fmt::format("  {} digest {:08x} {} {} inode {} {} {} handle {} index {}\n", sequence, record.digest,
                           name_of(record.decision.code), record.decision.text, record.decision.info.inode,
-                          record.decision.files, record.decision.directories, record.decision.handle,
+                          record.decision.files, directories_slot(record.decision), record.decision.handle,
                           record.decision.index);
     }
   }

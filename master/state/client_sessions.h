@@ -30,12 +30,15 @@ namespace gfs::master {
 struct BatchOutcome;
 
 // The decision of apply(). On failure `code` and `text` are set, else the fields that the request asked for.
+// The other fields are unspecified.
 struct Decision {
   Code code = Code::ok;
+  Code file_error = Code::ok;  // FinishPackOp: why the file after the first `files` was refused; `text` is the message
   std::string text;
   bus::FileInfo info;       // of the new or moved file or directory; the caller fills in the path
   std::uint64_t files = 0;  // removed
   std::uint64_t directories = 0;
+  WallMs trash_until = 0;   // RemoveOp: the wall-clock time at which the trash item expires; 0: there is no item
   ChunkHandle handle;       // allocated
   std::uint64_t index = 0;  // of the log entry with this decision; 0: there is none
   std::shared_ptr<const BatchOutcome> batch =

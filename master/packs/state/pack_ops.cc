@@ -87,7 +87,7 @@ Decision apply_op(StateUpdate& update, const FinishPackOp& op) {
   for (const bus::FinishPack::File& file : op.files) {
     const Result<> named = name_packed(update, op, file);
     if (!named) {
-      decision.directories = static_cast<std::uint64_t>(named.error().code);
+      decision.file_error = named.error().code;
       decision.text = named.error().message;
       break;
     }

@@ -103,7 +103,7 @@ Decision apply_op(StateUpdate& update, const RemoveOp& op) {
   decision.files = removed->what.files;
   decision.directories = removed->what.directories;
   decision.info.inode = removed->item;
-  if (removed->item.value != 0) decision.info.mtime_ms = keep.until + (update.shown - update.now);  // for people
+  if (removed->item.value != 0) decision.trash_until = keep.until + (update.shown - update.now);
   return decision;
 }
 

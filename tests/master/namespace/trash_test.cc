@@ -60,7 +60,7 @@ TEST_F(TrashTest, ARemovedTreeComesBackUnchanged) {
   const Decision removed = remove("/a/b");
   EXPECT_EQ(removed.files, 2u);
   EXPECT_EQ(removed.directories, 2u);
-  EXPECT_EQ(removed.info.mtime_ms, time + 3 * kDay);
+  EXPECT_EQ(removed.trash_until, time + 3 * kDay);
   EXPECT_FALSE(exists("/a/b"));
   EXPECT_EQ(below("/"), (Usage{0, 2, 0}));
   EXPECT_EQ(state.names().trashed(), (Usage{2, 2, 730}));
@@ -262,7 +262,7 @@ TEST_F(TrashTest, RulesComeFromTheNearestDirectory) {
   EXPECT_EQ(far.ack, bus::AckMode::all);
   EXPECT_EQ(state.names().inode(do_op(CreateFileOp{"/a/asked", 4}).info.inode)->replicas, 4)
       << "an explicit request wins";
-  EXPECT_EQ(remove("/a/f").info.mtime_ms, time + 1000);
+  EXPECT_EQ(remove("/a/f").trash_until, time + 1000);
   EXPECT_EQ(remove("/a/b/c/f", 0).info.inode, InodeId{}) << "for good, whatever the rules say";
   rule("/a", {.trash_ms = 0});
   EXPECT_EQ(remove("/a/asked").info.inode, InodeId{});
