@@ -1,6 +1,6 @@
 #include "client_cli/cli/output/base64.h"
 
-#include <cstdint>
+#include <sodium.h>
 
 namespace gfs::cli {
 
@@ -27,15 +27,11 @@ bool is_utf8(std::string_view bytes) {
 }
 
 std::string base64(std::string_view bytes) {
-  constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::string_view some = bytes.substr(i, 3);
-    std::uint32_t bits = 0;
-    for (std::size_t j = 0; j < 3; ++j) bits = bits << 8 | (j < some.size() ? static_cast<unsigned char>(some[j]) : 0u);
-    for (std::size_t j = 0; j < 4; ++j) text += j <= some.size() ? kDigits[bits >> (18 - 6 * j) & 63] : '=';
-  }
+  constexpr int kVariant = sodium_base64_VARIANT_ORIGINAL;
+  std::string text(sodium_base64_encoded_len(bytes.size(), kVariant), '\0');
+  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
+                    kVariant);
+  text.pop_back();  // the terminating zero
   return text;
 }
 
