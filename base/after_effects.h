@@ -1,6 +1,7 @@
 // after_effects: the error of an operation of several steps, when a later step failed after earlier ones had effects.
 //
-// "Did not happen" is true of the last step only. Whoever repeats the operation because of it does the rest twice.
+// The outcome "did not happen" would apply only to the last step. A caller that retried because of it would execute the
+// earlier steps twice.
 #pragma once
 
 #include <string_view>
@@ -10,7 +11,7 @@
 
 namespace gfs {
 
-// `effects`: what is there all the same: "3 of 4 parts were applied".
+// `effects` describes what was done before the failure, such as "3 of 4 parts were applied".
 inline Error after_effects(Error error, std::string_view effects) {
   if (error.outcome() == Outcome::may_have_happened) return error;
   error.message += fmt::format("; {} at the end, but {}", name_of(error.code), effects);

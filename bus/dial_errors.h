@@ -1,4 +1,4 @@
-// Why no connection could be made: the texts of these errors, and questions about their cause.
+// The texts of connection errors, and functions that classify their causes.
 #pragma once
 
 #include <string_view>
@@ -23,8 +23,8 @@ inline constexpr std::string_view kNoQuorum = "the masters have lost their quoru
 // Returns the error's cause. An error that was passed on as text has none, and is recognized by the parts above.
 Cause dial_cause(const Error& error);
 
-// Whether the call failed because the connection was refused. This alone proves that there is no process: an unknown
-// name, a missing route or silence may as well be a fault of this machine or of the network.
+// Whether the call failed because the connection was refused. Only a refusal proves that no process is listening. An
+// unknown name, a missing route or a timeout may also be a fault of this machine or the network.
 inline bool is_refused(const Error& error) {
   return error.code == Code::unreachable && dial_cause(error) == Cause::connection_refused;
 }

@@ -1,4 +1,4 @@
-// The host in an address, for nodes that listen on a wildcard: others need the address of a machine. Pure.
+// Functions for the host part of an address. A node that listens on a wildcard must advertise a specific host. Pure.
 #pragma once
 
 #include <string>
@@ -9,23 +9,23 @@
 
 namespace gfs::bus {
 
-// tcp://*:P, tcp://0.0.0.0:P, tcp://[::]:P: it can be listened on, but leads from each machine to that machine itself.
+// Whether the address is tcp://*:P, tcp://0.0.0.0:P or tcp://[::]:P, which other machines cannot connect to.
 bool is_wildcard(const Address& address);
 
-// invalid_argument: a wildcard cannot be advertised. Says what to do instead.
+// Fails with invalid_argument for a wildcard, which cannot be advertised. The error explains the alternative.
 Result<> check_advertised(const Address& address);
 
-// "127.0.0.1", "::1": only processes of the same machine reach it.
+// Whether the host, such as "127.0.0.1" or "::1", is reachable only from the same machine.
 bool is_loopback(const std::string& host);
 
-// "tcp://pi1.lan:7500" -> "pi1.lan". Empty if it is no tcp address.
+// "tcp://pi1.lan:7500" -> "pi1.lan". Empty if it is not a TCP address.
 std::string_view host_of(const Address& address);
 
 // The same port on another host: "tcp://pi1.lan:7500", "fe80::1%eth0" -> "tcp://[fe80::1%eth0]:7500".
 Address with_host(const Address& address, const std::string& host);
 
-// What to advertise for a node that listens at `address`, on a machine that others reach at `host` ("10.0.0.5",
-// "fd00::5"; empty: only its own processes do). An address with a host of its own stays as it is.
+// Returns the address to advertise for a node that listens at `address`. A wildcard is replaced with `host`, such as
+// "10.0.0.5" or "fd00::5", or with loopback if `host` is empty. Any other address is returned unchanged.
 Address advertised(const Address& address, const std::string& host);
 
 }  // namespace gfs::bus

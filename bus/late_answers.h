@@ -1,7 +1,7 @@
-// LateAnswers: large answers that wait for room on their connections, and which answers nobody waits for any more.
+// LateAnswers: queues large replies while their connection is congested, and remembers which requests were cancelled.
 //
-// A connection that is slower than this node would otherwise have all its answers in the buffers of ZeroMQ and the
-// kernel, where nothing can be withdrawn. Small answers do not wait here, they overtake.
+// Otherwise, all replies for a slow connection would sit in the buffers of ZeroMQ and the kernel, where they cannot be
+// cancelled. Small replies bypass the queue.
 //
 // Pure. Owned by Endpoint; one thread.
 #pragma once
@@ -25,14 +25,14 @@ class LateAnswers {
   static constexpr std::size_t kGivenUpMax = 1024;
 
   bool waiting(const std::string& route) const { return !queues_.empty() && queues_.contains(route); }
-  // False: too many bytes wait already.
+  // Returns false if too many bytes are queued already.
   bool add(const std::string& route, std::uint64_t id, Frames answer) {
     if (bytes_ + answer.size() > kBytesMax) return false;
     bytes_ += answer.size();
     queues_[route].push_back({id, std::move(answer)});
     return true;
   }
-  // The next answer for this connection.
+  // Removes and returns the next reply for this connection.
   std::optional<Frames> take(const std::string& route) {
     auto queue = queues_.find(route);
     if (queue == queues_.end()) return std::nullopt;
@@ -43,7 +43,7 @@ class LateAnswers {
     return answer;
   }
 
-  // The answer is dropped, now or when it comes. True: it waited here.
+  // Drops the reply to a request, now or when it is produced. Returns true if the reply was queued.
   bool give_up(const std::string& route, std::uint64_t id) {
     auto queue = queues_.find(route);
     if (queue != queues_.end()) {
@@ -55,17 +55,17 @@ class LateAnswers {
         return true;
       }
     }
-    // Its request is still being served, or the answer has left. The oldest are forgotten.
-    if (!given_up_.emplace(route, id).second) return false;
+    // The request is still running, or its reply was already sent. Remember only the most recent cancellations.
+    if (!cancelled_.emplace(route, id).second) return false;
     order_.emplace_back(route, id);
     if (order_.size() > kGivenUpMax) {
-      given_up_.erase(order_.front());
+      cancelled_.erase(order_.front());
       order_.pop_front();
     }
     return false;
   }
   bool wanted(const std::string& route, std::uint64_t id) const {
-    return given_up_.empty() || !given_up_.contains({route, id});
+    return cancelled_.empty() || !cancelled_.contains({route, id});
   }
 
  private:
@@ -76,8 +76,8 @@ class LateAnswers {
 
   std::size_t bytes_ = 0;
   std::map<std::string, std::deque<Waiting>> queues_;  // by connection; none is empty
-  std::set<std::pair<std::string, std::uint64_t>> given_up_;
-  std::deque<std::pair<std::string, std::uint64_t>> order_;  // of given_up_
+  std::set<std::pair<std::string, std::uint64_t>> cancelled_;
+  std::deque<std::pair<std::string, std::uint64_t>> order_;  // the insertion order of cancelled_
 };
 
 }  // namespace gfs::bus

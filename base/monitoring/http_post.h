@@ -1,4 +1,4 @@
-// Sends a POST request to a webhook or a collector, with libcurl. Blocks: for worker threads.
+// Sends a POST request to a webhook or a collector, with libcurl. The calls block, so use them on worker threads.
 //
 // libcurl is loaded at the first use. It brings thirty libraries, which most processes never need.
 #pragma once
@@ -17,7 +17,8 @@ inline bool is_http_address(std::string_view text) {
   return text.starts_with("http://") || text.starts_with("https://");
 }
 
-// invalid_argument: no host, or a space in it. Errors here never repeat the address: its path is often a secret.
+// Fails with invalid_argument if the address has no host or contains a space. Errors never quote the address, because
+// its path is often a secret.
 Result<> check_http_address(std::string_view address);
 
 // Loads libcurl now. A fork() while another thread does that would leave the child waiting for ever.

@@ -24,7 +24,7 @@ namespace gfs {
 namespace {
 
 constexpr unsigned kConnections = 64, kConnectionsOfOne = 16;
-constexpr std::size_t kMemory = 64 << 10;  // of one connection; a browser also sends the cookies of other ports
+constexpr std::size_t kMemory = 64 << 10;  // per connection; a browser also sends the cookies of other ports
 constexpr unsigned kSilenceSeconds = 5;
 constexpr std::string_view kBearer = "Bearer ";
 constexpr const char* kTlsVersions = "NORMAL:-VERS-TLS1.1:-VERS-TLS1.0";  // RFC 8996
@@ -33,7 +33,7 @@ struct FreeAddresses {
   void operator()(addrinfo* all) const { ::freeaddrinfo(all); }
 };
 
-// Its own, as libmicrohttpd does not say why it cannot listen.
+// Creates the listening socket here, because libmicrohttpd does not report why it cannot listen.
 Result<int> listen_on(const std::string& host, int port) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
@@ -86,17 +86,17 @@ void on_tls_connection(void*, MHD_Connection* connection, void**, MHD_Connection
   if (info != nullptr) gnutls_transport_set_pull_function(static_cast<gnutls_session_t>(info->tls_session), &read_tls);
 }
 
-// One request, from its head to its end.
-struct Asked {
+// The state of one request, from its headers until it completes.
+struct PendingRequest {
   std::optional<HttpServer::Answer> answer;
 };
 
 }  // namespace
 
 struct HttpServer::Parts {
-  // What the server's thread shares with the loop. Answers may come after the server has gone.
-  struct Desk {
-    std::mutex mutex;  // guards the rest, and the answers
+  // Shared between the server's thread and the loop. A response may arrive after the server has been destroyed.
+  struct SharedState {
+    std::mutex mutex;  // guards the other fields and the responses
     bool closed = false;
     std::set<MHD_Connection*> waiting;
   };
@@ -109,8 +109,8 @@ struct HttpServer::Parts {
     loop->serve = std::move(serve);
   }
 
-  MHD_Result take(MHD_Connection* connection, const char* path, const std::shared_ptr<Asked>& asked);
-  void ask(MHD_Connection* connection, Request request, std::shared_ptr<Asked> asked);
+  MHD_Result take(MHD_Connection* connection, const char* path, const std::shared_ptr<PendingRequest>& pending);
+  void ask(MHD_Connection* connection, Request request, std::shared_ptr<PendingRequest> pending);
 
   static MHD_Result on_request(void* parts, MHD_Connection* connection, const char* path, const char* method,
                                const char* version, const char* body, std::size_t* body_size, void** state);
@@ -118,7 +118,7 @@ struct HttpServer::Parts {
 
   Executor& executor;
   std::shared_ptr<Loop> loop;
-  std::shared_ptr<Desk> desk = std::make_shared<Desk>();
+  std::shared_ptr<SharedState> shared_state = std::make_shared<SharedState>();
   std::string certificate;
   int port = 0;
   MHD_Daemon* daemon = nullptr;
@@ -142,52 +142,53 @@ MHD_Result reply(MHD_Connection* connection, const HttpServer::Answer& answer) {
 
 }  // namespace
 
-// Called for the head of a request, for each piece of a body, and when all is there or an answer is.
+// Called for the request headers, for each piece of the body, at the end of the request, and when the response is
+// ready.
 MHD_Result HttpServer::Parts::on_request(void* parts, MHD_Connection* connection, const char* path, const char* method,
                                          const char*, const char*, std::size_t* body_size, void** state) {
   if (*state == nullptr) {
-    *state = new std::shared_ptr<Asked>(std::make_shared<Asked>());
+    *state = new std::shared_ptr<PendingRequest>(std::make_shared<PendingRequest>());
     return MHD_YES;
   }
-  if (*body_size != 0) {  // nobody reads it
+  if (*body_size != 0) {  // discard the body
     *body_size = 0;
     return MHD_YES;
   }
   const std::string_view asks = method;
   if (asks != "GET" && asks != "HEAD")
     return reply(connection, {.status = 405, .body = "Only GET and HEAD are supported.\n"});
-  return static_cast<Parts*>(parts)->take(connection, path, *static_cast<std::shared_ptr<Asked>*>(*state));
+  return static_cast<Parts*>(parts)->take(connection, path, *static_cast<std::shared_ptr<PendingRequest>*>(*state));
 }
 
 void HttpServer::Parts::on_end(void*, MHD_Connection*, void** state, MHD_RequestTerminationCode) {
-  delete static_cast<std::shared_ptr<Asked>*>(*state);
+  delete static_cast<std::shared_ptr<PendingRequest>*>(*state);
   *state = nullptr;
 }
 
-MHD_Result HttpServer::Parts::take(MHD_Connection* connection, const char* path, const std::shared_ptr<Asked>& asked) {
-  std::unique_lock lock(desk->mutex);
-  if (!asked->answer && desk->closed) asked->answer = {.status = 503, .body = "the server stops\n"};
-  if (asked->answer) {
-    const Answer answer = std::move(*asked->answer);
+MHD_Result HttpServer::Parts::take(MHD_Connection* connection, const char* path, const std::shared_ptr<PendingRequest>& pending) {
+  std::unique_lock lock(shared_state->mutex);
+  if (!pending->answer && shared_state->closed) pending->answer = {.status = 503, .body = "the server stops\n"};
+  if (pending->answer) {
+    const Answer answer = std::move(*pending->answer);
     lock.unlock();
     return reply(connection, answer);
   }
   Request request{path, bearer_token(MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization"))};
   MHD_suspend_connection(connection);
-  desk->waiting.insert(connection);
-  ask(connection, std::move(request), asked);
+  shared_state->waiting.insert(connection);
+  ask(connection, std::move(request), pending);
   return MHD_YES;
 }
 
-void HttpServer::Parts::ask(MHD_Connection* connection, Request request, std::shared_ptr<Asked> asked) {
-  auto on_loop = [weak = std::weak_ptr(loop), desk = desk, connection, asked = std::move(asked),
+void HttpServer::Parts::ask(MHD_Connection* connection, Request request, std::shared_ptr<PendingRequest> pending) {
+  auto on_loop = [weak = std::weak_ptr(loop), shared_state = shared_state, connection, pending = std::move(pending),
                   request = std::move(request)]() mutable {
     const std::shared_ptr<Loop> alive = weak.lock();
     if (!alive) return;
-    alive->group.spawn(alive->serve(std::move(request)), [desk, connection, asked](Result<Answer> made) {
-      const std::lock_guard lock(desk->mutex);
-      if (desk->waiting.erase(connection) == 0) return;
-      asked->answer = made ? std::move(*made) : Answer{.status = 503, .body = made.error().message + "\n"};
+    alive->group.spawn(alive->serve(std::move(request)), [shared_state, connection, pending](Result<Answer> made) {
+      const std::lock_guard lock(shared_state->mutex);
+      if (shared_state->waiting.erase(connection) == 0) return;
+      pending->answer = made ? std::move(*made) : Answer{.status = 503, .body = made.error().message + "\n"};
       MHD_resume_connection(connection);
     });
   };
@@ -235,9 +236,9 @@ HttpServer::HttpServer(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) 
 
 HttpServer::~HttpServer() {
   {
-    const std::lock_guard lock(parts_->desk->mutex);
-    parts_->desk->closed = true;
-    for (MHD_Connection* one : std::exchange(parts_->desk->waiting, {})) MHD_resume_connection(one);
+    const std::lock_guard lock(parts_->shared_state->mutex);
+    parts_->shared_state->closed = true;
+    for (MHD_Connection* one : std::exchange(parts_->shared_state->waiting, {})) MHD_resume_connection(one);
   }
   MHD_stop_daemon(parts_->daemon);
 }

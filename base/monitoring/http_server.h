@@ -1,10 +1,10 @@
 // HttpServer: answers GET requests of monitoring systems and browsers.
 //
-// It stands on libmicrohttpd, whose one thread only moves bytes. Everything is bounded: connections, also those of one
-// address, what a request may hold, and how long it may be silent. The answers are made on the node's loop.
+// It uses libmicrohttpd, whose single thread only does I/O. Responses are computed on the node's loop. The number of
+// connections (in total and per address), the request size and the idle time are limited.
 // With TLS, a plain HTTP request to the same port is redirected (https_redirect.h).
 //
-// Owned by the composition root; the loop's thread.
+// Owned by the composition root, and used on the loop's thread.
 #pragma once
 
 #include <functional>
@@ -19,8 +19,8 @@ namespace gfs {
 class HttpServer {
  public:
   struct Request {
-    std::string path;   // without what comes after a question mark
-    std::string token;  // the bearer's; empty: none
+    std::string path;   // without the query string
+    std::string token;  // the bearer token, if any
   };
   struct Answer {
     int status = 200;
@@ -29,10 +29,11 @@ class HttpServer {
   };
   using Serve = std::function<Task<Answer>(Request)>;
 
-  // `certificate`: the text of a PEM file with a certificate and its key, for TLS; empty: none. in_use, invalid_argument.
+  // `certificate` is the text of a PEM file with a certificate and its key, or empty for plain HTTP. Fails with in_use
+  // or invalid_argument.
   static Result<std::unique_ptr<HttpServer>> start(Executor& loop, const std::string& host, int port,
                                                    const std::string& certificate, Serve serve);
-  ~HttpServer();  // requests under way end with 503, or without an answer
+  ~HttpServer();  // pending requests get status 503 or no response
 
   int port() const;
 

@@ -1,5 +1,4 @@
-// Latencies: how often something happened, and how long it took, in fixed classes. Counting is an addition: one thread
-// does it, without a lock. Pure.
+// Latencies: a histogram of durations with fixed buckets. It has no lock, so only one thread may update it. Pure.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +13,7 @@ namespace gfs {
 
 class Latencies {
  public:
-  // Upper bounds of the classes; the last class has none. They travel (node.counts), so they never change.
+  // The upper bounds of all buckets but the last. They are part of the protocol (node.counts), and must never change.
   static constexpr std::array<Duration, 16> kBounds{100us, 250us, 500us, 1ms,   2500us, 5ms,    10ms, 25ms,
                                                     50ms,  100ms, 250ms, 500ms, 1s,     2500ms, 5s,   10s};
   using Counts = std::array<std::uint64_t, kBounds.size() + 1>;
@@ -31,7 +30,7 @@ class Latencies {
   const Counts& counts() const { return counts_; }
   std::uint64_t count() const;
   Duration sum() const { return sum_; }
-  // The time that this share of them (0.99) did not exceed, estimated within its class. Nothing: there are none.
+  // Estimates a quantile, such as 0.99, within its bucket. Returns nullopt if the histogram is empty.
   std::optional<Duration> quantile(double share) const;
 
  private:
@@ -39,10 +38,10 @@ class Latencies {
   Duration sum_{};
 };
 
-// Whether an error says that something is wrong with the cluster. The others are answers: "there is no such file".
+// Whether an error indicates a fault of the cluster, as opposed to a normal result such as "no such file".
 bool is_fault(Code code);
 
-// Requests by their end.
+// Request latencies by outcome.
 struct LatenciesByEnd {
   Latencies ok, refused, failed;
 

@@ -14,9 +14,9 @@ namespace gfs {
 class Sheet {
  public:
   using Labels = std::vector<std::pair<std::string, std::string>>;
-  // few_latencies: with six of the classes, for names that have many series.
+  // few_latencies exports only six buckets, for metrics with many series.
   enum class Kind : std::uint8_t { counter, gauge, latencies, few_latencies, mean };
-  // Any number, a truth as 0 or 1, a duration in seconds.
+  // Converts a number, a bool (to 0 or 1) or a duration (to seconds).
   struct Value {
     template <class T>
       requires std::is_arithmetic_v<T>
@@ -28,7 +28,7 @@ class Sheet {
     Labels labels;
     double value = 0;
     Latencies latencies;
-    std::uint64_t count = 0;  // of a mean
+    std::uint64_t count = 0;  // the number of observations in a mean
   };
   struct Family {
     std::string name, help;
@@ -36,7 +36,7 @@ class Sheet {
     std::vector<Sample> samples;
   };
 
-  // `help` is that of the first sample of a name.
+  // `help` is used only with the first sample of a name.
   void counter(std::string_view name, std::string_view help, Value value, Labels labels = {});
   void gauge(std::string_view name, std::string_view help, Value value, Labels labels = {});
   // One series for each value of a label.

@@ -5,7 +5,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-// lld adds this library by itself, so programs still link with the first release's list of libraries.
+// Makes lld link this library automatically, so that the first release's list of libraries is still sufficient.
 #pragma comment(lib, "prometheus-cpp-core")
 
 namespace gfs {
@@ -31,7 +31,7 @@ ClientMetric::Histogram histogram_of(const Latencies& latencies, bool few) {
   return out;
 }
 
-// Names of disks and cursors are any bytes, and one that is not UTF-8 would cost Prometheus the whole sheet.
+// Names of disks and cursors may contain any bytes, and Prometheus rejects a whole scrape that has invalid UTF-8.
 std::string as_utf8(const std::string& text) {
   if (std::ranges::all_of(text, [](unsigned char one) { return one < 0x80; })) return text;
   return nlohmann::json::parse(nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));

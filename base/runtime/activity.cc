@@ -17,7 +17,7 @@ struct Sampler {
     Duration time{};
   };
 
-  // A full table gives up its smallest share.
+  // If the table is full, replaces the entry with the least time.
   void charge(Duration time) {
     for (Share& share : std::span(shares).first(count)) {
       if (share.activity.name != running.name || share.activity.file != running.file) continue;
@@ -37,7 +37,7 @@ struct Sampler {
 
 constinit thread_local Sampler sampler;
 
-// Moves every few milliseconds, and costs a read from memory.
+// Has a resolution of a few milliseconds, but costs only a memory read.
 Duration coarse_time() {
   timespec time{};
   clock_gettime(CLOCK_MONOTONIC_COARSE, &time);

@@ -1,7 +1,7 @@
-// What a thread does at the moment: for which span of a trace it works, and what to call that work if it stalls the loop.
+// Tracks the current trace span of a thread, and the name of its current activity for reports of event loop stalls.
 //
-// Each coroutine has both from its creation, and they are in force whenever it runs. So a trace follows a request through
-// every co_await and spawn, and no function has to pass it on.
+// Each coroutine gets both when it is created, and restores them whenever it runs. A trace therefore follows a request
+// through every co_await and spawn without being passed as an argument.
 #pragma once
 
 #include <cstdint>
@@ -10,33 +10,32 @@
 
 namespace gfs {
 
-// Both are literals.
+// Both fields point to string literals.
 struct Activity {
   const char* name = "";       // a function, or the kind of a request
-  const char* file = nullptr;  // of a function
+  const char* file = nullptr;  // the function's source file
 };
 
-// A sampler: whenever the kernel's coarse clock has ticked, the activity that ran gets that time. Off until this thread
-// asks for it.
+// Enables sampling on this thread. Each tick of the kernel's coarse clock is charged to the activity that was running.
 void sample_activities();
-// Returns the one before.
+// Sets the current activity, and returns the previous activity.
 Activity switch_activity(Activity next);
 // Drops the samples so far.
 void forget_activities();
-// The activity with the most time since then: "master.list", "repair_loop.cc:run".
+// Returns the activity with the most time since forget_activities(), such as "master.list" or "repair_loop.cc:run".
 std::string longest_activity();
 
 namespace trace {
 
-// Names an open span of this thread (base/trace/span.h). It may be kept: after the span's end it names nothing.
+// A weak reference to a span of this thread (base/trace/span.h). It is safe to keep after the span has ended.
 struct Ref {
   std::uint32_t slot = 0;
-  std::uint32_t use = 0;  // 0: none
+  std::uint32_t use = 0;  // distinguishes reuses of the slot; 0: no span
 };
 
 inline constinit thread_local Ref current;
 
-// Work in this block belongs to the span, and so do tasks that are made in it. The block has no co_await.
+// Makes a span current for a block, and for the tasks that are created in it. The block must not contain co_await.
 class Scope {
  public:
   explicit Scope(Ref span) : before_(std::exchange(current, span)) {}

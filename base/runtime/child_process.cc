@@ -29,7 +29,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   return pointers;
 }
 
-// In a process group of its own, without this process's descriptors and its ways with signals.
+// The child gets its own process group, and inherits neither the descriptors nor the signal settings of this process.
 Result<pid_t> start_child(ChildProcess& child, const Descriptor& input, const Descriptor& output) {
   for (char** one = environ; *one != nullptr; ++one) {
     if (!std::string_view(*one).starts_with("NOTIFY_SOCKET=")) child.variables.emplace_back(*one);

@@ -1,4 +1,4 @@
-// Runs another program to its end. Blocks: for worker threads and for gfs-cli.
+// Runs another program and waits for it to exit. This blocks, so use it only on worker threads or in gfs-cli.
 #pragma once
 
 #include <atomic>
@@ -18,8 +18,9 @@ struct ChildProcess {
   const std::atomic<bool>* stop = nullptr;
 };
 
-// io_error: it cannot be started, or has failed. The first things that it printed may have secrets, so they are only in
-// the error's `why`. deadline: the patience is over or `stop` was set, and it was killed with all its children.
+// Fails with io_error if the program cannot be started or fails. The start of its output may contain secrets, so it
+// appears only in the error's `why`. After the timeout (`patience`), or once `stop` is set, kills the program and its
+// children and fails with deadline.
 Result<> run_child(ChildProcess child);
 
 }  // namespace gfs

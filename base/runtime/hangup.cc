@@ -31,7 +31,7 @@ HangupListeners& hangup_listeners() {
   return *listeners;
 }
 
-// Replaces the default action, which ends the process, for as long as no thread waits.
+// Keeps SIGHUP from terminating the process while no thread is waiting for it.
 void ignore_hangup(int) {}
 
 sigset_t hangup() {
@@ -58,7 +58,7 @@ void reopen(const std::string& path) {
   const int opened = open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY | O_NONBLOCK,
                           known ? old.st_mode & 0777 : 0640);
   if (opened < 0) return log::warn("log_not_reopened", {{"file", path}, {"why", std::strerror(errno)}});
-  // "> log 2>&1": stdout would keep the old file.
+  // With "> log 2>&1", stdout must be reopened too, or it would keep writing to the old file.
   const bool both = known && fstat(STDOUT_FILENO, &out) == 0 && out.st_dev == old.st_dev && out.st_ino == old.st_ino;
   if (both) dup2(opened, STDOUT_FILENO);
   dup2(opened, STDERR_FILENO);

@@ -1,15 +1,15 @@
 // SIGHUP reopens the log file of a daemon, and never ends its process.
 //
-// The log goes to stderr. If that is a plain file, the daemon opens it again by the name that it had at the start, so
-// that a log that was moved away begins anew (logrotate). Otherwise the signal only leaves a line in the log.
+// The log goes to stderr. If that is a regular file, the daemon reopens its original path, as logrotate expects.
+// Otherwise it only logs the signal.
 #pragma once
 
 #include <functional>
 
 namespace gfs {
 
-// Call first in main(): threads that begin later inherit that the signal is blocked. One thread waits for it until the
-// process has ended.
+// Call this first in main(), so that all later threads inherit a mask that blocks SIGHUP. A dedicated thread waits for
+// the signal until the process exits.
 void reopen_log_on_hangup();
 
 // Calls a function after each SIGHUP, on the thread that waits for the signal, for as long as this object exists.

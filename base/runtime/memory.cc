@@ -22,7 +22,7 @@ struct Mapping {
   std::uintptr_t begin = 0, end = 0;
 };
 
-// Those of files that cannot be written, and never were: not by the linker, and not by a debugger.
+// Returns the read-only file mappings that have no pages modified by the dynamic linker or a debugger.
 std::vector<Mapping> unchanged_mappings() {
   std::vector<Mapping> found;
   std::ifstream file("/proc/self/smaps");
@@ -31,7 +31,7 @@ std::vector<Mapping> unchanged_mappings() {
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with("Anonymous:")) read_only = read_only && line.ends_with(" 0 kB");
     if (line.starts_with("Swap:") && read_only && line.ends_with(" 0 kB")) found.push_back(mapping);
-    if (line.find(':') < line.find(' ')) continue;  // a figure, not the head of a mapping
+    if (line.find(':') < line.find(' ')) continue;  // a statistic, not the header of a mapping
     char dash = 0;
     std::string rights;
     std::istringstream(line) >> std::hex >> mapping.begin >> dash >> mapping.end >> rights;
@@ -40,7 +40,7 @@ std::vector<Mapping> unchanged_mappings() {
   return found;
 }
 
-// The heap, and what is mapped without a file. Empty if there is another thread, which could write there.
+// Returns the heap and the anonymous mappings, or nothing if another thread exists that could write to them.
 std::vector<Mapping> heaps_of_one_thread() {
   std::ifstream status("/proc/self/status");
   std::string line;
@@ -93,17 +93,17 @@ std::uint64_t memory_limit() {
 
 void release_free_memory() {
   constexpr std::size_t at_a_time = std::size_t{128} << 20;  // more would stall the loop
-  static const auto of_tcmalloc =
+  static const auto tcmalloc_release =
       reinterpret_cast<void (*)(std::size_t)>(::dlsym(RTLD_DEFAULT, "MallocExtension_ReleaseToSystem"));
-  if (of_tcmalloc != nullptr) return of_tcmalloc(at_a_time);
+  if (tcmalloc_release != nullptr) return tcmalloc_release(at_a_time);
   ::malloc_trim(0);
 }
 
 void release_zero_pages() {
-  constexpr std::size_t kLookedAtMax = std::size_t{16} << 20;  // a larger mapping is somebody else's
+  constexpr std::size_t kScannedMappingMax = std::size_t{16} << 20;  // larger mappings are not tcmalloc's tables
   if (::dlsym(RTLD_DEFAULT, "MallocExtension_ReleaseToSystem") == nullptr) return;
   for (const Mapping mapping : heaps_of_one_thread()) {
-    if (mapping.end - mapping.begin > kLookedAtMax) continue;
+    if (mapping.end - mapping.begin > kScannedMappingMax) continue;
     advise(mapping, MADV_NOHUGEPAGE);  // or the kernel fills the holes again
     release_zeros_of(mapping);
   }

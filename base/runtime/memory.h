@@ -5,19 +5,19 @@
 
 namespace gfs {
 
-// The least of the machine's memory and the limits of this process's control groups.
+// Returns the machine's memory or the lowest cgroup limit of this process, whichever is smaller.
 std::uint64_t memory_limit();
 
-// The allocator gives back what it keeps for later.
+// Makes the allocator return its cached free memory to the kernel.
 void release_free_memory();
 
-// For main(), before any thread starts. tcmalloc fills 3 MiB of tables with zeros, and uses a few pages of them. This
-// gives the other pages back: they read as zeros afterwards, too. Does nothing with another allocator.
+// tcmalloc fills 3 MiB of tables with zeros, but uses only a few of their pages. This returns the other pages to the
+// kernel; they still read as zeros. Call it in main() before any thread starts. Does nothing with another allocator.
 void release_zero_pages();
 
-// Unmaps the code and constants of the program and its libraries. Most of these pages were needed only to link and start
-// them, and a kernel that is short of memory spares mapped code before cached chunks. Those in use come back from the
-// page cache.
+// Drops the resident code and constant pages of the program and its libraries. Most were needed only during startup,
+// yet under memory pressure the kernel would evict cached chunks first. Pages that are still needed are faulted in
+// again from the page cache.
 void release_start_pages();
 
 }  // namespace gfs

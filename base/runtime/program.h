@@ -1,9 +1,9 @@
-// A program of gfs says in its main.cc what it is called, and what it does:
+// Each gfs program registers its name and entry point in its main.cc:
 //
 //   const Program program("gfs-master", [](int argc, char** argv) { ... return exit_code; });
 //
-// Most of the code of all programs is the same. So packages have one file for them, with links to it, and the name that
-// it is called with chooses (cmake/programs.cmake). In other builds each program is a file of its own.
+// The programs share most of their code, so packages ship one executable with several links to it, and argv[0] selects
+// the program (cmake/programs.cmake). Other builds have a separate executable for each program.
 #pragma once
 
 #include <string_view>
@@ -17,7 +17,7 @@ struct Program {
 
   const std::string_view name;
   const Main main;
-  const Program* const next;  // in this file
+  const Program* const next;  // the next program in this executable
 
   static inline constinit const Program* first = nullptr;
 };

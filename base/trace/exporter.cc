@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t kSpansWaitingMax = 8192, kSpansAtOnce = 1000;
 constexpr off_t kSpanFileMax = 64 << 20;
-constexpr Duration kExportEvery = 1s, kCollectorPatience = 5s, kLastExport = 1s;
+constexpr Duration kExportEvery = 1s, kCollectorTimeout = 5s, kLastExport = 1s;
 
 // One write, so that the lines of several processes do not mix.
 Result<> append_line(const std::string& path, const std::string& line) {
@@ -35,22 +35,22 @@ Result<> append_line(const std::string& path, const std::string& line) {
                     named.st_size >= kSpanFileMax;
   if (!full) return {};
   std::error_code unknown;
-  const std::string real = std::filesystem::canonical(path, unknown);  // a link stays
+  const std::string real = std::filesystem::canonical(path, unknown);  // rotate the target of a link
   (void)::rename(real.c_str(), (real + ".1").c_str());
   return {};
 }
 
-// What the two threads share.
+// The queue between the traced thread and the export thread.
 class Outbox {
  public:
   Outbox(std::string to, Origin origin) : to_(std::move(to)), origin_(std::move(origin)) {}
 
   void close() {
     const std::lock_guard lock(mutex_);
-    ending_ = true;
+    closing_ = true;
     wake_.notify_one();
   }
-  void give_up() { give_up_ = true; }
+  void give_up() { cancelled_ = true; }
 
   void take(Record record) {
     const std::lock_guard lock(mutex_);
@@ -70,11 +70,11 @@ class Outbox {
     pthread_sigmask(SIG_SETMASK, &all, nullptr);
     for (bool last = false; !last;) {
       std::unique_lock lock(mutex_);
-      wake_.wait_for(lock, kExportEvery, [this] { return ending_ || waiting_.size() >= kSpansAtOnce; });
-      last = ending_;
+      wake_.wait_for(lock, kExportEvery, [this] { return closing_ || waiting_.size() >= kSpansAtOnce; });
+      last = closing_;
       const std::vector<Record> records = std::exchange(waiting_, {});
       lock.unlock();
-      for (std::size_t at = 0; at < records.size() && !give_up_; at += kSpansAtOnce)
+      for (std::size_t at = 0; at < records.size() && !cancelled_; at += kSpansAtOnce)
         deliver(std::span(records).subspan(at, std::min(kSpansAtOnce, records.size() - at)));
     }
   }
@@ -83,7 +83,7 @@ class Outbox {
   void deliver(std::span<const Record> batch) {
     const std::string json = zipkin_json(batch, origin_);
     // A write that failed may have left half a line.
-    const Result<> done = is_http_address(to_) ? post_json(to_, json, kCollectorPatience, give_up_)
+    const Result<> done = is_http_address(to_) ? post_json(to_, json, kCollectorTimeout, cancelled_)
                                                : append_line(to_, (failing_ ? "\n" : "") + json + "\n");
     (done ? exported_ : dropped_) += batch.size();
     const bool failed_before = std::exchange(failing_, !done);
@@ -93,12 +93,12 @@ class Outbox {
   const std::string to_;
   const Origin origin_;
   std::atomic<std::uint64_t> exported_ = 0, dropped_ = 0;
-  std::atomic<bool> give_up_ = false;
-  bool failing_ = false;  // of the thread
+  std::atomic<bool> cancelled_ = false;
+  bool failing_ = false;  // used only by the export thread
 
   std::mutex mutex_;  // guards the next two; never held during I/O
   std::vector<Record> waiting_;
-  bool ending_ = false;
+  bool closing_ = false;
   std::condition_variable wake_;
 };
 
@@ -116,7 +116,7 @@ class Exporter final : public Sink {
     if (ended_.wait_for(2 * kLastExport) == std::future_status::ready) {
       thread_.join();
     } else {
-      thread_.detach();  // its file system hangs
+      thread_.detach();  // the thread is stuck in a file system call
     }
   }
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kIdDigits = 16;
 
-// Each traced message has three of them.
+// Formats the digits directly for speed, because each traced message has three ids.
 void append_id(std::string& text, std::uint64_t id) {
   std::array<char, kIdDigits> digits{};
   for (std::size_t i = kIdDigits; i-- > 0; id >>= 4) digits[i] = "0123456789abcdef"[id & 15];
@@ -30,7 +30,7 @@ bool read_id(std::string_view text, std::uint64_t& id) {
   return text.size() == kIdDigits && std::from_chars(text.begin(), text.end(), id, 16).ptr == text.end();
 }
 
-// Zipkin has numbers only: the name of a host is in the tags.
+// A Zipkin endpoint holds only IP addresses, so a host name goes into the tags.
 nlohmann::ordered_json zipkin_endpoint(std::string_view address) {
   auto json = nlohmann::ordered_json::object();
   if (!address.starts_with("tcp://")) return json;

@@ -1,4 +1,4 @@
-// What is known of a span, and its two written forms: B3 between processes, Zipkin's v2 JSON for collectors. Pure.
+// The data of a span, and its two encodings: B3 between processes, and Zipkin v2 JSON for collectors. Pure.
 #pragma once
 
 #include <optional>
@@ -21,7 +21,7 @@ struct TraceId {
 
 // The values are B3's flags.
 enum class Sampling : char {
-  if_bad = '0',  // exported by the nodes where a span of it is slow or fails
+  if_bad = '0',  // exported only by nodes on which one of the spans is slow or fails
   sampled = '1',
   inspected = 'd',  // sampled, and kept to be fetched
 };
@@ -40,7 +40,7 @@ struct Record {
   std::uint64_t parent = 0;  // 0: it is the root
   Kind kind = Kind::local;
   Code code = Code::ok;
-  Duration begun{};  // by the node's clock; since 1970 once it has left its Tracer
+  Duration begun{};  // on the node's clock inside the Tracer; converted to Unix time on export
   Duration took{};
   std::uint64_t bytes = 0;
   std::string name, peer;

@@ -2,10 +2,10 @@
 //
 //   co_await trace::within(trace::Span::child("store.write"), store_.write(mutation));
 //
-// A span is empty, and costs nothing, if its thread has no Tracer or the work belongs to no trace. A child begins only
-// while its parent is open: a loop that some request has started does not stay in that request's trace.
+// A span is empty, and costs nothing, if its thread has no Tracer or the work belongs to no trace. A child can start
+// only while its parent is open, so a background loop does not stay in the trace of the request that started it.
 //
-// Lives on the thread that made it.
+// Use a span only on the thread that created it.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +21,15 @@ enum class Kind : std::uint8_t { local, client, server, producer, consumer };
 
 class Span {
  public:
-  // A step of the current span.
+  // Starts a child of the current span.
   static Span child(std::string_view name, Kind kind = Kind::local) {
     return current.use == 0 ? Span() : below_current(name, kind);
   }
-  // The same, or else the beginning of a trace, if this thread exports any.
+  // Like child(), but starts a new trace if there is no current span and this thread exports traces.
   static Span operation(std::string_view name, Kind kind = Kind::local);
-  // The beginning of a trace that all nodes keep for a while, so that it can be fetched (Tracer::take_inspected).
+  // Starts a trace that all nodes keep for a while, so that it can be fetched (Tracer::take_inspected).
   static Span inspected(std::string_view name);
-  // A step of another process's span. Empty if `context` is not what context() gives.
+  // Starts a child of a span in another process. Returns an empty span unless `context` has the format of context().
   static Span continued(std::string_view context, std::string_view name, Kind kind);
 
   Span() = default;
@@ -42,9 +42,9 @@ class Span {
 
   explicit operator bool() const { return ref_.use != 0; }
   Ref ref() const { return ref_; }
-  // The other end's address, and the size of the data.
+  // Records the peer's address and the size of the data.
   void describe(std::string_view peer, std::uint64_t bytes);
-  // For Envelope::trace, in B3's single form: TRACE-SPAN-FLAG.
+  // Returns the value for Envelope::trace, in B3's single-header format: TRACE-SPAN-FLAG.
   std::string context() const;
 
   void end(Code code) {
@@ -63,9 +63,9 @@ class Span {
   Ref ref_;
 };
 
-// Whether that span is open, and is exported however it ends.
+// Whether the span is open, and will be exported regardless of its outcome.
 bool is_sampled(Ref span);
-// The id of that span's trace in hex; empty: it is not open.
+// Returns the span's trace id in hex, or an empty string if the span is not open.
 std::string id_of(Ref span);
 
 template <class T>
@@ -75,7 +75,7 @@ Task<T> end_with(Span span, Task<T> task) {
   co_return co_await std::move(result);
 }
 
-// The task, which has not started, runs within the span and ends it.
+// Runs the task inside the span, and ends the span with its result. The task must not have started.
 template <class T>
 Task<T> within(Span span, Task<T> task) {
   if (!span) return task;

@@ -32,7 +32,7 @@ std::vector<Record> Tracer::take_inspected(TraceId trace, std::size_t most) {
   std::deque<Record> rest;
   for (Record& record : inspected_) {
     if (record.context.trace == trace && taken.size() < most) {
-      taken.push_back(dated(std::move(record)));
+      taken.push_back(with_wall_time(std::move(record)));
     } else {
       rest.push_back(std::move(record));
     }
@@ -70,7 +70,7 @@ Ref Tracer::begin(Context parent, std::string_view name, Kind kind) {
   const Ref span{free_.back(), last_use_};
   free_.pop_back();
   open_[span.slot].use = span.use;
-  // Field by field: the texts keep their memory.
+  // Assign field by field, so that the strings reuse their buffers.
   Record& record = open_[span.slot].record;
   record.context = {parent.trace, std::max<std::uint64_t>(random_.next(), 1), parent.sampling};
   record.parent = parent.span;
@@ -95,13 +95,13 @@ void Tracer::end(Ref span, Code code) {
     inspected_.push_back(record);
   }
   if (sink_) {
-    // The slower of two reads is cancelled, and nothing is wrong with that.
+    // Cancellation is not a failure: it is normal for the slower of two hedged reads.
     const bool bad = record.took >= slow_ || (code != Code::cancelled && is_fault(code));
     if (bad && record.context.sampling == Sampling::if_bad) keep(record.context.trace);
     if (record.context.sampling == Sampling::if_bad) {
       recent_[next_recent_++ % kRecentMax] = record;
     } else {
-      sink_->take(dated(record));
+      sink_->take(with_wall_time(record));
     }
   }
   open_[span.slot].use = 0;
@@ -110,7 +110,7 @@ void Tracer::end(Ref span, Code code) {
 
 void Tracer::keep(TraceId trace) {
   const std::int64_t second = executor_.now().time_since_epoch() / 1s;
-  if (std::exchange(kept_in_, second) != second) kept_ = 0;
+  if (std::exchange(kept_second_, second) != second) kept_ = 0;
   if (++kept_ > kKeptMax) {
     ++dropped_;
     return;
@@ -120,11 +120,11 @@ void Tracer::keep(TraceId trace) {
     if (context.trace == trace && context.sampling == Sampling::if_bad) context.sampling = Sampling::sampled;
   }
   for (Record& record : recent_) {
-    if (record.context.trace == trace) sink_->take(dated(std::exchange(record, {})));
+    if (record.context.trace == trace) sink_->take(with_wall_time(std::exchange(record, {})));
   }
 }
 
-Record Tracer::dated(Record record) const {
+Record Tracer::with_wall_time(Record record) const {
   record.begun += executor_.wall_ahead();
   return record;
 }

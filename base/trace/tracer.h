@@ -1,12 +1,12 @@
 // Tracer: keeps the spans of one thread, and decides which of them are exported.
 //
-// Whether a trace is sampled is decided where it begins. The spans of other traces stay in a ring for a moment. If one
-// of them is slow or fails, its trace counts as sampled from then on, with what the ring still has of it. Its callers are
-// then slow or fail, too, so each node on the way exports its part.
+// The node that starts a trace decides whether it is sampled. Spans of unsampled traces are kept briefly in a ring
+// buffer. If a span is slow or fails, its trace becomes sampled, including the spans that are still in the ring. The
+// callers are then slow or fail as well, so each node along the path exports its part.
 //
-// It has its own random numbers, and sets no timer: a simulated run is the same with it and without.
+// The tracer has its own random generator and sets no timers, so it does not affect a simulation.
 //
-// At most one for each thread, which makes and destroys it.
+// A thread has at most one Tracer, and must create and destroy it itself.
 #pragma once
 
 #include <deque>
@@ -35,22 +35,22 @@ class Sink {
 class Tracer {
  public:
   static constexpr std::size_t kOpenMax = 4096, kRecentMax = 1024, kInspectedMax = 16384;  // spans
-  static constexpr std::size_t kKeptMax = 100;  // slow or failed traces a second: under overload all are
+  static constexpr std::size_t kKeptMax = 100;  // slow or failed traces per second; limits exports under overload
   static constexpr Duration kInspectedKept = 10min;
 
-  // `sink`: null: nothing is exported, and no trace begins here by itself.
+  // If `sink` is null, nothing is exported and no trace starts automatically.
   Tracer(Executor& executor, std::uint64_t seed, Origin origin, const Settings& settings = {},
          std::unique_ptr<Sink> sink = nullptr);
   Tracer(const Tracer&) = delete;
   Tracer& operator=(const Tracer&) = delete;
   ~Tracer();
 
-  // This thread's; null: it has none.
+  // Returns this thread's tracer, or null.
   static Tracer* here();
 
-  // Ended spans of a trace that Span::inspected() began, at most so many. Each is given once.
+  // Removes and returns up to `most` finished spans of a trace that Span::inspected() started.
   std::vector<Record> take_inspected(TraceId trace, std::size_t most);
-  // Drops those that nobody has fetched in time.
+  // Drops inspected spans that were not fetched in time.
   void expire();
   const Origin& origin() const { return origin_; }
   Counts counts() const;
@@ -69,7 +69,7 @@ class Tracer {
   };
 
   void keep(TraceId trace);
-  Record dated(Record record) const;
+  Record with_wall_time(Record record) const;
 
   // Set once.
   Executor& executor_;
@@ -86,7 +86,7 @@ class Tracer {
   std::vector<Record> recent_;
   std::size_t next_recent_ = 0;
   std::deque<Record> inspected_;
-  std::int64_t kept_in_ = 0;  // this second
+  std::int64_t kept_second_ = 0;  // the second to which kept_ applies
   std::size_t kept_ = 0;
   std::uint64_t dropped_ = 0;
 };

@@ -1,4 +1,4 @@
-// Client -> master, for operators: a backup of its state, and what is left on the chunkservers after one was restored.
+// Operator requests to back up the master's state, and to handle the chunks that are orphaned by a restore.
 #pragma once
 
 #include <string>
@@ -8,27 +8,28 @@
 
 namespace gfs::bus {
 
-// Begins a backup, or asks whether the one that was begun is ready. It has everything that was acknowledged before this
-// was asked first. The master keeps it for its reader until that has been silent for a minute.
-//   overloaded: too many are being read · no_space, io_error · not_found: it is gone, or another master leads now
+// Starts a backup, or polls whether it is ready. The backup includes every change that was acknowledged before the
+// first request. The master discards it after its reader has been idle for a minute.
+//   overloaded: too many backups are being read · no_space, io_error
+//   not_found: the backup has expired, or the leader has changed
 struct BeginBackup {
   static constexpr std::string_view kind = "backup.begin";
   static constexpr Roles senders = kWriters;
   static constexpr bool for_admins = true;
   struct Reply {
     std::uint64_t backup = 0;
-    bool ready = false;  // the rest is set
+    bool ready = false;  // if true, the following fields are set
     ClusterId cluster;
     std::uint64_t epoch = 0;   // of the log
     std::uint64_t index = 0;   // the last log entry in it
     std::uint64_t size = 0;    // of the checkpoint
     std::int64_t time_ms = 0;  // the master's wall clock
-    std::string key;           // the file of the master's key, with its secret half; empty: the cluster has no keys
+    std::string key;           // the master's key file, including the secret; empty: the cluster has no keys
     std::string program;
-    std::vector<std::string> endorsements = {};  // with which older key files trust the restored master
+    std::vector<std::string> endorsements = {};  // let clients with older key files trust the restored master
     GFS_FIELDS(backup, ready, cluster, epoch, index, size, time_ms, key, program, endorsements);
   };
-  std::uint64_t backup = 0;  // 0: begins one
+  std::uint64_t backup = 0;  // 0 starts a new backup
   GFS_FIELDS(backup);
 };
 
@@ -47,8 +48,8 @@ struct ReadBackup {
   GFS_FIELDS(backup, offset);
 };
 
-// Asks for a page of the chunks of earlier log epochs that a server holds, and no file has: most were written after the
-// backup that the master was restored from.
+// Lists a page of a server's orphans: chunks from earlier log epochs that no file references. Most of them were written
+// after the backup from which the master was restored.
 struct ListOrphans {
   static constexpr std::string_view kind = "orphan.list";
   static constexpr Roles senders = kAnyClient;
@@ -62,7 +63,7 @@ struct ListOrphans {
   };
   struct Reply {
     std::vector<Orphan> orphans;
-    ChunkHandle through;  // ask again after this one
+    ChunkHandle through;  // pass this as `after` to get the next page
     bool last = true;
     std::int64_t left_ms = -1;  // until they become garbage; -1: not known
     GFS_FIELDS(orphans, through, last, left_ms);
@@ -72,7 +73,7 @@ struct ListOrphans {
   GFS_FIELDS(server, after);
 };
 
-// Puts orphans of a server into its quarantine, where they are kept for some more time. What a file has stays.
+// Moves orphans into the server's quarantine. Chunks that a file references are left alone.
 struct DropOrphans {
   static constexpr std::string_view kind = "orphan.drop";
   static constexpr Roles senders = kWriters;
@@ -87,8 +88,8 @@ struct DropOrphans {
   GFS_FIELDS(server, orphans);
 };
 
-// To a chunkserver: reads the bytes that it has of an orphan, whatever its version. At most 1 MiB.
-//   corrupt: a block does not verify; another server may have a good one
+// Reads up to 1 MiB of an orphan from a chunkserver, regardless of the replica's version.
+//   corrupt: a block fails its checksum; another server may have a good replica
 struct ReadOrphan {
   static constexpr std::string_view kind = "orphan.read";
   static constexpr Roles senders = kAnyClient;
@@ -105,21 +106,20 @@ struct ReadOrphan {
   GFS_FIELDS(handle, offset, size);
 };
 
-// To a shadow that keeps its copy on a disk: it takes the place of the master, which is lost. It answers, and then starts
-// anew as a master of a later log epoch.
-//   refused: a master answers, or servers that could know of one do not, or the shadow keeps nothing
+// Promotes a standby to replace a lost master. The standby replies, and then restarts as the master of a new log epoch.
+//   refused: a master is running, too few servers confirm that there is none, or the shadow has no data directory
 //   unavailable: its copy is not complete yet
 struct PromoteShadow {
   static constexpr std::string_view kind = "shadow.promote";
   static constexpr Roles senders = kWriters;
   static constexpr bool for_admins = true;
   struct Reply {
-    std::uint64_t epoch = 0;  // of the log, from now on
+    std::uint64_t epoch = 0;  // the new log epoch
     std::uint64_t index = 0;  // the last entry that the shadow has
     std::int64_t behind_ms = 0;
     GFS_FIELDS(epoch, index, behind_ms);
   };
-  bool master_is_off = false;  // the operator knows: no server has to say so
+  bool master_is_off = false;  // the operator guarantees that the master is down, so servers need not confirm it
   GFS_FIELDS(master_is_off);
 };
 

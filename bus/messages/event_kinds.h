@@ -1,5 +1,5 @@
-// The kinds of events that the master's log gives, for those who ask for some of them. docs/guide/events.md explains
-// each. Notices have some more (events.h).
+// The kinds of events that are derived from the master's log, for validating filters. docs/guide/events.md describes
+// them. Notices have additional kinds (events.h).
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ inline constexpr std::array<std::string_view, 32> kEventKinds{
     "snapshot.created", "snapshot.removed",
 };
 
-// As EventFilter::kinds takes it: "chunk.sealed", or "chunk." for all that begin like this.
+// Whether `kind` is valid in EventFilter::kinds: a full name such as "chunk.sealed", or a prefix such as "chunk.".
 constexpr bool is_event_kind(std::string_view kind) {
   return std::ranges::any_of(kEventKinds, [kind](std::string_view one) {
     return one == kind || (kind.size() > 1 && kind.ends_with('.') && one.starts_with(kind));

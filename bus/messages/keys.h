@@ -1,6 +1,6 @@
-// The keys of a cluster: who is let in, and how others get in. docs/operations/security.md explains them to people.
+// Messages that manage the keys of a cluster. docs/operations/security.md describes their use.
 //
-// A guest holds the secret of a token: it may ask for a key of its own, once.
+// A guest is the holder of a token. It may register one key of its own.
 #pragma once
 
 #include <algorithm>
@@ -22,24 +22,24 @@ inline bool unpack(Unpacker& in, PublicKey& key) {
 struct KeyInfo {
   PublicKey key;
   std::string name;                     // of the machine or person: letters, digits and . _ -, at most 64
-  Roles role = 0;                       // one of them
-  Roles grants = 0;                     // of a guest: the role of the key that it may get
-  std::int64_t until_ms = 0;            // by the master's time; 0: for good
-  std::string node;                     // the server or master that uses it: its id. Empty: none has yet
-  std::vector<Address> addresses = {};  // where that one is reached: control
-  std::string path = {};  // of a client, reader or guest: only what is in this directory; empty: everything
+  Roles role = 0;                       // exactly one role
+  Roles grants = 0;                     // for a guest: the role of the key that it may register
+  std::int64_t until_ms = 0;            // the expiry time on the master's clock; 0: never
+  std::string node;                     // the id of the server or master that uses the key; empty: none yet
+  std::vector<Address> addresses = {};  // the control addresses of that node
+  std::string path = {};  // the directory to which a client, reader or guest is limited; empty: no limit
   GFS_FIELDS(key, name, role, grants, until_ms, node, addresses, path);
   bool operator==(const KeyInfo&) const = default;
 };
 
-// Where a master answers, with which key.
+// The address and public key of a master.
 struct MasterKey {
   Address address;
   PublicKey key;
   GFS_FIELDS(address, key);
 };
 
-// Lets in whoever holds the other half of `key`, for one question: JoinCluster.
+// Creates an invitation: authorizes `key` to send JoinCluster, and nothing else.
 //   invalid_argument: the role, the name or the time · already_exists: another role has that name
 struct InviteKey {
   static constexpr std::string_view kind = "key.invite";
@@ -48,18 +48,18 @@ struct InviteKey {
   struct Reply {
     ClusterId cluster;
     std::vector<MasterKey> masters;
-    std::string path = {};  // as asked; an older master does not know it, and the key would be good for everything
+    std::string path = {};  // echoes the request, to detect an older master that would ignore the limit
     GFS_FIELDS(cluster, masters, path);
   };
   PublicKey key;
   std::string name;
   Roles role = 0;
-  std::uint64_t for_ms = 0;  // how long the invitation is good
+  std::uint64_t for_ms = 0;  // how long the invitation is valid
   std::string path = {};     // as in KeyInfo
   GFS_FIELDS(key, name, role, for_ms, path);
 };
 
-// A guest hands in the public half of its own key, and is a member from then on. A repeat gets the same answer.
+// A guest registers its own public key, which is authorized from then on. A retry gets the same reply.
 //   refused: the invitation was used by another key, or is for a role that the sender cannot use
 struct JoinCluster {
   static constexpr std::string_view kind = "key.join";
@@ -75,7 +75,7 @@ struct JoinCluster {
     GFS_FIELDS(name, role, masters, open, path, version);
   };
   PublicKey key;
-  Roles fits = 0;  // the roles that are of use to the sender; 0: any
+  Roles fits = 0;  // the roles that the sender accepts; 0: any
   GFS_FIELDS(key, fits);
 };
 
@@ -90,7 +90,7 @@ struct ListKeys : Done {
   };
 };
 
-// Ends keys: the one with that public half, or all of that name. Their connections are served no more.
+// Revokes the key with this public key, or all keys with this name. Their connections are no longer served.
 //   not_found · refused: no admin would be left
 struct RevokeKeys {
   static constexpr std::string_view kind = "key.revoke";
@@ -104,7 +104,7 @@ struct RevokeKeys {
   GFS_FIELDS(name);
 };
 
-// The sender's next key. Its present one is good for ten more minutes.
+// Registers a new key for the sender. Its current key stays valid for ten more minutes.
 struct RenewKey {
   static constexpr std::string_view kind = "key.renew";
   static constexpr Roles senders = kEverybody;
@@ -114,7 +114,7 @@ struct RenewKey {
   GFS_FIELDS(key);
 };
 
-// Any master answers. People get the keys of servers and masters, which they need to reach them; servers get all.
+// Fetches the key list from any master. Servers get all keys. Clients get only the keys of servers and masters.
 struct WatchKeys {
   static constexpr std::string_view kind = "key.watch";
   static constexpr Roles senders = kEverybody;
@@ -122,31 +122,31 @@ struct WatchKeys {
   struct Reply {
     std::uint64_t revision = 0;
     std::vector<KeyInfo> keys;  // none if `revision` is the one that the sender knows
-    // The cluster is changing over: others are let in, too, and keys five ports beside them.
+    // The cluster is migrating to keys: the regular ports need no key, and the side ports (+ 5) accept keys.
     bool open = false;
     std::uint64_t version = 0;  // orders the lists (bus/security/endorsement.h); 0: the master runs 0.1.0
     GFS_FIELDS(revision, keys, open, version);
   };
-  std::uint64_t revision = 0;  // that the sender knows; 0: none
-  std::uint32_t wait_ms = 0;   // answers before that time is over only if something has changed; at most 20 s
+  std::uint64_t revision = 0;  // the revision that the sender has; 0: none
+  std::uint32_t wait_ms = 0;   // long poll: how long to wait for a change; at most 20 s
   GFS_FIELDS(revision, wait_ms);
 };
 
-// Gives a cluster its first keys, while it runs: this master's, and one for an admin. Servers and the other masters get
-// theirs by themselves, and everybody is let in as before until RequireKeys.
+// Enables keys on a running cluster, starting with keys for this master and an admin. Servers and other masters
+// register their keys automatically. Connections without a key are accepted until RequireKeys.
 //   already_exists: the cluster has keys
 struct BeginKeys : Done {
   static constexpr std::string_view kind = "key.init";
   static constexpr Roles senders = kWriters;
   static constexpr bool for_admins = true;
   struct Reply {
-    std::string path;  // of the admin's key, on the machine of this master, ...
-    Address master;    // ... which is reached here
+    std::string path;  // the admin's key file, on the machine of `master`
+    Address master;    // the master that wrote the file
     GFS_FIELDS(path, master);
   };
 };
 
-// From now on only the owners of keys are let in. The sender has an admin's key.
+// Rejects connections without a key from now on. The sender must have an admin key.
 //   refused: the cluster has no keys · unavailable: a master, or a server that is up, has no key yet
 struct RequireKeys : Done {
   static constexpr std::string_view kind = "key.require";
@@ -158,8 +158,8 @@ struct RequireKeys : Done {
   };
 };
 
-// While a cluster changes over, a server or master says which key is its own.
-//   not_allowed: the cluster has keys, and lets in nobody else · not_found: there is no such server or master
+// A server or master registers its own key while the cluster migrates to keys.
+//   not_allowed: the cluster already requires keys · not_found: there is no such server or master
 struct AdoptKey {
   static constexpr std::string_view kind = "key.adopt";
   static constexpr Roles senders = kChunkserver | kMaster;

@@ -1,4 +1,4 @@
-// Looking into a cluster: what each node says of itself, and the master's alerts and overview.
+// Monitoring messages: the statistics and reports of each node, and the master's alerts and overview.
 #pragma once
 
 #include <string>
@@ -8,27 +8,27 @@
 
 namespace gfs::bus {
 
-// Asks any node what it has served so far. The difference of two answers gives rates.
+// Returns the cumulative request counters of any node. Rates are computed from the difference of two replies.
 struct AskCounts : Done {
   static constexpr std::string_view kind = "node.counts";
   static constexpr Roles senders = kAnyClient | kMaster;
   struct Requests {
     std::string name;                    // their kind
     bool of_clients = false;             // clients have sent them
-    std::uint64_t failed = 0;            // by a fault of the cluster
-    std::vector<std::uint64_t> by_time;  // all, in the classes of Latencies
+    std::uint64_t failed = 0;            // requests that failed because of a cluster fault
+    std::vector<std::uint64_t> by_time;  // a histogram of all requests, with the buckets of Latencies
     GFS_FIELDS(name, of_clients, failed, by_time);
   };
   struct Reply {
-    std::int64_t run = 0;                             // another number: the node has begun to count anew
-    std::int64_t counted_ms = 0;                      // for this long
-    std::vector<Requests> requests;                   // without kinds that never came
-    std::uint64_t read_bytes = 0, written_bytes = 0;  // by clients; written ones count at the primary
+    std::int64_t run = 0;                             // changes whenever the counters restart
+    std::int64_t counted_ms = 0;                      // the time since the counters started
+    std::vector<Requests> requests;                   // omits kinds without requests
+    std::uint64_t read_bytes = 0, written_bytes = 0;  // client I/O; writes are counted at the primary
     GFS_FIELDS(run, counted_ms, requests, read_bytes, written_bytes);
   };
 };
 
-// Takes from any node its spans of a trace that was sent with the flag `d`. invalid_argument: that is no id.
+// Removes and returns a node's spans of a trace with the B3 flag `d`. Fails with invalid_argument for a malformed id.
 struct TakeSpans {
   static constexpr std::string_view kind = "node.spans";
   static constexpr Roles senders = kAnyClient;
@@ -42,7 +42,8 @@ struct TakeSpans {
   GFS_FIELDS(trace);
 };
 
-// Asks a daemon for a text about itself. invalid_argument: no such part. refused: it is no process of its own.
+// Returns one part of a daemon's diagnostic report. invalid_argument: no such part. refused: the node is embedded in
+// another process.
 struct AskReport {
   static constexpr std::string_view kind = "node.report";
   static constexpr Roles senders = kWriters;
@@ -56,16 +57,16 @@ struct AskReport {
   GFS_FIELDS(part);
 };
 
-// Sets what a node logs, until it starts again. invalid_argument.
+// Sets a node's logging level until it restarts. Fails with invalid_argument for an unknown level.
 struct SetLogLevel {
   static constexpr std::string_view kind = "node.log_level";
   static constexpr Roles senders = kWriters;
   static constexpr bool for_admins = true;
   struct Reply {
-    std::string level;  // now
+    std::string level;  // the level now in effect
     GFS_FIELDS(level);
   };
-  std::string level;  // debug, info, warn, error; empty: as it is
+  std::string level;  // debug, info, warn or error; empty: unchanged
   GFS_FIELDS(level);
 };
 
@@ -97,7 +98,7 @@ struct MuteAlert {
   static constexpr bool for_admins = true;
   using Reply = Done;
   std::string code;
-  std::uint64_t for_ms = 0;  // 0: ends it
+  std::uint64_t for_ms = 0;  // 0 unmutes
   GFS_FIELDS(code, for_ms);
 };
 
@@ -117,7 +118,7 @@ struct ListMutes : Done {
   };
 };
 
-// Has the leader send an alert that means nothing. conflict: its settings have no `alert`.
+// Makes the leader send a test alert. Fails with conflict if its settings have no `alert`.
 struct TestAlert : Done {
   static constexpr std::string_view kind = "master.test_alert";
   static constexpr Roles senders = kWriters;
@@ -128,14 +129,14 @@ struct TestAlert : Done {
   };
 };
 
-// A master asks the leader for what its page shows.
+// A master fetches the data for its web page from the leader.
 struct AskOverview {
   static constexpr std::string_view kind = "master.overview";
   static constexpr Roles senders = kMaster;
   struct Reply : Done {
     Bytes payload;  // JSON
   };
-  bool history = false;  // the last hour, not the present
+  bool history = false;  // return the last hour instead of the current state
   GFS_FIELDS(history);
 };
 

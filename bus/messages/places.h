@@ -1,5 +1,5 @@
-// Places: what a request is about. A key that is limited to a directory is held to it by this; a request whose kind has no
-// member `Places places() const` is refused to it.
+// Places: the paths, inodes and chunks that a request accesses. They are checked against the directory to which a key
+// is limited. Such a key cannot send requests that have no member `Places places() const`.
 #pragma once
 
 #include <optional>
@@ -11,16 +11,16 @@
 namespace gfs::bus {
 
 struct Places {
-  std::vector<std::string_view> along = {};  // paths in the directory, the directory itself, or those above it
-  std::vector<std::string_view> at = {};     // paths in the directory, or the directory itself
-  std::vector<std::string_view> below = {};  // paths in it
-  std::vector<InodeId> inodes = {};          // of files in it
-  InodeId pack = {};                         // the same, of a file that may have parts already (FinishPack)
-  // Of a chunk, which the sender needs a ticket for.
+  std::vector<std::string_view> along = {};  // must be the directory, inside it, or one of its ancestors
+  std::vector<std::string_view> at = {};     // must be the directory or inside it
+  std::vector<std::string_view> below = {};  // must be strictly inside the directory
+  std::vector<InodeId> inodes = {};          // must be files inside the directory
+  InodeId pack = {};                         // likewise, but it may already hold packed files (FinishPack)
+  // A byte range of a chunk, for which the sender needs a ticket.
   struct Part {
     ChunkHandle handle;
     std::uint64_t begin = 0, end = 0;
-    bool changes = false;  // the bytes there
+    bool changes = false;  // the request modifies the range
   };
   std::optional<Part> part = {};
   std::optional<std::string_view> snapshot = {};  // the name of a snapshot that is created or removed

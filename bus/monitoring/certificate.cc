@@ -19,7 +19,7 @@ namespace gfs::bus {
 
 namespace {
 
-constexpr long kValidSeconds = 100L * 365 * 24 * 3600;  // whoever trusts it trusts this file
+constexpr long kValidSeconds = 100L * 365 * 24 * 3600;  // clients pin this certificate, so it need not expire
 
 constexpr long kLateClock = 24L * 3600;
 
@@ -45,7 +45,7 @@ bool sign(gnutls_x509_crt_t made, gnutls_x509_privkey_t key, const std::string& 
   (void)::uname(&system);
   for (const std::string& name : {host, std::string(system.nodename)}) add_certified_name(made, name);
   const std::time_t now = std::time(nullptr);
-  // Firefox refuses two certificates with one name and one number.
+  // Firefox rejects two certificates with the same issuer and serial number.
   const std::uint64_t serial = (Random::seed_from_machine() & 0x7fffffffffffff7f) | 0x0100000000000001;
   return gnutls_x509_crt_set_version(made, 3) == 0 && gnutls_x509_crt_set_serial(made, &serial, sizeof serial) == 0 &&
          gnutls_x509_crt_set_activation_time(made, std::max(now - kLateClock, 0L)) == 0 &&
@@ -55,7 +55,7 @@ bool sign(gnutls_x509_crt_t made, gnutls_x509_privkey_t key, const std::string& 
          gnutls_x509_crt_sign2(made, made, key, GNUTLS_DIG_SHA256, 0) == 0;
 }
 
-// With GnuTLS, which libmicrohttpd brings. Empty: it could not.
+// Generates the PEM text with GnuTLS, which libmicrohttpd already depends on. Returns an empty string on failure.
 std::string make_text(const std::string& host) {
   gnutls_x509_privkey_t key = nullptr;
   gnutls_x509_crt_t certificate = nullptr;

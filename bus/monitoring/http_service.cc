@@ -34,7 +34,7 @@ Result<> HttpService::start(Settings settings) {
   const bool chosen = !settings_.http.empty();
   const auto at = parse_host_port(chosen ? settings_.http : settings_.control);
   if (!at && chosen) return fail(Code::invalid_argument, "--http {}: neither HOST:PORT nor off", settings_.http);
-  if (!at) return {};  // it listens on a path
+  if (!at) return {};  // the control address is not a TCP address
   at_ = *at;
   if (chosen) return listen();
   at_.port += kPortsAfterControl;
@@ -116,7 +116,7 @@ Task<HttpServer::Answer> HttpService::serve(HttpServer::Request request) {
   if (request.path == "/readyz") {
     const Result<> ready = node_.ready();
     if (ready) co_return HttpServer::Answer{.body = "ok\n"};
-    // Whoever asks needs no key, so they get no details.
+    // This path needs no authentication, so it reveals no details.
     co_return HttpServer::Answer{.status = 503, .body = "not ready: " + name_of(ready.error().code) + "\n"};
   }
   if (request.path == "/" && !node_.page.empty()) {

@@ -1,16 +1,16 @@
-// HttpService: what a daemon says over HTTP, for Prometheus, load balancers and people. It changes nothing.
+// HttpService: a daemon's read-only HTTP interface, for Prometheus, load balancers and browsers.
 //
-//   /healthz   the process answers
+//   /healthz   the process is alive
 //   /readyz    it serves its cluster; 503 if not, with the reason
 //   /metrics   in Prometheus' format
 //   /status    JSON
-//   /          of masters: the page, which asks for /overview and /history
+//   /          masters only: the web page, which fetches /overview and /history
 //
-// In a cluster with keys all but the first two need a bearer token with the role `metrics`, and beyond loopback TLS.
-// A browser cannot send that by itself: it gets the empty page with the refusal, and the page asks for the token.
-// SIGHUP reloads the certificate. A certificate that cannot be used never stops the daemon.
+// In a cluster with keys, all paths but the first two need a bearer token with the role `metrics`, and non-loopback
+// addresses use TLS. A browser does not send a token at first, so the refusal contains the empty page, which prompts
+// for it. SIGHUP reloads the certificate. An unusable certificate never stops the daemon.
 //
-// Owned by the composition root; the loop's thread.
+// Owned by the composition root, and used on the loop's thread.
 #pragma once
 
 #include <functional>
@@ -39,14 +39,15 @@ class HttpService {
   struct Settings {
     std::string http;         // "HOST:PORT", "off", or empty: four ports after `control`, if that is free
     Address control;          // as bound
-    std::string certificate;  // the file for it, made if it is missing
+    std::string certificate;  // the path of the PEM file, which is created if it is missing
   };
 
-  // `keys`: outlives this.
+  // `keys` must outlive this object.
   HttpService(EventLoop& loop, Keyring& keys, Node node);
   ~HttpService();
 
-  // in_use, invalid_argument: only if the address was set; else the daemon goes without, and its log says so.
+  // Fails with in_use or invalid_argument only if the address was set explicitly. With the default address, it logs the
+  // problem, and the daemon runs without HTTP.
   Result<> start(Settings settings);
   // The URL of "/"; empty while nothing is served. `host` takes the place of a wildcard address.
   std::string url(const std::string& host) const;
@@ -58,10 +59,10 @@ class HttpService {
   void reload_certificate();
   // Leaves the default port to a daemon that needs it as its control port.
   void yield_port();
-  // Its cluster begins to use keys, and what was in clear text no longer is.
+  // Switches to TLS when the cluster enables keys.
   void on_keys();
   Task<HttpServer::Answer> serve(HttpServer::Request request);
-  // 0, or the status of the refusal.
+  // Returns 0 if the token is accepted, or else the HTTP status of the refusal.
   int refusal(const std::string& token) const;
 
   EventLoop& loop_;

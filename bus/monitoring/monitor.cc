@@ -18,7 +18,7 @@ namespace gfs::bus {
 namespace {
 
 constexpr Duration kTidyEvery = 10s;
-// Less work than this in a round is no load: memory that is given back will not be needed again at once.
+// With less work than this in a round, the daemon is idle, and can release memory without needing it again soon.
 constexpr Duration kIdleWork = 100ms;
 
 std::string describe_system(WallMs since, WallMs now) {
@@ -30,7 +30,7 @@ std::string describe_system(WallMs since, WallMs now) {
                      format_wall(now), log::name_of(log::level()));
 }
 
-// A wildcard would be the same on all machines.
+// Replaces a wildcard with the host name, so that spans from different machines can be distinguished.
 trace::Origin origin_of(const std::string& role, const Address& address) {
   utsname system{};
   (void)::uname(&system);

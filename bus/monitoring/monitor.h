@@ -1,7 +1,7 @@
-// Monitor: what makes a daemon's process visible, whatever its role: log level, traces, stalls of the loop, HTTP and the
-// texts of a report. It also lets the pools shrink when the load has gone.
+// Monitor: the monitoring that all daemons share: logging level, traces, event loop stalls, HTTP and diagnostic
+// reports. It also shrinks the buffer pools when the daemon is idle.
 //
-// Owned by main(), which makes it before the node and lets it show() the node once that runs. The loop's thread.
+// Owned by main(), which creates it before the node and calls show() once the node runs. Used on the loop's thread.
 #pragma once
 
 #include <array>
@@ -18,13 +18,13 @@ namespace gfs::bus {
 
 class Monitor {
  public:
-  // `role`: master, chunkserver, shadow. `settings` were checked.
+  // `role` is master, chunkserver or shadow. `settings` must have been validated.
   Monitor(EventLoop& loop, const std::string& role, const Address& address, const MonitorSettings& settings);
 
   void add_pool(std::shared_ptr<BufferPool> pool) { pools_.push_back(std::move(pool)); }
-  // The result serves HTTP, and goes before the node and the keys. The errors of HttpService::start().
+  // Starts the HTTP service, which must be destroyed before the node and the keys. Fails like HttpService::start().
   Result<std::unique_ptr<HttpService>> show(HttpService::Node node, Keyring& keys, HttpService::Settings at);
-  // For the node's settings: answers AskReport.
+  // Returns the handler of AskReport, for the node's settings.
   std::function<Task<std::string>(std::string part)> reporter();
 
  private:
@@ -42,7 +42,7 @@ class Monitor {
 
   // State.
   trace::Tracer tracer_;
-  std::array<Duration, 7> stalls_{};  // the longest of each round of tidy(), the present one first
+  std::array<Duration, 7> stalls_{};  // the longest stall in each round of tidy(), newest first
   TaskGroup group_;
 };
 

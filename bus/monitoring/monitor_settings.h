@@ -1,4 +1,4 @@
-// The settings that all daemons have for their log and their traces, and what they show of their settings. Pure.
+// The logging and tracing settings of all daemons, and the redacted form of their settings for reports. Pure.
 #pragma once
 
 #include <array>
@@ -19,10 +19,10 @@ struct MonitorSettings {
   std::string shown;  // for a report: the command line and the settings file, without secrets
 };
 
-// invalid_argument names the setting.
+// Both fail with invalid_argument, and name the setting in the error.
 Result<> check_settings(const MonitorSettings& settings);
 Result<> check_http_setting(const std::string& http);
-// One line, as a comment of TOML, without the values of secret flags.
+// Formats the command line as a TOML comment, and hides the values of secret flags.
 std::string shown_command(std::span<const char* const> words);
 
 }  // namespace gfs::bus

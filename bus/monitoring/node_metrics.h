@@ -1,4 +1,4 @@
-// What all daemons show of themselves: process, bus, requests.
+// The metrics that all daemons export about their process, bus and requests.
 #pragma once
 
 #include <string_view>
@@ -10,12 +10,12 @@
 
 namespace gfs::bus {
 
-// `role`: master, chunkserver, shadow. `since`: the wall clock's time at the start of this process.
+// `role` is master, chunkserver or shadow. `since` is the wall-clock time at which the process started.
 void add_process(Sheet& sheet, std::string_view role, WallMs since, const EventLoop& loop);
 void add_endpoint(Sheet& sheet, Endpoint& endpoint);
 void add_buffers(Sheet& sheet, const std::vector<std::shared_ptr<BufferPool>>& pools);
 
-// Repeated requests: answered from the record of the first, or refused, as that is gone.
+// Duplicate requests either get the recorded reply again, or are rejected because that record has expired.
 struct Duplicates {
   std::uint64_t replayed = 0, rejected = 0;
 };

@@ -1,5 +1,5 @@
-// NodeService: what every node says of itself on the bus: counts for `gfs-cli top` and the master's page, spans for
-// `--trace`, texts for `support`, and its log level.
+// NodeService: serves the monitoring requests of every node: counters for `gfs-cli top` and the web page, spans for
+// `--trace`, reports for `support`, and the logging level.
 //
 // Owned by the owner of the endpoint; lives on its loop.
 #pragma once
@@ -16,7 +16,7 @@ class NodeService {
   using Report = std::function<Task<std::string>(std::string part)>;  // Monitor::report
   using AddBytes = std::function<void(AskCounts::Reply&)>;
 
-  // `report`: empty if the node is no process of its own.
+  // `report` is empty if the node is embedded in another process.
   NodeService(Endpoint& endpoint, Report report, AddBytes add_bytes = {});
   void serve();
 

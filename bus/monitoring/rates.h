@@ -1,4 +1,4 @@
-// Rates: what nodes have served between two answers to AskCounts, added up. Pure.
+// Rates: request and byte rates, computed from two AskCounts replies per node and summed over the nodes. Pure.
 #pragma once
 
 #include <map>
@@ -11,14 +11,14 @@ namespace gfs::bus {
 
 struct Rates {
   struct Requests {
-    double all = 0, failed = 0;  // a second
+    double all = 0, failed = 0;  // per second
     Latencies times;
     bool of_clients = false;
   };
 
-  // Both are of one node. If it has started again meanwhile, its time since then counts.
+  // Adds two replies from the same node. If the node restarted between them, only the time since the restart counts.
   void add(const AskCounts::Reply& before, const AskCounts::Reply& now);
-  // All kinds that clients send.
+  // Returns the sum over all kinds of client requests.
   Requests of_clients() const;
 
   std::map<std::string, Requests> by_kind;

@@ -53,7 +53,7 @@ std::string state_of(const DiskInfo& disk) {
     case DiskState::failed:
       return "failed";
   }
-  return fmt::format("state {}", static_cast<int>(disk.state));  // of a newer version
+  return fmt::format("state {}", static_cast<int>(disk.state));  // sent by a newer version
 }
 
 nlohmann::ordered_json json_of(const std::vector<DiskInfo>& all) {

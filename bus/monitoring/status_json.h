@@ -9,7 +9,7 @@
 
 namespace gfs::bus {
 
-// Each use of the space, by the name that people and programs see.
+// Returns the categories of space usage, with the names that appear in the output.
 std::vector<std::pair<std::string, std::uint64_t>> shares_of(const ClusterStatus::Space& space);
 nlohmann::ordered_json json_of(const ClusterStatus::Space& space);
 nlohmann::ordered_json json_of(const ClusterStatus::Reply& status);

@@ -46,7 +46,7 @@ void HostCache::find(const std::string& name, Found found) {
     host.waiting.push_back(std::move(found));
     return;
   }
-  // It was asked for a moment ago, in vain.
+  // A lookup has just failed, or too many callers are waiting.
   Error error = host.query == 0
                     ? host.error
                     : Error{Code::overloaded, name + ": too many connections are waiting for its address", {}};
@@ -75,7 +75,7 @@ void HostCache::on_answer(const std::string& name, Result<HostNumbers> answer) {
   if (answer) {
     const std::string before = host.numbers.empty() ? "" : host.numbers.front();
     host.numbers = *answer;
-    prefer_good(name, host, before);
+    move_preferred_first(name, host, before);
   } else {
     host.error = answer.error();
     log::write_limited(log::Level::info, "host_not_found",
@@ -89,19 +89,19 @@ void HostCache::note_connected(const std::string& name, const std::string& numbe
   if (found == hosts_.end() || found->second.numbers.empty()) return;
   Host& host = found->second;
   host.pause = kPauseMin;
-  host.good = number;
-  prefer_good(name, host, std::string(host.numbers.front()));
+  host.preferred = number;
+  move_preferred_first(name, host, std::string(host.numbers.front()));
 }
 
 void HostCache::note_failed(const std::string& name) {
   Host& host = host_of(name);
-  host.good.clear();
+  host.preferred.clear();
   ask(name, host);
 }
 
-void HostCache::prefer_good(const std::string& name, Host& host, const std::string& before) {
-  const auto good = std::ranges::find(host.numbers, host.good);
-  if (good != host.numbers.end()) std::rotate(host.numbers.begin(), good, good + 1);
+void HostCache::move_preferred_first(const std::string& name, Host& host, const std::string& before) {
+  const auto preferred = std::ranges::find(host.numbers, host.preferred);
+  if (preferred != host.numbers.end()) std::rotate(host.numbers.begin(), preferred, preferred + 1);
   if (observer_ && host.numbers.front() != before) observer_(name);
 }
 

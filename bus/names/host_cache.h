@@ -1,8 +1,8 @@
-// HostCache: the addresses of the hosts that one bus dials.
+// HostCache: caches the IP addresses of the hosts that one bus connects to.
 //
-// The last good answer is used for as long as the name server gives no other. So a name that nobody answers for any
-// more stops nothing. A name is asked for again when its answer is a minute old, and when none of its addresses takes a
-// connection; then with pauses that grow from 0.25 to 10 s.
+// The last successful lookup stays in use until another succeeds, so a DNS outage causes no failures. A name is
+// resolved again when its entry is a minute old, or when none of its addresses accepts a connection. In the latter case
+// the delay between lookups grows from 0.25 to 10 s.
 //
 // Owned by ZmqBus; lives on its executor.
 #pragma once
@@ -31,13 +31,13 @@ class HostCache {
   HostCache& operator=(const HostCache&) = delete;
   ~HostCache();
 
-  // The last good answer, with the address that last took a connection in front. Empty: there is none yet.
+  // Returns the cached addresses, if any. The address that last accepted a connection comes first.
   HostNumbers known(const std::string& host);
-  // For a host that is not known: calls `found` once, never inside this call. It may take as long as the name server.
-  // unreachable: the host is unknown; overloaded.
+  // Resolves a host that is not cached. Calls `found` once, asynchronously, and has no timeout of its own. The errors
+  // are unreachable (unknown host) and overloaded.
   void find(const std::string& host, Found found);
 
-  // What came of dialling.
+  // Report the result of a connection attempt.
   void note_connected(const std::string& host, const std::string& number);
   void note_failed(const std::string& host);
 
@@ -47,8 +47,8 @@ class HostCache {
  private:
   struct Host {
     HostNumbers numbers;
-    std::string good;  // the number that last took a connection; empty: none has since the last failure
-    Error error;       // the last answer, if it was one
+    std::string preferred;  // the address that last accepted a connection; cleared by a failure
+    Error error;       // set if the last lookup failed
     std::vector<Found> waiting;
     NameService::QueryId query = 0;  // in flight; 0: none
     Instant asked{}, not_before{}, used{};
@@ -58,7 +58,7 @@ class HostCache {
   Host& host_of(const std::string& name);
   void ask(const std::string& name, Host& host);
   void on_answer(const std::string& name, Result<HostNumbers> answer);
-  void prefer_good(const std::string& name, Host& host, const std::string& before);
+  void move_preferred_first(const std::string& name, Host& host, const std::string& before);
 
   // Set once.
   Executor& executor_;
@@ -67,7 +67,7 @@ class HostCache {
 
   // State.
   std::map<std::string, Host> hosts_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for callbacks that were posted before the end
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // lets posted callbacks detect destruction
 };
 
 }  // namespace gfs::bus

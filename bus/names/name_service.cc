@@ -39,7 +39,7 @@ std::unexpected<Error> unknown_host(const std::string& host, int error) {
 Result<HostNumbers> look_up(const std::string& host) {
   addrinfo* first = nullptr;
   int error = 0;
-  // Only the kinds of address that this machine has itself, or else any: a name may stand for its own loopback.
+  // First try only the address families that this machine has. Then try all, because the name may resolve to loopback.
   for (const int flags : {AI_ADDRCONFIG, 0}) {
     addrinfo hints{};
     hints.ai_flags = flags;
@@ -62,7 +62,8 @@ Result<HostNumbers> look_up(const std::string& host) {
   return numbers;
 }
 
-// The threads are detached, and this object is never destroyed: the process can end while a name server is silent.
+// The threads are detached and this object is never destroyed, so that a hanging lookup cannot delay the process's
+// exit.
 class SystemNames final : public NameService {
  public:
   QueryId ask(const std::string& host, Executor& executor, Answer answer) override {
@@ -126,7 +127,7 @@ class SystemNames final : public NameService {
     --threads_;
   }
 
-  // With the lock: an executor whose query was forgotten may be gone.
+  // The caller must hold the lock, because an executor may be destroyed as soon as its query is cancelled.
   void finish(const std::string& host, const Result<HostNumbers>& result) {
     for (const auto& [id, waiting] : waiting_) {
       if (waiting.host == host) post(waiting, result);
@@ -136,7 +137,7 @@ class SystemNames final : public NameService {
 
   std::mutex mutex_;  // guards everything below
   std::map<QueryId, Waiting> waiting_;
-  std::deque<std::string> queue_;  // names that no thread asks for yet
+  std::deque<std::string> queue_;  // names that are waiting for a thread
   unsigned threads_ = 0;
   QueryId last_query_ = 0;
 };

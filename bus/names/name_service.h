@@ -1,7 +1,7 @@
-// NameService: asks for the addresses of a host without blocking the thread that wants to know.
+// NameService: resolves host names without blocking the calling thread.
 //
-// The system's own (DNS, mDNS, /etc/hosts) may take half a minute to say that nobody answers for a name. So it has
-// threads of its own, at most 32, each for one name. Tests have a table instead.
+// The system resolver (DNS, mDNS, /etc/hosts) may take half a minute to time out, so it runs on up to 32 threads, one
+// name per thread. Tests use a table instead.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace gfs::bus {
 
-// Numbers without brackets: "192.168.1.7", "fe80::1%eth0".
+// IP addresses without brackets, such as "192.168.1.7" or "fe80::1%eth0".
 using HostNumbers = std::vector<std::string>;
 
 class NameService {
@@ -24,13 +24,13 @@ class NameService {
 
   virtual ~NameService() = default;
 
-  // Posts the answer to the executor, once: at least one number, IPv4 before IPv6. unreachable: the host is unknown;
-  // overloaded.
+  // Posts `answer` to the executor once, with at least one address, IPv4 before IPv6. The errors are unreachable
+  // (unknown host) and overloaded.
   virtual QueryId ask(const std::string& host, Executor& executor, Answer answer) = 0;
-  // After it nothing more is posted, but what was posted before may still run: `answer` must allow for that.
+  // Cancels a query. A callback that was already posted may still run, and must tolerate that.
   virtual void forget(QueryId query) = 0;
 
-  // The system's, shared by the process; safe on every thread.
+  // Returns the system resolver, which is shared by the process and thread-safe.
   static NameService& system();
 };
 

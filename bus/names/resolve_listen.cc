@@ -20,7 +20,7 @@ namespace {
 
 constexpr Duration kTime = 10s;
 
-// Whether a socket can be bound to it. Nothing is sent.
+// Tests whether the IP address is local by binding a socket to it. Nothing is sent.
 bool is_own(const std::string& number) {
   addrinfo hints{};
   hints.ai_flags = AI_NUMERICHOST;

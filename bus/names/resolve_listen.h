@@ -1,4 +1,4 @@
-// Host names in a --listen address: ZeroMQ binds to numbers only.
+// Resolves host names in a --listen address, because ZeroMQ cannot bind to a host name.
 #pragma once
 
 #include <vector>
@@ -8,11 +8,11 @@
 
 namespace gfs::bus {
 
-// "tcp://localhost:7500" becomes "tcp://127.0.0.1:7500": the host's first address that is this machine's. Numbers, "*",
-// interfaces ("eth0") and other transports stay as they are.
+// Replaces a host name with its first address that belongs to this machine: "tcp://localhost:7500" becomes
+// "tcp://127.0.0.1:7500". IP addresses, "*", interfaces ("eth0") and other transports are unchanged.
 //
-// It waits up to 10 s for the name service, and is for main(), before its loop runs. unreachable: the host is unknown.
-// invalid_argument: it is another machine.
+// Blocks for up to 10 s, so call it from main() before the loop runs. Fails with unreachable for an unknown host, and
+// with invalid_argument if the host is another machine.
 Result<> resolve_listen(Address& listen, NameService& names = NameService::system());
 
 // Whether this machine has the host of `address` ("tcp://HOST:PORT" or "HOST:PORT") at the moment: the number, an address
@@ -22,8 +22,8 @@ Result<> check_own_address(const Address& address, NameService& names = NameServ
 // Blocks until this machine has the hosts of all `addresses`, which after a power failure may be long after the boot.
 void wait_for_addresses(const std::vector<Address>& addresses);
 
-// What a node may be known as that was told to listen at `address`: the address itself, and with each number of its host
-// name. Waits as above.
+// Returns the aliases of a listen address: the address itself, and one for each IP address of its host. Blocks as
+// above.
 std::vector<Address> listen_names(const Address& address, NameService& names = NameService::system());
 
 }  // namespace gfs::bus

@@ -1,5 +1,5 @@
-// Identity: who sent a message, as its connection's key proves it. Without keys there is none, and a node is what it says
-// in its envelopes.
+// Identity: the sender of a message, as authenticated by the key of its connection. In a cluster without keys, messages
+// have no identity, and the claims in their envelopes are trusted.
 #pragma once
 
 #include <memory>
@@ -14,8 +14,8 @@ struct Identity {
   PublicKey key;
   std::string name;
   Role role = kClient;
-  std::string node;       // the server or master whose key it is: its id; empty: not bound to one
-  std::string path = {};  // it may reach only what is in this directory; empty: everything
+  std::string node;       // the id of the server or master that owns the key; empty: not bound to a node
+  std::string path = {};  // the directory to which the key is limited; empty: no limit
 };
 
 }  // namespace gfs::bus

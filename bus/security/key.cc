@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 
-// Programs that link the archives by names of their own need not know of it. lld looks for it by itself.
+// Makes lld link libsodium automatically, so that programs which link our static libraries need not list it.
 #pragma comment(lib, "sodium")
 
 namespace gfs::bus {

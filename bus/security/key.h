@@ -1,6 +1,6 @@
-// The keys by which nodes and people are known: CURVE25519 pairs, as ZeroMQ's CURVE takes them.
+// The Curve25519 key pairs that authenticate nodes and users, in the format of ZeroMQ's CURVE mechanism.
 //
-// Secrets are wiped from memory when they end. They never go into a log, a message or an error.
+// A secret is wiped from memory when it is destroyed. It must never appear in a log, a message or an error.
 #pragma once
 
 #include <array>
@@ -21,7 +21,7 @@ struct PublicKey {
   bool nil() const { return *this == PublicKey{}; }
   // 43 characters: A-Z a-z 0-9 - _
   std::string text() const;
-  // malformed; never repeats what it was given, which may be a secret in the wrong place.
+  // Fails with malformed. The error never quotes the input, which might be a secret that was pasted by mistake.
   static Result<PublicKey> parse(std::string_view text);
 };
 
@@ -34,11 +34,11 @@ class Secret {
   Secret& operator=(const Secret&) = default;
   ~Secret() { wipe(); }
 
-  // From the machine's source of randomness. For main() and for people's commands: nodes get their keys from outside.
+  // Uses the system's randomness, so call it only from main() or a CLI command. Nodes receive their keys as arguments.
   static Secret random();
   std::string text() const;
   static Result<Secret> parse(std::string_view text);
-  bool operator==(const Secret& other) const;  // takes as long for equal as for different ones
+  bool operator==(const Secret& other) const;  // compares in constant time
 
   std::array<std::uint8_t, kSize> bytes{};
 
@@ -50,7 +50,7 @@ struct KeyPair {
   PublicKey key;
   Secret secret;
 
-  // The same pair for the same seed.
+  // Derives a pair deterministically from the seed.
   static KeyPair from(const Secret& seed);
   static KeyPair random() { return from(Secret::random()); }
 };

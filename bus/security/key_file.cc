@@ -40,7 +40,7 @@ class Descriptor {
   int number_;
 };
 
-// The open file, and not what the path names by now.
+// Checks the open descriptor, because the path may refer to a different file by now.
 Result<> check_private(int file, const std::string& path) {
   struct stat status{};
   if (::fstat(file, &status) != 0) return fail(Code::io_error, "{}: {}", path, std::strerror(errno));
@@ -78,7 +78,7 @@ Error open_error(const std::string& path, int number) {
 
 // A link to a key file survives when the key is replaced. Other links are not followed, so that no other file can be
 // overwritten through them.
-std::string file_behind(const std::string& path) {
+std::string resolve_key_link(const std::string& path) {
   struct stat link{};
   const bool trusted =
       ::lstat(path.c_str(), &link) == 0 && S_ISLNK(link.st_mode) && (link.st_uid == ::geteuid() || link.st_uid == 0);
@@ -139,7 +139,7 @@ Result<KeyFile> KeyFile::load(const std::string& path) {
 }
 
 Result<> KeyFile::save(const std::string& given) const {
-  const std::string path = file_behind(given);
+  const std::string path = resolve_key_link(given);
   const std::filesystem::path folder = std::filesystem::path(path).parent_path();
   std::error_code error;
   if (!folder.empty() && !std::filesystem::exists(folder, error)) {
@@ -186,7 +186,7 @@ std::string KeyFile::text() const {
 Result<KeyFile> KeyFile::parse(std::string_view text, std::string name) {
   if (Token::looks_like_one(text)) return fail(Code::malformed, "{} contains a token, not a key", name);
   Result<Config> config = Config::parse(text, name);
-  if (!config) return fail(Code::malformed, "{} is not a key file", name);  // the reason could repeat the secret
+  if (!config) return fail(Code::malformed, "{} is not a key file", name);  // the parser might quote the secret
   std::string cluster, key, secret;
   std::vector<std::string> masters;
   KeyFile file;

@@ -9,18 +9,18 @@ namespace gfs::bus {
 namespace {
 
 constexpr std::uint32_t kWaitMs = 20'000;
-constexpr Duration kAnswerTime = 10s;  // with the handshake, over a long link
-constexpr Duration kAgain = 200ms, kHedge = 250ms;
-constexpr Retry kWatchPauses{Retry::Kind::jittered, kAgain, 2s, 0};
+constexpr Duration kKeyCallTimeout = 10s;  // allows for a handshake over a slow link
+constexpr Duration kKeyRetryDelay = 200ms, kHedge = 250ms;
+constexpr Retry kWatchPauses{Retry::Kind::jittered, kKeyRetryDelay, 2s, 0};
 constexpr Duration kWarnAfter = 5s;   // a new key needs a moment to reach all masters, and so does a new leader
-constexpr Duration kOldMaster = 60s;  // after the answer of a master whose release has no keys
+constexpr Duration kOldMasterDelay = 60s;  // the retry delay if the master's version does not support keys
 
 }  // namespace
 
 KeyWatch::KeyWatch(Endpoint& endpoint, Keyring& keys, bool of_master)
-    : endpoint_(endpoint), keys_(keys), of_master_(of_master), introductions_(endpoint, keys) {
-  keys_.set_source({[this] { return !of_master_ && refresh(); },
-                    [this](const Address& address) { on_stranger(address); },
+    : endpoint_(endpoint), keys_(keys), is_master_(of_master), introductions_(endpoint, keys) {
+  keys_.set_source({[this] { return !is_master_ && refresh(); },
+                    [this](const Address& address) { on_unexpected_key(address); },
                     [this](const Address& address) { return introductions_.meeting(address); }});
 }
 
@@ -34,11 +34,12 @@ void KeyWatch::prefer(const Address& master) {
   if (master == preferred_ || MUTANT("key_watch_first_master")) return;
   const bool asked = master == this->master();
   preferred_ = master;
-  asked_ = {};
+  last_refresh_ = {};
   failures_ = 0;
   keys_.expect_master(master);
-  if (!asking_.empty()) {  // it may have failed at this master before it was introduced, and wait for a dead one
-    asking_.cancel();
+  // The fetch may have failed at this master before its introduction, and now be waiting for a dead master.
+  if (!refreshing_.empty()) {
+    refreshing_.cancel();
     (void)refresh();
   }
   if (following_.empty() || asked) return;
@@ -46,20 +47,20 @@ void KeyWatch::prefer(const Address& master) {
   following_.spawn(run());
 }
 
-void KeyWatch::on_stranger(const Address& address) {
+void KeyWatch::on_unexpected_key(const Address& address) {
   // The introduction comes first, so that the refresh waits for it and does not dial with the wrong keys again.
   if (std::ranges::count(keys_.masters(), address) > 0) introductions_.meet_soon(address);
-  if (!of_master_) (void)refresh();
+  if (!is_master_) (void)refresh();
 }
 
 Task<> KeyWatch::run() {
-  // Until this node has registered, a master without keys takes it for a stranger.
-  while (!keys_.used() && endpoint_.cluster().nil()) co_await endpoint_.executor().sleep(kAgain);
+  // A master without keys does not recognize this node until the node has registered.
+  while (!keys_.used() && endpoint_.cluster().nil()) co_await endpoint_.executor().sleep(kKeyRetryDelay);
   Instant failing_since;
   for (int attempt = 0;;) {
-    const bool waits = kept_ && (revision_ != 0 || !keys_.used());
-    Result<> done = co_await ask(master(), waits ? kWaitMs : 0).outcome();
-    if (done && !kept_) done = co_await keep().outcome();
+    const bool long_poll = saved_ && (revision_ != 0 || !keys_.used());
+    Result<> done = co_await fetch(master(), long_poll ? kWaitMs : 0).outcome();
+    if (done && !saved_) done = co_await keep().outcome();
     attempt = done ? 0 : attempt + 1;
     if (done) continue;
     ++failures_;
@@ -68,24 +69,24 @@ Task<> KeyWatch::run() {
     if (attempt == 1) failing_since = now;
     const log::Level level = now - failing_since < kWarnAfter ? log::Level::debug : log::Level::warn;
     if (keys_.used()) log::write_limited(level, "keys_not_heard", {{"why", done.error().text()}});
-    co_await endpoint_.executor().sleep(old ? kOldMaster : kWatchPauses.delay(attempt / 3, endpoint_.random()));
+    co_await endpoint_.executor().sleep(old ? kOldMasterDelay : kWatchPauses.delay(attempt / 3, endpoint_.random()));
   }
 }
 
-// First the file: a key that is lost would keep this node out one day.
+// Saves the key before registering it. Losing a registered key would lock this node out once keys are required.
 Task<> KeyWatch::keep() {
   if (settings_.keep) co_await settings_.keep(endpoint_.cluster(), masters_, keys_.beside());
   if (keys_.open() && !keys_.lets_in(keys_.own().key, false)) {
     AdoptKey mine{keys_.own().key, settings_.node ? settings_.node() : std::string()};
     if (mine.node.empty()) co_await fail(Code::unavailable, "this node is not known yet");
-    (void)co_await endpoint_.call(Peer::at(master()), std::move(mine), CallOptions{kAnswerTime});
+    (void)co_await endpoint_.call(Peer::at(master()), std::move(mine), CallOptions{kKeyCallTimeout});
   }
-  kept_ = true;
+  saved_ = true;
 }
 
 std::vector<Address> KeyWatch::masters() const {
   std::vector<Address> all = keys_.masters();
-  if (of_master_) {
+  if (is_master_) {
     std::erase_if(all, [&](const Address& one) { return keys_.keys_at(one) == std::vector{keys_.own().key}; });
   }
   const auto preferred = std::ranges::find(all, preferred_);
@@ -98,36 +99,36 @@ Address KeyWatch::master() const {
   return all.empty() ? Address() : all[failures_ % all.size()];
 }
 
-Task<> KeyWatch::ask(Address master, std::uint32_t wait_ms, Duration delay) {
+Task<> KeyWatch::fetch(Address master, std::uint32_t wait_ms, Duration delay) {
   if (master.empty()) co_await fail(Code::unreachable, "no master is known");
   if (delay > Duration::zero()) co_await endpoint_.executor().sleep(delay);
-  const WatchKeys question{revision_, wait_ms};
+  const WatchKeys request{revision_, wait_ms};
   CallOptions options;
-  options.deadline = kAnswerTime + std::chrono::milliseconds(wait_ms);
-  const WatchKeys::Reply news = co_await endpoint_.call(Peer::at(master), question, options);
-  if (news.revision == question.revision || news.revision == revision_) co_return;
-  if (of_master_ && news.version == 0) co_await fail(Code::unavailable, "the list of {} has no version", master);
-  // Without a master this process could never ask again.
-  if (std::ranges::none_of(news.keys, [](const KeyInfo& one) { return one.role == kMaster && !one.addresses.empty(); }))
+  options.deadline = kKeyCallTimeout + std::chrono::milliseconds(wait_ms);
+  const WatchKeys::Reply reply = co_await endpoint_.call(Peer::at(master), request, options);
+  if (reply.revision == request.revision || reply.revision == revision_) co_return;
+  if (is_master_ && reply.version == 0) co_await fail(Code::unavailable, "the list of {} has no version", master);
+  // Reject a list without masters, because this process could never fetch another list after it.
+  if (std::ranges::none_of(reply.keys, [](const KeyInfo& one) { return one.role == kMaster && !one.addresses.empty(); }))
     co_await fail(Code::unavailable, "a master has no list of keys yet");
-  const bool changes = keys_.open() || news.open;
-  if (!keys_.update(known_keys(news.keys), news.open, news.version))
+  const bool changes = keys_.open() || reply.open;
+  if (!keys_.update(known_keys(reply.keys), reply.open, reply.version))
     co_await fail(Code::unavailable, "the master at {} has an outdated list of keys", master);
-  revision_ = news.revision;
-  if (std::exchange(masters_, keys_.known_masters()) != keys_.known_masters() || changes) kept_ = false;
+  revision_ = reply.revision;
+  if (std::exchange(masters_, keys_.known_masters()) != keys_.known_masters() || changes) saved_ = false;
 }
 
-Task<> KeyWatch::ask_around() {
+Task<> KeyWatch::fetch_from_any() {
   std::vector<Address> all = masters();
   if (all.empty()) co_return;
   if (MUTANT("key_watch_first_master")) all.resize(1);
   Promise<void> done;
   Future<void> ended = done.future();
   std::size_t left = all.size();
-  TaskGroup asks;
+  TaskGroup fetches;
   for (const Address& one : all) {
     const Duration delay = preferred_.empty() || one == preferred_ ? Duration::zero() : kHedge;
-    asks.spawn(ask(one, 0, delay), [&](const Result<>& answered) {
+    fetches.spawn(fetch(one, 0, delay), [&](const Result<>& answered) {
       if (answered || --left == 0) done.set({});
     });
   }
@@ -135,10 +136,10 @@ Task<> KeyWatch::ask_around() {
 }
 
 bool KeyWatch::refresh() {
-  if (!asking_.empty()) return true;
+  if (!refreshing_.empty()) return true;
   const Instant now = endpoint_.executor().now();
-  if (asked_ != Instant{} && now < asked_ + kAgain) return false;
-  asking_.spawn(ask_around(), [this](const Result<>&) { asked_ = endpoint_.executor().now(); });
+  if (last_refresh_ != Instant{} && now < last_refresh_ + kKeyRetryDelay) return false;
+  refreshing_.spawn(fetch_from_any(), [this](const Result<>&) { last_refresh_ = endpoint_.executor().now(); });
   return true;
 }
 

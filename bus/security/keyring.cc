@@ -15,13 +15,13 @@ namespace {
 // Data, events and gossip use the ports after that of the control address.
 constexpr unsigned kPortsAfter = 3;
 
-// From those ports to those for keys beside them.
-constexpr unsigned kPortsBeside = 5;
+// The distance from a regular port to its side port.
+constexpr unsigned kSidePortOffset = 5;
 
 constexpr std::size_t kLearnedMax = 256, kSharedMax = 4096, kExpectedMax = 32;
 
-// Keys that are tried at an address that nobody has listed.
-constexpr std::size_t kLikelyMax = 16;
+// The maximum number of keys to try at one address.
+constexpr std::size_t kCandidateKeysMax = 16;
 
 }  // namespace
 
@@ -48,14 +48,14 @@ Address beside(const Address& address) {
   const std::size_t begin = address.rfind(':') + 1;
   unsigned port = 0;
   (void)std::from_chars(address.data() + begin, address.data() + address.size(), port);
-  return address.substr(0, begin) + std::to_string(port == 0 ? 0 : port + kPortsBeside);
+  return address.substr(0, begin) + std::to_string(port == 0 ? 0 : port + kSidePortOffset);
 }
 
 Keyring::Keyring(KeyPair own, std::vector<KnownMaster> masters, bool beside) : own_(std::move(own)) {
   std::vector<Known> known;
   for (KnownMaster& one : masters) known.push_back({{one.key, "master", kMaster, {}}, {std::move(one.address)}});
   set(std::move(known));
-  beside_ = answers_beside_ = beside;
+  migrating_ = prefer_side_port_ = beside;
 }
 
 Keyring::Keyring(const KeyFile& file) : Keyring(file.pair, file.masters, file.beside) {
@@ -73,7 +73,7 @@ std::vector<Keyring::Known> known_keys(const std::vector<KeyInfo>& keys) {
 
 void Keyring::set(std::vector<Known> all, bool open) {
   listed_ = std::move(all);
-  open_ = beside_ = answers_beside_ = open;
+  keys_optional_ = migrating_ = prefer_side_port_ = open;
   rebuild();
 }
 
@@ -107,11 +107,11 @@ void Keyring::rebuild() {
   for (const Known& one : listed_) {
     const PublicKey key = one.identity.key;
     for (const Address& address : one.addresses) {
-      const auto [first, last] = next->at.equal_range(address);
-      if (std::none_of(first, last, [&](const auto& any) { return any.second == key; })) next->at.emplace(address, key);
+      const auto [first, last] = next->by_address.equal_range(address);
+      if (std::none_of(first, last, [&](const auto& any) { return any.second == key; })) next->by_address.emplace(address, key);
     }
     const bool fresh = next->keys.emplace(key, std::make_shared<const Identity>(one.identity)).second;
-    if (fresh && !one.identity.node.empty()) next->of.emplace(one.identity.node, key);
+    if (fresh && !one.identity.node.empty()) next->by_node.emplace(one.identity.node, key);
   }
   for (const PublicKey& key : endorsed_.masters)
     next->keys.emplace(key, std::make_shared<const Identity>(Identity{key, "master", kMaster, {}}));
@@ -123,26 +123,26 @@ void Keyring::rebuild() {
     before = std::exchange(table_, next);
   }
   ++generation_;
-  // Guests come and go, and have no connection that matters.
-  const bool gone = before && std::ranges::any_of(before->keys, [&](const auto& one) {
+  // Guest keys are short-lived, so removing one does not count as a revocation.
+  const bool any_revoked = before && std::ranges::any_of(before->keys, [&](const auto& one) {
                       return one.second->role != kGuest && !next->keys.contains(one.first);
                     });
   std::erase_if(learned_, [&](const auto& one) { return !next->keys.contains(one.second); });
-  tell(gone);
+  notify_observers(any_revoked);
 }
 
 void Keyring::learn(const Address& address, const PublicKey& key) {
   const auto found = learned_.find(address);
   if (found != learned_.end() ? found->second == key : learned_.size() >= kLearnedMax) return;
   learned_[address] = key;
-  tell(false);
+  notify_observers(false);
 }
 
 void Keyring::learn_beside(bool beside) {
-  if (std::exchange(answers_beside_, beside) != beside) tell(false);
+  if (std::exchange(prefer_side_port_, beside) != beside) notify_observers(false);
 }
 
-void Keyring::tell(bool revoked) {
+void Keyring::notify_observers(bool revoked) {
   for (const auto& [id, observer] : std::map(observers_)) observer(revoked);
 }
 
@@ -160,8 +160,8 @@ bool Keyring::lets_in(const PublicKey& key, bool listens) const {
   const std::shared_ptr<const Table> all = table();
   const auto found = all->keys.find(key);
   if (found == all->keys.end()) return false;
-  const Identity& who = *found->second;
-  return !listens || (who.role != kMetrics && who.role != kGuest && who.path.empty());
+  const Identity& holder = *found->second;
+  return !listens || (holder.role != kMetrics && holder.role != kGuest && holder.path.empty());
 }
 
 std::shared_ptr<const Identity> Keyring::find(const PublicKey& key) const {
@@ -171,7 +171,7 @@ std::shared_ptr<const Identity> Keyring::find(const PublicKey& key) const {
 
 std::vector<PublicKey> Keyring::keys_of(std::string_view node) const {
   std::vector<PublicKey> keys;
-  const auto [first, last] = table_->of.equal_range(node);
+  const auto [first, last] = table_->by_node.equal_range(node);
   for (auto one = first; one != last; ++one) keys.push_back(one->second);
   return keys;
 }
@@ -180,7 +180,7 @@ const Secret& Keyring::shared_with(const PublicKey& key) {
   if (const auto known = shared_.find(key); known != shared_.end()) return known->second;
   if (shared_.size() >= kSharedMax) shared_.clear();
   Secret& shared = shared_[key];
-  // It fails for a few keys that nobody has. Theirs is a secret of this process then.
+  // This fails only for degenerate public keys. Use a random secret for them, which no peer can know.
   if (crypto_box_beforenm(shared.bytes.data(), key.bytes.data(), own_.secret.bytes.data()) != 0)
     shared = Secret::random();
   return shared;
@@ -193,11 +193,11 @@ std::vector<Address> Keyring::masters() const {
     const bool master = found != table_->keys.end() && found->second->role == kMaster;
     if (master && std::ranges::find(all, address) == all.end()) all.push_back(address);
   };
-  for (const auto& [address, key] : table_->at) add(address, key);
-  // A master that was restored elsewhere. Its other ports, such as that for gossip, are learned, too.
+  for (const auto& [address, key] : table_->by_address) add(address, key);
+  // Include masters that were restored at a new address. learned_ also has their other ports, which are skipped.
   for (const auto& [address, key] : learned_) {
     const bool other_port = std::ranges::any_of(controls_of(address), [&](const Address& one) {
-      return one != address && (table_->at.contains(one) || learned_.contains(one));
+      return one != address && (table_->by_address.contains(one) || learned_.contains(one));
     });
     if (!other_port) add(address, key);
   }
@@ -252,8 +252,8 @@ std::vector<PublicKey> Keyring::listed_at(const Address& address) const {
   const PublicKey* answered = nullptr;
   // A key that has answered at a data or gossip port must not hide a newer key of that node.
   for (const Address& control : controls_of(address)) {
-    const auto [first, last] = table_->at.equal_range(control);
-    for (auto one = first; one != last && keys.size() < kLikelyMax; ++one) keys.push_back(one->second);
+    const auto [first, last] = table_->by_address.equal_range(control);
+    for (auto one = first; one != last && keys.size() < kCandidateKeysMax; ++one) keys.push_back(one->second);
     if (const auto found = learned_.find(control); answered == nullptr && found != learned_.end())
       answered = &found->second;
     if (!keys.empty()) break;
@@ -268,12 +268,12 @@ std::vector<PublicKey> Keyring::listed_at(const Address& address) const {
 std::vector<PublicKey> Keyring::keys_at(const Address& address) const {
   std::vector<PublicKey> likely = listed_at(address);
   if (!likely.empty()) return likely;
-  // A shadow that can take the master's place has the key of that one.
+  // A standby shares the key of its master.
   const std::shared_ptr<const Identity> self = find(own_.key);
   if (self && self->role == kMaster) likely.push_back(own_.key);
   for (const Role role : {kShadow, kMaster}) {  // the last ones are tried first
     for (const auto& [key, identity] : table_->keys) {
-      if (identity->role == role && key != own_.key && likely.size() < kLikelyMax) likely.push_back(key);
+      if (identity->role == role && key != own_.key && likely.size() < kCandidateKeysMax) likely.push_back(key);
     }
   }
   return likely;

@@ -1,12 +1,12 @@
-// Keyring: the keys that a process knows: its own pair, who is let in, and at which address which key answers.
+// Keyring: the key pair of this process, the authorized keys, and the key to expect at each address.
 //
-// All buses of the process use it. On a server the list comes from the master's state, and the latest one counts: a key
-// that has gone from it gets no answer any more. People's programs let nobody in, and ask for the servers' keys.
+// All buses of a process share the keyring. On a server, the list comes from the master's state, and a key loses access
+// as soon as it disappears from the list. Clients accept no connections, and use the list to authenticate servers.
 //
-// A cluster that begins to use keys while it runs (NodeBus) has two kinds of ports for a time: those where everybody is
-// let in, as before, and beside them, five further on, those for the owners of keys.
+// While a running cluster migrates to keys (see NodeBus), each node has two sets of ports. The regular ports still
+// accept connections without a key. The side ports, whose numbers are higher by five, accept authenticated connections.
 //
-// lets_in() may be called on any thread; the rest on the loop's. Outlives the buses.
+// lets_in() is thread-safe. Call all other methods on the loop's thread. The keyring must outlive the buses.
 #pragma once
 
 #include <cstdint>
@@ -29,14 +29,14 @@ struct KeyInfo;  // bus/messages/keys.h
 
 class Keyring {
  public:
-  // A key that is let in.
+  // An authorized key.
   struct Known {
     Identity identity;
-    std::vector<Address> addresses;  // control addresses where it answers; none for people
+    std::vector<Address> addresses;  // the control addresses of its node; empty for a user's key
   };
 
-  // `masters`: until there is a list; none: the cluster may have no keys, and `own` waits until it has. `beside`: this
-  // process was stopped while the cluster changed over, and hears later how things are.
+  // `masters` are trusted until a key list arrives. If there are none, the cluster may have no keys, and `own` is
+  // unused until it has. `beside` means that the process was stopped during a migration, which may have ended since.
   explicit Keyring(KeyPair own, std::vector<KnownMaster> masters = {}, bool beside = false);
   explicit Keyring(const KeyFile& file);
 
@@ -49,11 +49,12 @@ class Keyring {
 
   // Whether the cluster has keys.
   bool used() const { return !table_->keys.empty(); }
-  // Whether it is changing over: keys are taken beside the other ports, where, if `open`, everybody is let in.
-  bool beside() const { return beside_; }
-  bool open() const { return open_; }
+  // beside() is true while the cluster migrates to keys, so that the side ports are in use. open() is true if the
+  // regular ports still accept connections without a key.
+  bool beside() const { return migrating_; }
+  bool open() const { return keys_optional_; }
 
-  // Who may connect from now on, and whether others may, too.
+  // Replaces the authorized keys. With `open`, connections without a key are accepted as well.
   void set(std::vector<Known> all, bool open = false);
   // The same for a list with a version (0: from a master of 0.1.0). Returns false, and changes nothing, if this process
   // already has a newer list. A list that is only older than the key file does not change which masters are trusted.
@@ -62,23 +63,24 @@ class Keyring {
   void trust(const Endorsement& endorsement);
   // Accepts this key as a guest, whatever the lists say. Call it only when the cluster has keys.
   void admit_guest(const PublicKey& key);
-  // Called after set() and learn(). `revoked`: a key has gone.
+  // Observers are called after set() and learn(). `revoked` is true if a key was removed.
   using ObserverId = std::uint64_t;
   ObserverId on_change(std::function<void(bool revoked)> observer);
   void forget(ObserverId observer) { observers_.erase(observer); }
 
-  // `listens`: to the events alone, where no message of its says who it is. They are about all files.
+  // Whether the key may connect. `listens` selects the stricter check for the event port, which publishes events about
+  // all files and has no requests that could be authorized individually.
   bool lets_in(const PublicKey& key, bool listens) const;
-  // Changes with each set(): what find() said before may be different now.
+  // Increases whenever the table of keys is rebuilt, which invalidates cached results of find().
   std::uint64_t generation() const { return generation_; }
-  // Null: it is not let in (any more).
+  // Returns null if the key is not authorized.
   std::shared_ptr<const Identity> find(const PublicKey& key) const;
-  // Those of a server or master, by its id.
+  // Returns the keys of the server or master with this id.
   std::vector<PublicKey> keys_of(std::string_view node) const;
-  // Only this process and the owner of that key know it.
+  // Returns the Diffie-Hellman secret that this process shares with the owner of `key`.
   const Secret& shared_with(const PublicKey& key);
 
-  // Where masters answer.
+  // Returns the addresses of the masters.
   std::vector<Address> masters() const;
   // Whether this process has received the key list of its cluster, and the address does not belong to a master.
   bool is_other_node(const Address& address) const;
@@ -87,14 +89,14 @@ class Keyring {
   std::vector<PublicKey> master_keys() const;
   // A master may answer at this address, although no list names it.
   void expect_master(const Address& address);
-  // The keys that may answer at an address, the likeliest one last: those that are known to, or those of all masters and
-  // shadows, which may have names that nobody has listed.
+  // Returns the keys to try at an address, with the most likely key last. For an unknown address these are the keys of
+  // the masters and shadows, because they may be reachable under unlisted host names.
   std::vector<PublicKey> keys_at(const Address& address) const;
   bool knows(const Address& address) const { return !listed_at(address).empty(); }
-  // This key has answered there: perhaps a name of its own that nobody had listed.
+  // Records that a handshake with this key succeeded at the address, which may be an unlisted alias of the node.
   void learn(const Address& address, const PublicKey& key);
-  // Where keys were taken last, and are tried first.
-  bool answers_beside() const { return answers_beside_; }
+  // Whether to try the side port first, because the last authenticated connection used a side port.
+  bool answers_beside() const { return prefer_side_port_; }
   void learn_beside(bool beside);
 
   // How the process learns keys that it lacks.
@@ -106,34 +108,34 @@ class Keyring {
   void set_source(Source source) { source_ = std::move(source); }
   void on_missing(std::function<bool()> refresh) { source_.refresh = std::move(refresh); }
   bool refresh() const { return source_.refresh && source_.refresh(); }
-  // For buses: whether a dial should wait, as the key of this address is being fetched.
+  // Whether a bus should delay connecting, because the key of this address is being fetched.
   bool waits_for(const Address& address) const;
   void note_stranger(const Address& address) const;
 
  private:
   struct Table {
     std::map<PublicKey, std::shared_ptr<const Identity>> keys;
-    std::multimap<Address, PublicKey> at;  // control addresses; one may have been that of several nodes
-    std::multimap<std::string, PublicKey, std::less<>> of;  // by node
+    std::multimap<Address, PublicKey> by_address;  // by control address, which several nodes may have used over time
+    std::multimap<std::string, PublicKey, std::less<>> by_node;  // by node
   };
   std::shared_ptr<const Table> table() const;
-  // Those that are listed, and the one that answered last comes last.
+  // Returns the keys that are listed or learned for the address. The most recently successful key comes last.
   std::vector<PublicKey> listed_at(const Address& address) const;
-  void tell(bool revoked);
-  // Makes the table from listed_, endorsed_ and guest_.
+  void notify_observers(bool revoked);
+  // Builds the table from listed_, endorsed_ and guest_.
   void rebuild();
 
   const KeyPair own_;
   ClusterId cluster_;
-  std::uint64_t version_ = 0, listed_version_ = 0;  // the latter: of the last complete list
+  std::uint64_t version_ = 0, listed_version_ = 0;  // listed_version_ belongs to the last complete list
   std::vector<Known> listed_;
   Endorsement endorsed_;
   PublicKey guest_;
   std::set<Address> expected_;
-  mutable std::mutex mutex_;  // of table_
+  mutable std::mutex mutex_;  // guards table_
   std::shared_ptr<const Table> table_;
   std::uint64_t generation_ = 0;
-  bool beside_ = false, open_ = false, answers_beside_ = false;
+  bool migrating_ = false, keys_optional_ = false, prefer_side_port_ = false;
   std::map<Address, PublicKey> learned_;
   std::map<PublicKey, Secret> shared_;
   std::map<ObserverId, std::function<void(bool)>> observers_;
@@ -141,13 +143,14 @@ class Keyring {
   Source source_;
 };
 
-// Each one as a key that is accepted.
+// Converts a master's key list to keyring entries.
 std::vector<Keyring::Known> known_keys(const std::vector<KeyInfo>& keys);
 
-// The control addresses that this one may belong to: "tcp://pi1:7503" to that with port 7500, "ipc://a.data" to "ipc://a".
+// Returns the control addresses that `address` may belong to. For example, "tcp://pi1:7503" may belong to port 7500,
+// and "ipc://a.data" to "ipc://a".
 std::vector<Address> controls_of(const Address& address);
 
-// Where keys are taken beside this address: "tcp://pi1:7505" for that with port 7500, "ipc://a.keys" for "ipc://a".
+// Returns the side port of an address: "tcp://pi1:7505" for port 7500, and "ipc://a.keys" for "ipc://a".
 Address beside(const Address& address);
 
 }  // namespace gfs::bus

@@ -1,4 +1,4 @@
-// The names of roles, as people type them.
+// Converts between roles and their names on the command line.
 #pragma once
 
 #include <string_view>
@@ -8,9 +8,9 @@
 
 namespace gfs::bus {
 
-// "chunkserver"; "role 3" has no name and gives "?".
+// Returns a name such as "chunkserver", or "?" for a role without a name.
 std::string_view name_of(Role role);
-// invalid_argument: lists those that there are.
+// Fails with invalid_argument, and lists the valid names in the error.
 Result<Role> role_named(std::string_view name);
 
 }  // namespace gfs::bus

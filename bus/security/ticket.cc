@@ -10,9 +10,9 @@ namespace gfs::bus {
 
 namespace {
 
-// In letters: the key of the master that gave it, the terms, and one seal for each server.
+// A ticket is the base64 encoding of the issuing master's key, the terms, and one seal for each server.
 constexpr std::size_t kSealSize = 16, kSealsMax = 32, kTextMax = 1024;
-constexpr std::int64_t kSkewMs = 10'000;  // between a master and what a server last heard of its time
+constexpr std::int64_t kSkewMs = 10'000;  // how far a server's view of the master's clock may lag
 constexpr int kAlphabet = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 constexpr std::string_view kPurpose = "gfs ticket 1";
 
@@ -78,14 +78,14 @@ Result<> check_ticket(Keyring& keys, const PublicKey& holder, std::string_view t
   ticket.changes = in.u8() != 0;
   if (failed != 0 || end != text.data() + text.size() || in.failed())
     return fail(Code::malformed, "chunk {}: the ticket is malformed", part.handle);
-  const std::shared_ptr<const Identity> giver = keys.find(master);
+  const std::shared_ptr<const Identity> issuer = keys.find(master);
   // Its master may have been removed since. The next layout has a ticket from the leader.
-  if (!giver) return fail(Code::stale_version, "chunk {}: the ticket is from an unknown master", part.handle);
-  if (giver->role != kMaster)
+  if (!issuer) return fail(Code::stale_version, "chunk {}: the ticket is from an unknown master", part.handle);
+  if (issuer->role != kMaster)
     return fail(Code::not_allowed, "chunk {}: the ticket was issued by a node that is not a master", part.handle);
-  const std::string mine = seal(keys.shared_with(master), holder, ticket);
+  const std::string expected = seal(keys.shared_with(master), holder, ticket);
   bool found = false;
-  while (in.left() >= kSealSize) found = sodium_memcmp(in.span(kSealSize).data(), mine.data(), kSealSize) == 0 || found;
+  while (in.left() >= kSealSize) found = sodium_memcmp(in.span(kSealSize).data(), expected.data(), kSealSize) == 0 || found;
   if (!found) return fail(Code::not_allowed, "chunk {}: the ticket is for another chunk or server", part.handle);
   if (part.changes && !ticket.changes)
     return fail(Code::not_allowed, "chunk {}: the ticket is for reading", part.handle);

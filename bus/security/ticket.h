@@ -1,7 +1,7 @@
-// Ticket: what a master allows a key that is limited to a directory at the servers of a chunk, for a minute.
+// Ticket: a permission from a master that gives a directory-limited key access to one chunk for a minute.
 //
-// Masters and servers know each other's keys. So a master can seal a ticket for each server, which no third one can make
-// or check, and nothing else has to be shared between them. Keys without a limit need no tickets.
+// Masters and servers know each other's public keys, so each pair has a shared secret. The master uses it to compute a
+// seal (a MAC) for each server, which no third party can forge or verify. Keys without a limit need no tickets.
 #pragma once
 
 #include <string>
@@ -18,17 +18,18 @@ inline constexpr std::int64_t kTicketMs = 60'000;
 
 struct Ticket {
   ChunkHandle handle;
-  std::uint64_t begin = 0, end = ~std::uint64_t{0};  // the part of the chunk
-  bool changes = false;                              // it may also change it
-  std::int64_t until_ms = 0;                         // by the master's time
+  std::uint64_t begin = 0, end = ~std::uint64_t{0};  // the permitted byte range of the chunk
+  bool changes = false;                              // the holder may also write
+  std::int64_t until_ms = 0;                         // the expiry time, on the master's clock
 };
 
-// For all members of the chunk whose keys are known. `keys`: of the master that gives it.
+// Issues a ticket that is valid at all members of the chunk whose keys are known. `keys` is the master's keyring.
 std::string give_ticket(Keyring& keys, const PublicKey& holder, const Ticket& ticket,
                         const std::vector<Member>& members);
 
-// At a server: whether the ticket lets its holder do this now.
-//   not_allowed: it is for something else, or nobody who may has given it · stale_version: its time is over
+// Checks on a chunkserver that the ticket permits this access now.
+//   not_allowed: the ticket does not cover the access, or its issuer is not a master
+//   stale_version: the ticket has expired, or its issuer is unknown
 Result<> check_ticket(Keyring& keys, const PublicKey& holder, std::string_view text, const Places::Part& part,
                       std::int64_t now_ms);
 

@@ -17,7 +17,7 @@ constexpr std::size_t kAddressMax = 255;
 constexpr std::size_t kBytesMax = 32 + 16 + 1 + Token::kMastersMax * (32 + 1 + kAddressMax) + 4;
 
 constexpr std::size_t kPastedMax = 64 << 10;
-constexpr std::size_t kTypicalDomainMax = 15;  // of a host with the name gfs1
+constexpr std::size_t kTypicalDomainMax = 15;  // the longest domain expected after a host name "gfs1."
 
 Error malformed() { return {Code::malformed, "this token is cut off or was changed; copy all of it again", {}}; }
 

@@ -1,5 +1,5 @@
-// Token: the one line with which a machine joins a cluster: where its masters are, their keys, and a secret that works
-// once. The secret is the seed of a key pair that may ask for `key.join` and nothing else.
+// Token: a one-line invitation to join a cluster. It holds the addresses and keys of the masters, and a single-use
+// secret. The secret is the seed of a key pair that is authorized only for `key.join`.
 //
 //   gfs1.<base64, as in URLs>   secret 32, cluster 16, n u8, n x {master's key 32, length u8, address}, CRC32C
 //

@@ -6,10 +6,10 @@ namespace gfs::bus {
 
 namespace {
 
-// Twice what one file reads ahead: ZeroMQ goes on sending while the loop of a busy machine wakes up.
+// Twice the read-ahead of one file, so that ZeroMQ has data to send until the loop of a busy machine wakes up.
 constexpr std::size_t kHeldMax = 8 << 20;
 
-// A frame that took longer to leave, those before it included, shows a slow connection.
+// A connection counts as slow if a frame takes longer than this to send, including its time in the queue.
 constexpr Duration kSlow = 250ms;
 
 }  // namespace
@@ -48,15 +48,15 @@ bool LentBytes::full() const { return held_ > 0 && (slow_ || held_ >= kHeldMax);
 bool LentBytes::crowded() {
   const std::lock_guard lock(mutex_);
   if (!full()) return false;
-  asked_ = true;
+  room_wanted_ = true;
   return true;
 }
 
-void LentBytes::tell() {
+void LentBytes::notify_room() {
   std::function<void()> room;
   {
     const std::lock_guard lock(mutex_);
-    asked_ = telling_ = false;
+    room_wanted_ = notify_posted_ = false;
     room = room_;
   }
   if (room) room();
@@ -64,16 +64,16 @@ void LentBytes::tell() {
 
 bool LentBytes::idle() const {
   const std::lock_guard lock(mutex_);
-  return held_ == 0 && !asked_;
+  return held_ == 0 && !room_wanted_;
 }
 
 void LentBytes::returned(std::size_t size, Duration took) {
   const std::lock_guard lock(mutex_);
   held_ -= size;
   slow_ = took > kSlow;
-  if (full() || !asked_ || telling_ || loop_ == nullptr) return;
-  telling_ = true;
-  loop_->post_from_any_thread([self = shared_from_this()] { self->tell(); });
+  if (full() || !room_wanted_ || notify_posted_ || loop_ == nullptr) return;
+  notify_posted_ = true;
+  loop_->post_from_any_thread([self = shared_from_this()] { self->notify_room(); });
 }
 
 }  // namespace gfs::bus

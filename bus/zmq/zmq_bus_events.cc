@@ -1,4 +1,4 @@
-// What ZmqBus does with events: one XPUB for its own, and a SUB for each publisher that this node hears.
+// The event handling of ZmqBus: one XPUB socket for publishing, and a SUB socket for each publisher it subscribes to.
 #include <algorithm>
 #include <cstring>
 
@@ -11,19 +11,19 @@ namespace gfs::bus {
 
 namespace {
 
-// Limits of a topic or prefix, and of the prefixes that subscribers ask for.
+// The maximum length of a topic or prefix, and the maximum number of subscribed prefixes.
 constexpr std::size_t kTopicMax = 4096;
 constexpr std::size_t kPrefixesMax = 65536;
 
-// Subscriptions travel with up to this many bytes of their prefix, and the events for longer ones are picked here. libzmq
-// writes those of 246 to 255 bytes so that the publisher closes the connection (seen in 4.3.4), again and again and
-// without an error; and released publishers take none above 4087.
+// Subscriptions send at most this many bytes of a prefix, and longer prefixes are matched locally. libzmq (seen in
+// 4.3.4) encodes prefixes of 246 to 255 bytes incorrectly, so that the publisher keeps closing the connection without
+// an error. Released publishers also reject prefixes above 4087 bytes.
 constexpr std::size_t kPrefixSent = 245;
 
-// A subscription's frame has the name of its command as well.
+// Extra space in a subscription frame for the command name.
 constexpr std::size_t kCommandName = 64;
 
-constexpr Duration kAgain = 1s;  // after an error of this machine
+constexpr Duration kEventRetryDelay = 1s;  // the retry delay after a local error
 
 }  // namespace
 
@@ -47,7 +47,7 @@ void ZmqBus::publish_again() {
   Result<> opened = open_events();
   if (opened) return;
   log::error("events_not_published", {{"why", opened.error().text()}});
-  loop_.after(kAgain, [this, alive = alive_] {
+  loop_.after(kEventRetryDelay, [this, alive = alive_] {
     if (*alive) publish_again();
   });
 }
@@ -65,7 +65,7 @@ Result<> ZmqBus::publish(std::string topic, Frames frames) {
   return count_sent({}, size);
 }
 
-// ZeroMQ reports the first subscriber of a prefix, and the end of the last one.
+// ZeroMQ reports only the first subscription and the last unsubscription of each prefix.
 void ZmqBus::on_subscribed(const Parts& parts) {
   const std::string text = parts[0].str();
   if (parts.count() != 1 || text.empty()) return;
@@ -94,7 +94,7 @@ Result<> ZmqBus::subscribe(const Address& publisher, std::string prefix) {
   return subscription.receiver->socket().subscribe(prefix.substr(0, kPrefixSent));
 }
 
-// ZeroMQ reconnects and subscribes again by itself, except over inproc.
+// ZeroMQ reconnects and resubscribes automatically, except over inproc.
 Result<> ZmqBus::connect_subscription(const Address& publisher, Subscription& subscription) {
   auto receiver =
       std::make_shared<ZmqReceiver>(poller_, [this, publisher](const Parts& parts) { on_published(publisher, parts); });
@@ -128,7 +128,7 @@ Result<> ZmqBus::connect_subscription(const Address& publisher, Subscription& su
   return {};
 }
 
-// The address to connect to; empty: the host is being asked for, and follow_host() comes later.
+// Returns the resolved address. If the lookup is still running, returns an empty address, and follow_host() runs later.
 Address ZmqBus::number_of(const Address& publisher) {
   const std::string host = host_name(publisher);
   if (host.empty()) return publisher;
@@ -159,7 +159,7 @@ void ZmqBus::follow_publishers() {
     if (connected) continue;
     log::error("events_not_heard", {{"publisher", publisher}, {"why", connected.error().text()}});
     subscription.key = {};
-    loop_.after(kAgain, [this, alive = alive_] {
+    loop_.after(kEventRetryDelay, [this, alive = alive_] {
       if (*alive) follow_publishers();
     });
   }
@@ -178,14 +178,14 @@ Result<> ZmqBus::watch_handshakes(const Address& publisher, Subscription& subscr
                event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
     }
     if (!failed) return;
-    loop_.after(kAgain, [this, alive = alive_, publisher, watched] {
+    loop_.after(kEventRetryDelay, [this, alive = alive_, publisher, watched] {
       if (!*alive || watched.expired()) return;
       subscriptions_.at(publisher).dialled.clear();
       follow_publishers();
     });
   };
   Result<> monitored = socket.monitor_into(*subscription.handshakes, look);
-  // ZeroMQ tells of further events only when the earlier ones have been read.
+  // ZeroMQ signals new events only after the earlier events have been read.
   if (monitored) loop_.post(look);
   return monitored;
 }

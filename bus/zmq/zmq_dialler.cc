@@ -45,11 +45,11 @@ ZmqDialler::ZmqDialler(EventLoop& loop, HostCache& hosts, Owner& owner, const Ad
     : loop_(loop), hosts_(hosts), owner_(owner), address_(address), host_(host_name(address)), check_(loop) {}
 
 Result<> ZmqDialler::start() {
-  until_ = loop_.now() + kDialTime;
-  if (!host_.empty()) numbers_ = hosts_.known(host_);
-  if (host_.empty() || !numbers_.empty()) return next();
-  asking_ = std::make_shared<bool>(true);
-  hosts_.find(host_, [this, asking = std::weak_ptr(asking_)](const Result<HostNumbers>& numbers) {
+  deadline_ = loop_.now() + kDialTime;
+  if (!host_.empty()) untried_ips_ = hosts_.known(host_);
+  if (host_.empty() || !untried_ips_.empty()) return next();
+  lookup_alive_ = std::make_shared<bool>(true);
+  hosts_.find(host_, [this, asking = std::weak_ptr(lookup_alive_)](const Result<HostNumbers>& numbers) {
     if (!asking.expired()) on_found(numbers);
   });
   set_timer(kDialTime);
@@ -57,21 +57,21 @@ Result<> ZmqDialler::start() {
 }
 
 void ZmqDialler::on_found(const Result<HostNumbers>& numbers) {
-  asking_.reset();
-  if (!numbers) return give_up({true, numbers.error().message});
-  numbers_ = *numbers;
-  until_ = loop_.now() + kDialTime;
+  lookup_alive_.reset();
+  if (!numbers) return abandon_attempt({true, numbers.error().message});
+  untried_ips_ = *numbers;
+  deadline_ = loop_.now() + kDialTime;
   Result<> dialled = next();
-  if (!dialled) give_up({true, dialled.error().message});
+  if (!dialled) abandon_attempt({true, dialled.error().message});
 }
 
 Result<> ZmqDialler::next() {
   reached_ = false;
-  set_timer((until_ - loop_.now()) / static_cast<int>(std::max<std::size_t>(numbers_.size(), 1)));
+  set_timer((deadline_ - loop_.now()) / static_cast<int>(std::max<std::size_t>(untried_ips_.size(), 1)));
   if (host_.empty()) return owner_.connect_to(address_);
-  number_ = std::move(numbers_.front());
-  numbers_.erase(numbers_.begin());
-  return owner_.connect_to(with_host(address_, number_));
+  current_ip_ = std::move(untried_ips_.front());
+  untried_ips_.erase(untried_ips_.begin());
+  return owner_.connect_to(with_host(address_, current_ip_));
 }
 
 void ZmqDialler::reached() {
@@ -81,43 +81,43 @@ void ZmqDialler::reached() {
 
 void ZmqDialler::succeeded() {
   stop();
-  if (!host_.empty()) hosts_.note_connected(host_, number_);
+  if (!host_.empty()) hosts_.note_connected(host_, current_ip_);
 }
 
 void ZmqDialler::failed(LinkLoss why) {
   if (why.reason.empty() && reached_)
     why = {true, fmt::format("the connection was {}", kClosedEarly), Cause::handshake_closed};
   if (why.reason.empty() && !address_.starts_with("tcp://")) why = loss_of(ECONNREFUSED, {});
-  if (!why.reason.empty()) return give_up(std::move(why));
-  check_.start(host_.empty() ? address_ : with_host(address_, number_),
-               [this](int error) { give_up(loss_of(error, number_)); });
+  if (!why.reason.empty()) return abandon_attempt(std::move(why));
+  check_.start(host_.empty() ? address_ : with_host(address_, current_ip_),
+               [this](int error) { abandon_attempt(loss_of(error, current_ip_)); });
 }
 
-// Gives up this attempt, and all if it was the last.
-void ZmqDialler::give_up(LinkLoss why) {
+// Abandons the current attempt. Tries the next address, or reports the failure if there is none.
+void ZmqDialler::abandon_attempt(LinkLoss why) {
   stop();
-  // Only if every address refuses, there is no process.
-  if (why_.reason.empty() || why_.cause == Cause::connection_refused) why_ = std::move(why);
-  while (!numbers_.empty()) {
+  // Report a refusal only if every address refused, because callers conclude that no process is listening.
+  if (failure_.reason.empty() || failure_.cause == Cause::connection_refused) failure_ = std::move(why);
+  while (!untried_ips_.empty()) {
     Result<> dialled = next();
     if (dialled) return;
-    why_ = {true, dialled.error().message};
+    failure_ = {true, dialled.error().message};
   }
-  if (!number_.empty()) hosts_.note_failed(host_);
-  owner_.on_not_dialled(std::exchange(why_, {}));
+  if (!current_ip_.empty()) hosts_.note_failed(host_);
+  owner_.on_not_dialled(std::exchange(failure_, {}));
 }
 
-void ZmqDialler::on_time() {
-  if (asking_) return give_up({true, fmt::format("unknown host {}: no name server has answered within 2 s", host_)});
+void ZmqDialler::on_timeout() {
+  if (lookup_alive_) return abandon_attempt({true, fmt::format("unknown host {}: no name server has answered within 2 s", host_)});
   if (reached_ && owner_.handshake_moves()) return set_timer(kDialTime);
-  give_up({true, reached_ ? "no handshake within 2 s" : "no answer within 2 s"});
+  abandon_attempt({true, reached_ ? "no handshake within 2 s" : "no answer within 2 s"});
 }
 
 void ZmqDialler::set_timer(Duration wait) {
   loop_.cancel(timer_);
   timer_ = loop_.after(wait, [this] {
     timer_ = 0;
-    on_time();
+    on_timeout();
   });
 }
 
@@ -125,7 +125,7 @@ void ZmqDialler::stop() {
   loop_.cancel(timer_);
   timer_ = 0;
   check_.stop();
-  asking_.reset();
+  lookup_alive_.reset();
 }
 
 }  // namespace gfs::bus

@@ -1,12 +1,12 @@
-// ZmqDialler: leads one connection from the name of a host to the address that takes it.
+// ZmqDialler: resolves the host of one connection, and tries its addresses until one accepts.
 //
-//   tcp://pi1.lan:7500 ──► HostCache ──► tcp://192.168.1.7:7500 ──► tcp://[fd00::7]:7500 ──► given up, with the reason
+//   tcp://pi1.lan:7500 ──► HostCache ──► tcp://192.168.1.7:7500 ──► tcp://[fd00::7]:7500 ──► failure, with the reason
 //
-// ZeroMQ would ask for names on its I/O thread, which carries every connection of the process. So it gets numbers only,
-// one at a time. All of them share the two seconds that a peer has to answer. A handshake gets more time for as long as
-// the peer takes part in it.
+// ZeroMQ would resolve names on its I/O thread and block every connection of the process, so it is given only IP
+// addresses, one at a time. All attempts share a timeout of two seconds, which is extended while a handshake
+// progresses.
 //
-// Owned by ZmqLink; the loop's thread.
+// Owned by ZmqLink, and used on the loop's thread.
 #pragma once
 
 #include <memory>
@@ -22,9 +22,9 @@ class ZmqDialler {
  public:
   class Owner {
    public:
-    // Begins to connect. An earlier attempt is over.
+    // Starts a connection attempt, which replaces any earlier attempt.
     virtual Result<> connect_to(const Address& address) = 0;
-    // No address takes the connection. Never called inside start().
+    // Reports that all addresses have failed. Never called inside start().
     virtual void on_not_dialled(LinkLoss why) = 0;
     // Whether the peer has sent bytes since the last call, and the handshake is still within its limit.
     virtual bool handshake_moves() = 0;
@@ -39,8 +39,8 @@ class ZmqDialler {
   Result<> start();
   void stop();
 
-  // The owner tells how the attempt goes: the transport is connected; the handshake succeeded; the attempt failed, and
-  // its sockets are closed. `why` has no reason if ZeroMQ does not say.
+  // The owner reports the progress of an attempt: reached() when the transport is connected, succeeded() after the
+  // handshake, and failed() after it has closed the sockets. `why` has no reason if ZeroMQ reports none.
   void reached();
   bool is_reached() const { return reached_; }
   void succeeded();
@@ -48,9 +48,9 @@ class ZmqDialler {
 
  private:
   Result<> next();
-  void give_up(LinkLoss why);
+  void abandon_attempt(LinkLoss why);
   void on_found(const Result<HostNumbers>& numbers);
-  void on_time();
+  void on_timeout();
   void set_timer(Duration wait);
 
   // Set once.
@@ -58,17 +58,17 @@ class ZmqDialler {
   HostCache& hosts_;
   Owner& owner_;
   const Address address_;
-  const std::string host_;  // empty: the address has no name
+  const std::string host_;  // empty if the address contains no host name
 
   // State.
-  HostNumbers numbers_;  // not tried yet
-  std::string number_;   // being tried
-  LinkLoss why_;         // the earlier ones failed
+  HostNumbers untried_ips_;  // not tried yet
+  std::string current_ip_;   // being tried
+  LinkLoss failure_;         // why the earlier addresses failed
   bool reached_ = false;
-  Instant until_;
+  Instant deadline_;
   TimerId timer_ = 0;
   ConnectCheck check_;
-  std::shared_ptr<bool> asking_;  // null: no answer of the name service is wanted
+  std::shared_ptr<bool> lookup_alive_;  // reset to ignore the result of a pending lookup
 };
 
 }  // namespace gfs::bus

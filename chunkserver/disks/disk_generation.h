@@ -1,14 +1,14 @@
-// DiskGeneration: what shows that a disk was put back from an older image.
+// DiskGeneration: detects a disk that was restored from an older image.
 //
-// Each start of a server begins a new generation of each of its disks: a random number. The master logs it when the
-// server registers, and the disk keeps it as `confirmed`. An image from before does not have it:
+// At each start, a server gives each disk a new random generation number. The master logs it when the server registers,
+// and the disk then stores it as `confirmed`. An older image lacks that number:
 //
 //   start       file {confirmed A, next B}
 //   register    "disk D comes from A and is in B"     the master knows A: it logs B.  It knows C: the disk is older
-//   confirm     file {confirmed B}                    before anybody may rely on the replicas here
+//   confirm     file {confirmed B}                    before the replicas on the disk are relied on
 //
-// `next` stays the same until it is confirmed, however often the server starts: a crash between two steps is no reason
-// to doubt the disk. An image of the same generation is told by the journal's last record (bus::DiskProgress).
+// `next` is kept across restarts until it is confirmed, so a crash between two steps does not make the disk look old.
+// An older image from the same generation is detected by the journal's last record (bus::DiskProgress).
 //
 // DATA/generation: magic, format, confirmed, next, the machine's boot id when `confirmed` was written, CRC; replaced
 // atomically.
@@ -24,21 +24,21 @@ namespace gfs::chunkserver {
 
 struct DiskGeneration {
   std::uint64_t confirmed = 0;  // 0: none
-  std::uint64_t next = 0;       // 0: none has begun since
+  std::uint64_t next = 0;       // 0: there is no unconfirmed generation
   std::string boot;             // 36 characters at most
   bool operator==(const DiskGeneration&) const = default;
 
   std::uint64_t present() const { return next != 0 ? next : confirmed; }
 };
 
-// Begins a generation, durably, unless one has begun that was never confirmed. On a full disk the last one goes on. A
-// damaged file is logged, and counts as a disk that was never confirmed. wrong_version.
+// Durably starts a generation, unless there is an unconfirmed one. A full disk keeps its current generation. A damaged
+// file is logged, and treated as if the disk had never been confirmed. May fail with wrong_version.
 Task<DiskGeneration> begin_generation(Disk& disk, Random& random);
-// The present generation is the confirmed one from now on; durable.
+// Durably marks the current generation as confirmed.
 Task<DiskGeneration> confirm_generation(Disk& disk, DiskGeneration generation, std::string boot);
 
 std::string encode_generation(const DiskGeneration& generation);
-// corrupt, wrong_version.
+// Fails with corrupt or wrong_version.
 Result<DiskGeneration> decode_generation(const Bytes& bytes);
 
 }  // namespace gfs::chunkserver

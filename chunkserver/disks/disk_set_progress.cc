@@ -1,4 +1,4 @@
-// DiskSet, progress: what the master needs to tell that a disk was put back from an older image, and what follows.
+// The part of DiskSet that reports each disk's progress, and acts when the master finds that a disk is an older image.
 #include <algorithm>
 
 #include "base/log.h"
@@ -55,7 +55,7 @@ Task<> DiskSet::note_compared(std::vector<bus::DiskProgress> asked, std::vector<
     auto said = std::ranges::find(asked, slot.id, &bus::DiskProgress::disk);
     if (!alive(slot) || said == asked.end()) continue;
     Stack* stack = slot.stack.get();
-    if (said->generation != stack->generation.present()) continue;  // the disk came back after the question
+    if (said->generation != stack->generation.present()) continue;  // the disk was reopened after the request
     if (stack->generation.next != 0 && std::ranges::find(confirmed, slot.id) != confirmed.end()) {
       Disk& disk = *slot.given.disk;
       Result<DiskGeneration> kept = co_await confirm_generation(disk, stack->generation, disk.boot_id()).outcome();

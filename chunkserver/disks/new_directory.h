@@ -1,4 +1,4 @@
-// Whether a data directory is one that a server could be made in, and whether a disk may be missing there.
+// Classifies a data directory, to decide whether it can be formatted or may be the mount point of a missing disk.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,13 @@
 namespace gfs::chunkserver {
 
 enum class DirectoryUse : std::uint8_t {
-  missing,      // it can be made
-  mount_point,  // a disk without data of gfs
+  missing,      // it does not exist yet
+  mount_point,  // a mounted disk without gfs data
   empty,        // the mount point of a missing disk looks like this, too
   used,         // there is something in it, or it cannot be read
 };
 
-// The folder lost+found and a lock file count as nothing.
+// Ignores lost+found and a lock file.
 DirectoryUse look_at_directory(const std::string& path);
 
 }  // namespace gfs::chunkserver

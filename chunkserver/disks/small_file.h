@@ -7,7 +7,7 @@
 
 namespace gfs::chunkserver {
 
-// At most `size_max` + 1 bytes; none if there is no such file. corrupt: it is empty.
+// Reads at most `size_max` + 1 bytes. Returns no bytes for a missing file, and fails with corrupt for an empty file.
 Task<Bytes> read_small(Disk& disk, std::string path, std::size_t size_max);
 // Atomic, and durable when it returns.
 Task<> replace_small(Disk& disk, std::string path, std::string content);

@@ -1,4 +1,4 @@
-// HeartbeatLoop: the masters of a group that do not lead, and how one of them takes over.
+// The part of HeartbeatLoop that stays in contact with the Raft followers, and handles a change of leader.
 #include <algorithm>
 #include <tuple>
 
@@ -56,7 +56,7 @@ Task<bus::Done> HeartbeatLoop::leader_changed(bus::LeaderChanged news, bus::Call
   const bus::LogPosition& seen = memory_.seen();
   const bool newer = std::tie(news.epoch, news.term) > std::tie(seen.epoch, seen.term);
   if (!ever_registered_ || !newer || !caller.peer.dialled()) co_return bus::Done{};
-  // It lost the leadership for a moment, and what it knew of the chunks here.
+  // The same master was re-elected, and lost its knowledge of this server's chunks in between.
   if (caller.peer == master()) {
     report_due_ = true;
     co_return bus::Done{};

@@ -10,7 +10,7 @@ namespace gfs::chunkserver {
 
 namespace {
 
-constexpr Duration kCallTime = 6s;  // with the handshake, over a long link
+constexpr Duration kCallTime = 6s;  // allows for a handshake over a slow link
 constexpr Duration kRetry = 1s;
 
 Task<> ask(bus::Endpoint& endpoint, bus::Address master, bus::Address address) {
@@ -20,8 +20,8 @@ Task<> ask(bus::Endpoint& endpoint, bus::Address master, bus::Address address) {
   endpoint.set_cluster({});
   const bus::Hello::Reply said = co_await endpoint.call(peer, std::move(hello), options);
   endpoint.set_cluster(said.cluster);
-  if (said.term != 0 && !said.masters.empty()) peer = bus::Peer::at(said.masters.front());  // the one that leads
-  // As HeartbeatLoop would advertise it.
+  if (said.term != 0 && !said.masters.empty()) peer = bus::Peer::at(said.masters.front());  // the leader
+  // Compute the address that HeartbeatLoop would advertise.
   const std::string here = endpoint.bus().ends(master).here;
   const std::string host = bus::is_loopback(here) && !said.host.empty() ? said.host : here;
   bus::CheckNewServer check{bus::advertised(address, host)};

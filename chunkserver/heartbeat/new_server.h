@@ -1,7 +1,7 @@
 // Asks a master whether an empty directory may become a new server.
 //
-// The directory may be the mount point of a disk that is missing. A new server there would fill the disk below it, and
-// the old one would be missed although its disk is at hand.
+// The directory may be the mount point of a missing disk. A new server there would fill the parent file system, and the
+// old server would count as lost although its disk only needs to be mounted.
 #pragma once
 
 #include <string>
@@ -11,8 +11,8 @@
 
 namespace gfs::chunkserver {
 
-// Returns when a master allows it, or if all of them are too old to know the question. Waits for a master that answers.
-// refused: a server that was not drained was at `address` (or at this machine's, if that is a wildcard).
+// Waits until a master allows it. Also succeeds if all masters are too old to support the request. Fails with refused
+// if an undrained server is registered at `address` (for a wildcard, at this machine's address).
 Task<> check_new_server(bus::Endpoint& endpoint, std::vector<bus::Address> masters, bus::Address address,
                         std::string directory);
 

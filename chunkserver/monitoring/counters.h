@@ -1,6 +1,6 @@
-// What a chunkserver counts for its metrics. No decision depends on it.
+// The counters behind a chunkserver's metrics. No decision depends on them.
 //
-// A server is one thread, so each thread has its own, without a lock. Simulated servers share theirs.
+// They are thread-local and need no lock, because a server runs on one thread. Simulated servers share them.
 #pragma once
 
 #include <cstdint>

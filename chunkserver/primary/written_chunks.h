@@ -1,4 +1,4 @@
-// WrittenChunks: chunks that were written to since the master was last told, and when to tell it.
+// WrittenChunks: tracks the chunks that were modified since the last report to the master, and when each report is due.
 //
 // A chunk is due when nothing was written to it for kQuiet, or after kLongest of writing. Writers usually report their
 // files themselves before that, and the master then has nothing to record.
@@ -25,7 +25,7 @@ class WrittenChunks {
 
   struct Written {
     Instant first{}, last{};
-    std::int64_t overwritten_ms = 0;  // the master's time when bytes that were there last changed; 0: none did
+    std::int64_t overwritten_ms = 0;  // the time of the last overwrite, on the master's clock; 0: none
     bool synced = false;              // a writer has synced since then
   };
 
@@ -48,7 +48,7 @@ class WrittenChunks {
     if (found != chunks_.end() && found->second.written.overwritten_ms != 0) put_back(fork, found->second.written, now);
   }
 
-  // Takes out the chunks that are due, at most `most`, the oldest first.
+  // Removes and returns up to `most` chunks that are due, oldest first.
   std::vector<std::pair<ChunkHandle, Written>> take(Instant now, std::size_t most) {
     std::vector<std::pair<ChunkHandle, Written>> out;
     while (out.size() < most && !due_.empty() && due_.begin()->first <= now) {
@@ -67,7 +67,7 @@ class WrittenChunks {
     }
     return out;
   }
-  // A chunk that was taken could not be reported: it is due again after kQuiet.
+  // Requeues a chunk whose report failed. It is due again after kQuiet.
   void put_back(ChunkHandle handle, const Written& written, Instant now) {
     const auto later = chunks_.find(handle);
     const bool synced = written.synced && (later == chunks_.end() || later->second.written.overwritten_ms == 0);
@@ -78,7 +78,7 @@ class WrittenChunks {
  private:
   struct Entry {
     Written written;
-    Instant due{};  // not before
+    Instant due{};  // the earliest possible time; take() recomputes it
   };
   std::map<ChunkHandle, Entry> chunks_;
   std::set<std::pair<Instant, ChunkHandle>> due_;

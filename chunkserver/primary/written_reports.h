@@ -1,8 +1,8 @@
-// WrittenReports: tells the master which chunks were written to, so that it learns the sizes of files whose writers die
-// before they report them, and that bytes have changed.
+// WrittenReports: reports modified chunks to the master, so that it learns of growth and overwrites even if the writer
+// dies before reporting them.
 //
-// A report that is lost, or that the master cannot record, is repeated. What this server wrote last before it dies is
-// reported by the chunk's next primary, as far as the file grew.
+// A report is retried if it is lost or the master cannot record it. If this server dies first, the chunk's next primary
+// reports the growth, but not the overwrites.
 //
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
@@ -23,12 +23,12 @@ class WrittenReports {
   WrittenReports(Executor& executor, const PrimaryOrder& order, MasterLink& master)
       : executor_(executor), order_(order), master_(master) {}
 
-  // As PrimaryOrder::on_written and on_synced.
+  // The callbacks for PrimaryOrder::on_written and on_synced.
   void note(ChunkHandle handle, bool over) {
     chunks_.note(handle, executor_.now(), over ? std::max<std::int64_t>(master_.master_now(), 1) : 0);
   }
   void note_synced(ChunkHandle handle) { chunks_.note_synced(handle); }
-  // As ForkService::on_forked.
+  // The callback for ForkService::on_forked.
   void note_fork(ChunkHandle source, ChunkHandle fork) { chunks_.note_fork(source, fork, executor_.now()); }
 
   // Reports from time to time. Runs until it is cancelled.

@@ -9,18 +9,18 @@
 namespace gfs::c {
 
 Task<std::shared_ptr<client::Appender>> Appenders::open(client::Filesystem& filesystem, std::string path) {
-  if (looking_.flies(path)) {
-    // Its answer may be older than this call: the next one is for all that wait now.
+  if (lookups_.flies(path)) {
+    // The running lookup may predate this call. Wait for it, and then share a new lookup with the other waiters.
     Result<std::shared_ptr<client::Appender>> earlier =
-        co_await looking_.join(path, look_up(filesystem, path)).landing.outcome();
-    const bool master_is_away = !earlier && client::master_may_recover(earlier.error().code);
-    if (master_is_away) co_await fail(std::move(earlier));
+        co_await lookups_.join(path, look_up(filesystem, path)).landing.outcome();
+    const bool master_unavailable = !earlier && client::master_may_recover(earlier.error().code);
+    if (master_unavailable) co_await fail(std::move(earlier));
   }
-  co_return co_await looking_.join(path, look_up(filesystem, path)).landing;
+  co_return co_await lookups_.join(path, look_up(filesystem, path)).landing;
 }
 
 Task<std::shared_ptr<client::Appender>> Appenders::look_up(client::Filesystem& filesystem, std::string path) {
-  // One that is kept for the same file shares its state with this one.
+  // The new appender shares its state with any cached appender of the same file.
   std::shared_ptr<client::Appender> appender = co_await filesystem.open_appender(std::move(path));
   keep(filesystem.executor(), {}, appender);
   co_return appender;
@@ -38,7 +38,7 @@ Task<client::Appended> Appenders::append_as(client::Filesystem& filesystem, std:
   options.client = id.client;
   std::shared_ptr<client::Appender> appender = co_await filesystem.open_appender(std::move(path), options);
   // An appender that was used before knows the last chunk.
-  if (const auto kept = kept_.find({appender->info().inode, id.client}); kept != kept_.end())
+  if (const auto kept = cached_.find({appender->info().inode, id.client}); kept != cached_.end())
     appender = kept->second.appender;
   keep(filesystem.executor(), id.client, appender);
   static_cast<client::OpenAppender&>(*appender).expect_repeats(since_ms > 0 ? id.sequence : 0, since_ms);
@@ -47,15 +47,15 @@ Task<client::Appended> Appenders::append_as(client::Filesystem& filesystem, std:
 
 void Appenders::keep(Executor& executor, ClientId writer, std::shared_ptr<client::Appender> appender) {
   const InodeId file = appender->info().inode;
-  kept_[{file, writer}] = {std::move(appender), executor.now()};
-  if (kept_.size() > kMost)
-    kept_.erase(std::ranges::min_element(kept_, {}, [](const auto& one) { return one.second.used; }));
+  cached_[{file, writer}] = {std::move(appender), executor.now()};
+  if (cached_.size() > kMost)
+    cached_.erase(std::ranges::min_element(cached_, {}, [](const auto& one) { return one.second.used; }));
   if (!std::exchange(timer_, true)) drop_idle(executor);
 }
 
 void Appenders::drop_idle(Executor& executor) {
-  std::erase_if(kept_, [now = executor.now()](const auto& one) { return now >= one.second.used + kIdle; });
-  timer_ = !kept_.empty();
+  std::erase_if(cached_, [now = executor.now()](const auto& one) { return now >= one.second.used + kIdle; });
+  timer_ = !cached_.empty();
   if (!timer_) return;
   executor.at(executor.now() + kIdle, [self = shared_from_this(), &executor] { self->drop_idle(executor); });
 }

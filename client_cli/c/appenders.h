@@ -1,11 +1,11 @@
-// Appenders: keeps the appenders of the files that gfs_append() used of late, so that each of its calls need not find
-// the file's last chunk anew.
+// Appenders: caches the appenders of recently used files, so that gfs_append() need not locate the last chunk each
+// time.
 //
-// The master is still asked what the path means, as others may have removed or renamed the file; but once for all calls
-// that wait at the same time. At most kMost appenders are kept, each for kIdle after its last use.
+// The master still resolves the path, because another client may have removed or renamed the file, but concurrent calls
+// share one lookup. At most kMost appenders are cached, each for kIdle after its last use.
 //
-// Used on the client's thread, where a timer owns it while it keeps any: so it needs no end of its own, neither with the
-// client nor in the child of a fork().
+// Used on the client's thread. A timer owns the cache while it is not empty, so it needs no explicit shutdown when the
+// client closes or in the child of a fork().
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ class Appenders : public std::enable_shared_from_this<Appenders> {
                                    std::int64_t since_ms, Bytes record);
 
  private:
-  struct Kept {
+  struct Cached {
     std::shared_ptr<client::Appender> appender;
     Instant used;
   };
@@ -38,10 +38,10 @@ class Appenders : public std::enable_shared_from_this<Appenders> {
   void keep(Executor& executor, ClientId writer, std::shared_ptr<client::Appender> appender);
   void drop_idle(Executor& executor);
 
-  std::map<std::pair<InodeId, ClientId>, Kept> kept_;   // the id is nil for gfs_append()
+  std::map<std::pair<InodeId, ClientId>, Cached> cached_;   // the id is nil for gfs_append()
   std::map<ClientId, std::weak_ptr<Semaphore>> turns_;  // of the writers with calls in progress
   bool timer_ = false;
-  SingleFlight<std::string, std::shared_ptr<client::Appender>> looking_;  // by path
+  SingleFlight<std::string, std::shared_ptr<client::Appender>> lookups_;  // by path
 };
 
 }  // namespace gfs::c

@@ -1,4 +1,4 @@
-// gfs_calls: what the calls returned that were started with it.
+// gfs_calls: the completion queue for asynchronous calls.
 #include "client_cli/c/calls.h"
 
 #include <signal.h>
@@ -10,7 +10,7 @@
 #include <mutex>
 #include <thread>
 
-using namespace gfs;  // the functions of the library have no namespace
+using namespace gfs;  // the C API is in the global namespace
 
 namespace {
 
@@ -143,7 +143,7 @@ namespace gfs::c {
 
 Core make_core(client::Settings settings) {
   return {new client::Blocking(std::move(settings)), [](client::Blocking* last) {
-            // The client's own thread ends with it, so another one has to wait for that.
+            // The destructor joins the client's thread, so it must run on a different thread.
             if (last->is_on_its_thread()) {
               std::thread([last] { delete last; }).detach();
             } else {
@@ -221,7 +221,7 @@ int gfs_calls_start(gfs_calls* calls, const gfs_call* call) {
       calls->long_calls->start(call->id, std::move(made));
       return 0;
     }
-    // The client lives until the call is over.
+    // The callback keeps the client alive until the call completes.
     made.core->start<c::Returned>(std::move(made.work),
                                   [results = calls->results, id = call->id, core = made.core](
                                       Result<c::Returned> returned) { results->put({id, std::move(returned)}); });
@@ -235,7 +235,7 @@ void gfs_calls_cancel(gfs_calls* calls, std::uint64_t id) {
 
 int gfs_calls_next(gfs_calls* calls, gfs_result* result) {
   return c::guarded([&]() -> int {
-    // What the latest result of this thread points to.
+    // Owns the memory that this thread's latest result points to.
     thread_local Finished last;
     thread_local std::vector<gfs_entry> entries;
     if (Result<> here = calls->check_use(); !here) return c::note(std::move(here).error());

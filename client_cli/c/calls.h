@@ -74,13 +74,13 @@ struct Arguments {
 using Handler = Task<Returned> (*)(client::Filesystem&, Arguments);
 Call call_with(Handler handler, const gfs_call& call, std::size_t from_size = 0);
 
-// Bytes to write: the part [at, at + size).
+// Returns the range [at, at + size) of the data to write.
 using Part = std::function<Bytes(std::size_t at, std::size_t size)>;
 
 inline Part parts_of(Bytes bytes) {
   return [bytes = std::move(bytes)](std::size_t at, std::size_t size) { return bytes.slice(at, size); };
 }
-// For a blocking function, whose caller keeps the memory until the end.
+// For blocking functions, where the caller's buffer stays valid until the call returns.
 inline Part copies_of(const void* from) {
   return [from](std::size_t at, std::size_t size) { return copied(static_cast<const char*>(from) + at, size); };
 }

@@ -12,7 +12,7 @@
 #include "bus/zmq/zmq_context.h"
 #include "client_cli/c/core.h"
 
-using namespace gfs;  // the functions of the library have no namespace
+using namespace gfs;  // the C API is in the global namespace
 using c::note;
 using client::Filesystem;
 
@@ -50,8 +50,8 @@ Result<client::Settings> settings_of(const char* masters, const gfs_options* giv
   return settings;
 }
 
-// Without descriptors the loop and ZeroMQ would end the process: a client needs this many until it talks to a master.
-// Later it says so in its errors.
+// The number of file descriptors that a client needs to start. The event loop and ZeroMQ would abort the process
+// without them. A later shortage is reported as an ordinary error.
 constexpr std::size_t kDescriptors = 16;
 
 Result<> check_descriptors() {
@@ -69,7 +69,7 @@ Result<> check_descriptors() {
               kDescriptors, tried.size() - 1, std::strerror(why));
 }
 
-// ZeroMQ starts its threads with the first socket: now, while there are descriptors.
+// ZeroMQ starts its threads with the first socket. Trigger that now, while descriptors are known to be available.
 Task<> start_bus() {
   const zmq::socket_t first(bus::shared_context(), zmq::socket_type::pair);
   co_return;
@@ -81,7 +81,7 @@ const char* gfs_version(void) { return GFS_VERSION; }
 
 gfs_client* gfs_connect(const char* masters, const gfs_options* options) {
   return c::guarded([&]() -> gfs_client* {
-    log::set_level(log::Level::off);  // the terminal is the application's
+    log::set_level(log::Level::off);  // a library must not write to the application's terminal
     Result<client::Settings> settings = settings_of(masters, options);
     if (!settings) {
       note(std::move(settings).error());

@@ -1,4 +1,4 @@
-// What the functions of gfs.h share: the client behind a handle, and the errors of a thread.
+// Shared by the functions of gfs.h: the client behind a handle, and the per-thread error state.
 #pragma once
 
 #include <exception>
@@ -14,13 +14,13 @@
 
 namespace gfs::c {
 
-// Lives as long as one of the handles that were made with it, or a call. The last may go on any thread.
+// Owned jointly by the client's handles and running calls. The last reference may be released on any thread.
 using Core = std::shared_ptr<client::Blocking>;
 Core make_core(client::Settings settings);
 
 // Keeps the error for gfs_last_error(). Returns -code.
 int note(Error error);
-// A text that the caller may have left out. invalid_argument names it.
+// Copies a string argument. If it is null, fails with invalid_argument and names the argument.
 Result<std::string> text_of(const char* text, const char* name);
 // Both reject what only a later version of the library could understand.
 Result<> check_flags(int flags, int accepted);
@@ -31,7 +31,7 @@ Result<> copy_options(const void* given, void* to, std::size_t size);
 
 gfs_info shown(const client::FileInfo& info);
 
-// For each function of gfs.h: no exception leaves it.
+// Wraps the body of each function of gfs.h, and converts exceptions to error codes.
 template <class Work>
 auto guarded(Work work) noexcept -> decltype(work()) {
   using Returned = decltype(work());
@@ -50,16 +50,16 @@ auto guarded(Work work) noexcept -> decltype(work()) {
   }
 }
 
-// What a new file takes the place of: it gets the path that links lead to, and keeps the mode and the owner.
+// The destination of a new file: the path after resolving links, and the mode and owner of the file that it replaces.
 struct Place {
   std::string path;
   client::Filesystem::Finish how;
 };
 Task<Place> place_of(client::Filesystem& filesystem, std::string path);
-// The same if the entry at the path is known, and is no link. Nothing: the path is free.
+// Like place_of(), when the entry at the path is already known and is not a link. `there` is nullopt if none exists.
 Result<Place> place_at(std::string path, const std::optional<client::FileInfo>& there);
 
-// Runs the work, and gives what it returns, or -code.
+// Runs the work, and returns its result or -code.
 template <class T, class Work>
 std::int64_t number_of(const Core& core, Work work) {
   Result<T> done = core->run<T>(std::move(work));

@@ -8,11 +8,11 @@
 #include "client_cli/c/calls.h"
 #include "client_cli/client/io/open_file.h"
 
-using namespace gfs;  // the functions of the library have no namespace
+using namespace gfs;  // the C API is in the global namespace
 using client::Filesystem;
 
 struct gfs_file {
-  // Bytes [begin, end) that a write should have stored, and why it has not.
+  // The range [begin, end) of a failed write, and its error.
   struct Missing {
     std::uint64_t begin = 0, end = 0;
     Error why;
@@ -20,21 +20,21 @@ struct gfs_file {
 
   const c::Core core;
   std::shared_ptr<client::File> file;      // a replacement that is shortened gets a new one
-  const std::optional<c::Place> replaces;  // GFS_REPLACE: close gives it to the file
+  const std::optional<c::Place> replaces;  // with GFS_REPLACE: where the file is published on close
 
-  // On the client's thread. Only a file that replaces another one streams: nobody sees it before it is complete.
-  std::uint64_t end = 0;         // of what was written, with what is under way
-  bool streams = false;          // some of that is under way
+  // Used on the client's thread. Only a replacement streams its writes, because it is invisible until it is complete.
+  std::uint64_t end = 0;         // the end of the written data, including writes in flight
+  bool streams = false;          // writes are in flight
   bool may_stream = true;        // no write has failed
-  std::vector<Missing> missing;  // until other writes have stored all of it
-  Semaphore turn{1};             // of the calls
+  std::vector<Missing> missing;  // failed ranges that have not been rewritten yet
+  Semaphore turn{1};             // serializes the calls
   c::HandleUses uses;
 };
 
 namespace {
 
 constexpr std::size_t kPiece = 16 << 20;
-constexpr std::size_t kStreamed = 1 << 20;  // shorter writes are waited for
+constexpr std::size_t kStreamed = 1 << 20;  // shorter writes are synchronous
 
 Task<std::uint64_t> write(std::shared_ptr<client::File> file, std::uint64_t offset, std::size_t size, c::Part part) {
   for (std::size_t at = 0; at < size; at += kPiece) {
@@ -55,14 +55,14 @@ Task<std::uint64_t> read(std::shared_ptr<client::File> file, std::uint64_t offse
   co_return done;
 }
 
-// Held for a whole call. Files that stream nothing need none: their calls run at the same time.
-Task<Semaphore::Held> turn_on(gfs_file* file) {
+// Serializes the calls on a replacement. Other files do not stream, so their calls may run concurrently.
+Task<Semaphore::Held> serialize_call(gfs_file* file) {
   if (!file->replaces) co_return Semaphore::Held();
   co_return co_await file->turn.take(1);
 }
 
-// Nothing is under way any more.
-Task<> settle(gfs_file* file) {
+// Waits for the writes that are in flight.
+Task<> wait_for_writes(gfs_file* file) {
   if (!file->streams) co_return;
   co_await file->file->sync();
   file->streams = false;
@@ -70,7 +70,7 @@ Task<> settle(gfs_file* file) {
 
 Task<std::uint64_t> write_new(gfs_file* file, std::uint64_t offset, std::size_t size, c::Part part) {
   const bool streamed = file->may_stream && offset == file->end && size >= kStreamed;
-  if (!streamed) co_await settle(file);
+  if (!streamed) co_await wait_for_writes(file);
   file->streams = file->streams || streamed;
   Result<> written;
   for (std::size_t at = 0; streamed && written && at < size; at += kStreamed) {
@@ -89,7 +89,7 @@ Task<std::uint64_t> write_new(gfs_file* file, std::uint64_t offset, std::size_t 
 
 Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t size, c::Part part) {
   if (!file->replaces) co_return co_await write(file->file, offset, size, std::move(part));
-  const Semaphore::Held turn = co_await turn_on(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
   Result<std::uint64_t> written = co_await write_new(file, offset, size, std::move(part)).outcome();
   const std::uint64_t end = offset + std::min<std::uint64_t>(size, std::numeric_limits<std::uint64_t>::max() - offset);
   std::vector<gfs_file::Missing> missing;
@@ -103,20 +103,20 @@ Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t s
 }
 
 Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, std::size_t size) {
-  const Semaphore::Held turn = co_await turn_on(file);
-  co_await settle(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
+  co_await wait_for_writes(file);
   co_return co_await read(file->file, offset, to, size);
 }
 
 Task<> sync(gfs_file* file) {
-  const Semaphore::Held turn = co_await turn_on(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
   co_await file->file->sync();
 }
 
 client::OpenFile& open_file(gfs_file* file) { return static_cast<client::OpenFile&>(*file->file); }
 
 Task<gfs_info> describe(gfs_file* file) {
-  const Semaphore::Held turn = co_await turn_on(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
   gfs_info info = c::shown(co_await open_file(file).stat());
   info.size = std::max(file->end, info.size);
   if (!file->replaces) co_return info;
@@ -137,8 +137,8 @@ Task<> copy_start(std::shared_ptr<client::File> source, std::shared_ptr<client::
 
 // The master truncates only files that have a name, so a replacement starts again with the part that remains.
 Task<> truncate_replacement(Filesystem& filesystem, gfs_file* file, std::uint64_t size) {
-  const Semaphore::Held turn = co_await turn_on(file);
-  co_await settle(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
+  co_await wait_for_writes(file);
   if (size > file->end) {
     Bytes zero = Bytes::of(std::string(1, '\0'));
     co_await file->file->write(size - 1, std::move(zero));
@@ -158,7 +158,7 @@ Task<> truncate_file(Filesystem& filesystem, gfs_file* file, std::uint64_t size)
   return file->replaces ? truncate_replacement(filesystem, file, size) : open_file(file).truncate(size);
 }
 
-// Gives the file its name, or lets go of it: also if it is not complete.
+// Publishes the file under its name, or discards it if that fails or the file is incomplete.
 Task<> finish(Filesystem& filesystem, gfs_file* file) {
   Result<client::FileInfo> named = client::FileInfo{};
   if (file->missing.empty()) {
@@ -335,8 +335,8 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
   const std::shared_ptr<void> use = closes ? nullptr : file->uses.begin();
   switch (given.what) {
     case GFS_CALL_FILE_READ: {
-      const Semaphore::Held turn = co_await turn_on(file);
-      co_await settle(file);
+      const Semaphore::Held turn = co_await serialize_call(file);
+      co_await wait_for_writes(file);
       done.bytes = co_await read(file->file, given.offset, given.size);
       done.value = static_cast<std::int64_t>(done.bytes.size());
       break;

@@ -40,7 +40,7 @@ Mailbox::~Mailbox() {
 
 void Mailbox::show() {
   const bool some = !messages_.empty() || end_ || recalled_;
-  if (std::exchange(shown_, some) == some || descriptor_ < 0) return;
+  if (std::exchange(signalled_, some) == some || descriptor_ < 0) return;
   eventfd_t ignored = 0;
   (void)(some ? ::eventfd_write(descriptor_, 1) : ::eventfd_read(descriptor_, &ignored));
 }
@@ -51,7 +51,7 @@ void Mailbox::put(Result<Message> message) {
   messages_.push_back(std::move(message));
   polled_ = false;
   show();
-  come_.notify_one();
+  arrived_.notify_one();
 }
 
 void Mailbox::put_unframed(std::uint64_t offset, std::uint64_t size) {
@@ -69,7 +69,7 @@ void Mailbox::end(Result<Message> last) {
   const std::lock_guard lock(mutex_);
   end_ = std::move(last);
   show();
-  come_.notify_all();
+  arrived_.notify_all();
 }
 
 std::optional<Result<Message>> Mailbox::take(int wait_ms, const std::function<void()>& ask) {
@@ -81,16 +81,16 @@ std::optional<Result<Message>> Mailbox::take(int wait_ms, const std::function<vo
     lock.lock();
     const auto over = [this, woken = woken_] { return !messages_.empty() || end_ || woken_ != woken; };
     if (wait_ms < 0) {
-      come_.wait(lock, over);
+      arrived_.wait(lock, over);
     } else {
-      come_.wait_for(lock, std::chrono::milliseconds(wait_ms), over);
+      arrived_.wait_for(lock, std::chrono::milliseconds(wait_ms), over);
     }
     --waiting_;
   }
   if (stopped_) return end_of_stream();
   if (messages_.empty()) {
     if (end_) return end_;
-    polled_ = true;  // who polls next wants to hear of the next one
+    polled_ = true;  // the caller may poll now, so the next message must be fetched
     recalled_ = false;
     show();
     return std::nullopt;
@@ -108,7 +108,7 @@ std::optional<Result<Message>> Mailbox::take(int wait_ms, const std::function<vo
 void Mailbox::wake() {
   const std::lock_guard lock(mutex_);
   ++woken_;
-  come_.notify_all();
+  arrived_.notify_all();
 }
 
 void Mailbox::stop() {

@@ -1,4 +1,4 @@
-// Calls of one client that begin at the same time share requests. Used on the client's thread.
+// Lets concurrent calls of one client share requests. Used on the client's thread.
 #pragma once
 
 #include <deque>
@@ -13,17 +13,17 @@
 
 namespace gfs::c {
 
-// Small files that are put while kAtOnce batches are on their way go together, in the next one.
+// Batches small puts. Files that arrive while kBatchesInFlight batches are in flight are combined into the next batch.
 class SmallPuts {
  public:
   using File = client::Filesystem::SmallFile;
 
   Task<> put(client::Filesystem& filesystem, File file) {
-    const auto mine = std::make_shared<One>(One{std::move(file), {}});
+    const auto mine = std::make_shared<PendingPut>(PendingPut{std::move(file), {}});
     waiting_.push_back(mine);
     while (!mine->stored) {
-      if (running_ == kAtOnce || waiting_.empty()) {
-        co_await over_.wait();
+      if (running_ == kBatchesInFlight || waiting_.empty()) {
+        co_await batch_done_.wait();
       } else {
         co_await store(filesystem);
       }
@@ -33,16 +33,16 @@ class SmallPuts {
   }
 
  private:
-  static constexpr std::size_t kAtOnce = 4;
+  static constexpr std::size_t kBatchesInFlight = 4;
 
-  struct One {
+  struct PendingPut {
     File file;
     std::optional<Result<>> stored;
   };
 
   Task<> store(client::Filesystem& filesystem) {
     ++running_;
-    std::vector<std::shared_ptr<One>> batch;
+    std::vector<std::shared_ptr<PendingPut>> batch;
     std::vector<File> files;
     for (; !waiting_.empty() && batch.size() < client::Filesystem::kStoredAtOnce; waiting_.pop_front()) {
       batch.push_back(waiting_.front());
@@ -52,12 +52,12 @@ class SmallPuts {
     for (std::size_t i = 0; i < batch.size(); ++i)
       batch[i]->stored = stored ? std::move((*stored)[i]) : Result<>(fail(Error(stored.error())));
     --running_;
-    over_.tell();
+    batch_done_.tell();
   }
 
-  std::deque<std::shared_ptr<One>> waiting_;
+  std::deque<std::shared_ptr<PendingPut>> waiting_;
   std::size_t running_ = 0;  // batches
-  WaitList<> over_;
+  WaitList<> batch_done_;
 };
 
 struct Shared {

@@ -1,4 +1,4 @@
-// Where the messages of streams come from: the records of a file, a queue, events.
+// The sources of stream messages: the records of a file, a queue, and events.
 #include <atomic>
 #include <map>
 
@@ -12,7 +12,7 @@ namespace gfs::c {
 
 namespace {
 
-// Of no two messages in this process: one that is given to the wrong stream settles nothing there.
+// Ids are unique within the process, so a message that is passed to the wrong stream acknowledges nothing.
 std::uint64_t next_id() {
   static std::atomic<std::uint64_t> last = 0;
   return ++last;
@@ -165,7 +165,7 @@ class QueueSource final : public Source {
   void stop() override { feed_.stop(); }
   Task<> flush() override { return feed_.report(); }
   Task<> leave() override {
-    for (auto& [id, job] : jobs_) job.again();  // somebody has begun them
+    for (auto& [id, job] : jobs_) job.again();  // the application has received these jobs
     jobs_.clear();
     co_await feed_.leave();
   }
@@ -200,10 +200,10 @@ class EventSource final : public Source {
   EventSource(client::Filesystem& filesystem, StreamRequest request)
       : filesystem_(filesystem), request_(std::move(request)) {}
 
-  // What happens from now on belongs to the stream.
+  // The stream includes every event after this call.
   Task<> begin() override {
     client::Subscription subscription = request_.subscription;
-    // Events have the paths that links lead to.
+    // Events carry paths in which links are resolved.
     if (!request_.path.empty()) {
       const Result<std::string> real = co_await filesystem_.real_path(request_.path, true).outcome();
       if (!real && client::is_temporary(real.error().code)) co_await fail(Error(real.error()));
@@ -219,7 +219,7 @@ class EventSource final : public Source {
       at_ = 0;
       if (events_.empty() && request_.to_end) co_return end_of_stream();
       // The cursor of a watch that matches few events must not lapse.
-      if (events_.empty() && given_.empty() && filesystem_.executor().now() - moved_ >= kIdleCursor)
+      if (events_.empty() && unacknowledged_.empty() && filesystem_.executor().now() - moved_ >= kIdleCursor)
         co_await move_cursor(subscriber_->at());
     }
     const bus::Event& event = events_[at_++];
@@ -232,16 +232,16 @@ class EventSource final : public Source {
     out.position = event.position().text();
     out.text = client::event_json(event).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
     if (request_.subscription.cursor.empty()) co_return out;
-    given_.emplace(out.shown.id, event.position());
-    if (given_.size() > kGivenMax) given_.erase(given_.begin());
+    unacknowledged_.emplace(out.shown.id, event.position());
+    if (unacknowledged_.size() > kGivenMax) unacknowledged_.erase(unacknowledged_.begin());
     co_return out;
   }
   Task<> done(std::uint64_t id) override {
-    const auto found = given_.find(id);
-    if (found == given_.end()) co_return;
+    const auto found = unacknowledged_.find(id);
+    if (found == unacknowledged_.end()) co_return;
     const bus::EventPosition through = found->second;
     co_await move_cursor(through);
-    given_.erase(given_.begin(), given_.upper_bound(id));
+    unacknowledged_.erase(unacknowledged_.begin(), unacknowledged_.upper_bound(id));
   }
   Task<> again(std::uint64_t, std::optional<Duration>) override {
     co_await fail(Code::invalid_argument, "events come again only to a stream that begins at an earlier cursor");
@@ -286,7 +286,7 @@ class EventSource final : public Source {
   bool retrying_ = false;
   std::vector<bus::Event> events_;
   std::size_t at_ = 0;
-  std::map<std::uint64_t, bus::EventPosition> given_;  // not done yet
+  std::map<std::uint64_t, bus::EventPosition> unacknowledged_;  // delivered but not yet acknowledged
   TaskGroup retries_;
 };
 

@@ -1,4 +1,4 @@
-// gfs_follow(), gfs_consume() and gfs_watch(), and what takes their messages.
+// gfs_follow(), gfs_consume() and gfs_watch(), and the functions that receive their messages.
 #include "client_cli/c/stream.h"
 
 #include <unistd.h>
@@ -9,7 +9,7 @@
 #include "client_cli/c/calls.h"
 #include "client_cli/client/filesystem_parts.h"
 
-using namespace gfs;  // the functions of the library have no namespace
+using namespace gfs;  // the C API is in the global namespace
 using client::Filesystem;
 
 namespace {
@@ -18,7 +18,7 @@ constexpr Duration kLeaveTime = 2s;
 constexpr Duration kLeaveTimeWithSync = 10s;  // the last acknowledgements wait for the results
 constexpr Duration kUntaken = 1s;
 
-// On the client's thread: from the source into the mailbox.
+// Moves messages from the source to the mailbox, on the client's thread.
 struct Pump {
   c::Mailbox& mailbox;
   const c::StreamRequest request;
@@ -69,7 +69,7 @@ struct Pump {
     }
   }
 
-  // Gives back what nobody takes.
+  // Releases messages that the application does not take in time.
   Task<> keep(Executor& executor) {
     for (std::uint64_t before = 0;;) {
       co_await executor.sleep(kUntaken);
@@ -95,7 +95,7 @@ struct gfs_stream {
   const c::Core core;
   const pid_t process = ::getpid();
   c::Mailbox mailbox;
-  Pump* pump = nullptr;  // made and ended on the client's thread
+  Pump* pump = nullptr;  // created and destroyed on the client's thread
   c::HandleUses uses;
 };
 

@@ -1,9 +1,9 @@
-// Streams: messages that come on the client's thread, and are taken by the application's threads.
+// Streams: messages arrive on the client's thread, and are consumed by the application's threads.
 //
 //   Source (the client's thread)  ──►  Mailbox: messages, an eventfd  ──►  gfs_next()
 //
-// Records of a file and events are fetched ahead, up to what the mailbox holds. A record of a queue is fetched only when
-// somebody asks for it, and goes to others if nobody takes it within a second.
+// File records and events are prefetched until the mailbox is full. A queue record is fetched only on demand, and is
+// released to other consumers if the application does not take it within a second.
 #pragma once
 
 #include <atomic>
@@ -25,37 +25,37 @@ namespace gfs::c {
 // After a failure that a stream waits through. Most such failures have taken a whole timeout already.
 inline constexpr Duration kRetryPause = 200ms;
 
-// One message with what its pointers point to.
+// A message, together with the memory that its pointers refer to.
 struct Message {
   gfs_message shown{};
   Bytes bytes;
   std::string text, kind, path, position;
 
-  // As the application gets it; good as long as this object.
+  // Returns the struct for the application, which is valid for the lifetime of this object.
   gfs_message show() const;
 };
 
 inline Message end_of_stream() { return {.shown = {.what = GFS_END}}; }
 
-// Lives on the client's thread, and ends there.
+// Used and destroyed on the client's thread.
 class Source {
  public:
   virtual ~Source() = default;
-  // The stream is made when this is done.
+  // Opening the stream waits for this task.
   virtual Task<> begin() = 0;
   virtual Task<Message> next() = 0;
   virtual Task<> done(std::uint64_t id) = 0;
   // `delay`: nothing means the delay that the stream's rules give.
   virtual Task<> again(std::uint64_t id, std::optional<Duration> delay) = 0;
-  // Whether messages are fetched before somebody asks.
+  // Whether messages are prefetched.
   virtual bool ahead() const { return true; }
-  // Nobody has taken this message.
+  // Releases a message that the application did not take.
   virtual void untaken(std::uint64_t) {}
   // The stream was stopped: next() is not called again, but messages are still settled.
   virtual void stop() {}
-  // Done when the cluster knows what became of the messages.
+  // Completes when the cluster has recorded all acknowledgements.
   virtual Task<> flush() { co_return; }
-  // Before it ends.
+  // Called before the source is destroyed.
   virtual Task<> leave() { co_return; }
 };
 
@@ -90,18 +90,19 @@ class Mailbox {
   void put_unframed(std::uint64_t offset, std::uint64_t size);
   // No more messages will come: from now on take() repeats this one.
   void end(Result<Message> last);
-  // Nothing: none came in time, or wake() was called. `ask` is called if more messages are wanted.
+  // Returns nullopt on timeout or after wake(). Calls `ask` to request more messages.
   std::optional<Result<Message>> take(int wait_ms, const std::function<void()>& ask);
   void wake();
   // From now on take() returns the end of the stream. This is async-signal-safe, so it cannot wake the callers that are
   // waiting. It makes stop_descriptor() readable instead, and the client's thread then calls end().
   void stop();
-  // Whether there is room for messages that nobody has asked for; whether somebody asks for one.
+  // has_room() tells whether more messages can be prefetched, and is_asked() whether the application wants a message.
   bool has_room() const;
   bool is_asked() const;
   // The id of the oldest job or event that the application has not taken; 0: there is none.
   std::uint64_t oldest() const;
-  // Takes it back. False: somebody has taken it. Those who poll still see one, so that they come and ask for the next.
+  // Withdraws a message, or returns false if the application has taken it. The descriptor stays readable, so that a
+  // polling application calls take() and requests the next message.
   bool recall(std::uint64_t id);
   int descriptor() const { return descriptor_; }
   int stop_descriptor() const { return stop_descriptor_; }
@@ -109,16 +110,16 @@ class Mailbox {
  private:
   static constexpr std::size_t kMessagesMax = 64, kBytesMax = 4 << 20;
 
-  void show();  // to those who poll
+  void show();  // makes the descriptor readable, or resets it
 
   const int descriptor_, stop_descriptor_;
   std::atomic<bool> stopped_ = false;
   mutable std::mutex mutex_;
-  std::condition_variable come_;
+  std::condition_variable arrived_;
   std::deque<Result<Message>> messages_;
   std::size_t bytes_ = 0, waiting_ = 0;
   std::uint64_t woken_ = 0;
-  bool polled_ = false, shown_ = false, recalled_ = false;
+  bool polled_ = false, signalled_ = false, recalled_ = false;
   std::optional<Result<Message>> end_;
 };
 

@@ -8,7 +8,7 @@
 
 namespace gfs::bus {
 
-// Asks for the members of the group. A master alone is a group of one.
+// Lists the members of the Raft group. A single master is a group of one.
 struct ListMasters : Done {
   static constexpr std::string_view kind = "master.list_masters";
   static constexpr Roles senders = kAnyClient;
@@ -16,10 +16,10 @@ struct ListMasters : Done {
     MasterId id;
     std::string address;
     std::string role;           // leader|follower|learner
-    std::uint64_t index = 0;    // its log is the leader's up to here
+    std::uint64_t index = 0;    // its log matches the leader's up to this index
     std::uint64_t lag = 0;      // entries that it lacks
-    std::int64_t heard_ms = 0;  // since its last answer to the leader; below 0: none yet
-    std::string machine = {};   // its name for people; empty: a leader before 0.3.0
+    std::int64_t heard_ms = 0;  // the time since its last reply to the leader; negative: it has not replied yet
+    std::string machine = {};   // the name of its machine; empty if the leader is older than 0.3.0
     GFS_FIELDS(id, address, role, index, lag, heard_ms, machine);
   };
   struct Reply {
@@ -31,8 +31,8 @@ struct ListMasters : Done {
 };
 
 // Removes a master from the group. `master`: its id in hex, or its address.
-//   not_found; unavailable: another change takes long
-//   refused: too few of the others answer, and the cluster would stop; or several masters have that address
+//   not_found; unavailable: another membership change is still in progress
+//   refused: the remaining masters would have no quorum, or several masters have that address
 struct RemoveMaster {
   static constexpr std::string_view kind = "master.remove_master";
   static constexpr Roles senders = kWriters;
@@ -42,8 +42,8 @@ struct RemoveMaster {
   GFS_FIELDS(master);
 };
 
-// Hands the leadership over. `master` as above; empty: to the one that lacks least.
-//   not_found; refused: that one is no voter, or does not answer
+// Transfers the leadership. `master` is an id or an address; if it is empty, the most up-to-date follower is chosen.
+//   not_found; refused: the target is not a voter, or is unreachable
 struct TransferLead {
   static constexpr std::string_view kind = "master.transfer_lead";
   static constexpr Roles senders = kWriters;
@@ -53,7 +53,7 @@ struct TransferLead {
     GFS_FIELDS(address);
   };
   std::string master;
-  std::uint64_t term = 0;  // of ListMasters: if another one leads by now, nothing happens. 0: in any case
+  std::uint64_t term = 0;  // from ListMasters; nothing happens if the leader has changed since. 0: unconditional
   GFS_FIELDS(master, term);
 };
 

@@ -1,17 +1,17 @@
-// Client -> master: many small files at once. Their bytes are written one after the other into one file without a name
-// (BeginFile), the pack; then each file gets its name and its part of the pack.
+// Client -> master: stores many small files in one batch. Their contents are concatenated in one unnamed file
+// (BeginFile), the pack. Each file then gets its name and its byte range in the pack.
 //
-// The pack's chunk takes no more writes and lasts as long as one of the files. A file that is written to gets a chunk of
-// its own first, and so does one that a client wants to read that does not know packs (LocateForRead::packs).
+// The pack's chunk becomes read-only, and exists until the last of its files is deleted. A file is copied to its own
+// chunk before it is modified, or read by a client that does not support packs (LocateForRead::packs).
 #pragma once
 
 #include "bus/messages/types.h"
 
 namespace gfs::bus {
 
-// Names files of a pack, in order, up to the first one that cannot be named. Repeat it for the rest.
+// Creates the files of a pack in order, and stops at the first failure. Send another request for the remaining files.
 //   not_found: the pack does not exist · invalid_argument: it has more than one chunk, or a file is not inside it
-//   unavailable: a server is too old to take a part out of a pack
+//   unavailable: a server's version is too old to extract a file from a pack
 struct FinishPack {
   static constexpr std::string_view kind = "master.finish_pack";
   static constexpr Roles senders = kWriters;
@@ -25,8 +25,8 @@ struct FinishPack {
     GFS_FIELDS(path, offset, size, replace, attributes);
   };
   struct Reply {
-    std::uint32_t done = 0;  // files that have their names
-    std::uint16_t code = 0;  // why the next one has none; 0: all are done
+    std::uint32_t done = 0;  // the number of files that were created
+    std::uint16_t code = 0;  // the error code of the next file; 0: all were created
     std::string text;
     GFS_FIELDS(done, code, text);
   };

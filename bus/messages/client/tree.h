@@ -1,11 +1,11 @@
 // Client -> master: whole trees, one page at a time.
 //
-// Both questions go through the tree in one order: a directory comes before its content, and the names in a directory
-// are ordered bytewise. `next` of a page is the place where the following page begins.
+// Both requests traverse the tree in the same order: a directory precedes its contents, and names are sorted bytewise.
+// The `next` field of a page is the position at which the following page starts.
 //
-// A page shows the tree at one moment. If the tree changes between two pages, a path still comes at most once, and one
-// that exists all the time comes exactly once, unless it or a directory above it is renamed meanwhile. not_found: the
-// top of the tree is gone.
+// Each page is a consistent view. If the tree changes between pages, a path is still returned at most once. A path that
+// exists throughout is returned exactly once, unless it or an ancestor is renamed. Both requests fail with not_found if
+// the top directory no longer exists.
 #pragma once
 
 #include "bus/messages/types.h"
@@ -19,7 +19,7 @@ struct ListTree {
   Places places() const { return {.at = {path}}; }
   struct Entry {
     FileInfo info;      // its path is relative to the top: "a/b"
-    bool last = false;  // of its directory
+    bool last = false;  // it is the last entry of its directory
     GFS_FIELDS(info, last);
   };
   struct Reply {
@@ -33,7 +33,7 @@ struct ListTree {
   GFS_FIELDS(path, after, limit);
 };
 
-// Asks how much is below a directory, and below each directory in it. not_a_directory.
+// Returns the usage totals of a directory and of each directory below it. May fail with not_a_directory.
 struct ListUsage {
   static constexpr std::string_view kind = "master.list_usage";
   static constexpr Roles senders = kAnyClient;

@@ -1,4 +1,4 @@
-// Master -> chunkserver, before the master changes anything: has another master gone further?
+// Master -> chunkserver: before it changes anything, a master checks whether another master has a newer log.
 #pragma once
 
 #include <string>
@@ -8,20 +8,20 @@
 
 namespace gfs::bus {
 
-// Asks how far the server has seen the master's log, and whether it follows another master. No order: a server answers
-// masters that it is not registered with.
+// Returns the latest log position that the server has seen, and its current master. This is only a query, so a server
+// also replies to masters that it is not registered with.
 struct AskLogSeen {
   static constexpr std::string_view kind = "server.log_seen";
   static constexpr Roles senders = kMaster | kShadow;
   struct Reply {
     ServerId server;
     LogPosition seen;    // the furthest that it has ever seen
-    std::string master;  // the address of the master that it is registered with, if that answers right now; or empty
+    std::string master;  // the address of the server's master if that is currently reachable; otherwise empty
     GFS_FIELDS(server, seen, master);
   };
   std::string program;  // of the sender
   std::string
-      address;  // where the sender serves: tried by a server whose own master does not answer. Empty: nowhere yet
+      address;  // the sender's address, if any; a server tries it when its own master is unreachable
   GFS_FIELDS(program, address);
 };
 

@@ -1,4 +1,4 @@
-// Between the masters of a group: one log for all, and how a new one joins.
+// Messages between the masters of a Raft group, for log replication and membership.
 #pragma once
 
 #include <string>
@@ -14,18 +14,18 @@ namespace gfs::bus {
 struct MasterInfo {
   MasterId id;
   std::string address;   // control
-  bool learner = false;  // follows, but neither votes nor leads yet
+  bool learner = false;  // replicates the log, but cannot vote or lead yet
   GFS_FIELDS(id, address, learner);
   bool operator==(const MasterInfo&) const = default;
 };
 
-// One message of the algorithm (master/consensus/raft/message.h), one way.
+// A one-way Raft message (master/consensus/raft/message.h).
 struct GroupMessage {
   static constexpr std::string_view kind = "master.group";
   static constexpr Roles senders = kMaster;
   using Reply = Done;
   struct Members {
-    std::uint64_t index = 0;  // of the entry that sets them
+    std::uint64_t index = 0;  // the log entry that sets this membership
     std::vector<MasterId> voters, learners;
     GFS_FIELDS(index, voters, learners);
   };
@@ -48,7 +48,7 @@ struct GroupMessage {
 
 // A new master asks to become a member: at first as a learner, and as a voter once it has caught up. Can be repeated.
 //   not_leader: `why` names the leader's address
-//   conflict: another change of the members is under way; try again
+//   conflict: another membership change is in progress; retry later
 struct JoinMasters {
   static constexpr std::string_view kind = "master.join";
   static constexpr Roles senders = kMaster;
@@ -61,25 +61,25 @@ struct JoinMasters {
   MasterId id;
   std::string address;
   std::string reached;  // where the sender reached the receiver
-  MasterId before;      // the member whose place it takes, as the directory of that one is damaged; 0: none
-  bool asks = false;    // only whether it could: nothing changes
+  MasterId before;      // the member with a damaged directory that the sender replaces; 0: none
+  bool asks = false;    // a dry run: only checks whether the sender could join
   GFS_FIELDS(id, address, reached, before, asks);
 };
 
-// Two masters tell each other where they are and what they know of the group. Any master of the cluster answers.
+// Two masters exchange their addresses and their views of the group. Any master of the cluster replies.
 struct MeetMaster {
   static constexpr std::string_view kind = "master.meet";
   static constexpr Roles senders = kMaster;
   struct Reply {
     MasterId id;
     std::uint64_t epoch = 0;
-    bool leads = false;               // and a majority has just confirmed that
+    bool leads = false;               // it is the leader, as a quorum has just confirmed
     std::vector<MasterInfo> masters;  // the members as it knows them, at their present addresses
     std::vector<std::string> endorsements;
     GFS_FIELDS(id, epoch, leads, masters, endorsements);
   };
   MasterId id;
-  std::string address;  // of the sender; empty: it does not know
+  std::string address;  // the sender's address; empty: unknown
   std::uint64_t epoch = 0;
   std::vector<std::string> endorsements;  // in a cluster with keys (bus/security/endorsement.h)
   GFS_FIELDS(id, address, epoch, endorsements);
@@ -91,21 +91,21 @@ struct FetchEvents {
   static constexpr std::string_view kind = "events.fetch";
   static constexpr Roles senders = kMaster;
   struct Reply {
-    EventPosition last;  // of all events there
-    Bytes payload;  // one block, as in the files of events, with the first ones after `after`; empty: there are none
+    EventPosition last;  // the position of the receiver's latest event
+    Bytes payload;  // the events that follow `after`, as one block of an event file; empty: there are none
     GFS_FIELDS(last);
   };
   EventPosition after;
   GFS_FIELDS(after);
 };
 
-// A chunkserver to the masters that do not lead, once a second: so the next leader knows at once who is there, and has
-// a connection to each. Nothing follows from it before that.
+// A chunkserver sends this to each follower once a second, so that a new leader already knows the live servers and is
+// connected to them. It has no effect until that follower becomes the leader.
 struct AttendMaster {
   static constexpr std::string_view kind = "server.attend";
   static constexpr Roles senders = kChunkserver;
   struct Reply {
-    std::vector<std::string> masters;  // addresses of all
+    std::vector<std::string> masters;  // the addresses of all masters
     GFS_FIELDS(masters);
   };
   RegisterServer server;
@@ -113,11 +113,11 @@ struct AttendMaster {
   GFS_FIELDS(server, beat);
 };
 
-// A new leader to the chunkservers, on their own connections: they obey it from now on, and no earlier one. It keeps
-// their sessions. They report their chunks to it.
+// A new leader announces itself over the connections that the chunkservers opened. They keep their sessions, reject
+// commands from earlier leaders, and report their chunks to the new leader.
 struct LeaderChanged {
   static constexpr std::string_view kind = "server.leader_changed";
-  static constexpr Roles senders = kMaster | kShadow;  // no order: it may come from a master that was not obeyed so far
+  static constexpr Roles senders = kMaster | kShadow;  // not a command: the server need not follow the sender yet
   using Reply = Done;
   std::uint64_t epoch = 0, term = 0;
   GFS_FIELDS(epoch, term);

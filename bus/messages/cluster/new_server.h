@@ -1,11 +1,11 @@
-// Chunkserver -> master, before there is a server: may an empty directory become a new one?
+// Chunkserver -> master: checks whether an empty directory may be formatted as a new server.
 #pragma once
 
 #include "bus/messages/types.h"
 
 namespace gfs::bus {
 
-// Asks before a directory is formatted that may be the mount point of a missing disk.
+// Sent before formatting a directory that might be the mount point of a missing disk.
 //   refused: the master knows a server at this address that was not drained. Its disk may be back soon
 struct CheckNewServer {
   static constexpr std::string_view kind = "server.check_new";

@@ -1,23 +1,21 @@
-// Chunkserver -> master: which chunks were written to. Writers report their files themselves (SetSize), unless they die
-// before.
+// Chunkserver -> master: reports modified chunks, in case a writer dies before it reports its file itself (SetSize).
 #pragma once
 
 #include "bus/messages/types.h"
 
 namespace gfs::bus {
 
-// Reports chunks of which the sender is the primary, some seconds after their last mutation, or after a minute of
-// mutations. The master records what it did not know: that a file is longer, or that bytes of it have changed.
-// Idempotent.
+// A primary reports a chunk a few seconds after its last mutation, or after a minute of continuous mutations. The
+// master records any growth or overwrite that it did not know about. Idempotent.
 //   unavailable: the server is not registered in this session
 struct ReportWritten {
   static constexpr std::string_view kind = "server.report_written";
   static constexpr Roles senders = kChunkserver;
   struct Written {
     ChunkHandle handle;
-    std::uint64_t length = 0;         // as far as it is committed; 0: the sender is not its primary any more
-    std::int64_t overwritten_ms = 0;  // the master's time when bytes that were there last changed; 0: none did
-    bool synced = false;              // a writer has synced since, and reports it itself unless it died right then
+    std::uint64_t length = 0;         // the committed length; 0: the sender is no longer the primary
+    std::int64_t overwritten_ms = 0;  // the time of the last overwrite, on the master's clock; 0: none
+    bool synced = false;              // a writer has synced since, and normally reports the change itself
     GFS_FIELDS(handle, length, overwritten_ms, synced);
   };
   struct Reply {

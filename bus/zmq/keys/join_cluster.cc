@@ -12,7 +12,7 @@ namespace gfs::bus {
 
 namespace {
 
-constexpr Duration kProbeTime = 5s, kOthersTime = 300ms;
+constexpr Duration kProbeTime = 5s, kWaitForOtherMasters = 300ms;
 
 // One refusal decides, because a master that accepts the key may not have heard of its revocation yet.
 Task<KeyStanding> probe_key(Endpoint& endpoint, std::vector<KnownMaster> masters) {
@@ -23,11 +23,11 @@ Task<KeyStanding> probe_key(Endpoint& endpoint, std::vector<KnownMaster> masters
   TaskGroup calls;
   for (const KnownMaster& one : masters) {
     const Hello hello{endpoint.program()};
-    calls.spawn(endpoint.call(Peer::at(one.address), hello, {kProbeTime}), [&](const Result<Hello::Reply>& said) {
-      if (!said && is_key_refused(said.error())) standing = KeyStanding::refused;
-      if (!said || standing != KeyStanding::unknown) return;
+    calls.spawn(endpoint.call(Peer::at(one.address), hello, {kProbeTime}), [&](const Result<Hello::Reply>& reply) {
+      if (!reply && is_key_refused(reply.error())) standing = KeyStanding::refused;
+      if (!reply || standing != KeyStanding::unknown) return;
       standing = KeyStanding::accepted;
-      end = std::min(end, executor.now() + kOthersTime + (executor.now() - begun));
+      end = std::min(end, executor.now() + kWaitForOtherMasters + (executor.now() - begun));
     });
   }
   while (!calls.empty() && standing != KeyStanding::refused && executor.now() < end) co_await executor.sleep(5ms);

@@ -1,15 +1,16 @@
-// How a process gets its key: with a token, once.
+// Exchanges a single-use token for a key.
 #pragma once
 
 #include "bus/security/key_file.h"
 
 namespace gfs::bus {
 
-// Makes a key pair, hands its public half in at a master, and keeps the key at `path`. For main() and people's commands:
-// it waits up to 20 s. The pair lies beside it, as `path`.next, until the master has it: after a crash the same token is
-// good for another try. `fits`: the roles that are of use. `of_machine`: as in KeyFile.
-//   not_allowed: no master lets the token in: it was withdrawn, or its time is over
-//   refused: it was used for another key, or is for another role · unreachable: no master answers
+// Generates a key pair, registers the public key with a master, and saves the key to `path`. Blocks for up to 20 s, so
+// call it only from main() or a CLI command. Until the master confirms, the pair is stored in `path`.next, so the same
+// token can be retried after a crash. `fits` is the set of acceptable roles. See KeyFile for `of_machine`.
+//   not_allowed: no master accepts the token, because it was revoked or has expired
+//   refused: the token was used for another key, or is for another role
+//   unreachable: no master replies
 Result<KeyFile> join_cluster(const Token& token, const std::string& path, Roles fits, bool of_machine = false);
 
 // Asks the masters of the key file whether they accept its key. Blocks for up to 5 s.

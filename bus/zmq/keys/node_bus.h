@@ -1,13 +1,13 @@
-// NodeBus: the Bus of a daemon, whose cluster may begin to use keys while it runs.
+// NodeBus: the Bus of a daemon. It combines a plain and an encrypted ZmqBus, so that a running cluster can enable keys.
 //
-//                    everybody is let in      owners of keys are
-//   no keys          at the node's own ports
-//   changing over    at its own ports         five ports beside them
-//   keys                                      at its own ports
+//                    plain connections        connections with keys
+//   no keys          regular ports
+//   migrating        regular ports            side ports (regular + 5)
+//   keys required                             regular ports
 //
-// It follows the keyring. A connection goes over to keys when the other end has taken this node's key: until then, and
-// whenever it does not, messages take the open way. A node that was stopped meanwhile takes keys at both places, and lets
-// in nobody else, until it has heard how things are.
+// The keyring determines the phase. During the migration, messages to a peer use the encrypted bus if that peer accepts
+// this node's key, and the plain bus otherwise. A node that restarts during the migration requires keys on both sets of
+// ports until it learns the current phase.
 //
 // Owned by the composition root, like a ZmqBus.
 #pragma once
@@ -45,9 +45,9 @@ class NodeBus final : public Bus {
   std::unique_ptr<Bus> sibling(Keyring& keys, BusLimits limits) override { return keyed().sibling(keys, limits); }
 
  private:
-  // What one of the two hears.
-  struct Side final : Receiver {
-    Side(NodeBus& owner_of, bool keyed_of) : owner(owner_of), keyed(keyed_of) {}
+  // Receives from one of the two buses, and forwards to the receiver of the NodeBus.
+  struct Forwarder final : Receiver {
+    Forwarder(NodeBus& owner_of, bool keyed_of) : owner(owner_of), keyed(keyed_of) {}
     void on_message(const Peer& from, Frames frames) override;
     void on_data(Frames frames) override;
     void on_event(const Address& publisher, std::string topic, Frames frames) override;
@@ -58,24 +58,24 @@ class NodeBus final : public Bus {
     const bool keyed;
   };
 
-  // While the cluster changes over: how messages get to an address that this node dials.
-  struct Way {
+  // Records which bus carries outgoing messages to an address during the migration.
+  struct BusChoice {
     bool keyed = false;
-    Instant open_at{};  // when the last one took the open way
-    // An answer to one of them may be missing.
-    bool waits(Instant now) const;
+    Instant last_plain_send{};  // when a message last used the plain bus
+    // Whether a reply may still be outstanding on the plain bus.
+    bool may_await_plain_reply(Instant now) const;
   };
 
   void follow_keys();
-  Result<> open_doors();
-  void shut_open_way();
-  ZmqBus& open();
+  Result<> update_listeners();
+  void close_plain_bus();
+  ZmqBus& plain();
   ZmqBus& keyed();
-  ZmqBus& way_to(const Address& to, bool data);
-  const ZmqBus& way_now(const Address& to) const;
-  // The bus of a peer's connection, and the peer as that bus knows it. Null: it is gone.
-  ZmqBus* way_back(Peer& peer);
-  ZmqBus& way_to_events() { return keys_.used() && !keys_.beside() ? keyed() : open(); }
+  ZmqBus& choose_bus(const Address& to, bool data);
+  const ZmqBus& current_bus(const Address& to) const;
+  // Returns the bus of an incoming connection, or null if that bus is closed. Removes the tag from the peer's route.
+  ZmqBus* reply_bus(Peer& peer);
+  ZmqBus& event_bus() { return keys_.used() && !keys_.beside() ? keyed() : plain(); }
 
   // Set once.
   EventLoop& loop_;
@@ -86,15 +86,15 @@ class NodeBus final : public Bus {
   Keyring::ObserverId observer_ = 0;
 
   // State.
-  std::optional<ListenAt> at_;  // the own ports
-  bool open_listens_ = false;
-  bool keyed_listens_ = false, keyed_beside_ = false;  // at the own ports, and beside them
-  std::map<Address, Way> ways_;
+  std::optional<ListenAt> ports_;  // the regular ports
+  bool plain_listens_ = false;
+  bool keyed_listens_ = false, side_ports_bound_ = false;  // on the regular ports and on the side ports
+  std::map<Address, BusChoice> choices_;
   std::set<std::pair<Address, std::string>> subscribed_;
-  BusCounters earlier_;  // of an open way that is shut
-  TimerId again_ = 0;
-  Side open_side_{*this, false}, keyed_side_{*this, true};
-  std::optional<ZmqBus> open_, keyed_;
+  BusCounters closed_counters_;  // the totals of plain buses that have been closed
+  TimerId retry_timer_ = 0;
+  Forwarder plain_forwarder_{*this, false}, keyed_forwarder_{*this, true};
+  std::optional<ZmqBus> plain_, keyed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

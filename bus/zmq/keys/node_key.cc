@@ -59,9 +59,9 @@ KeyFile with_pair(std::optional<KeyFile> file, Role role) {
 
 Result<std::optional<KeyFile>> node_key(const std::string& directory, const std::string& token, Role role) {
   const std::string path = node_key_path(directory);
-  Result<KeyFile> there = KeyFile::load(path);
-  if (there) return token.empty() ? std::move(*there) : keep_or_replace(std::move(*there), token, path, role);
-  if (there.error().code != Code::not_found) return fail(std::move(there));
+  Result<KeyFile> existing = KeyFile::load(path);
+  if (existing) return token.empty() ? std::move(*existing) : keep_or_replace(std::move(*existing), token, path, role);
+  if (existing.error().code != Code::not_found) return fail(std::move(existing));
   if (token.empty()) return std::nullopt;
   Result<KeyFile> joined = use_token(token, path, role);
   if (!joined) return fail(std::move(joined));
@@ -71,7 +71,7 @@ Result<std::optional<KeyFile>> node_key(const std::string& directory, const std:
 NodeKey::NodeKey(const std::string& directory, Role role, std::optional<KeyFile> file)
     : path_(node_key_path(directory)),
       file_(with_pair(std::move(file), role)),
-      kept_(file_.cluster.nil() ? "" : file_.text()),
+      saved_text_(file_.cluster.nil() ? "" : file_.text()),
       keys_(file_) {}
 
 Result<> NodeKey::keep(ClusterId cluster, std::vector<KnownMaster> masters, bool beside) {
@@ -80,10 +80,10 @@ Result<> NodeKey::keep(ClusterId cluster, std::vector<KnownMaster> masters, bool
   file_.masters = std::move(masters);
   file_.beside = beside;
   // A new version alone is not worth a write, which stalls the daemon on a slow disk.
-  if (file_.text() == kept_) return {};
+  if (file_.text() == saved_text_) return {};
   file_.version = keys_.version();
   Result<> saved = file_.save(path_);
-  if (saved) kept_ = file_.text();
+  if (saved) saved_text_ = file_.text();
   return saved;
 }
 

@@ -1,7 +1,7 @@
 // NodeKey: the key of a daemon, and its file in the data directory.
 //
-// A cluster may begin to use keys while it runs. So a daemon without a key has one ready, and writes it down when it is
-// used for the first time.
+// Keys can be enabled on a running cluster. A daemon without a key file therefore generates a pair in advance, and
+// saves it when it is first used.
 //
 // Owned by the composition root; outlives the buses.
 #pragma once
@@ -16,17 +16,17 @@ namespace gfs::bus {
 
 inline std::string node_key_path(const std::string& directory) { return directory + "/key"; }
 
-// Returns the key in the directory. If there is none, or it no longer works, the token gets a new one, which is saved
-// there. Nothing: there is neither a key nor a token. The errors are those of KeyFile::load() and join_cluster().
+// Returns the key in the directory. If it is missing or no longer works, obtains a new key with the token and saves it.
+// Returns nullopt if there is neither a key nor a token. The errors are those of KeyFile::load() and join_cluster().
 Result<std::optional<KeyFile>> node_key(const std::string& directory, const std::string& token, Role role);
 
 class NodeKey {
  public:
-  // `file`: what is there.
+  // `file` is the existing key file, if any.
   NodeKey(const std::string& directory, Role role, std::optional<KeyFile> file);
 
   Keyring& keys() { return keys_; }
-  // For the settings of a master or chunkserver.
+  // Returns the callback with which a master or chunkserver saves the key file.
   KeepKey keep() {
     return [this](ClusterId cluster, std::vector<KnownMaster> masters, bool beside) {
       return keep(cluster, std::move(masters), beside);
@@ -38,7 +38,7 @@ class NodeKey {
 
   const std::string path_;
   KeyFile file_;
-  std::string kept_;  // the file's text
+  std::string saved_text_;  // the current contents of the file
   Keyring keys_;
 };
 

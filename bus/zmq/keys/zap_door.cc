@@ -21,7 +21,7 @@ namespace {
 
 constexpr const char* kAddress = "inproc://zeromq.zap.01";
 
-// The frames of a question (ZeroMQ RFC 27); those after them are the credentials.
+// The frames of a ZAP request (ZeroMQ RFC 27). With CURVE, the only credential is the client's public key.
 enum Part : std::size_t { kVersion, kRequest, kDomain, kPeer, kRoutingId, kMechanism, kKey, kParts };
 
 std::atomic<std::uint64_t> refusals = 0;
@@ -36,16 +36,16 @@ class Handler {
   std::string open(const Keyring& keys, bool listens) {
     const std::lock_guard lock(mutex_);
     std::string domain = "gfs." + std::to_string(++last_);
-    doors_.emplace(domain, Door{&keys, listens});
+    domains_.emplace(domain, Domain{&keys, listens});
     return domain;
   }
   void close(const std::string& domain) {
     const std::lock_guard lock(mutex_);
-    doors_.erase(domain);
+    domains_.erase(domain);
   }
 
  private:
-  struct Door {
+  struct Domain {
     const Keyring* keys = nullptr;
     bool listens = false;
   };
@@ -85,11 +85,11 @@ class Handler {
       if (user.empty()) note_refusal(key, parts[kPeer].to_string_view());
     }
     const std::string_view request = parts.size() > kRequest ? parts[kRequest].to_string_view() : std::string_view();
-    const bool good = !user.empty();
+    const bool authorized = !user.empty();
     send("1.0", true);
     send(request, true);
-    send(good ? "200" : "400", true);
-    send(good ? "OK" : "this key is not authorized", true);
+    send(authorized ? "200" : "400", true);
+    send(authorized ? "OK" : "this key is not authorized", true);
     send(user, true);
     send({}, false);
   }
@@ -108,14 +108,14 @@ class Handler {
 
   bool lets_in(const std::string& domain, const PublicKey& key) {
     const std::lock_guard lock(mutex_);
-    const auto door = doors_.find(domain);
-    return door != doors_.end() && door->second.keys->lets_in(key, door->second.listens);
+    const auto found = domains_.find(domain);
+    return found != domains_.end() && found->second.keys->lets_in(key, found->second.listens);
   }
 
   zmq::socket_t socket_;
   RefusedKeys refused_;  // used only by the handler's thread
   std::mutex mutex_;
-  std::map<std::string, Door> doors_;
+  std::map<std::string, Domain> domains_;
   std::uint64_t last_ = 0;
 };
 

@@ -1,9 +1,10 @@
 // ZapDoor: decides for ZeroMQ which keys may connect to a listening socket.
 //
-// ZeroMQ asks at one address of the process, and waits there for an answer. Without anybody at it, CURVE lets every key
-// in. So one thread answers for all sockets; it starts with the first door, before that one's socket is bound.
+// ZeroMQ sends the authentication (ZAP) requests of a process to one inproc address. If no handler is bound there,
+// CURVE accepts every key. The first ZapDoor therefore starts a handler thread for all sockets, before its socket is
+// bound.
 //
-// Owned by ZmqBus; outlives the socket's last handshake (none is let in after that).
+// Owned by ZmqBus. Once it is destroyed, all further handshakes on its socket are rejected.
 #pragma once
 
 #include <string>
@@ -20,7 +21,7 @@ class ZapDoor {
   ZapDoor& operator=(const ZapDoor&) = delete;
   ~ZapDoor();
 
-  // For SocketOptions.
+  // The ZAP domain to set in SocketOptions.
   const std::string& domain() const { return domain_; }
 
   // How many connections this process has refused for their key.

@@ -1,4 +1,4 @@
-// What ZmqBus does in a cluster with keys: who sent a message, and the end of connections whose key was revoked.
+// The key handling of ZmqBus: identifies the senders of messages, and closes connections whose key was revoked.
 #include <sys/socket.h>
 
 #include <utility>
@@ -11,7 +11,7 @@ namespace gfs::bus {
 
 namespace {
 
-constexpr Duration kTryEvery = 3s;  // by reaches()
+constexpr Duration kKeyProbeInterval = 3s;  // the minimum time between connection attempts in reaches()
 
 }  // namespace
 
@@ -19,7 +19,7 @@ void ZmqBus::use_keys(Keyring& keys) {
   keys_ = &keys;
   door_ = std::make_unique<ZapDoor>(keys, false);
   event_door_ = std::make_unique<ZapDoor>(keys, true);
-  // Not at once: the keys may have changed in a callback of this bus.
+  // Deferred, because the keys may have changed inside a callback of this bus.
   key_observer_ = keys.on_change([this](bool revoked) {
     loop_.post([this, alive = alive_, revoked] {
       if (*alive) follow_keys(revoked);
@@ -44,7 +44,7 @@ bool ZmqBus::reaches(const Address& to, bool data) {
   if (found != links(kind).end()) return found->second->is_connected();
   const auto [tried, first] = tried_.try_emplace(to);
   if ((!first && loop_.now() < tried->second) || !keys_->knows(to)) return false;
-  tried->second = loop_.now() + kTryEvery;
+  tried->second = loop_.now() + kKeyProbeInterval;
   ZmqLink::Owner& owner = *this;
   auto link = std::make_shared<ZmqLink>(poller_, hosts_, owner, kind, to, limits_, keys_);
   if (link->start({})) links(kind).emplace(to, std::move(link));
@@ -62,12 +62,12 @@ void ZmqBus::follow_keys(bool revoked) {
     }
   }
   if (!xpub_ || !guards(listening_.events)) return;
-  // ZeroMQ cannot close a single connection. Subscribers come back by themselves, if they are let in.
+  // ZeroMQ cannot disconnect a single subscriber, so disconnect all. Those that are still authorized will reconnect.
   subscribed_.clear();
   publish_again();
 }
 
-// ZeroMQ has no call for this. The connection ends as if the peer had closed it.
+// ZeroMQ has no call to close one connection. After shutdown(), it behaves as if the peer had closed it.
 void ZmqBus::close_revoked() {
   std::erase_if(routes_, [this](const auto& one) {
     const Route& route = one.second;

@@ -1,7 +1,7 @@
-// ConnectCheck: finds out why ZeroMQ could not connect to a tcp address. ZeroMQ's events do not say: a refusal, which
-// proves that no process listens there, looks like a missing route.
+// ConnectCheck: determines why ZeroMQ could not connect to a TCP address. ZeroMQ's events do not distinguish a missing
+// route from a refusal, which proves that no process is listening.
 //
-// Owned by ZmqDialler; the loop's thread.
+// Owned by ZmqDialler, and used on the loop's thread.
 #pragma once
 
 #include <functional>
@@ -18,8 +18,8 @@ class ConnectCheck {
   ConnectCheck& operator=(const ConnectCheck&) = delete;
   ~ConnectCheck() { stop(); }
 
-  // Dials a numeric address once. Calls `done` with the errno, or with 0 if a listener speaks; never inside start(),
-  // and not at all while there is no answer.
+  // Connects once to an IP address. Calls `done` asynchronously with the errno, or with 0 if a listener sends data. It
+  // has no timeout, so `done` is never called if the peer stays silent.
   void start(const Address& address, std::function<void(int error)> done);
   void stop();
 

@@ -43,7 +43,7 @@ Bus::Ends ends_of(const Bytes& connected) {
     return {};
   }
   Bus::Ends ends{host_of(here), host_of(there)};
-  // A machine has many loopback addresses: often its own name is 127.0.1.1, which is dialled from 127.0.0.1.
+  // Treat all loopback addresses as one host. The host name often maps to 127.0.1.1, which is reached from 127.0.0.1.
   if (is_loopback(ends.there)) ends.there = ends.here;
   return ends.here.empty() || ends.there.empty() ? Bus::Ends{} : ends;
 }

@@ -1,4 +1,4 @@
-// The machines at both ends of a connection, from the event with which ZeroMQ reports it.
+// Finds the local and remote hosts of a connection from its ZeroMQ monitor event.
 #pragma once
 
 #include "base/bytes.h"
@@ -9,7 +9,7 @@ namespace gfs::bus {
 // `connected`: the first frame of a ZMQ_EVENT_CONNECTED. Empty if the connection has gone since, or is not over IP.
 Bus::Ends ends_of(const Bytes& connected);
 
-// The other end of a tcp connection, to tell whether a descriptor is still the same one's; empty: it is none.
+// Returns the peer address of a TCP socket, or an empty string. Callers use it to detect a reused descriptor.
 std::string peer_of(int descriptor);
 
 }  // namespace gfs::bus

@@ -1,4 +1,4 @@
-// What the kernel knows of a TCP connection of ZeroMQ: how many bytes moved, parts of frames included.
+// The kernel's statistics for one of ZeroMQ's TCP connections. They include partially transferred frames.
 #pragma once
 
 #include <cstdint>
@@ -9,15 +9,15 @@
 namespace gfs::bus {
 
 struct TcpTraffic {
-  std::uint64_t left = 0;     // received by the other end's kernel
-  std::uint64_t come = 0;     // from there
-  std::uint64_t waiting = 0;  // taken by our kernel, not received there yet
-  Duration quiet{};           // since something came
+  std::uint64_t left = 0;     // bytes that the peer has acknowledged
+  std::uint64_t come = 0;     // bytes received from the peer
+  std::uint64_t waiting = 0;  // bytes in the kernel's send queue
+  Duration quiet{};           // the time since data was last received
   Duration round_trip{};      // the shortest that was measured
 };
 
-// Of the descriptor that ZMQ_EVENT_CONNECTED names. ZeroMQ owns it, and may have closed it: then there is nothing, or
-// what is said is of another connection. So it decides nothing but how long to wait and how much to send.
+// `descriptor` comes from ZMQ_EVENT_CONNECTED. ZeroMQ may have closed it since, so the result may be missing or belong
+// to another connection. Use it only to decide how long to wait and how much to send.
 std::optional<TcpTraffic> tcp_traffic(int descriptor);
 
 }  // namespace gfs::bus

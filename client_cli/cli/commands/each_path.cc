@@ -6,8 +6,8 @@ namespace gfs::cli {
 
 namespace {
 
-// The next path would fail in the same way, perhaps after another long wait: nobody answers, or --req came with several
-// paths.
+// Whether the remaining paths would fail in the same way, perhaps after another long wait. Examples are an unreachable
+// cluster, and --req with several paths.
 bool ends_all(Session& session, const Error& error) {
   return error.code == Code::cancelled || error.code == Code::unreachable || error.code == Code::deadline ||
          error.code == Code::invalid_argument || session.out().reader_left();

@@ -1,4 +1,4 @@
-// Runs a verb for each of its paths, one after the other.
+// Runs a command for each of its paths in turn.
 #pragma once
 
 #include <functional>
@@ -7,9 +7,8 @@
 
 namespace gfs::cli {
 
-// A path that is no path is refused before anything is done. After a failure the others still have their turn, except
-// after Ctrl-C, or if no server answers. Gives kOk, kPartly if some failed, or the first failure's exit code if all
-// did.
+// Validates all paths first. Continues after a failure, except after Ctrl-C or when the cluster is unreachable. Returns
+// kOk, kPartly if some paths failed, or the exit status of the first failure if all failed.
 Result<int> for_each_path(Session& session, std::string_view verb, const Words& texts,
                           const std::function<Result<>(const std::string& path)>& work);
 

@@ -9,10 +9,10 @@ namespace gfs::cli {
 
 namespace {
 
-constexpr std::size_t kWordMax = 40;  // longer ones are no mistyped verbs
+constexpr std::size_t kWordMax = 40;  // longer words cannot be typos of a command
 
-// Verbs of other programs, and what does it here.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 19> kKnownElsewhere{{{"copy", "cp"},
+// Command names of other tools, and their equivalents here.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 19> kForeignCommands{{{"copy", "cp"},
                                                                                          {"del", "rm"},
                                                                                          {"delete", "rm"},
                                                                                          {"remove", "rm"},
@@ -55,10 +55,10 @@ std::size_t distance(std::string_view from, std::string_view to) {
 
 std::string_view meant_verb(std::string_view word) {
   if (word.empty() || word.size() > kWordMax) return {};
-  for (const auto& [other, here] : kKnownElsewhere) {
+  for (const auto& [other, here] : kForeignCommands) {
     if (other == word) return here;
   }
-  // A beginning, then a slip of the finger: one in a short word, two in a long one.
+  // Try a prefix match first. Then allow one typo in a short word, or two in a long word.
   std::string_view nearest;
   for (const Command* command : commands()) {
     const bool shorter = nearest.empty() || command->name.size() < nearest.size();

@@ -1,12 +1,12 @@
-// What was probably meant by a word that is no verb.
+// Suggests a command for an unknown word.
 #pragma once
 
 #include <string_view>
 
 namespace gfs::cli {
 
-// The verb that does what other programs call so, one that begins like this, or one that is a slip of the finger away.
-// Empty: none is near enough.
+// Returns our equivalent of another tool's command, a command with this prefix, or a command with a similar spelling.
+// Returns an empty string if nothing is close enough.
 std::string_view meant_verb(std::string_view word);
 
 }  // namespace gfs::cli

@@ -1,4 +1,4 @@
-// What chmod and chown share: one change for several paths, and with -R for all below them.
+// Shared by chmod and chown: applies one change to several paths, recursively with -R.
 #pragma once
 
 #include <functional>
@@ -8,10 +8,10 @@
 
 namespace gfs::cli {
 
-// Gives what is to be set on a file. Links below a path are left out if `with_links` is not set; a link that is named
-// stands for what it leads to. Goes on after a failure.
+// Returns the attributes to set on a file.
 using AttributeChange = std::function<Result<bus::Attributes>(const FileInfo&)>;
-// The paths are the arguments from `first` on.
+// Changes the paths in the arguments from `first` on, and continues after a failure. A link that is given as an
+// argument is followed. Links inside a tree are skipped unless `with_links` is set.
 Result<int> change_attributes(Session& session, std::string_view verb, const Arguments& arguments, std::size_t first,
                               bool with_links, const AttributeChange& change);
 

@@ -26,7 +26,7 @@ std::optional<std::int64_t> number(std::string_view text, int base, std::int64_t
   return good ? std::optional(value) : std::nullopt;
 }
 
-// What the letters after + - or = mean, for everybody.
+// Returns the bits that the letters after +, - or = stand for, in all three permission classes.
 std::optional<std::int64_t> bits_of(std::string_view letters, std::int64_t mode, bool directory) {
   std::int64_t bits = 0;
   for (const char letter : letters) {
@@ -66,7 +66,7 @@ std::optional<std::int64_t> bits_of(std::string_view letters, std::int64_t mode,
   return bits;
 }
 
-// One clause, as "go-w"; nothing if it makes no sense.
+// Applies one clause, such as "go-w". Returns nullopt if it is invalid.
 std::optional<std::int64_t> changed_by(std::string_view clause, std::int64_t mode, bool directory) {
   std::int64_t who = 0;
   std::size_t at = 0;
@@ -87,7 +87,7 @@ std::optional<std::int64_t> changed_by(std::string_view clause, std::int64_t mod
   return mode;
 }
 
-// Names are asked for once: a list has few owners.
+// Caches the names, because a listing has few distinct owners.
 template <class Ask>
 std::string name_of(std::int64_t id, std::map<std::int64_t, std::string>& known, Ask ask) {
   if (id < 0) return "-";

@@ -1,5 +1,5 @@
-// Permission bits and owners as people write and read them: "u+x", "0644", "-rw-r--r--", "alice". Pure, but for the
-// names of this machine's users.
+// Parses and formats permissions and owners, such as "u+x", "0644", "-rw-r--r--" and "alice". Pure, except for the
+// lookup of local user and group names.
 #pragma once
 
 #include <cstdint>
@@ -10,22 +10,22 @@
 
 namespace gfs::cli {
 
-// What chmod does to a mode: octal digits, or clauses as u+x,go-w,a=rX (letters rwxXst, and u, g or o to copy).
-// invalid_argument names what is wrong.
+// Applies a chmod argument to a mode: octal digits, or clauses such as u+x,go-w,a=rX (with the letters rwxXst, or u, g
+// or o to copy). Fails with invalid_argument.
 Result<std::int64_t> changed_mode(std::string_view change, std::int64_t mode, bool directory);
 
-// What a file has if nobody has set a mode.
+// Returns the file's mode, or a default if none was set.
 std::int64_t mode_or_default(const client::FileInfo& info);
 
 // As in `find -type`: one of f, d, l, p, s, c and b.
 char type_letter(const client::FileInfo& info);
 // Returns mode_or_default() in the form "-rw-r--r--".
 std::string mode_text(const client::FileInfo& info);
-// The name on this machine, else the number; "-": nobody has set one.
+// Returns the local name, the number if there is no name, or "-" if no owner was set.
 std::string user_text(std::int64_t uid);
 std::string group_text(std::int64_t gid);
 
-// "USER", "USER:GROUP" or ":GROUP", each a name of this machine or a number.
+// Parses "USER", "USER:GROUP" or ":GROUP". Each part is a local name or a number.
 Result<bus::Attributes> owner_of(std::string_view text);
 
 }  // namespace gfs::cli

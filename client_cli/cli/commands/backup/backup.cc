@@ -16,10 +16,10 @@ namespace {
 using master::BackupAbout;
 using Begun = bus::BeginBackup::Reply;
 
-constexpr int kTries = 3;  // another master may lead meanwhile, and knows nothing of this backup
+constexpr int kTries = 3;  // a change of leader loses the backup in progress
 constexpr std::string_view kChanged = "the leader may have changed; retry the backup";
 
-// Where the backup goes: a file that has no name before it is complete, or standard output.
+// The destination of a backup: standard output, or a file that appears only when it is complete.
 class Sink {
  public:
   static Result<Sink> open(Session& session, const std::string& path, bool replace) {
@@ -68,7 +68,7 @@ Result<Begun> begin(Session& session) {
   }
 }
 
-// Verifies what comes, block by block, and writes it.
+// Downloads the backup, and verifies and writes it block by block.
 Result<BackupAbout> fetch(Session& session, Sink& sink) {
   Result<Begun> begun = begin(session);
   if (!begun) return fail(std::move(begun));
@@ -121,7 +121,7 @@ void print(Output& out, const std::string& path, const BackupAbout& about, Json 
   out.note(text);
 }
 
-// What a file has, after all of it was read and put together as a master would.
+// Loads a backup file completely, as a master would, and prints a summary.
 Result<int> check(Session& session, const std::string& path) {
   Result<LocalSource> source = path == "-" ? LocalSource::borrowed(session.out().streams().input, "-", interrupted)
                                            : LocalSource::open(path, true);

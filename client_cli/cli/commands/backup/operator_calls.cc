@@ -62,7 +62,7 @@ Task<bus::PromoteShadow::Reply> promote_shadow(Filesystem& filesystem, bus::Addr
   const bus::PromoteShadow::Reply promoted = co_await endpoint.call(bus::Peer::at(shadow), std::move(ask), options);
   for (const Instant end = context.deadline();;) {
     options.deadline = context.settings.call_deadline;
-    bus::ListMasters question;  // a shadow does not know this one
+    bus::ListMasters question;  // only a master serves this request
     const Result<bus::ListMasters::Reply> masters =
         co_await endpoint.call(bus::Peer::at(shadow), std::move(question), options).outcome();
     if (masters) co_return promoted;

@@ -1,5 +1,5 @@
-// What operators ask for a backup of the master, and for what is left after one was restored. Each call is as one of
-// Filesystem's, and runs where those run.
+// Operator requests for backups, orphans and promotion. They are used like the methods of Filesystem, on the same
+// thread.
 #pragma once
 
 #include "bus/messages/backup.h"
@@ -9,17 +9,18 @@ namespace gfs::cli {
 
 using client::Filesystem;
 
-// 0: begins one. Else asks for that one, until it is ready.
+// Starts a backup if `backup` is 0. Otherwise polls that backup; repeat the call until it is ready.
 Task<bus::BeginBackup::Reply> begin_backup(Filesystem& filesystem, std::uint64_t backup = 0);
-// The bytes from `offset` on, as they left the master; none at the end.
+// Reads and verifies the next piece, starting at `offset`. Returns no bytes at the end.
 Task<Bytes> read_backup(Filesystem& filesystem, std::uint64_t backup, std::uint64_t offset);
 
 Task<bus::ListOrphans::Reply> list_orphans(Filesystem& filesystem, ServerId server, ChunkHandle after);
 Task<bus::DropOrphans::Reply> drop_orphans(Filesystem& filesystem, bus::DropOrphans ask);
-// Up to 1 MiB of what the server at this address has, verified.
+// Reads and verifies up to 1 MiB of an orphan from this server.
 Task<Bytes> read_orphan(Filesystem& filesystem, bus::Address server, ChunkHandle handle, std::uint64_t offset);
 
-// Makes the shadow at this address the master, and waits until it serves. `master_is_off`: no chunkserver has to say so.
+// Promotes the standby at this address, and waits until it serves requests. With `master_is_off`, the chunkservers need
+// not confirm that the old master is down.
 Task<bus::PromoteShadow::Reply> promote_shadow(Filesystem& filesystem, bus::Address shadow, bool master_is_off);
 
 }  // namespace gfs::cli

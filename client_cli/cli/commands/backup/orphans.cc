@@ -1,4 +1,4 @@
-// Chunks that no file has since the master was restored: orphan ls, get, rm.
+// The commands orphan ls, get and rm, for chunks that no file references after the master was restored.
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -20,7 +20,7 @@ using Page = bus::ListOrphans::Reply;
 using Orphan = bus::ListOrphans::Orphan;
 using Servers = std::vector<bus::ServerInfo>;
 
-constexpr std::size_t kAtOnce = 64;  // to be dropped
+constexpr std::size_t kDropBatchSize = 64;  // orphans per DropOrphans request
 
 struct Replica {
   bus::ServerInfo server;
@@ -100,13 +100,13 @@ Result<int> run_ls(Session& session, const Arguments&) {
   return found->silent.empty() ? kOk : kPartly;
 }
 
-// All bytes of a replica, from one server. If they do not verify, the next one is asked from there on.
+// Copies a whole replica from one server. After an error, continues at the same offset with the next server.
 Result<std::uint64_t> copy(Session& session, const std::vector<Replica>& replicas,
                            const std::function<Result<>(std::string_view)>& write) {
   const Orphan& best = replicas.front().held;
   Progress progress(session.out(), hex(best.handle), best.length);
   std::uint64_t at = 0;
-  // Servers of an earlier release do not say the length, and then cannot be asked for the bytes.
+  // Servers of an earlier release report no length, and do not support reading orphans.
   const bool unknown = best.length == 0;
   std::optional<Error> error;
   for (const Replica& one : replicas) {
@@ -186,9 +186,9 @@ Result<int> run_rm(Session& session, const Arguments& arguments) {
   }
   std::uint64_t dropped = 0, kept = 0;
   for (const auto& [server, orphans] : by_server) {
-    for (std::size_t at = 0; at < orphans.size(); at += kAtOnce) {
+    for (std::size_t at = 0; at < orphans.size(); at += kDropBatchSize) {
       const auto begin = orphans.begin() + static_cast<std::ptrdiff_t>(at);
-      const auto end = orphans.begin() + static_cast<std::ptrdiff_t>(std::min(at + kAtOnce, orphans.size()));
+      const auto end = orphans.begin() + static_cast<std::ptrdiff_t>(std::min(at + kDropBatchSize, orphans.size()));
       bus::DropOrphans ask{server, {begin, end}};
       using Done = bus::DropOrphans::Reply;
       const Result<Done> done = session.run<Done>([ask](Filesystem& fs) { return drop_orphans(fs, ask); });

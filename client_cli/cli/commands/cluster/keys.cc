@@ -1,4 +1,4 @@
-// Who is let into the cluster: key init, require, invite, ls, revoke, renew, and join.
+// The commands that manage authentication: key init, require, invite, ls, revoke and renew, and join.
 #include <algorithm>
 #include <filesystem>
 #include <tuple>
@@ -53,7 +53,7 @@ Result<int> require(Session& session, const Arguments&) {
 Result<int> invite(Session& session, const Arguments& arguments) {
   Result<bus::Role> role = bus::role_named(arguments.value("role", "client"));
   if (!role) return fail(std::move(role));
-  const bool shown = *role == bus::kMetrics;  // over HTTP, again and again
+  const bool shown = *role == bus::kMetrics;  // a reusable bearer token for HTTP
   Result<Duration> time = shown && !arguments.has("for") ? Duration() : parse_duration(arguments.value("for", "1h"));
   if (!time) return fail(std::move(time));
   const bus::Secret secret = bus::Secret::random();
@@ -131,7 +131,7 @@ Result<int> renew(Session& session, const Arguments&) {
   if (path.empty()) return fail(Code::invalid_argument, "no key is used here: name its file with --key");
   Result<bus::KeyFile> file = bus::KeyFile::load(path);
   if (!file) return fail(std::move(file));
-  // Kept first: a crash after the master has it must not lose it.
+  // Save the new key first, so that a crash cannot lose it after the master has registered it.
   const std::string next = path + ".next";
   Result<bus::KeyFile> left = bus::KeyFile::load(next);
   file->pair = left ? left->pair : bus::KeyPair::random();

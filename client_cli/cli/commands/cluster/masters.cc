@@ -65,7 +65,7 @@ Result<int> ls(Session& session, const Arguments&) {
   return kOk;
 }
 
-// Members are listed with numbers, and people type names.
+// Matches all aliases, because members are listed by IP address while users type host names.
 const bus::ListMasters::Master* find(const Masters& masters, const std::vector<bus::Address>& names) {
   const auto found = std::ranges::find_if(
       masters.masters, [&](const auto& one) { return std::ranges::find(names, one.address) != names.end(); });
@@ -85,7 +85,7 @@ Result<std::string> named(Session& session, const std::string& typed) {
   return found == nullptr ? typed : found->address;
 }
 
-// What to type on the machine of the new master, which has these names.
+// Returns the command to run on the machine of the new master. `names` are the aliases of its address.
 std::string join_line(const Session& session, const Masters& masters, const std::vector<bus::Address>& names) {
   if (!session.key_path().empty())
     return fmt::format(

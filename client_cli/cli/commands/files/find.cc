@@ -13,7 +13,7 @@ namespace gfs::cli {
 
 namespace {
 
-// "+10M" more, "-10M" less, "10M" exactly.
+// "+10M" means more than 10M, "-10M" less, and "10M" exactly that amount.
 struct Bound {
   char sign = 0;
   std::int64_t amount = 0;
@@ -41,7 +41,7 @@ struct Condition {
   }
 };
 
-// Cuts the sign off `text`.
+// Removes a leading sign from `text`, and returns it.
 char take_sign(std::string& text) {
   if (!text.starts_with('+') && !text.starts_with('-')) return 0;
   const char sign = text[0];
@@ -58,7 +58,7 @@ Result<std::optional<Bound>> size_bound(const Arguments& arguments) {
   return Bound{sign, static_cast<std::int64_t>(std::min<std::uint64_t>(*size, INT64_MAX))};
 }
 
-// A bare number counts days, as in other programs of this name.
+// A number without a unit means days, as in find(1).
 Result<std::optional<Bound>> age_bound(const Arguments& arguments) {
   std::string text = arguments.value("mtime");
   const char sign = take_sign(text);
@@ -119,7 +119,7 @@ Result<int> run_find(Session& session, const Arguments& arguments) {
       } else {
         out.line(out.name(visit.info.path));
       }
-      return out.flush();  // a long search shows what it has found, and ends if nobody reads it
+      return out.flush();  // show results promptly, and stop if the pipe was closed
     });
   });
 }

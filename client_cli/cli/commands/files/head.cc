@@ -13,7 +13,7 @@ struct Wanted {
   std::uint64_t count = kLines;
 };
 
-// How much of `text` is wanted; reduces `wanted` by it.
+// Returns how many bytes of `text` to print, and subtracts them (or their lines) from `wanted`.
 std::size_t take(std::string_view text, Wanted& wanted) {
   if (wanted.bytes) {
     const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(wanted.count, text.size()));

@@ -18,7 +18,7 @@ Result<int> run_ln(Session& session, const Arguments& arguments) {
   if (!path) return fail(std::move(path));
   Result<Destination> there = destination_in_cluster(session, *path, arguments[1], true);
   if (!there) return fail(std::move(there));
-  if (there->is != Destination::Is::directory) there->path = *path;  // not what a link there leads to
+  if (there->is != Destination::Is::directory) there->path = *path;  // do not follow an existing link
   path = path_in(*there, {std::string(base_name(target))}, false);
   if (!path) return fail(std::move(path));
   auto make = [path = *path, target, replace = arguments.has("force")](Filesystem& filesystem) {

@@ -36,7 +36,7 @@ Task<std::vector<ClusterNode>> list_nodes(Filesystem& filesystem) {
   const std::vector<bus::ServerInfo> servers = co_await filesystem.servers();
   std::vector<ClusterNode> nodes;
   nodes.reserve(group.masters.size() + servers.size());
-  // A master alone may not know where others reach it.
+  // A single master may not know its own external address.
   for (const bus::ListMasters::Master& one : group.masters)
     nodes.push_back(
         node_at("master", group.masters.size() == 1 ? filesystem.parts().context.master.address() : one.address));

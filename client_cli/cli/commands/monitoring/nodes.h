@@ -1,4 +1,4 @@
-// The daemons of a cluster, for verbs that ask each of them.
+// The daemons of a cluster, for commands that query each of them.
 #pragma once
 
 #include "bus/messages/monitoring.h"
@@ -9,16 +9,16 @@ namespace gfs::cli {
 
 struct ClusterNode {
   std::string role;  // master, chunkserver; "node" if only its address is known
-  std::string name;  // for people
+  std::string name;  // the display name
   bus::Address address;
 };
 
 // The masters, then the chunkservers.
 Task<std::vector<ClusterNode>> list_nodes(Filesystem& filesystem);
-// By a server's name or id, or by any address, also that of a shadow. Addresses need no leader.
+// Finds nodes by server name, id or address (including a shadow's). Addresses work without a leader.
 Result<std::vector<ClusterNode>> named_nodes(Session& session, const Words& names);
 
-// One try, as a node that is away must not hold up the others.
+// Makes only one attempt, so that an unreachable node does not delay the others.
 template <class M>
 Task<typename M::Reply> ask_node(Filesystem& filesystem, bus::Address address, M ask, Duration patience = 3s) {
   bus::Endpoint& endpoint = filesystem.parts().context.endpoint;
@@ -34,13 +34,13 @@ Task<typename M::Reply> ask_node(Filesystem& filesystem, bus::Address address, M
 template <class M>
 using Answers = std::vector<Result<typename M::Reply>>;
 
-// All at once; the answers have their order.
+// Queries all nodes concurrently, and returns the replies in the order of `nodes`.
 template <class M>
 Result<Answers<M>> ask_nodes(Session& session, const std::vector<ClusterNode>& nodes, const M& ask,
                              Duration patience = 3s) {
   return session.run<Answers<M>>([&](Filesystem& filesystem) -> Task<Answers<M>> {
     bus::Endpoint& endpoint = filesystem.parts().context.endpoint;
-    const ClusterId own = endpoint.cluster();  // for later verbs only a master's word counts
+    const ClusterId own = endpoint.cluster();  // restored below: later commands must learn the id from a master
     std::vector<Task<typename M::Reply>> questions;
     questions.reserve(nodes.size());
     for (const ClusterNode& node : nodes) questions.push_back(ask_node(filesystem, node.address, ask, patience));

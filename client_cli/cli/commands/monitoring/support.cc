@@ -16,7 +16,7 @@ namespace {
 
 constexpr const char* kBundleFolder = "gfs-support";
 
-// The files of a report, in a private folder beside the archive until they are packed.
+// Holds the files of a report in a private directory next to the archive, until they are archived.
 class Bundle {
  public:
   explicit Bundle(std::filesystem::path folder) : folder_(std::move(folder)) {}
@@ -29,7 +29,7 @@ class Bundle {
 
   std::filesystem::path place(const std::string& name) const {
     std::filesystem::path path = folder_ / kBundleFolder / name;
-    std::error_code ignored;  // then the file cannot be written
+    std::error_code ignored;  // a failure shows up when the file is written
     std::filesystem::create_directories(path.parent_path(), ignored);
     return path;
   }
@@ -50,7 +50,7 @@ class Bundle {
   const std::filesystem::path folder_;
 };
 
-// What these verbs print, their errors too.
+// Adds the output of these commands, including their errors.
 Result<> add_cluster(Session& session, Bundle& bundle) {
   for (const std::string_view verb :
        {"status", "health", "master ls", "server ls", "repair status", "gc status", "gossip"}) {
@@ -74,7 +74,7 @@ std::string folder_of_node(const ClusterNode& node) {
   return name;
 }
 
-// A node that fails once is not asked for the rest. Returns those that gave all.
+// Skips a node after its first failure. Returns the number of nodes that delivered all parts.
 Result<std::size_t> add_nodes(Session& session, std::vector<ClusterNode> nodes, Bundle& bundle) {
   for (const std::string file : {"system.txt", "settings.toml", "log.txt", "status.json", "metrics.txt"}) {
     auto answers = ask_nodes(session, nodes, bus::AskReport{file.substr(0, file.find('.'))});
@@ -99,7 +99,7 @@ Result<std::size_t> add_nodes(Session& session, std::vector<ClusterNode> nodes, 
 Result<std::size_t> fill_bundle(Session& session, Words names, Bundle& bundle) {
   auto listed = session.run<std::vector<ClusterNode>>(list_nodes);
   if (Result<> added = listed ? add_cluster(session, bundle) : Result<>(); !added) return fail(std::move(added));
-  if (!listed) {  // then a report is needed most
+  if (!listed) {  // continue, because this is when a report is needed most
     bundle.missing.push_back("the list of nodes: " + listed.error().message);
     auto masters = session.run<Words>(
         [](Filesystem& filesystem) -> Task<Words> { co_return filesystem.parts().context.master.addresses(); });

@@ -11,10 +11,10 @@ namespace gfs::cli {
 
 namespace {
 
-// What was served since the look before.
+// The load since the previous sample.
 struct TopView {
   bus::Rates all;
-  std::vector<std::pair<ClusterNode, std::optional<bus::Rates>>> nodes;  // nothing: it does not answer
+  std::vector<std::pair<ClusterNode, std::optional<bus::Rates>>> nodes;  // nullopt: the node is unreachable
 };
 
 using CountsByNode = std::map<bus::Address, bus::AskCounts::Reply>;
