@@ -6,7 +6,7 @@
 
 namespace gfs::gossip {
 
-// `swim`: null: it has not begun, and all figures are 0.
+// If `swim` is null, gossip has not started, and all values are 0.
 void add_gossip(Sheet& sheet, const Swim* swim);
 
 }  // namespace gfs::gossip

@@ -11,10 +11,10 @@ namespace gfs::cli {
 
 namespace {
 
-// Where bash cuts a word before it completes it (COMP_WORDBREAKS), though it is one word for everybody else.
-constexpr std::string_view kBashCutsAt = "@=:";
+// Characters at which bash splits a word for completion (COMP_WORDBREAKS), although it is a single argument.
+constexpr std::string_view kBashWordBreaks = "@=:";
 
-// A word as bash puts it into the line: quoted, and without the part before the last cut.
+// Formats a candidate for bash: quoted, and without the part before the last word break.
 std::string for_bash(const std::string& word, const Typing& typing) {
   const std::string_view special = typing.quote == 0     ? " \t\"'\\;|&<>()$`!*?[]{}#~"
                                    : typing.quote == '"' ? "\"\\$`"
@@ -24,7 +24,7 @@ std::string for_bash(const std::string& word, const Typing& typing) {
   for (std::size_t i = 0; i < word.size(); ++i) {
     if (special.contains(word[i])) quoted += '\\';
     quoted += word[i];
-    if (typing.quote == 0 && i < typing.word.size() && kBashCutsAt.contains(word[i])) cut = quoted.size();
+    if (typing.quote == 0 && i < typing.word.size() && kBashWordBreaks.contains(word[i])) cut = quoted.size();
   }
   return quoted.substr(cut);
 }
@@ -68,7 +68,7 @@ std::optional<CompletionLine> CompletionLine::asked_by(const Words& arguments) {
 }
 
 int CompletionLine::answer(Session& session) const {
-  if (typing.local || value) return kOk;  // the other shell knows better
+  if (typing.local || value) return kOk;  // leave these to the shell's own completion
   CompletionSources sources(session);
   const Offer offered = offer_for(typing, sources.directories());
   for (const std::string& name : offered.names) {

@@ -1,4 +1,4 @@
-// The question of another shell, by the script of `gfs-cli completion`: what may come next on its line?
+// A completion request from an external shell, sent by the script that `gfs-cli completion` prints.
 //
 //   gfs-cli completion bash --line 'gfs-cli --master tcp://a:7500 ls /lo'   ->   /logs/
 #pragma once
@@ -13,13 +13,13 @@ namespace gfs::cli {
 
 struct CompletionLine {
   std::string shell;
-  Words options;       // before the verb, also the line's own: it may name a cluster
-  Typing typing;       // from the verb on
+  Words options;       // global options, including those on the line, which may select a cluster
+  Typing typing;       // the line from the command name on
   bool value = false;  // the word at the cursor is the value of one of `options`
 
-  // Nothing if these arguments of gfs-cli are no such question.
+  // Returns nullopt if these arguments are not a completion request.
   static std::optional<CompletionLine> asked_by(const Words& arguments);
-  // Prints words, one a line, as that shell puts them into its line. Returns the exit code.
+  // Prints one candidate per line, quoted for that shell. Returns the exit status.
   int answer(Session& session) const;
 };
 

@@ -15,7 +15,7 @@ namespace gfs::cli {
 namespace {
 
 constexpr auto kCached = std::chrono::seconds(1);
-constexpr Duration kPatience = 2s;
+constexpr Duration kCompletionTimeout = 2s;
 
 std::vector<std::string> local_names(const std::string& typed) {
   const std::string directory = local_path(typed);
@@ -39,10 +39,10 @@ Directories CompletionSources::directories() {
 }
 
 template <class T>
-Result<T> CompletionSources::ask(std::function<Task<T>(Filesystem&)> question) {
-  auto in_time = [this, question = std::move(question)](Filesystem& filesystem) {
+Result<T> CompletionSources::ask(std::function<Task<T>(Filesystem&)> query) {
+  auto in_time = [this, query = std::move(query)](Filesystem& filesystem) {
     Executor& executor = session_.executor();
-    return with_deadline<T>(executor, executor.now() + kPatience, "completion", question(filesystem));
+    return with_deadline<T>(executor, executor.now() + kCompletionTimeout, "completion", query(filesystem));
   };
   Result<T> answer = session_.run<T>(in_time);
   set_interrupted(false);  // Ctrl-C here only ends the wait
@@ -55,7 +55,7 @@ std::vector<std::string> CompletionSources::remote_names(const std::string& dire
   auto now = std::chrono::steady_clock::now();
   auto found = cache_.find(*path);
   if (found != cache_.end() && now - found->second.since < kCached) return found->second.names;
-  // One page is enough: nobody reads more names than that.
+  // One page has more candidates than a user would read.
   auto list = [path = *path](Filesystem& filesystem) { return filesystem.list_page(path); };
   Result<bus::List::Reply> page = ask<bus::List::Reply>(list);
   if (!page) return {};

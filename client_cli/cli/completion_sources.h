@@ -11,7 +11,7 @@
 
 namespace gfs::cli {
 
-// A cluster that does not answer within two seconds has no names: it must not block typing.
+// Queries to the cluster time out after two seconds and yield no names, so that they do not block typing.
 class CompletionSources {
  public:
   explicit CompletionSources(Session& session) : session_(session) {}
@@ -24,7 +24,7 @@ class CompletionSources {
   std::vector<std::string> servers();
   std::vector<std::string> trashed();
   template <class T>
-  Result<T> ask(std::function<Task<T>(Filesystem&)> question);
+  Result<T> ask(std::function<Task<T>(Filesystem&)> query);
 
   Session& session_;
   struct Cached {

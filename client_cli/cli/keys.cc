@@ -16,7 +16,7 @@ namespace gfs::cli {
 
 namespace {
 
-// The signal's handler writes a byte into it. A pipe, because the signal may come just before the wait for a key.
+// The SIGWINCH handler writes to this pipe, so that a signal just before the wait for a key is not missed.
 int resized[2] = {-1, -1};
 
 void on_resize(int) {
@@ -28,10 +28,10 @@ void on_resize(int) {
 }  // namespace
 
 Keys::Keys(Streams streams) : streams_(streams) {
-  if (pipe2(resized, O_CLOEXEC | O_NONBLOCK) != 0) return;  // then the line is not drawn anew
+  if (pipe2(resized, O_CLOEXEC | O_NONBLOCK) != 0) return;  // continue without redrawing
   struct sigaction action{};
   action.sa_handler = on_resize;
-  action.sa_flags = SA_RESTART;  // nothing else notices it
+  action.sa_flags = SA_RESTART;  // do not interrupt other system calls
   sigemptyset(&action.sa_mask);
   sigaction(SIGWINCH, &action, nullptr);
 }
@@ -46,13 +46,13 @@ Keys::~Keys() {
 
 int Keys::read(EditLine* edit, const std::string& prompt, wchar_t& character) {
   std::mbstate_t state{};
-  bool begun = false;  // some bytes of the character are there
+  bool begun = false;  // a multibyte character is partly read
   while (true) {
     pollfd waiting[] = {{streams_.input, POLLIN, 0}, {resized[0], POLLIN, 0}};
     int ready = poll(waiting, 2, 0);
     if (ready == 0) {
       // libedit loses characters on the screen when one is inserted into a line of several rows.
-      if (!begun && place(edit, prompt).inside) draw_anew(edit, prompt);
+      if (!begun && cursor_position(edit, prompt).inside) redraw(edit, prompt);
       ready = poll(waiting, 2, -1);
     }
     if (ready < 0 && (errno != EINTR || interrupted())) return -1;
@@ -61,7 +61,7 @@ int Keys::read(EditLine* edit, const std::string& prompt, wchar_t& character) {
     if ((waiting[1].revents & POLLIN) != 0) {
       while (::read(resized[0], bytes, sizeof bytes) > 0) {
       }
-      draw_anew(edit, prompt);
+      redraw(edit, prompt);
       continue;
     }
     const ssize_t got = ::read(streams_.input, bytes, 1);
@@ -70,11 +70,11 @@ int Keys::read(EditLine* edit, const std::string& prompt, wchar_t& character) {
     begun = length == static_cast<std::size_t>(-2);
     if (begun) continue;
     if (length != static_cast<std::size_t>(-1)) return 1;
-    state = {};  // no character: as if nothing had been typed
+    state = {};  // ignore an invalid sequence
   }
 }
 
-Keys::Place Keys::place(EditLine* edit, const std::string& prompt) const {
+Keys::CursorPosition Keys::cursor_position(EditLine* edit, const std::string& prompt) const {
   winsize size{};
   if (ioctl(streams_.input, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return {};
   const LineInfo* line = el_line(edit);
@@ -86,8 +86,8 @@ Keys::Place Keys::place(EditLine* edit, const std::string& prompt) const {
           before.size() < text.size() && last_row > 0 && last_row < size.ws_row};
 }
 
-void Keys::draw_anew(EditLine* edit, const std::string& prompt) const {
-  const std::size_t row = place(edit, prompt).row;
+void Keys::redraw(EditLine* edit, const std::string& prompt) const {
+  const std::size_t row = cursor_position(edit, prompt).row;
   (void)write_all(streams_.error, (row > 0 ? fmt::format("\033[{}A", row) : "") + "\r\033[J");
   el_resize(edit);
   el_set(edit, EL_REFRESH);

@@ -1,7 +1,7 @@
-// Keys: reads what is typed, for libedit, and draws the line anew when the window has got another size.
+// Keys: reads keyboard input for libedit, and redraws the line when the terminal is resized.
 //
-// libedit thinks in rows and columns of the old window; the terminal has wrapped the text again meanwhile. So the line
-// is removed from the screen, counted as the terminal shows it now, and drawn from its prompt on.
+// After a resize, the terminal has rewrapped the text, but libedit still assumes the old layout. This class therefore
+// erases the line according to the new layout, and redraws it from the prompt.
 #pragma once
 
 #include <histedit.h>
@@ -19,16 +19,16 @@ class Keys {
   Keys(const Keys&) = delete;
   Keys& operator=(const Keys&) = delete;
 
-  // As EL_GETCFN: 1 and a character; 0 at the end of the input; -1 with errno, EINTR after Ctrl-C.
+  // Implements EL_GETCFN. Returns 1 with a character, 0 at the end of the input, or -1 with errno (EINTR after Ctrl-C).
   int read(EditLine* edit, const std::string& prompt, wchar_t& character);
 
  private:
-  struct Place {
-    std::size_t row = 0;  // of the cursor, from the prompt on
+  struct CursorPosition {
+    std::size_t row = 0;  // the cursor's row, relative to the prompt
     bool inside = false;  // the line has several rows, all on the screen, and more text after the cursor
   };
-  Place place(EditLine* edit, const std::string& prompt) const;
-  void draw_anew(EditLine* edit, const std::string& prompt) const;
+  CursorPosition cursor_position(EditLine* edit, const std::string& prompt) const;
+  void redraw(EditLine* edit, const std::string& prompt) const;
 
   const Streams streams_;
 };

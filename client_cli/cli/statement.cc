@@ -43,12 +43,12 @@ class Descriptor {
   int descriptor_;
 };
 
-// `tell`: a SIGTERM is for the program, too.
-int wait_for(Session& session, pid_t process, bool tell) {
+// With `forward_sigterm`, a SIGTERM to gfs-cli is passed on to the program.
+int wait_for(Session& session, pid_t process, bool forward_sigterm) {
   int status = 0;
   while (waitpid(process, &status, 0) < 0) {
     if (errno != EINTR) return kFailed;
-    if (told_to_end() && std::exchange(tell, false)) kill(process, SIGTERM);
+    if (told_to_end() && std::exchange(forward_sigterm, false)) kill(process, SIGTERM);
   }
   if (told_to_end()) return kInterrupted;
   const bool by_key = WIFSIGNALED(status) && WTERMSIG(status) == SIGINT;
@@ -75,7 +75,7 @@ Result<> open_file(const std::optional<Statement::File>& file, Descriptor& descr
   return descriptor.get() < 0 ? local_error(path, errno) : Result<>();
 }
 
-// Sends the output elsewhere while it lives.
+// Redirects the output for the lifetime of this object.
 class Redirected {
  public:
   Redirected(Output& out, Streams streams) : out_(out), before_(out.redirect(streams)) {}
@@ -102,7 +102,7 @@ int run_into_program(Session& session, const Statement& statement, Streams strea
     left = session.out().reader_left() && !session.request();  // after a change its outcome matters
   }
   to.close();
-  // After an interrupted verb the program finishes what it was given: records that were consumed do not come again.
+  // If the command was interrupted, let the program finish its input, because consumed records are not redelivered.
   const int program_code = wait_for(session, *program, code != kInterrupted);
   return code == kOk || left ? program_code : code;
 }

@@ -1,4 +1,4 @@
-// Runs one command of a line: a verb, whose output may go to a file or to a program of this machine, or such a program.
+// Runs one statement: a local program, or a command whose output may be redirected to a file or piped to a program.
 #pragma once
 
 #include "client_cli/cli/session/session.h"
@@ -6,8 +6,8 @@
 
 namespace gfs::cli {
 
-// Reports errors and returns the exit code. With a program behind the verb it is the verb's if that failed, else the
-// program's; a program that does not read to the end, as `head` or a pager, is no failure of the verb.
+// Reports errors and returns the exit status. For a pipe, that is the command's status if it failed, and otherwise the
+// program's. The command does not fail because a program such as `head` or a pager stops reading early.
 int execute(Session& session, const Statement& statement);
 
 }  // namespace gfs::cli

@@ -179,7 +179,7 @@ Task<bus::ListMasters::Reply> Admin::masters() {
                                                 MasterClient::AnswerFrom::master);
 }
 
-// By its id: a request that was on its way for long must not remove the next master at the same address.
+// Sends the id instead of the address, so that a delayed request cannot remove a successor at the same address.
 Task<> Admin::remove_master(std::string master) {
   const bus::ListMasters::Reply group = co_await masters();
   const auto is_it = [&](const bus::ListMasters::Master& one) {

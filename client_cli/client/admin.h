@@ -1,8 +1,7 @@
-// Admin: what operators ask a cluster and order it to do. Its servers, repair, garbage collection and scrubbing, its
-// masters with their logs, and its keys.
+// Admin: the operator's interface to a cluster: servers, repair, garbage collection, scrubbing, masters, logs and keys.
 //
-// A Filesystem is one, with the deadlines, retries and errors that filesystem.h describes. Programs that only store
-// files need nothing of this.
+// It is the base class of Filesystem, and has the deadlines, retries and errors that filesystem.h describes. Programs
+// that only store files do not need it.
 #pragma once
 
 #include <cstdint>
@@ -38,7 +37,7 @@ class Admin {
   Task<bus::ClusterStatus::Reply> status();
   Task<std::vector<bus::ServerInfo>> servers();
 
-  // This client's own, in Prometheus' text format.
+  // Returns this client's metrics in the Prometheus text format.
   std::string metrics() const;
 
   // The health in words. unknown_kind: the leader runs an older version.
@@ -46,7 +45,7 @@ class Admin {
   // Alerts. `code` is as in bus::MuteAlert. A time of 0 ends a mute.
   Task<> mute(std::string code, Duration time);
   Task<std::vector<bus::ListMutes::Mute>> mutes();
-  // conflict: the leader has nowhere to send it. io_error: it was not delivered.
+  // Sends a test alert. Fails with conflict if no destination is configured, and with io_error if delivery fails.
   Task<> test_alert();
 
   // Snapshot schedules. A `keep` of 0 ends the schedule, or, if `every` is 0 too, all schedules of the path.
@@ -60,12 +59,12 @@ class Admin {
   // Chunks and leases.
   Task<std::vector<bus::ListChunks::Chunk>> chunks(std::string path);
   Task<bus::FindChunk::Reply> find_chunk(ChunkHandle handle);
-  // What one member has of a chunk; `verify`: it reads and checks every byte.
+  // Describes one server's replica of a chunk. With `verify`, the server reads and checks every byte.
   Task<bus::InspectChunk::Reply> inspect(bus::Address server, ChunkHandle handle, bool verify);
   Task<std::vector<bus::ListLeases::Lease>> leases();
   Task<bus::RevokeLease::Reply> revoke_lease(ChunkHandle handle);
 
-  // Operators' orders and questions about servers and repair (bus/messages/client/repair.h).
+  // Commands and queries for servers and repair (bus/messages/client/repair.h).
   Task<> mark_server(bus::MarkServer ask);
   Task<> forget_server(ServerId server, bool give_up = false);
   Task<> finish_upgrade();
@@ -75,15 +74,14 @@ class Admin {
   Task<bus::ShowBalance::Reply> balance();
   Task<bus::Explain::Reply> explain(bus::Explain ask);
 
-  // Garbage collection of replicas that no file needs: its status, an operator's permission, restoring from quarantine,
-  // and deleting for good.
+  // Garbage collection of unreferenced replicas: status, operator approval, and restoring or purging the quarantine.
   Task<bus::CollectionStatus::Reply> collection_status();
   Task<bus::AllowCollection::Reply> allow_collection(bus::AllowCollection ask);
   Task<bus::RestoreChunk::Reply> restore_chunk(ServerId server, ChunkHandle handle);
   Task<bus::PurgeQuarantine::Reply> purge_quarantine(bus::PurgeQuarantine ask);
   Task<bus::ListQuarantine::Reply> list_quarantine(bus::Address server, bus::ListQuarantine ask);
 
-  // How far a chunkserver's scrubbing is, and orders to it.
+  // Query and control the scrubbing of a chunkserver.
   Task<bus::ScrubStatus::Reply> scrub_status(bus::Address server);
   Task<> control_scrub(bus::Address server, bus::ScrubOrder order);
 
@@ -91,7 +89,7 @@ class Admin {
   Task<bus::ListMasters::Reply> masters();
   // `master`: its address, or its id in hex.
   Task<> remove_master(std::string master);
-  // Returns the address of the new leader. `master`: empty: whoever lacks least.
+  // Returns the address of the new leader. If `master` is empty, the most up-to-date follower is chosen.
   Task<std::string> transfer_lead(std::string master);
   // One page of a node's gossip view of the others. `of` empty: the master's.
   Task<bus::ListMembers::Reply> members(bus::Address of, bus::ListMembers ask);

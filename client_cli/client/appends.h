@@ -1,6 +1,7 @@
 // Appender: appends records to a file, each exactly once; Filesystem::open_appender gives one.
 //
-// Used on the Filesystem's thread. It may be let go of on any thread; it ends with the Filesystem.
+// Use it on the Filesystem's thread. It may be released on any thread, and is destroyed with the Filesystem at the
+// latest.
 #pragma once
 
 #include <cstddef>
@@ -17,38 +18,38 @@ using bus::FileInfo;
 
 // Where an appended record is.
 struct Appended {
-  ChunkHandle handle;        // of the chunk that holds it (0 if a repeat was answered by a later chunk)
+  ChunkHandle handle;        // the chunk that holds it; 0 if a later chunk replied to a retry
   std::uint64_t offset = 0;  // in the file
   std::uint64_t length = 0;
   RequestId request;
-  bool repeat = false;  // an earlier try had appended it
+  bool repeat = false;  // an earlier attempt had already appended it
 };
 
 struct AppendOptions {
-  // A writer that keeps its id over a restart, and continues its own sequences, may repeat the records whose outcome it
-  // does not know: each is still appended once. Such a writer's records travel one by one, because a repeat must be the
-  // same request as the first try. Nil: a fresh id.
+  // A writer that keeps its id and sequence numbers across restarts can retry records with an unknown outcome, and each
+  // is still appended once. Its records are not batched, because a retry must be identical to the first request. If
+  // this is nil, a new id is generated.
   ClientId client;
-  // An earlier life of this writer may have sent the records up to this sequence, but not before `asked_ms`, a time of
-  // the master in ms (an Appender::now_ms() of that life; 0: unknown), and no record after them. Repeats so old that no
-  // server remembers them are refused (record_expired), not executed again. 0: nothing is a repeat.
+  // A previous run of this writer may have sent the records up to sequence `repeats_to` (0: none), but no later ones.
+  // It did not send them before `asked_ms`, a value of Appender::now_ms() from that run (0: unknown). A retry that is
+  // too old for the servers to remember fails with record_expired instead of being executed again.
   std::uint64_t repeats_to = 0;
   std::int64_t asked_ms = 0;
   std::uint64_t next_sequence = 1;   // of the first record
-  std::uint64_t batch = 1ull << 20;  // bytes of records that travel together when several wait
+  std::uint64_t batch = 1ull << 20;  // the maximum size of a batch of records, in bytes
   std::size_t in_flight = 16;        // batches; at most 64
   std::uint32_t replicas = 0;        // if the file is created
 };
 
 // Each record is appended atomically, at one offset on all replicas, exactly once, in this writer's order. Several
-// appends may be under way; records that wait while a batch is under way travel together in the next one.
+// appends may be in progress. Records that arrive while a batch is in flight are combined into the next batch.
 //
-// A record of unknown outcome (deadline) can be repeated under its own sequence only by a writer that keeps its id.
-// Without a kept id records travel in batches, and one record of a batch cannot be repeated alone. No later record of
-// this appender is executed before such a record, and the record is never executed after a later one.
+// Only a writer with a persistent id can retry a record whose outcome is unknown (deadline). Other writers send
+// batches, and a single record of a batch cannot be retried. Such a record is never executed after a later record of
+// the same appender.
 //
-// Appenders that one Filesystem opened for the same file with the same options, and without a kept id, are one writer:
-// their records travel together and share sequences.
+// Appenders without a persistent id act as one writer if the same Filesystem opened them for the same file with the
+// same options. They share batches and sequence numbers.
 //
 // A batch has one deadline: a record may get its outcome up to half a second after its own deadline.
 class Appender {
@@ -58,9 +59,9 @@ class Appender {
   // At most 16 MiB. Done when every member has the record. Errors: too_large, invalid_argument (empty), and those of a
   // write. overloaded: too many records wait already; the record was not appended, and its sequence is not used again.
   virtual Task<Appended> append(Bytes record) = 0;
-  // The same under a sequence that the caller chooses (a repeat, perhaps by another process). The sequence must not be
-  // lower than earlier ones, unless it repeats one of them, which takes a kept id (else record_expired). conflict: the
-  // sequence was used for another record.
+  // Like append(), with a sequence that the caller chooses, for example to retry another process's record. The sequence
+  // must not decrease except for a retry, which needs a persistent id (else record_expired). Fails with conflict if the
+  // sequence was used for a different record.
   virtual Task<Appended> append_as(std::uint64_t sequence, Bytes record) = 0;
   // The master's time in ms, or a little earlier (as of the cached layout). A writer that keeps its id stores it with
   // the sequences it uses afterwards: AppendOptions::asked_ms. Like an append, it locates the file's last chunk, and

@@ -15,14 +15,14 @@ namespace gfs::client {
 namespace {
 
 constexpr std::uint64_t kPiece = 1 << 20;
-constexpr std::size_t kAtOnce = 16;  // files that are stored one by one
+constexpr std::size_t kConcurrentStores = 16;  // files that are stored one by one
 
 using SmallFile = Filesystem::SmallFile;
 static_assert(Filesystem::kSmallFile == PackWriter::kFileMax);
 
 // Such files are not worth a pack of their own, and can be stored concurrently.
 bool are_few_and_distinct(const std::vector<SmallFile>& files) {
-  if (files.size() > kAtOnce) return false;
+  if (files.size() > kConcurrentStores) return false;
   std::set<std::string_view> paths;
   return std::ranges::all_of(files, [&paths](const SmallFile& file) { return paths.insert(file.path).second; });
 }
@@ -39,9 +39,9 @@ std::vector<Bytes> pieces_of(const std::vector<SmallFile>& files, const std::vec
   return pieces;
 }
 
-// Who may reach only a part of the files must not find the others in the same pack: it lies in the directory that they
-// share.
-std::string place_of_pack(const std::vector<Filesystem::SmallFile>& files, const std::vector<std::size_t>& which) {
+// Places the pack in the common ancestor of its files. A key that is limited to some of the files must not be able to
+// read the others through the pack.
+std::string path_of_pack(const std::vector<Filesystem::SmallFile>& files, const std::vector<std::size_t>& which) {
   std::string path = files[which.front()].path;
   for (std::size_t i : which) {
     while (!path.empty() && !files[i].path.starts_with(path + "/")) path.resize(path.rfind('/'));
@@ -81,16 +81,16 @@ Task<> Filesystem::Parts::store_one(Filesystem& filesystem, SmallFile file) {
 
 Task<> Filesystem::Parts::store_each(Filesystem& filesystem, const std::vector<SmallFile>& files,
                                      const std::vector<std::size_t>& which, std::vector<Result<>>& results) {
-  for (std::size_t first = 0; first < which.size(); first += kAtOnce) {
+  for (std::size_t first = 0; first < which.size(); first += kConcurrentStores) {
     std::vector<Task<>> some;
-    for (std::size_t i = first; i < std::min(first + kAtOnce, which.size()); ++i)
+    for (std::size_t i = first; i < std::min(first + kConcurrentStores, which.size()); ++i)
       some.push_back(store_one(filesystem, files[which[i]]));
     std::vector<Result<>> done = co_await all_of(std::move(some));
     for (std::size_t i = 0; i < done.size(); ++i) results[which[first + i]] = std::move(done[i]);
   }
 }
 
-// Names the files, and goes on after one that is refused. False: this cluster has no packs.
+// Creates the files of a pack, and continues after a refused file. Returns false if they must be stored separately.
 Task<bool> Filesystem::Parts::name_packed(InodeId pack, const std::vector<SmallFile>& files,
                                           const std::vector<std::size_t>& which, std::vector<Result<>>& results) {
   std::vector<bus::FinishPack::File> all;
@@ -105,7 +105,7 @@ Task<bool> Filesystem::Parts::name_packed(InodeId pack, const std::vector<SmallF
     std::string what = fmt::format("naming {} files from {} on", all.size() - next, all[next].path);
     Result<bus::FinishPack::Reply> reply =
         co_await context.master.change_aside(std::move(ask), std::move(what), context.deadline()).outcome();
-    // No packs here, or paths that are too long to go together.
+    // The cluster does not support packs, or the paths are too long for one request.
     const Code code = reply ? Code::ok : reply.error().code;
     const bool one_by_one = code == Code::unknown_kind || code == Code::unavailable || code == Code::too_large;
     if (one_by_one && next == 0) co_return false;
@@ -134,7 +134,7 @@ Task<std::vector<Result<>>> Filesystem::store_small(std::vector<SmallFile> files
   }
   const bool few = parts_->packs.in_use() && size <= kSmallFile && are_few_and_distinct(files);
   if (packed.size() > 1 && size > 0 && !few) {
-    std::string path = place_of_pack(files, packed);
+    std::string path = path_of_pack(files, packed);
     Result<std::shared_ptr<File>> pack = co_await begin_file(std::move(path)).outcome();
     Result<> written = pack ? Result<>() : fail(Error(pack.error()));
     for (Bytes& piece : pieces_of(files, packed)) {

@@ -48,7 +48,7 @@ struct Admin::Parts {
     return file;
   }
 
-  // The file that open() means: links are followed.
+  // Looks up the file for open(), and follows links.
   Task<FileInfo> find_file(std::string path, Instant deadline, MasterClient::AnswerFrom from);
 
   // Stores a begun file in an open pack if all of it is still in memory. nullopt: it needs a chunk of its own.
@@ -59,7 +59,7 @@ struct Admin::Parts {
   Task<bool> name_packed(InodeId pack, const std::vector<Filesystem::SmallFile>& files,
                          const std::vector<std::size_t>& which, std::vector<Result<>>& results);
 
-  // Asks a server in one try with the operation's whole deadline: reading every byte of a chunk takes time.
+  // Calls a server in a single attempt with the whole deadline, because verifying a chunk takes time.
   template <class M>
   Task<typename M::Reply> ask_server(bus::Address server, M ask, std::string what) {
     const Instant deadline = context.deadline();

@@ -80,7 +80,7 @@ void JobLedger::give_back_all() {
   open_.clear();
 }
 
-// Records that somebody began stay apart when they come again, so that each has its own number of tries.
+// Failed records are not merged, so that each keeps its own count of attempts.
 std::vector<SettledRecords> JobLedger::report() const {
   std::vector<SettledRecords> report;
   for (const auto& [from, note] : notes_) {
@@ -96,7 +96,7 @@ std::vector<SettledRecords> JobLedger::report() const {
   return report;
 }
 
-// What was noted since then stays.
+// Keeps the results that have changed since the report was built.
 void JobLedger::reported(const std::vector<SettledRecords>& told) {
   for (const SettledRecords& one : told) {
     for (auto note = notes_.lower_bound(one.range.from); note != notes_.end() && note->first < one.range.to;) {

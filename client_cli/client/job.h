@@ -1,14 +1,14 @@
-// Job: a record that a GroupConsumer has taken, or a file that a DirectoryConsumer has taken. It is settled by itself.
+// Job: a record from a GroupConsumer, or a file from a DirectoryConsumer. Each job is settled individually.
 //
 //   for (client::Job& job : co_await consumer.jobs()) {
 //     if (work(job.bytes)) job.done(); else job.again(10s);
 //   }
 //
-// If it is not settled or extended within the consumer's lease, another consumer gets it. The consumer tells the master
-// a moment later what became of its jobs; GroupConsumer::report() waits for that. Only the first of done(), again() and
-// give_back() counts.
+// A job that is not settled or extended within its lease is redelivered to another consumer. The consumer reports
+// results to the master shortly afterwards, and GroupConsumer::report() waits for that. Only the first call of done(),
+// again() or give_back() has an effect.
 //
-// JobLedger: the jobs of a consumer, and what the master has to learn of them. Pure.
+// JobLedger: a consumer's open jobs, and the results that it has yet to report to the master. Pure.
 //
 // Used on the Filesystem's thread. The consumer outlives its jobs.
 #pragma once
@@ -33,22 +33,22 @@ class Job : public Record {
       ClientId id = {})
       : Record(std::move(record)), tries_(tries), range_(range), number_(number), id_(id), consumer_(&consumer) {}
 
-  // 1: nobody has begun it before. Tries whose consumer died count, too.
+  // The number of this attempt, starting at 1. Attempts whose consumer died are included.
   std::uint32_t tries() const { return tries_; }
-  // The same in every try, whichever consumer has it. What is appended under this id (AppendOptions::client) is there
-  // once, though the job may be done twice.
+  // An id that is the same in every attempt and consumer. Records that are appended under it (AppendOptions::client)
+  // appear only once, even if the job runs twice.
   ClientId id() const { return id_; }
   // The master's time before the first attempt, for AppendOptions::asked_ms in another client; 0: this is the first
   // attempt, or the time is not known.
   std::int64_t since_ms() const;
 
-  // No consumer gets it again. The client's appends are synced first; if some were lost, the job is redelivered.
+  // Acknowledges the job. The client's appends are synced first; if some were lost, the job is redelivered.
   void done();
-  // It failed: a consumer gets it again after the pause, at most a day.
+  // Reports a failure. The job is redelivered after the pause, which is at most a day.
   void again(Duration pause = 0s);
-  // Nobody began it: another consumer gets it at once, and this was no try.
+  // Releases a job that was not started. It is redelivered immediately, and this does not count as an attempt.
   void give_back();
-  // Its lease begins anew.
+  // Renews the job's lease.
   void extend();
 
   std::string path;  // of the file, in a group on a directory; otherwise empty
@@ -63,12 +63,12 @@ class Job : public Record {
 
 class JobLedger {
  public:
-  // Gives the job's number. What overlaps it was lost: its lease ended, or the file was cut.
+  // Adds a job and returns its number. Overlapping jobs are dropped: their lease expired, or the file was truncated.
   std::uint64_t open(bus::RecordRange range, std::uint32_t tries);
   // Nothing happens if the job is settled already, or lost.
   void settle(std::uint64_t number, bus::SettledRecords settled);
   void extend_all();
-  // The consumer ends: every job goes to another one at once.
+  // Releases all jobs for immediate redelivery, when the consumer closes.
   void give_back_all();
   // The results of the jobs so far may be lost: they are redelivered even if they are done.
   void distrust_results();
@@ -77,9 +77,9 @@ class JobLedger {
   // Notes records that never were a job.
   void note(bus::SettledRecords settled) { notes_[settled.range.from] = settled; }
 
-  // What to tell the master next: neighbours with the same fate are one range.
+  // Returns the next report for the master. Adjacent records with the same result are merged into one range.
   std::vector<bus::SettledRecords> report() const;
-  // The master knows it.
+  // Forgets the results that the master has recorded.
   void reported(const std::vector<bus::SettledRecords>& told);
   bool all_reported() const { return notes_.empty(); }
   void clear() { notes_.clear(); }

@@ -9,8 +9,8 @@ namespace gfs::client {
 
 namespace {
 
-constexpr Duration kAhead = 200ms;  // of work is fetched at a time
-constexpr Duration kHold = 1s;      // for longer no job waits for a worker here
+constexpr Duration kPrefetchedWork = 200ms;  // one batch holds about this much work
+constexpr Duration kPrefetchHoldMax = 1s;      // a prefetched job is released if no worker takes it within this time
 
 }  // namespace
 
@@ -56,12 +56,12 @@ Task<> JobFeed::fetch() {
   co_await begin();
   std::size_t most = 1;
   if (fetched_ > 0) {
-    const auto took = static_cast<std::size_t>(std::max<std::int64_t>(to_ms(executor_.now() - since_), 1));
-    most = std::clamp<std::size_t>(fetched_ * static_cast<std::size_t>(to_ms(kAhead)) / took, 1, settings_.records);
+    const auto took = static_cast<std::size_t>(std::max<std::int64_t>(to_ms(executor_.now() - fetched_at_), 1));
+    most = std::clamp<std::size_t>(fetched_ * static_cast<std::size_t>(to_ms(kPrefetchedWork)) / took, 1, settings_.records);
   }
   std::vector<Job> jobs = co_await consumer_->jobs(most);
   fetched_ = jobs.size();
-  since_ = executor_.now();
+  fetched_at_ = executor_.now();
   for (Job& job : jobs) waiting_.push_back(std::move(job));
   if (stopped_) give_back();
 }
@@ -78,8 +78,8 @@ void JobFeed::stop() {
 Task<> JobFeed::keep() {
   Instant extended = executor_.now();
   while (true) {
-    co_await executor_.sleep(std::min<Duration>(settings_.lease / 3, kHold));
-    if (executor_.now() - since_ >= kHold) give_back();
+    co_await executor_.sleep(std::min<Duration>(settings_.lease / 3, kPrefetchHoldMax));
+    if (executor_.now() - fetched_at_ >= kPrefetchHoldMax) give_back();
     if (executor_.now() - extended < settings_.lease / 3) continue;
     extended = executor_.now();
     if (consumer_) consumer_->extend_jobs();

@@ -6,8 +6,8 @@
 //   ...
 //   job.done();
 //
-// While jobs are quick it takes several at a time from the master, as many as are worked off in a fifth of a second. It
-// renews the leases of all its jobs by itself. What no worker has begun after a second goes to other consumers.
+// While jobs are quick, it fetches them in batches of about 200 ms of work. It renews the leases of all its jobs
+// automatically. A job that no worker has started within a second is released to other consumers.
 //
 // Used on the Filesystem's thread. The Filesystem outlives it, and it outlives its jobs.
 #pragma once
@@ -29,13 +29,13 @@ class JobFeed {
   Task<> begin();
   // Waits for the next job. Errors: those of GroupConsumer::jobs().
   Task<Job> next();
-  // Other consumers get the jobs that next() has not given yet.
+  // Releases the prefetched jobs to other consumers.
   void give_back();
   // Does the same, also with the jobs of a request that is still in flight. Do not call next() afterwards.
   void stop();
-  // Done when the master knows what became of the jobs so far.
+  // Completes when the master has recorded all results so far.
   Task<> report();
-  // Before the feed ends: other consumers get at once what is not settled. Cancel other calls first.
+  // Releases all unsettled jobs to other consumers. Call it before destroying the feed, after cancelling other calls.
   Task<> leave();
 
  private:
@@ -51,8 +51,8 @@ class JobFeed {
   // State.
   std::unique_ptr<JobSource> consumer_;  // after begin()
   std::deque<Job> waiting_;
-  std::size_t fetched_ = 0;  // jobs that came together the last time
-  Instant since_{};          // and when
+  std::size_t fetched_ = 0;  // the size of the last batch
+  Instant fetched_at_{};          // when that batch arrived
   bool kept_ = false;
   bool stopped_ = false;
   std::optional<SingleFlight<int>> fetching_;

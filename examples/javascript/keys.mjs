@@ -1,7 +1,7 @@
-// A key of a cluster that has keys: docs/reference/protocol.md, "Keys".
+// Authentication for a cluster with keys. See "Keys" in docs/reference/protocol.md.
 import { readFileSync } from "node:fs";
 
-// ZeroMQ's own text of 32 bytes (its RFC 32).
+// Z85, the text encoding of keys in ZeroMQ (RFC 32).
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
 function z85(bytes) {
   let text = "";
@@ -12,7 +12,7 @@ function z85(bytes) {
   return text;
 }
 
-// Whose key answers at which address, and our own.
+// The client's key pair, and the public key of the node at each address.
 export class Keys {
   // `path`: a key file, as `gfs-cli join` writes it.
   constructor(path) {
@@ -24,7 +24,7 @@ export class Keys {
     this.master = masters[0][1];
   }
 
-  // What the master answers to key.watch.
+  // Adds the keys from the master's reply to key.watch.
   learn(listed) {
     for (const { key, addresses } of listed) for (const address of addresses) this.at.set(address, z85(key));
   }

@@ -1,9 +1,9 @@
-// The file of a master's backup. docs/reference/formats.md has it, too.
+// The file format of a master's backup. See also docs/reference/formats.md.
 //
 //   file  := magic "GFSBKUP\n"  format u32  size u32  about[size]  checkpoint[about.size]  crc u32
 //
-// Little-endian; `about` is a msgpack map, the checkpoint is as in a master's directory, and the crc is the CRC32C of all
-// before it. Who has the file may have the key of the master in it.
+// Numbers are little-endian. `about` is a msgpack map, the checkpoint has its usual format, and `crc` is the CRC32C of
+// all preceding bytes. The file may contain the master's secret key.
 //
 // Pure.
 #pragma once
@@ -28,14 +28,14 @@ struct BackupAbout {
   ClusterId cluster;
   std::uint64_t epoch = 0, index = 0;          // of the last log entry in it
   std::int64_t time_ms = 0;                    // the master's wall clock
-  std::string program;                         // that made it
+  std::string program;                         // the program that created the backup
   std::string key;                             // of the master (bus/security/key_file.h); empty: the cluster has none
   std::uint64_t size = 0;                      // of the checkpoint
   std::vector<std::string> endorsements = {};  // of the masters (bus/security/endorsement.h)
   GFS_FIELDS(cluster, epoch, index, time_ms, program, key, size, endorsements);
 };
 
-// Gives the bytes around those of the checkpoint, which must pass through add().
+// Produces the header and the trailer. Every byte of the checkpoint must be passed to add().
 class BackupEncoder {
  public:
   std::string begin(const BackupAbout& about);
@@ -52,9 +52,9 @@ class BackupDecoder {
   using Take = std::function<Result<>(std::string_view checkpoint)>;
   explicit BackupDecoder(Take take) : take_(std::move(take)) {}
 
-  // corrupt: says what is wrong; wrong_version: a newer format; the error of `take`.
+  // Fails with corrupt, with wrong_version for a newer format, or with the error of `take`.
   Result<> feed(std::string_view bytes);
-  // There are no more bytes.
+  // Call this at the end of the input, to check that the file is complete.
   Result<> finish() const;
 
   bool has_about() const { return begins_at_ != 0; }
@@ -68,16 +68,16 @@ class BackupDecoder {
   Take take_;
   BackupAbout about_;
   std::uint64_t begins_at_ = 0;
-  std::uint64_t taken_ = 0;  // of the checkpoint
+  std::uint64_t taken_ = 0;  // checkpoint bytes passed on so far
   std::uint32_t crc_ = 0;
-  std::string left_;  // the head as far as it is here, then the bytes after the checkpoint
+  std::string left_;  // buffers the incomplete header, and later the trailer
 };
 
-// A whole backup that can be read again. `read` gives the checkpoint's bytes from an offset on; none at its end.
+// A complete backup that can be read repeatedly. `read` returns checkpoint bytes from an offset, and none at the end.
 struct Backup {
   BackupAbout about;
   std::function<Result<Bytes>(std::uint64_t offset)> read;
-  bool master_is_off = false;  // who restores it knows that: no server has to say so
+  bool master_is_off = false;  // the operator guarantees that the master is down, so servers need not confirm it
 };
 
 }  // namespace gfs::master

@@ -13,8 +13,8 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kPiece = 512 << 10;
-constexpr Duration kPatience = 1s;  // an answer comes by then, ready or not
-constexpr Duration kLook = 20ms;
+constexpr Duration kBackupWait = 1s;  // reply after this time even if the backup is not ready
+constexpr Duration kBackupPoll = 20ms;
 
 }  // namespace
 
@@ -24,9 +24,9 @@ void BackupService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&BackupService::read>(*this);
 }
 
-Result<BackupService::Kept*> BackupService::find(std::uint64_t number) {
-  const auto found = kept_.find(number);
-  if (found == kept_.end())
+Result<BackupService::OpenBackup*> BackupService::find(std::uint64_t number) {
+  const auto found = backups_.find(number);
+  if (found == backups_.end())
     return fail(Code::not_found, "backup {:x} is not kept here: its reader was silent, or another master leads now",
                 number);
   if (found->second.failed) return fail(Error(*found->second.failed));
@@ -38,30 +38,30 @@ Task<bus::BeginBackup::Reply> BackupService::begin(bus::BeginBackup ask, bus::Ca
   co_await check_admin(state_.keys(), caller);
   std::uint64_t number = ask.backup;
   if (number == 0) {
-    if (kept_.size() >= kMost) co_await fail(Code::overloaded, "{} backups are being read already", kept_.size());
+    if (backups_.size() >= kMost) co_await fail(Code::overloaded, "{} backups are being read already", backups_.size());
     do number = endpoint_->random().next();
-    while (number == 0 || kept_.contains(number));
-    kept_[number].used = now();
-    kept_[number].begun = journal_.now();
+    while (number == 0 || backups_.contains(number));
+    backups_[number].used = now();
+    backups_[number].begun = journal_.now();
     group_.spawn(make(number));
-    group_.spawn(watch(number));
+    group_.spawn(expire_when_idle(number));
   }
-  for (const Instant end = now() + kPatience;;) {
-    const Kept* kept = co_await find(number);
+  for (const Instant end = now() + kBackupWait;;) {
+    const OpenBackup* kept = co_await find(number);
     if (kept->file || now() >= end) {
       bus::BeginBackup::Reply reply = kept->about;
       reply.backup = number;
       reply.ready = kept->file != nullptr;
       co_return reply;
     }
-    co_await endpoint_->executor().sleep(kLook);
+    co_await endpoint_->executor().sleep(kBackupPoll);
   }
 }
 
 Task<> BackupService::make(std::uint64_t number) {
   Result<> made = co_await write(number).outcome();
-  const auto kept = kept_.find(number);
-  if (!made && kept != kept_.end()) kept->second.failed = std::move(made).error();
+  const auto kept = backups_.find(number);
+  if (!made && kept != backups_.end()) kept->second.failed = std::move(made).error();
 }
 
 Task<> BackupService::write(std::uint64_t number) {
@@ -78,20 +78,20 @@ Task<> BackupService::write(std::uint64_t number) {
   about.program = "gfs-master " GFS_VERSION;
   about.key = own_key();
   if (endorsements_ && !about.key.empty()) about.endorsements = endorsements_();
-  const auto kept = kept_.find(number);
-  if (kept == kept_.end()) co_return;
+  const auto kept = backups_.find(number);
+  if (kept == backups_.end()) co_return;
   kept->second.about = std::move(about);
   kept->second.file = std::move(file);
   log::info("backup_begins", {{"index", written.index}, {"bytes", kept->second.about.size}});
 }
 
-Task<> BackupService::watch(std::uint64_t number) {
+Task<> BackupService::expire_when_idle(std::uint64_t number) {
   while (true) {
-    const auto kept = kept_.find(number);
-    if (kept == kept_.end()) co_return;
+    const auto kept = backups_.find(number);
+    if (kept == backups_.end()) co_return;
     const Duration left = kept->second.used + kSilenceMax - now();
     if (left <= Duration::zero()) {
-      kept_.erase(kept);
+      backups_.erase(kept);
       co_return;
     }
     co_await endpoint_->executor().sleep(left);
@@ -122,7 +122,7 @@ std::string BackupService::own_key() const {
 
 Task<bus::ReadBackup::Reply> BackupService::read(bus::ReadBackup ask, bus::Caller caller) {
   co_await check_admin(state_.keys(), caller);
-  const Kept* kept = co_await find(ask.backup);
+  const OpenBackup* kept = co_await find(ask.backup);
   const std::shared_ptr<File> file = kept->file;
   if (!file) co_await fail(Code::unavailable, "backup {:x} is still being written", ask.backup);
   const std::uint64_t size = kept->about.size;

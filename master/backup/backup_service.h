@@ -1,9 +1,8 @@
-// BackupService: gives operators a backup of this master's state, in pieces, while everything goes on.
+// BackupService: serves an online backup of this master's state, in pieces.
 //
 // A backup is a fresh checkpoint. Its file stays open for the reader, so that later checkpoints may replace it.
 //
-// A call costs a bounded amount of memory and disk time, and few backups are read at the same time: others get
-// overloaded.
+// Each call uses bounded memory and disk time. Requests beyond kMost concurrent backups fail with overloaded.
 //
 // Owned by Leadership; lives on its loop. Changes no state.
 #pragma once
@@ -29,7 +28,7 @@ class BackupService {
   static constexpr std::size_t kMost = 4;
   static constexpr Duration kSilenceMax = 60s;
 
-  // `keys`: of this process; null: it never has any.
+  // `keys` is the keyring of this process, or null if it has none.
   BackupService(const MasterState& state, Journal& journal, Checkpointer& checkpointer, CheckpointStore& checkpoints,
                 const bus::Keyring* keys, const KeyDirectory& directory)
       : state_(state),
@@ -46,7 +45,7 @@ class BackupService {
   Task<bus::ReadBackup::Reply> read(bus::ReadBackup ask, bus::Caller caller);
 
  private:
-  struct Kept {
+  struct OpenBackup {
     Instant used{};
     WallMs begun = 0;  // the master's time
     std::optional<Error> failed;
@@ -57,10 +56,10 @@ class BackupService {
   Instant now() const { return endpoint_->executor().now(); }
   Task<> make(std::uint64_t number);
   Task<> write(std::uint64_t number);
-  // Lets go of it once its reader is silent.
-  Task<> watch(std::uint64_t number);
-  // not_found; the error with which it was made.
-  Result<Kept*> find(std::uint64_t number);
+  // Discards the backup once its reader has been idle for kSilenceMax.
+  Task<> expire_when_idle(std::uint64_t number);
+  // Fails with not_found, or with the error that occurred while the backup was written.
+  Result<OpenBackup*> find(std::uint64_t number);
   // Logs that a backup needs the current packs and snapshots (pack_holds.h). The backup does not depend on the outcome.
   Task<> hold_packs(WallMs release_before);
   std::string own_key() const;
@@ -73,7 +72,7 @@ class BackupService {
   std::function<std::vector<std::string>()> endorsements_;
   const KeyDirectory& directory_;
   bus::Endpoint* endpoint_ = nullptr;
-  std::map<std::uint64_t, Kept> kept_;
+  std::map<std::uint64_t, OpenBackup> backups_;
   TaskGroup group_;
 };
 

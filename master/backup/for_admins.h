@@ -1,5 +1,5 @@
-// What only admins may do even while the cluster changes over to keys, and lets in those without one: a backup has the
-// master's secret key.
+// Requires an admin key even while a migrating cluster still accepts clients without keys. This is necessary because a
+// backup contains the master's secret key.
 #pragma once
 
 #include "bus/endpoint.h"

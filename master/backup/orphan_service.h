@@ -1,8 +1,7 @@
-// OrphanService: chunks that chunkservers hold and no file has, as their files were made after the backup that this master
-// was restored from.
+// OrphanService: handles chunks that no file references because their files were created after the restored backup.
 //
-// Their handles are of earlier log epochs. The servers keep them (GarbagePlanner); here operators find them, and put them
-// away.
+// Their handles belong to earlier log epochs. The servers keep them for a while (GarbagePlanner), and this service lets
+// operators list and quarantine them.
 //
 // Owned by Leadership; lives on its loop. Changes no state.
 #pragma once
@@ -16,7 +15,7 @@ namespace gfs::master {
 
 class OrphanService {
  public:
-  // `kept`: so long they are no garbage.
+  // `kept` is the time before orphans become garbage.
   OrphanService(const MasterState& state, const ServerTable& servers, Duration kept)
       : state_(state), servers_(servers), kept_(kept) {}
 
@@ -27,9 +26,9 @@ class OrphanService {
 
  private:
   bool is_orphan(ChunkHandle handle) const;
-  // The same, or its file was being written when the backup was made. It got its name, if any, later.
+  // Whether the chunk is an orphan, or belongs to a file that was still unfinished when the backup was taken.
   bool is_nameless(ChunkHandle handle) const;
-  // not_found, unavailable.
+  // Fails with not_found or unavailable.
   Result<bus::Peer> reach(ServerId server) const;
 
   const MasterState& state_;

@@ -1,7 +1,7 @@
-// Makes a master's directory of a backup.
+// Creates a master's data directory from a backup.
 //
-// The new directory is one of a later log epoch than the backup: chunkservers follow it, and never again the master that
-// was lost. If a crash interrupts this, the next try begins anew.
+// The directory gets a later log epoch than the backup, so chunkservers follow the new master and reject the lost one.
+// A restore that was interrupted by a crash starts again from scratch.
 #pragma once
 
 #include <memory>
@@ -15,19 +15,19 @@
 
 namespace gfs::master {
 
-// Reads all of the file, and verifies it. not_found; corrupt, wrong_version: say what is wrong with it.
+// Reads and verifies the whole file. Fails with not_found, corrupt or wrong_version.
 Result<std::shared_ptr<const Backup>> open_backup(const std::string& path);
 
-// The state in it, put together as a start would.
+// Loads the state from a backup, as a master does at startup.
 Result<MasterState> load_backup(const Backup& backup, std::uint64_t chunk_size);
 
-// As check_empty(), but what an interrupted restore has left does not count.
+// Like check_empty(), but ignores the remains of an interrupted restore.
 Task<> check_restorable(Disk& disk);
-// The lock of such a directory. in_use: another restore is at work in it.
+// Checks and locks the directory. Fails with in_use if another restore is running there.
 Task<std::unique_ptr<DiskLock>> lock_restorable(Disk& disk);
-// Removes what an interrupted restore has left. With the directory's lock.
+// Removes the remains of an interrupted restore. The caller must hold the directory's lock.
 Task<> clear_unfinished(Disk& disk);
-// The identity comes last. `epoch`: of the directory.
+// Writes the directory with the log epoch `epoch`. The identity file is written last.
 Task<Identity> restore(Disk& disk, CheckpointStore& checkpoints, LogStore& log, const Backup& backup,
                        std::uint64_t epoch);
 

@@ -25,7 +25,7 @@ std::vector<std::string> addresses_of(const MasterState& state, const RaftDriver
 
 void describe_group(const MasterState& state, const RaftDriver& group, bus::Hello::Reply& reply) {
   reply.masters = addresses_of(state, group);
-  // A leader that joined after what has been applied here is not in the list yet.
+  // The leader is missing from the list if this master has not yet applied the entry that added it.
   const bus::Address leader = group.leader();
   if (!reply.masters.empty() && reply.masters.front() == leader) reply.term = group.raft().term();
 }
@@ -35,7 +35,7 @@ void FollowerService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&FollowerService::hello>(*this);
   endpoint.serve<&FollowerService::attend>(*this);
   endpoint.set_elsewhere([this](const bus::Peer& from, const bus::Envelope& header, const bus::Frames& frames) {
-    return elsewhere(from, header, frames);
+    return redirect_or_forward(from, header, frames);
   });
 }
 
@@ -56,7 +56,7 @@ Task<bus::AttendMaster::Reply> FollowerService::attend(bus::AttendMaster ask, bu
   const auto known = state_.servers().find(ask.server.server);
   // The leader decides who may register, and at which address.
   const bool registered = known != state_.servers().end() && known->second.control == ask.server.control;
-  if (registered && !led_ && !ask.server.session.nil()) {
+  if (registered && !leading_ && !ask.server.session.nil()) {
     const Server* present = servers_.find(ask.server.server);
     if (present == nullptr || present->session != ask.server.session)
       servers_.open_session(ask.server, caller.peer.route, now);
@@ -65,8 +65,8 @@ Task<bus::AttendMaster::Reply> FollowerService::attend(bus::AttendMaster ask, bu
   co_return bus::AttendMaster::Reply{addresses_of(state_, group_)};
 }
 
-bool FollowerService::elsewhere(const bus::Peer& from, const bus::Envelope& header, const bus::Frames& frames) {
-  if (led_) return false;
+bool FollowerService::redirect_or_forward(const bus::Peer& from, const bus::Envelope& header, const bus::Frames& frames) {
+  if (leading_) return false;
   const bus::Address leader = group_.raft().leader() == group_.raft().self() ? bus::Address() : group_.leader();
   const bool client = (header.role & bus::kAnyClient) != 0;
   if (client && !header.seeks && !leader.empty()) {
@@ -75,7 +75,7 @@ bool FollowerService::elsewhere(const bus::Peer& from, const bus::Envelope& head
     return true;
   }
   Error error{Code::not_leader, "this master does not lead its group", {}};
-  // Older clients know no such answer, and try again after this one.
+  // Older clients do not understand not_leader, but they retry after unavailable.
   if (client && !header.seeks) error.code = Code::unavailable;
   if (leader.empty() && survey_ != nullptr && !survey_->quorum_loss().empty() && group_.check_complete(kBehindFor)) {
     error.message = survey_->quorum_loss();

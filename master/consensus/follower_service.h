@@ -1,7 +1,7 @@
-// FollowerService: what a master of a group answers while it does not lead.
+// FollowerService: handles requests while this master is not the leader of its group.
 //
-// Clients that can find the leader hear where it is. The requests of others are passed on. Chunkservers attend, so that
-// this master could lead at once.
+// Clients that support redirection get the leader's address, and requests of other clients are forwarded. Chunkservers
+// send heartbeats here too (AttendMaster), so that this master can take over without delay.
 //
 // Owned by Replica; lives on its loop.
 #pragma once
@@ -23,8 +23,8 @@ class FollowerService {
       : state_(state), servers_(servers), group_(group) {}
 
   void serve(bus::Endpoint& endpoint);
-  // The leader's services are here, or gone.
-  void set_led(bool led) { led_ = led; }
+  // Reports whether the leader's services are running in this process.
+  void set_led(bool led) { leading_ = led; }
 
   // `survey` tells whether the group has lost its quorum. It outlives all requests.
   void set_survey(const GroupSurvey& survey) { survey_ = &survey; }
@@ -33,17 +33,17 @@ class FollowerService {
   Task<bus::AttendMaster::Reply> attend(bus::AttendMaster ask, bus::Caller caller);
 
  private:
-  bool elsewhere(const bus::Peer& from, const bus::Envelope& header, const bus::Frames& frames);
+  bool redirect_or_forward(const bus::Peer& from, const bus::Envelope& header, const bus::Frames& frames);
 
   const MasterState& state_;
   ServerTable& servers_;
   RaftDriver& group_;
   bus::Endpoint* endpoint_ = nullptr;
   const GroupSurvey* survey_ = nullptr;
-  bool led_ = false;
+  bool leading_ = false;
 };
 
-// The addresses of the group, the leader's first; none: this master never had another one.
+// Returns the addresses of the group with the leader first, or none if this master has always been alone.
 std::vector<std::string> addresses_of(const MasterState& state, const RaftDriver& group);
 void describe_group(const MasterState& state, const RaftDriver& group, bus::Hello::Reply& reply);
 

@@ -1,4 +1,4 @@
-// A message of the algorithm as it is on the wire. Pure.
+// Converts Raft messages to and from their wire format. Pure.
 #pragma once
 
 #include <optional>
@@ -8,12 +8,12 @@
 
 namespace gfs::master {
 
-inline constexpr std::size_t kEntriesAtOnce = 8192;     // in one message
-inline constexpr std::size_t kBytesAtOnce = 512 << 10;  // the same, unless the first entry is larger
+inline constexpr std::size_t kEntriesAtOnce = 8192;     // the maximum per message
+inline constexpr std::size_t kBytesAtOnce = 512 << 10;  // the maximum per message, unless the first entry is larger
 
-// Without address, epoch and entries.
+// The caller fills in the address, the epoch and the entries.
 bus::GroupMessage packed(const raft::Message& message);
-// Nothing: the sizes do not fit the payload, or the kind is unknown.
+// Returns nullopt if the sizes do not match the payload, or the kind is unknown.
 std::optional<raft::Message> unpacked(const bus::GroupMessage& message);
 
 }  // namespace gfs::master

@@ -16,8 +16,8 @@ constexpr std::size_t kRefusalsMax = 8;
 constexpr Duration kAskTime = 10s;
 constexpr Duration kWarnAfter = 5s;  // being sent to the leader, or waiting for another change of the group, is normal
 
-// A later try may succeed.
-bool may_pass(Code code) {
+// Whether a retry may succeed.
+bool join_is_retryable(Code code) {
   return code == Code::unreachable || code == Code::lost_link || code == Code::deadline || code == Code::unavailable ||
          code == Code::not_leader || code == Code::overloaded || code == Code::conflict || code == Code::shutting_down;
 }
@@ -51,10 +51,10 @@ Task<Identity> try_to_join(Disk& disk, VoteFile& votes, LogStore& log, bus::Endp
   co_return identity;
 }
 
-// Whom to ask after `error`. `told`: the one that was asked named the leader.
-bus::Address next_to_ask(const Newcomer& newcomer, const Error& error, std::size_t attempt, bool& told) {
-  told = error.code == Code::not_leader && !error.why.empty();
-  return told ? error.why.front().server : newcomer.masters[(attempt + 1) % newcomer.masters.size()];
+// Returns the master to try after `error`. Sets `redirected` if the error named the leader.
+bus::Address next_to_ask(const Newcomer& newcomer, const Error& error, std::size_t attempt, bool& redirected) {
+  redirected = error.code == Code::not_leader && !error.why.empty();
+  return redirected ? error.why.front().server : newcomer.masters[(attempt + 1) % newcomer.masters.size()];
 }
 
 }  // namespace
@@ -70,10 +70,10 @@ Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer) {
     Result<bus::JoinMasters::Reply> said =
         co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options).outcome();
     if (said) co_return;
-    if (!may_pass(said.error().code) || endpoint.executor().now() >= end) co_await fail(std::move(said).error());
-    bool told = false;
-    leader = next_to_ask(newcomer, said.error(), attempt, told);
-    if (!told) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
+    if (!join_is_retryable(said.error().code) || endpoint.executor().now() >= end) co_await fail(std::move(said).error());
+    bool redirected = false;
+    leader = next_to_ask(newcomer, said.error(), attempt, redirected);
+    if (!redirected) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
   }
 }
 
@@ -88,12 +88,12 @@ Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpo
       co_await fail(Code::wrong_version, "the master at {} does not accept other masters: {}", leader, error.message);
     // A master that is behind does not know this key yet.
     const bool too_early = bus::is_key_refused(error) && ++refusals <= kRefusalsMax;
-    if (!may_pass(error.code) && !too_early) co_await std::move(joined);
+    if (!join_is_retryable(error.code) && !too_early) co_await std::move(joined);
     const log::Level level = endpoint.executor().now() < warn_from ? log::Level::debug : log::Level::warn;
     log::write_limited(level, "not_joined", {{"master", leader}, {"why", error.text()}});
-    bool told = false;
-    leader = next_to_ask(newcomer, error, attempt, told);
-    if (!told) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
+    bool redirected = false;
+    leader = next_to_ask(newcomer, error, attempt, redirected);
+    if (!redirected) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
   }
 }
 

@@ -1,4 +1,4 @@
-// How an empty directory becomes that of a new member of a group.
+// Initializes an empty directory as a new member of a Raft group.
 #pragma once
 
 #include <functional>
@@ -14,19 +14,20 @@ namespace gfs::master {
 
 struct Newcomer {
   std::vector<bus::Address> masters;  // of the group; one is enough
-  ClusterId cluster;                  // nil: theirs
-  MasterId before;                    // the member that it was before its directory was damaged; 0: none
-  std::function<bus::Address(const std::string& host)> own;  // where others reach it, if they reach its machine there
+  ClusterId cluster;                  // nil: adopt the cluster id of the group
+  MasterId before;                    // this master's id before its directory was damaged; 0: none
+  // Returns the address to advertise, given this machine's host.
+  std::function<bus::Address(const std::string& host)> own;
   std::uint64_t chunk_size = 0;
 };
 
-// Asks one of the masters for its group's leader, and that one to let this master in. Waits for them. Then the
-// directory has an identity, an empty log and a place in the group. After a crash the next try goes on as the same one.
-//   refused, in_use, conflict: the leader does not want it; wrong_version: these masters know no groups
+// Waits for the group's leader, and asks it to add this master. Afterwards the directory has an identity, an empty log
+// and a membership. A retry after a crash uses the same master id.
+//   refused, in_use, conflict: the leader rejects this master; wrong_version: the masters do not support groups
 Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpoint& endpoint, Newcomer newcomer);
 
-// Whether the group has a leader that would let a new master take the place of `before`. Waits for a leader, but not
-// for ever. Nothing changes.
+// Checks, without changing anything, that the leader would let a new master replace `before`. Waits a limited time for
+// a leader.
 Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer);
 
 }  // namespace gfs::master

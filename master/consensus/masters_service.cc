@@ -13,10 +13,10 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kLook = 200ms;
+constexpr Duration kMemberCheckInterval = 200ms;
 constexpr Duration kTransferTime = 2s;
 constexpr Duration kChangeTime = 2s;  // how long a removal waits for another change
-constexpr Duration kSoon = 10ms;
+constexpr Duration kChangePoll = 10ms;
 
 }  // namespace
 
@@ -43,7 +43,7 @@ Result<bus::MasterInfo> MastersService::find(const std::string& text) const {
     return hex(one.id) != text && one.address != text && one.address != "tcp://" + text;
   });
   if (found.empty()) return fail(Code::not_found, "no master '{}' is in the group", text.substr(0, 256));
-  // One of them has moved to the address of another that is gone.
+  // A master may have moved to the address of a dead member.
   if (found.size() > 1)
     return fail(Code::refused, "{} masters have the address {}: give the id", found.size(), found.front().address);
   return found.front();
@@ -59,7 +59,7 @@ Task<> MastersService::change(std::vector<bus::MasterInfo> masters, OpHeader req
   SetMastersOp op{std::move(masters)};
   co_await journal_.may_write(op);  // before the directory is marked
   if (group_.raft().alone()) {
-    // A newcomer begins with it.
+    // The new member starts from this checkpoint.
     const Checkpointer::Written written = co_await checkpointer_.now();
     co_await leave_alone_(written.index);
   }
@@ -76,7 +76,7 @@ Task<bus::JoinMasters::Reply> MastersService::join(bus::JoinMasters ask, bus::Ca
   }
   if (ask.id.value == 0 || ask.address.find("://") == std::string::npos || ask.address.size() > 256)
     co_await fail(Code::invalid_argument, "a master joins without an id or an address");
-  // A master that listens on a wildcard knows its address from those that reach it.
+  // A master that listens on a wildcard learns its address from the masters that connect to it.
   if (group_.address_of(group_.raft().self()).empty()) group_.set_address(ask.reached);
   if (std::ranges::find(all, ask.id, &bus::MasterInfo::id) != all.end()) co_return answer();
   if (ask.before.value != 0) {
@@ -107,14 +107,14 @@ Result<> MastersService::check_replaced(MasterId before) const {
   if (found == all.end() || before == group_.raft().self())
     return fail(Code::refused, "master {} is no longer a member of the group", before);
   if (group_.followers().answers(before)) return fail(Code::conflict, "master {} still answers", before);
-  const Result<> possible = check_without(*found);
-  // Once the others are there it is.
+  const Result<> possible = check_quorum_without(*found);
+  // The error is temporary, because the other members may come back.
   if (!possible) return fail(Code::unavailable, "{}", possible.error().message);
   return {};
 }
 
-// refused: the others could not go on.
-Result<> MastersService::check_without(const bus::MasterInfo& gone) const {
+// Fails with refused if the remaining members would have no quorum.
+Result<> MastersService::check_quorum_without(const bus::MasterInfo& gone) const {
   const std::size_t voters = group_.raft().members().voters.size() - (gone.learner ? 0 : 1);
   const std::size_t useful = group_.followers().useful(gone.id);
   if (useful >= voters / 2 + 1) return {};
@@ -137,7 +137,7 @@ std::string MastersService::needs(const std::set<std::string>& hosts) const {
 
 Task<> MastersService::run() {
   while (true) {
-    co_await endpoint_->executor().sleep(kLook);
+    co_await endpoint_->executor().sleep(kMemberCheckInterval);
     if (state_.masters().empty() || changing_) continue;
     std::vector<bus::MasterInfo> all = masters();
     const auto learner = std::ranges::find_if(
@@ -177,10 +177,10 @@ Task<bus::Done> MastersService::remove(bus::RemoveMaster ask, bus::Caller caller
   OpHeader request;
   request.request = caller.request;
   request.digest = crc32c(ask.master);
-  // It may be this request's first copy that is under way.
-  for (const Instant end = now() + kChangeTime; changing_ && now() < end;) co_await endpoint_->executor().sleep(kSoon);
+  // The change in progress may be an earlier attempt of this request.
+  for (const Instant end = now() + kChangeTime; changing_ && now() < end;) co_await endpoint_->executor().sleep(kChangePoll);
   if (changing_) co_await fail(Code::unavailable, "another change of the group is still in progress");
-  // Another master may have the address by now.
+  // Check for a duplicate request first, because another master may have the address by now.
   if (const std::optional<Decision> before = state_.repeated(request)) {
     if (!before->ok()) co_await fail(before->error());
     co_return bus::Done{};
@@ -189,7 +189,7 @@ Task<bus::Done> MastersService::remove(bus::RemoveMaster ask, bus::Caller caller
   if (gone.id == group_.raft().self()) {
     co_await fail(Code::refused, "{} is the leader; run `gfs-cli master transfer` first, then remove it", gone.address);
   }
-  co_await check_without(gone);
+  co_await check_quorum_without(gone);
   std::vector<bus::MasterInfo> all = masters();
   std::erase_if(all, [&](const bus::MasterInfo& one) { return one.id == gone.id; });
   co_await set(std::move(all), request);
@@ -198,10 +198,10 @@ Task<bus::Done> MastersService::remove(bus::RemoveMaster ask, bus::Caller caller
 }
 
 Task<bus::TransferLead::Reply> MastersService::transfer(bus::TransferLead ask, bus::Caller) {
-  // A repeat, after the leadership has changed.
+  // This is a retry, and the leader has already changed.
   if (ask.term != 0 && ask.term < group_.raft().term() && ask.master.empty())
     co_return bus::TransferLead::Reply{group_.address_of(group_.raft().self())};
-  MasterId heir = group_.followers().best_heir();
+  MasterId successor = group_.followers().best_heir();
   if (!ask.master.empty()) {
     const bus::MasterInfo asked = co_await find(ask.master);
     if (asked.id == group_.raft().self()) co_return bus::TransferLead::Reply{asked.address};
@@ -209,12 +209,12 @@ Task<bus::TransferLead::Reply> MastersService::transfer(bus::TransferLead ask, b
       co_await fail(
           Code::refused, "{} cannot lead now: it {}", asked.address,
           asked.learner || group_.followers().answers(asked.id) ? "has not caught up yet" : "does not answer");
-    heir = asked.id;
+    successor = asked.id;
   }
-  if (heir.value == 0) co_await fail(Code::refused, "there is no other master that could lead");
-  const bus::Address address = group_.address_of(heir);
-  co_await group_.hand_over(heir);
-  // This master stops leading before the time is over, and with it this request: the next leader answers its repeat.
+  if (successor.value == 0) co_await fail(Code::refused, "there is no other master that could lead");
+  const bus::Address address = group_.address_of(successor);
+  co_await group_.hand_over(successor);
+  // On success, this master steps down during the sleep, which cancels the request. The new leader answers the retry.
   co_await endpoint_->executor().sleep(kTransferTime + group_.round());
   co_await fail(Code::unavailable, "{} did not take over in time; nothing has changed", address);
   co_return bus::TransferLead::Reply{};

@@ -1,6 +1,6 @@
-// MastersService: the members of the group: who they are, who joins and leaves, and who leads.
+// MastersService: lists, adds and removes the members of the Raft group, and transfers the leadership.
 //
-// A new master is a learner until it has caught up; then it becomes a voter by itself. One change at a time.
+// A new master is a learner until it has caught up, and is then promoted automatically. Only one change runs at a time.
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -24,7 +24,7 @@ class MastersService {
  public:
   static constexpr std::size_t kMastersMax = 9;
 
-  // `leave_alone`: marks the directory as that of a member of a group, before there is a second one.
+  // `leave_alone` converts the directory of a single master to that of a group member, before a second master joins.
   MastersService(const MasterState& state, Journal& journal, Checkpointer& checkpointer, RaftDriver& group,
                  std::function<Task<>(std::uint64_t checkpoint)> leave_alone)
       : state_(state),
@@ -34,13 +34,13 @@ class MastersService {
         leave_alone_(std::move(leave_alone)) {}
 
   void serve(bus::Endpoint& endpoint);
-  // Called before a master joins: whether its key may speak for it. `before`: the member whose place it takes, or empty.
+  // Checks that the caller's key is valid for a joining master. `before` is the member that it replaces, or empty.
   using CheckKey = std::function<Task<>(bus::Caller, std::string node, bus::Address, std::string before)>;
   void on_joining(CheckKey check) { check_key_ = std::move(check); }
-  // Makes voters of learners that have caught up, and logs the addresses of masters that have moved.
+  // Promotes learners that have caught up, and logs the new addresses of masters that have moved.
   Task<> run();
 
-  // Why the group could not go on if these machines were stopped; empty: it could, or has no master there.
+  // Explains why stopping these machines would cost the group its quorum. Returns an empty string if it would not.
   std::string needs(const std::set<std::string>& hosts) const;
 
   Task<bus::JoinMasters::Reply> join(bus::JoinMasters ask, bus::Caller caller);
@@ -50,14 +50,14 @@ class MastersService {
 
  private:
   Instant now() const { return endpoint_->executor().now(); }
-  // The group as it is now, with this master if it is alone.
+  // Returns the current members. A single master is a group of one.
   std::vector<bus::MasterInfo> masters() const;
   Result<bus::MasterInfo> find(const std::string& text) const;
   bus::JoinMasters::Reply answer() const;
-  // Whether a new master may take the place of this one. refused: never; conflict, unavailable: not now.
+  // Checks that a new master may replace `before`. refused is permanent; conflict and unavailable are temporary.
   Result<> check_replaced(MasterId before) const;
-  Result<> check_without(const bus::MasterInfo& gone) const;
-  // `request`: what is recorded, so that a late copy of it changes nothing.
+  Result<> check_quorum_without(const bus::MasterInfo& gone) const;
+  // `request` is recorded with the change, so that a delayed duplicate has no effect.
   Task<> set(std::vector<bus::MasterInfo> masters, OpHeader request = {}) {
     return detached(changes_, change(std::move(masters), request));
   }
@@ -71,7 +71,7 @@ class MastersService {
   bus::Endpoint* endpoint_ = nullptr;
   CheckKey check_key_;
   bool changing_ = false;
-  TaskGroup changes_;  // they go on when their callers are gone
+  TaskGroup changes_;  // a change continues even if its request is cancelled
 };
 
 }  // namespace gfs::master

@@ -94,7 +94,7 @@ Task<> begin_mending(Disk& disk, Mending mending) {
 }
 
 Task<> end_mending(Disk& disk) {
-  co_await disk.sync_directory("");  // the identity is there for good
+  co_await disk.sync_directory("");  // make the identity durable first
   co_await remove_if_there(disk, kPath);
   co_await disk.sync_directory("");
 }

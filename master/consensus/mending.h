@@ -1,10 +1,10 @@
-// Mending: a member of a group whose directory is damaged becomes a new member, and gets everything from the others.
+// Mending: a master with a damaged directory rejoins its group as a new member, and copies the state from the others.
 //
-//   DATA/damaged/   what it had, for people; the next damage takes its place
+//   DATA/damaged/   the old files, for the operator; replaced if the directory is damaged again
 //   DATA/mending    u32 CRC of the rest, msgpack: Mending. While it exists the rest of the directory is being replaced
-//   DATA/masters    the others' addresses, one in a line: whom to ask then
+//   DATA/masters    the addresses of the other masters, one per line, for rejoining
 //
-// It must not go on with what is left of its log: the others count on all that it had said to be there.
+// The master must not continue with a partial log, because the others rely on every entry that it has acknowledged.
 #pragma once
 
 #include <optional>
@@ -19,9 +19,9 @@ namespace gfs::master {
 
 struct Mending {
   ClusterId cluster;
-  MasterId before;                    // the member that it was
+  MasterId before;                    // its previous id
   std::vector<bus::Address> masters;  // the others
-  bool aside = false;                 // all that was damaged is out of the way
+  bool aside = false;                 // all old files have been moved to damaged/
   GFS_FIELDS(cluster, before, masters, aside);
 };
 
@@ -29,12 +29,12 @@ struct Mending {
 Task<std::vector<bus::Address>> load_masters(Disk& disk);
 Task<> save_masters(Disk& disk, std::vector<bus::Address> masters);
 
-// Nothing: the directory is as it should be. corrupt.
+// Returns nullopt if no mending is in progress. May fail with corrupt.
 Task<std::optional<Mending>> load_mending(Disk& disk);
-// Sets all files aside, or fails with nothing changed. After a crash it is called again with what load_mending() gives,
-// until `aside` is set.
+// Moves all files to damaged/, or fails without changing anything. After a crash, call it again with the result of
+// load_mending(), unless `aside` is set.
 Task<> begin_mending(Disk& disk, Mending mending);
-// The new directory is complete.
+// Call this when the new directory is complete.
 Task<> end_mending(Disk& disk);
 
 }  // namespace gfs::master

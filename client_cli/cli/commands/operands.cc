@@ -25,7 +25,7 @@ Result<bool> exists(Session& session, const std::string& text) {
   return info.has_value();
 }
 
-// A name before all that begin with `start`, as near as bytes allow; the master lists what comes after it.
+// Returns a name that sorts shortly before all names with the prefix `start`, to use as the `after` of a listing.
 std::string before(std::string start) {
   if (start.empty()) return start;
   const auto last = static_cast<unsigned char>(start.back());
@@ -70,7 +70,7 @@ Result<Words> paths_for(Session& session, const std::string& text, const std::st
   return expand(pattern, by);
 }
 
-// Files of this machine. As in other shells, a pattern that nothing fits is a name.
+// Expands a pattern to local files. As in other shells, a pattern without a match is taken literally.
 Words local_paths(const std::string& pattern, bool may_expand) {
   std::string path = local_path(pattern);
   std::error_code ignored;
@@ -107,7 +107,7 @@ Words patterns_in(const Words& words) {
 
 Result<> expand_operands(Session& session, const Command& command, const Words& patterns, Arguments& arguments) {
   const std::size_t count = arguments.count();
-  const bool repeated = arguments.has("req");  // it must ask for the same thing, whatever fits the pattern by now
+  const bool repeated = arguments.has("req");  // a retry must send the same request, even if the matches have changed
   Words expanded;
   for (std::size_t i = 0; i < count; ++i) {
     const std::string& pattern = patterns[arguments.places()[i]];
@@ -118,16 +118,16 @@ Result<> expand_operands(Session& session, const Command& command, const Words& 
       if (!paths && !fine) return fail(std::move(paths));
       if (paths) expanded.insert(expanded.end(), paths->begin(), paths->end());
     } else {
-      // Another shell has already done its part with the words of the command line.
+      // Outside our own shell, the calling shell has already expanded local patterns.
       const bool ours = takes == Takes::local && !pattern.empty() && session.in_shell();
       const Words paths = ours ? local_paths(pattern, !repeated) : Words{arguments[i]};
-      // Behind paths of the cluster there is one place on this machine; the others would be taken for such paths.
+      // Only one local path may follow cluster paths, because any others would be mistaken for cluster paths.
       if (paths.size() > 1 && command.takes.front() != Takes::local)
         return fail(Code::invalid_argument, "{} matches {} files, but only one is allowed here", pattern, paths.size());
       expanded.insert(expanded.end(), paths.begin(), paths.end());
     }
   }
-  // The last path that fits must not be taken for the file of this machine that was left out.
+  // If the local destination was omitted, add ".", so that the last match is not mistaken for it.
   const bool left_out = count < command.takes.size() && command.takes.back() == Takes::local;
   if (left_out && expanded.size() > count) expanded.emplace_back(".");
   arguments.replace_rest(std::move(expanded));

@@ -1,5 +1,5 @@
-// Operands: what the arguments of a command stand for. Patterns become the paths that fit them, ~ the home directory.
-// execute() does this for every verb, from what it declares in Command::takes.
+// Expands the arguments of a command: patterns to the matching paths, and ~ to the home directory. execute() does this
+// for every command, according to Command::takes.
 #pragma once
 
 #include "client_cli/cli/session/command.h"
@@ -9,15 +9,15 @@ namespace gfs::cli {
 // The kind of the argument at `position` of `count`.
 Takes takes_at(const Command& command, std::size_t position, std::size_t count);
 
-// The patterns of words that another shell has cut. Nothing tells what was quoted: * ? [ are special, ~ is not. Only
-// paths of the cluster are taken as patterns then.
+// Returns the patterns for words that an external shell has split. Their quoting is lost, so * ? [ are always special,
+// and ~ never is. Only cluster paths are expanded in that case.
 Words patterns_in(const Words& words);
 
-// `patterns`: for each word that was parsed (Statement::patterns). A name that exists as it is written is taken as it
-// is, and with --req nothing is expanded. Errors: not_found names a pattern that nothing fits; too_large.
+// `patterns` has one entry per parsed word (Statement::patterns). A name that exists literally is not expanded, and
+// with --req nothing is. Fails with not_found if a pattern has no match, or with too_large.
 Result<> expand_operands(Session& session, const Command& command, const Words& patterns, Arguments& arguments);
 
-// "~/x" at the start of a pattern is in the home directory; returns the path without \s.
+// Converts a pattern to a literal local path: expands a leading "~/", and removes the escaping backslashes.
 std::string local_path(const std::string& pattern);
 
 }  // namespace gfs::cli

@@ -38,7 +38,7 @@ class SpanTree {
  private:
   static std::string ms(std::int64_t time) { return fmt::format("{:.2f}", static_cast<double>(time) / 1000); }
 
-  // By their beginning. An operation that was one call to a master is shown as that call.
+  // Returns the children by start time. An operation that consists of one call to a master is shown as that call.
   std::vector<TreeSpan> take_children(const std::string& id) {
     std::vector<TreeSpan> children = std::exchange(children_[id], {});
     for (TreeSpan& one : children) {
@@ -48,7 +48,7 @@ class SpanTree {
     return children;
   }
 
-  // `shift`: from the clock of the span's node to the time since the root began.
+  // `shift` converts the clock of the span's node to the time since the root span started.
   void draw(const TreeSpan& span, std::int64_t shift, std::size_t depth) {
     const std::int64_t at = span.begun + shift;
     std::vector<TreeSpan> children = take_children(span.id);
@@ -58,7 +58,7 @@ class SpanTree {
       there = ms(served.took);
       if (where.empty()) where = served.node;
       const std::int64_t after = served.begun - span.begun, spare = std::max<std::int64_t>(span.took - served.took, 0);
-      // Nobody waits for a push, so only a time that cannot be true shows a wrong clock.
+      // A push may be handled after its sender's span has ended, so only an implausible time indicates clock skew.
       const std::int64_t latest = span.kind == "CLIENT" ? spare : 1'000'000;
       if (after < 0 || after > latest) shift += spare / 2 - after;
       children = take_children(served.id);

@@ -1,14 +1,15 @@
-// The spans of a trace, in Zipkin's JSON, as a tree for people. Pure.
+// Formats the Zipkin spans of a trace as a readable tree. Pure.
 //
-// A call and its serving are one line. Of many steps with one name the first, the slowest and some failed ones are shown,
-// and a line counts the rest. A node whose clock differs is moved into the middle of the call that it served.
+// The client and server spans of a call share one line. If many steps have the same name, only the first, the slowest
+// and some failed steps are shown, followed by a count. A server span with a skewed clock is centred in its client
+// span.
 #pragma once
 
 #include "client_cli/cli/output/output.h"
 
 namespace gfs::cli {
 
-// Whether it has all that span_tree() reads, with the right types.
+// Whether the object has all fields that span_tree() reads, with the right types.
 bool is_span(const Json& json);
 std::string span_tree(const Json& spans);
 

@@ -8,10 +8,10 @@ namespace gfs::cli {
 
 inline constexpr std::size_t kHelpWidth = 80;
 
-// The words in lines, each with its line end. `first`, `others`: blanks in front of the first line and of the others.
+// Wraps text into newline-terminated lines. `first` and `others` are the indentation of the first and later lines.
 std::string wrap(std::string_view text, std::size_t first, std::size_t others);
 
-// "  NAME  text": the text in a column of its own after `width` columns for the name, or below a name that is longer.
+// Formats "  NAME  text", with `width` columns for the name. If the name is longer, the text starts on the next line.
 std::string beside(std::string_view name, std::size_t width, std::string_view text);
 
 }  // namespace gfs::cli

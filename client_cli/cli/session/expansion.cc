@@ -29,7 +29,7 @@ class Search {
   Search(std::string_view pattern, const Expansion& by)
       : pattern_(pattern), by_(by), components_(components_of(pattern)) {}
 
-  // Adds what fits the components from `at` on, below `directory`.
+  // Adds the paths below `directory` that match the components from `at` on.
   Result<> find(std::string directory, std::size_t at) {
     const bool asked = at < components_.size() && !is_pattern(components_[at]);
     while (at < components_.size() && !is_pattern(components_[at]))

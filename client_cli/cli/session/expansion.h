@@ -1,9 +1,9 @@
-// Finds the names that a pattern stands for, component by component. Pure: the caller lists directories.
+// Expands a pattern to the matching paths, component by component. Pure: the caller lists directories.
 //
-//   /logs/2026-*/x  ->  lists /logs from "2026-" on, and asks for x in each directory that fits
+//   /logs/2026-*/x  ->  lists /logs from "2026-" on, and looks up x in each matching directory
 //
-// Names that begin with a dot fit only a pattern that begins with one. ** stands for any directories, also for none. A
-// slash at the end leaves only directories.
+// A name that starts with a dot matches only a pattern that starts with a dot. ** matches zero or more directories. A
+// trailing slash selects only directories.
 #pragma once
 
 #include <functional>
@@ -21,17 +21,17 @@ struct NameFound {
 };
 
 struct Expansion {
-  // Shows the names in a directory that begin with `start`, by name, to `visit` until that returns false. `directory`
-  // is written as the pattern is: "/logs", "../a", "" for the current one. not_found and not_a_directory: no names.
+  // Calls `visit` in sorted order for each name with the prefix `start`, until it returns false. `directory` is spelled
+  // as in the pattern: "/logs", "../a", or "" for the current directory. not_found and not_a_directory mean no matches.
   std::function<Result<>(const std::string& directory, const std::string& start,
                          const std::function<bool(const NameFound&)>& visit)>
       list;
   std::function<Result<bool>(const std::string& path)> exists;
-  std::size_t names_max = 100'000;        // as many are found at most
-  std::size_t directories_max = 100'000;  // as many are listed at most
+  std::size_t names_max = 100'000;        // the limit on matches
+  std::size_t directories_max = 100'000;  // the limit on directories to list
 };
 
-// The paths, by name. Errors: not_found names the pattern; too_large if there are more than the limits allow.
+// Returns the sorted matches. Fails with not_found if there are none, and with too_large if a limit is exceeded.
 Result<std::vector<std::string>> expand(std::string_view pattern, const Expansion& by);
 
 }  // namespace gfs::cli

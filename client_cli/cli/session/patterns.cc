@@ -12,11 +12,11 @@ std::size_t character_length(std::string_view text) {
   return length;
 }
 
-// A set such as [a-z] at the start of a pattern: its length, and whether `character` is in it. Nothing if there is no
-// ]: then the [ is literal.
+// A bracket expression such as [a-z]: its length, and whether it contains `character`. Without a closing bracket,
+// read_set() returns nullopt, and the [ is literal.
 struct Set {
   std::size_t length = 0;
-  bool has_it = false;
+  bool matches = false;
 };
 
 std::optional<Set> read_set(std::string_view pattern, std::string_view character) {
@@ -42,13 +42,13 @@ std::optional<Set> read_set(std::string_view pattern, std::string_view character
   return Set{at + 1, found != inverted};
 }
 
-// Takes the first character of `name` by the first element of `pattern`, which is no *. Returns the element's length, 0
-// if it does not fit.
-std::size_t fits_one(std::string_view pattern, std::string_view name) {
+// Matches the first character of `name` against the first element of `pattern`, which must not be *. Returns the
+// element's length, or 0 on a mismatch.
+std::size_t match_element(std::string_view pattern, std::string_view name) {
   const std::string_view character = name.substr(0, character_length(name));
   if (pattern[0] == '?') return 1;
   if (pattern[0] == '[') {
-    if (std::optional<Set> set = read_set(pattern, character)) return set->has_it ? set->length : 0;
+    if (std::optional<Set> set = read_set(pattern, character)) return set->matches ? set->length : 0;
   }
   const std::size_t escape = pattern[0] == '\\' && pattern.size() > 1 ? 1 : 0;
   return pattern.substr(escape).starts_with(character) ? escape + character.size() : 0;
@@ -67,8 +67,7 @@ bool is_pattern(std::string_view text) {
   return false;
 }
 
-// After a mismatch only the last * needs to take more: it takes at most the whole name, so the time is bounded by the
-// product of the lengths.
+// A mismatch backtracks only to the last *, so the time is bounded by the product of the two lengths.
 bool fits(std::string_view pattern, std::string_view name) {
   std::optional<std::string_view> after_star;
   std::string_view taken_from;
@@ -80,7 +79,7 @@ bool fits(std::string_view pattern, std::string_view name) {
       continue;
     }
     if (name.empty() && pattern.empty()) return true;
-    const std::size_t length = name.empty() || pattern.empty() ? 0 : fits_one(pattern, name);
+    const std::size_t length = name.empty() || pattern.empty() ? 0 : match_element(pattern, name);
     if (length > 0) {
       pattern.remove_prefix(length);
       name.remove_prefix(character_length(name));

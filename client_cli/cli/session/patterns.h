@@ -8,16 +8,16 @@
 
 namespace gfs::cli {
 
-// Whether * ? or [ stands in the text without a \ before it.
+// Whether the text contains an unescaped *, ? or [.
 bool is_pattern(std::string_view text);
 
-// Whether the whole name fits. ? is one UTF-8 character. * and ? also fit a dot at the start of the name.
+// Whether the whole name matches. ? matches one UTF-8 character. * and ? also match a leading dot.
 bool fits(std::string_view pattern, std::string_view name);
 
-// The text up to the first character that is not literal, without its \s: every name that fits begins with it.
+// Returns the unescaped text before the first wildcard. Every matching name starts with it.
 std::string literal_start(std::string_view pattern);
 
-// A pattern that fits only this text.
+// Returns a pattern that matches only this text.
 std::string escape_pattern(std::string_view text);
 
 }  // namespace gfs::cli

@@ -8,7 +8,7 @@ namespace gfs::cli {
 namespace {
 
 constexpr std::size_t kLineMax = 1 << 20;
-constexpr std::size_t kLookedAt = 4;  // bytes that tell the encoding
+constexpr std::size_t kEncodingProbeSize = 4;  // bytes needed to detect the encoding
 
 void append_utf8(std::string& text, char32_t code) {
   const auto tail = [&](int shift) { text += static_cast<char>(0x80 | (code >> shift & 0x3f)); };
@@ -37,7 +37,7 @@ void ScriptLines::add(std::string_view bytes) {
 }
 
 void ScriptLines::recognise() {
-  const bool enough = raw_.size() >= kLookedAt || raw_.find_first_of("\r\n") != std::string::npos || at_end_;
+  const bool enough = raw_.size() >= kEncodingProbeSize || raw_.find_first_of("\r\n") != std::string::npos || at_end_;
   if (!enough) return;
   const auto begins = [this](std::string_view mark) { return raw_.starts_with(mark); };
   const auto is_zero = [this](std::size_t i) { return i < raw_.size() && raw_[i] == '\0'; };

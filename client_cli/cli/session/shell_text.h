@@ -1,4 +1,5 @@
-// Where the text for the local machine's shell ends: what follows | or ! on a line of gfs-cli. Pure.
+// Finds the end of the local shell command that follows
+// or ! on a line of gfs-cli. Pure.
 //
 //   ls | grep x | wc -l; pwd          ->   " grep x | wc -l"
 //   ls | while read f; do ...; done   ->   all of it
@@ -9,8 +10,8 @@
 
 namespace gfs::cli {
 
-// The place of the first ; or line end that is neither quoted nor inside a loop, a condition or parentheses; else the
-// line's size. The next command after it is gfs-cli's again, and must never reach the other shell: `ls | wc; rm -r /a`.
+// Returns the position of the first ; or newline outside quotes, loops, conditions and parentheses, or else the size of
+// the line. The rest belongs to gfs-cli, and must never reach the local shell: `ls | wc; rm -r /a`.
 std::size_t end_of_shell_text(std::string_view line, std::size_t from);
 
 }  // namespace gfs::cli

@@ -13,7 +13,7 @@ Result<std::string> path_in(const Destination& destination, const Named& source,
   const std::string& path = destination.path;
   switch (destination.is) {
     case Destination::Is::missing:
-      // As cp: a directory is made with or without the slash, a file is not.
+      // As in cp, a missing target with a trailing slash is valid only if the source is a directory.
       if (several || (destination.slash && !source.directory)) {
         return fail(Code::not_found, "there is no directory {}", path);
       }

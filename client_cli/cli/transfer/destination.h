@@ -1,4 +1,4 @@
-// Where the things go that a command names: `put A B DIR`, `get PATH LOCAL`, `cp -r SOURCE TARGET`. Pure.
+// Computes the target paths of commands such as `put A B DIR`, `get PATH LOCAL` and `cp -r SOURCE TARGET`. Pure.
 #pragma once
 
 #include <span>
@@ -17,9 +17,9 @@ struct Destination {
   bool slash = false;  // it was given with a slash at its end, which means a directory
 };
 
-// One of those before it.
+// A source argument.
 struct Named {
-  std::string name;  // its last name
+  std::string name;  // its last path component
   bool directory = false;
   bool contents = false;  // "." or "DIR/.": what is in the directory, not the directory itself
 };
@@ -30,7 +30,7 @@ Result<std::string> path_in(const Destination& destination, const Named& source,
 // Whether two of these sources may have entries with the same target.
 bool may_overlap(std::span<const std::string> sources);
 
-// "DIR/." and ".": without the dot, `contents` is set.
+// Strips the final dot from "DIR/." or ".", and sets `contents` in that case.
 std::string without_dot(std::string_view text, bool& contents);
 
 }  // namespace gfs::cli

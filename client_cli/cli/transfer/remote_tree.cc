@@ -9,7 +9,7 @@ namespace gfs::cli {
 
 namespace {
 
-constexpr int kLinksMax = 40;  // one after the other, as Linux has it
+constexpr int kLinksMax = 40;  // the longest chain of links, as on Linux
 
 // Where a link in `directory` leads.
 std::string resolve(const std::string& directory, std::string_view target) {

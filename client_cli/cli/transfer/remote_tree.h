@@ -12,14 +12,14 @@
 
 namespace gfs::cli {
 
-// What a path named in a command stands for: links are followed, at its end and in its middle. `path` becomes the one
-// that was found, or that is missing. `for_change`: only the master answers, never a shadow.
+// Like stat(2), follows all links in the path. Updates `path` to the resolved path, even if that is missing. With
+// `for_change`, only the master is queried, never a shadow.
 Result<FileInfo> stat_followed(Session& session, std::string& path, bool for_change = false);
 
 // Returns the path that a command argument stands for, after following a link at its end. A missing path is no error here.
 Result<std::string> followed_path(Session& session, std::string_view text, bool for_change);
 
-// The last argument of put, cp, mv and ln. `text`: as it was given.
+// Resolves the last argument of put, cp, mv and ln. `text` is the argument as it was typed.
 Result<Destination> destination_in_cluster(Session& session, std::string path, std::string_view text,
                                            bool for_change = false);
 

@@ -58,13 +58,13 @@ Task<> LeaderWatch::ask(bus::Address master) {
   }
 }
 
-Task<> LeaderWatch::ask_instead_of(bus::Peer leader, bus::Address master) {
+Task<> LeaderWatch::probe_for_new_leader(bus::Peer leader, bus::Address master) {
   co_await ask(std::move(master));
   if (leader.address != masters_.leader())
     endpoint_.end_calls(leader, Code::lost_link, "another master leads the group now");
 }
 
-void LeaderWatch::ask_others(const bus::Peer& leader) {
+void LeaderWatch::probe_followers(const bus::Peer& leader) {
   const Instant now = endpoint_.executor().now();
   if (masters_.silent_for(now) > kAllSilent) return;
   if (probing_.empty() && learning_.empty() && probes_.size() > MasterGroup::kMost) probes_.clear();
@@ -72,21 +72,21 @@ void LeaderWatch::ask_others(const bus::Peer& leader) {
     Probe& probe = probes_[one];
     if (probe.running || now < probe.next) continue;
     probe.running = true;
-    probing_.spawn(ask_instead_of(leader, one), [&probe](const Result<>&) { probe.running = false; });
+    probing_.spawn(probe_for_new_leader(leader, one), [&probe](const Result<>&) { probe.running = false; });
   }
 }
 
-Task<> LeaderWatch::look() {
+Task<> LeaderWatch::watch_calls() {
   Executor& executor = endpoint_.executor();
   bus::Peer leader = bus::Peer::at(masters_.leader());
-  Instant oldest{}, asked{}, next{};  // then the others are asked: less and less often while a call waits
+  Instant oldest{}, asked{}, next{};  // the interval between probes grows while a call waits
   while (true) {
     const Duration pause = asked == Instant{} ? kLook : std::clamp<Duration>(next - executor.now(), 0ms, kLook);
-    const bool dozed = dozing_;
+    const bool dozed = only_long_polls_;
     co_await executor.sleep(dozed ? endpoint_.random().jitter(kLongPollLook) : pause);
     const std::optional<Instant> since = endpoint_.waits_since(leader, {}, false);
     const std::optional<Instant> polled = endpoint_.waits_since(leader);
-    dozing_ = polled && !since;
+    only_long_polls_ = polled && !since;
     if (!polled) {
       if (leader.address == masters_.leader()) co_return;
       leader = bus::Peer::at(masters_.leader());
@@ -94,17 +94,17 @@ Task<> LeaderWatch::look() {
     }
     const Instant now = executor.now();
     if (!since) {
-      if (dozed && now - *polled >= kPatience && needs_probes(leader)) ask_others(leader);
+      if (dozed && now - *polled >= kPatience && needs_probes(leader)) probe_followers(leader);
       continue;
     }
     const Duration patience = kPatience + endpoint_.bus().round_trip_to(leader.address).value_or(Duration::zero());
     if (std::exchange(oldest, *since) != *since) next = oldest + patience;
-    // The oldest one may be meant to take long.
+    // The oldest call may legitimately take long.
     if (const auto later = endpoint_.waits_since(leader, asked, false)) next = std::min(next, *later + patience);
     if (now < next) continue;
     asked = now;
     next = now + std::clamp<Duration>((now - oldest) / 8, kAgain, kAgainMax);
-    ask_others(leader);
+    probe_followers(leader);
   }
 }
 

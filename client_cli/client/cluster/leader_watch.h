@@ -1,9 +1,9 @@
-// LeaderWatch: calls to a leader that fell silent go on with the next one.
+// LeaderWatch: fails calls over to the new leader when the old leader stops responding.
 //
-// A stopped process keeps its connections, so a call to it would only end with its deadline. While a call is under way
-// for longer than usual, the other masters are asked who leads. If another one does, the calls end with lost_link (they
-// may have happened), and are repeated there. A long poll is meant to wait, so for it they are asked at most about once
-// a second, and only while news is arriving, or if the poll or a ping is overdue. An idle client talks only to the leader.
+// A paused process keeps its connections open, so a call to it would wait until its deadline. When a call takes longer
+// than usual, this class asks the other masters for the current leader. If that has changed, the calls fail with
+// lost_link (outcome unknown), and are retried at the new leader. For long polls it checks only about once a second,
+// and only while news is arriving, or if the poll or a ping is overdue. So an idle client talks only to the leader.
 //
 // Owned by MasterClient; one thread.
 #pragma once
@@ -29,7 +29,7 @@ class LeaderWatch {
   LeaderWatch(bus::Endpoint& endpoint, MasterGroup& masters, IdlePace pace)
       : endpoint_(endpoint), masters_(masters), pace_(pace) {}
 
-  // A master that was alone may have got others since. Asks it from time to time, while it is used.
+  // Periodically asks a single master whether other masters have joined it, as long as the client is active.
   void learn() {
     const Instant now = endpoint_.executor().now();
     if (now < learn_next_ || !learning_.empty()) return;
@@ -37,12 +37,12 @@ class LeaderWatch {
     learn_next_ = now + pace_.learn_masters;
   }
 
-  // A call to the leader of a group begins.
+  // Called when a call to the leader of a group starts.
   void note_call(bool long_poll) {
-    if (dozing_ && !long_poll) looking_.cancel();
-    if (!looking_.empty()) return;
-    dozing_ = long_poll;
-    looking_.spawn(look());
+    if (only_long_polls_ && !long_poll) watching_.cancel();
+    if (!watching_.empty()) return;
+    only_long_polls_ = long_poll;
+    watching_.spawn(watch_calls());
   }
 
   // The time at which a long poll ends without news. The caller holds it until the poll has ended.
@@ -59,12 +59,12 @@ class LeaderWatch {
   };
 
   // Runs while there are calls.
-  Task<> look();
+  Task<> watch_calls();
   Task<> ask(bus::Address master);
   bool needs_probes(const bus::Peer& leader) const;
-  void ask_others(const bus::Peer& leader);
-  // Ends the calls to `leader` if another one leads.
-  Task<> ask_instead_of(bus::Peer leader, bus::Address master);
+  void probe_followers(const bus::Peer& leader);
+  // Queries `master`, and fails the calls to `leader` if the leader has changed.
+  Task<> probe_for_new_leader(bus::Peer leader, bus::Address master);
 
   bus::Endpoint& endpoint_;
   MasterGroup& masters_;
@@ -72,9 +72,9 @@ class LeaderWatch {
   Instant learn_next_{};
   Instant active_until_{};
   std::vector<std::weak_ptr<const Instant>> polls_;
-  bool dozing_ = false;  // only long polls are waiting
+  bool only_long_polls_ = false;
   std::map<bus::Address, Probe> probes_;
-  TaskGroup looking_, learning_, probing_;
+  TaskGroup watching_, learning_, probing_;
 };
 
 }  // namespace gfs::client

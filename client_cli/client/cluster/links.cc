@@ -44,7 +44,7 @@ Task<std::string> without_links(MasterClient& master, std::string path, LastLink
       for (at = next; !names.empty(); names.pop_back()) at += "/" + names.back();
       co_return at;
     }
-    // No link was in the way, and the names have changed since: the first answer was right.
+    // The path has no links, and the namespace has changed since the first request. Its reply therefore stands.
     if (!found && links == 0 && last == LastLink::kept && found.error().outcome() == Outcome::did_not_happen &&
         (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
       co_return path;

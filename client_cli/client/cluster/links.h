@@ -1,6 +1,6 @@
-// Follows symbolic links. The master only stores them: where one points is text to it, as to a disk.
+// Resolves symbolic links in the client. The master stores a link's target as opaque text.
 //
-// A path is first asked for as it is. Only if that fails because of a link, its names are looked up one after the other.
+// A request first uses the path as given. Only if that fails because of a link are the components resolved one by one.
 #pragma once
 
 #include <string>
@@ -9,13 +9,13 @@
 
 namespace gfs::client {
 
-// The path without links; its last name need not exist. `last`: whether a link with the last name is followed, too.
-// invalid_argument: more than 40 links; the errors of bus::Stat otherwise.
+// without_links() resolves the links in a path, whose last component need not exist. `last` selects whether a link in
+// that component is followed too. Fails with invalid_argument after 40 links, or with the errors of bus::Stat.
 enum class LastLink : std::uint8_t { kept, followed };
 Task<std::string> without_links(MasterClient& master, std::string path, LastLink last, Instant deadline,
                                 MasterClient::AnswerFrom from);
 
-// Sends a question or a change about a path, and follows links to its parent.
+// These functions send a query or a change for a path, and resolve links in its parent directories if necessary.
 template <class M>
 Task<typename M::Reply> ask_about_path(MasterClient& master, M ask, std::string what, Instant deadline,
                                        MasterClient::AnswerFrom from = MasterClient::AnswerFrom::any) {

@@ -1,6 +1,6 @@
-// MasterGroup: the masters that a client knows, and which one leads as far as it knows.
+// MasterGroup: the masters that a client knows, and its current guess of the leader.
 //
-// One address is enough: each master tells those of the others. With a single one nothing here ever changes.
+// One initial address is enough, because each master reports the addresses of the others.
 //
 // Pure. Owned by MasterClient.
 #pragma once
@@ -31,7 +31,7 @@ class MasterGroup {
     if (all_.empty()) all_.emplace_back();
   }
 
-  // The one to ask.
+  // The master to send requests to.
   const bus::Address& leader() const { return all_[at_]; }
   bool several() const { return all_.size() > 1; }
   std::vector<bus::Address> others() const {
@@ -40,12 +40,12 @@ class MasterGroup {
     return out;
   }
 
-  // The answer of a master. True: another one leads than the one before.
+  // Processes a master's reply. Returns true if the presumed leader has changed.
   bool learn(const bus::Hello::Reply& said) {
     for (const bus::Address& one : said.masters) add(one);
     if (said.term == 0 || said.term < term_ || said.masters.empty()) return false;
-    // A term that is known counts again: meanwhile a follower may have named an older leader. But if no master has the
-    // present address, and it answers, it may be another name of this leader, and stays.
+    // A reply with the known term is used again, because a follower may have named an older leader in between. However,
+    // keep a current address that responds but is not listed, because it may be an alias of this leader.
     if (said.term == term_ && answered_ && std::ranges::find(said.masters, leader()) == said.masters.end())
       return false;
     term_ = said.term;
@@ -53,7 +53,7 @@ class MasterGroup {
     turn_to(said.masters.front(), said.masters);
     return leader() != before;
   }
-  // `group`: who else is in the group, if that is known.
+  // Makes `address` the presumed leader. `group` lists the current members, if they are known.
   void turn_to(const bus::Address& address, const std::vector<bus::Address>& group = {}) {
     if (address.empty() || address == leader()) return;
     if (all_.size() >= kMost && std::ranges::find(all_, address) == all_.end()) forget_one(group);
@@ -61,7 +61,7 @@ class MasterGroup {
     at_ = static_cast<std::size_t>(std::ranges::find(all_, address) - all_.begin());
     answered_ = false;
   }
-  // The one that was asked did not answer: the next one knows more.
+  // Switches to the next master after `from` has failed to reply.
   void move_on(const bus::Address& from) {
     if (from != leader()) return;
     at_ = (at_ + 1) % all_.size();
@@ -93,7 +93,7 @@ class MasterGroup {
     if (address.empty() || all_.size() >= kMost || std::ranges::find(all_, address) != all_.end()) return;
     all_.push_back(std::move(address));
   }
-  // Masters come and go, and the first address is what people gave.
+  // Evicts one address, preferably of a former member. Keeps the first address, which the user configured.
   void forget_one(const std::vector<bus::Address>& group) {
     auto gone = std::find_if(all_.begin() + 1, all_.end(),
                              [&](const bus::Address& one) { return std::ranges::find(group, one) == group.end(); });
@@ -102,7 +102,7 @@ class MasterGroup {
 
   std::vector<bus::Address> all_;
   std::size_t at_ = 0;
-  bool answered_ = false;  // the leader has, since it is taken for that
+  bool answered_ = false;  // the presumed leader has replied since it was selected
   std::uint64_t term_ = 0;
   std::optional<Instant> failing_since_, silent_since_;
   Instant failed_at_{};

@@ -1,4 +1,4 @@
-// Meter: measures a client's operations, each with all its tries, for its metrics and its traces.
+// Meter: measures a client's operations, including their retries, for metrics and traces.
 //
 // Owned by MasterClient; one thread.
 #pragma once
@@ -14,7 +14,7 @@ namespace gfs::client {
 
 class Meter {
  public:
-  // read and write: of up to 1 MiB. append: of a batch. metadata: anything that a master is asked.
+  // A read or write covers up to 1 MiB, and an append covers one batch. `metadata` is any request to a master.
   enum class Op : std::uint8_t { read, write, append, sync, metadata };
 
   explicit Meter(Executor& executor) : executor_(executor) {}

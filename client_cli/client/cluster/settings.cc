@@ -41,7 +41,7 @@ Result<std::string> use_key(Settings& settings, std::string path) {
   // The addresses in the file come last: they may be outdated, or be the only ones that this machine can reach.
   std::vector<bus::KnownMaster> masters = keys->known_masters();
   masters.insert(masters.end(), key->masters.begin(), key->masters.end());
-  // One's own key says nothing about other clusters, which may have none.
+  // Do not use the default key for another cluster, which may have no keys.
   const auto named = [&](const bus::KnownMaster& one) {
     return ("," + settings.master + ",").find("," + one.address + ",") != std::string::npos;
   };

@@ -23,7 +23,7 @@ struct Level {
   std::string after;  // the name visited last
   std::vector<FileInfo> entries = {};
   std::size_t next = 0;
-  bool more = true;  // after `entries`
+  bool more = true;  // more entries follow those in `entries`
 };
 
 // The levels that are open after a page that ended at `after`.
@@ -85,7 +85,7 @@ Task<bus::ListTree::Reply> page_by_lists(Context& context, std::string top, std:
 // Adds up a tree for a master that does not know ListUsage.
 Task<std::vector<bus::ListUsage::Directory>> add_up(Context& context, std::string top, bool below) {
   std::vector<bus::ListUsage::Directory> all{{top}};
-  std::vector<std::size_t> open{0};  // in `all`: the directories on the way to the current entry
+  std::vector<std::size_t> open{0};  // the indices in `all` of the current entry's ancestors
   std::string after;
   do {
     bus::ListTree::Reply page = co_await tree_page(context, top, after);

@@ -1,6 +1,6 @@
-// Whole trees, read in pages of the master. An older master knows only single directories: they are asked for instead.
+// Reads whole trees from the master, page by page. With an older master, it lists each directory separately.
 //
-// Filesystem has these as tree_page() and usage(), and describes them.
+// See Filesystem::tree_page() and Filesystem::usage().
 #pragma once
 
 #include <string>

@@ -1,8 +1,8 @@
-// Pace: how many bytes of a file may be under way, so that what is asked for next comes about a second later.
+// Pace: an adaptive window for the bytes of a file in flight, which keeps the queueing delay to about a second.
 //
-// A fast connection has `most` under way at any time. If something takes longer than a second, the window becomes what
-// the connection carried in a second; that may be little, as others share it. While things come quickly it grows again, by as
-// much as has come, which doubles it with each round.
+// A fast connection always has `most` bytes in flight. If a piece takes longer than a second, the window shrinks to the
+// amount that was transferred in a second, which may be small on a shared link. While pieces complete quickly, the
+// window grows by the size of each piece, and so doubles with each round trip.
 //
 // Over a long link, `most` may be less than the bandwidth-delay product. The window then grows to what the connection
 // carries while one piece completes its round trips, up to three times `most`. It borrows the difference from a budget
@@ -33,14 +33,14 @@ class Pace {
   ~Pace() { resize(most_); }
 
   std::uint64_t window() const { return window_; }
-  // A quarter of the window in whole blocks: several are under way, and their arrival shows progress.
+  // The size of a piece: a quarter of the window in whole blocks, so that several are in flight and show progress.
   std::uint64_t piece() const { return std::clamp(window_ / 4 / kBlockSize * kBlockSize, kBlockSize, kFragmentMax); }
 
-  // Bytes under way, until it is destroyed. Must not outlive the pace.
+  // Counts its bytes as in flight until it is destroyed. It must not outlive the Pace.
   class Leg {
    public:
     Leg(Pace& pace, std::uint64_t size, Instant now)
-        : pace_(&pace), size_(size), volume_(pace.under_way_ += size), begun_(now) {}
+        : pace_(&pace), size_(size), volume_(pace.in_flight_ += size), begun_(now) {}
     Leg(Leg&& other) noexcept
         : pace_(std::exchange(other.pace_, nullptr)),
           size_(other.size_),
@@ -56,7 +56,7 @@ class Pace {
    private:
     Pace* pace_;
     std::uint64_t size_;
-    std::uint64_t volume_;  // with what was under way before
+    std::uint64_t volume_;  // all bytes in flight when this piece started, including itself
     Instant begun_;
   };
 
@@ -69,14 +69,14 @@ class Pace {
     if (took < kSlow / 2) {
       const std::uint64_t wanted = std::clamp(carried_in(std::min(latency, kSlow / 2)), most_, kGrowthMax * most_);
       resize(std::clamp(wanted, window_ - std::min(window_, size), window_ + size));
-    } else if (took > kSlow && volume >= window_ / 4) {  // less than that shows nothing about the connection
+    } else if (took > kSlow && volume >= window_ / 4) {  // a smaller volume does not measure the bandwidth
       resize(std::clamp(carried_in(kSlow), kBlockSize, window_));
     }
   }
 
   void end(std::uint64_t size) {
-    under_way_ -= size;
-    if (under_way_ == 0) resize(std::min(window_, most_));
+    in_flight_ -= size;
+    if (in_flight_ == 0) resize(std::min(window_, most_));
   }
 
   void resize(std::uint64_t wanted) {
@@ -88,7 +88,7 @@ class Pace {
   const std::uint64_t most_;
   std::uint64_t& spare_;
   std::uint64_t window_;
-  std::uint64_t under_way_ = 0;
+  std::uint64_t in_flight_ = 0;
 };
 
 }  // namespace gfs::client

@@ -8,16 +8,16 @@ namespace gfs::transfer {
 
 namespace {
 
-// Together, for all transfers of a tree. One file alone has a window of 8 MiB.
+// The limit for all transfers of a tree together. A single file has a window of 8 MiB.
 constexpr std::uint64_t kBytesInFlight = 32 << 20;
 constexpr std::uint64_t kBytesPerFile = 8 << 20;
 constexpr std::uint64_t kUnavailableMax = 16;
-// A group that is settled together: large enough that a wait for the disk is short beside it, and small enough for the
-// open files that a process may have.
+// The size of a group that is synced together. It is large enough to amortize the sync, and small enough for the
+// process's limit on open files.
 constexpr std::size_t kGroupFiles = 512;
 constexpr std::uint64_t kGroupBytes = 1 << 30;
 
-Task<> work_off(std::shared_ptr<std::size_t> next, std::size_t count, const std::function<Task<>(std::size_t)>& work) {
+Task<> run_worker(std::shared_ptr<std::size_t> next, std::size_t count, const std::function<Task<>(std::size_t)>& work) {
   while (*next < count) {
     std::size_t index = (*next)++;
     (void)co_await work(index).outcome();
@@ -45,7 +45,7 @@ struct State {
     if (client::is_temporary(error.code)) ++done.unavailable;
     std::string advice;
     if (error.code == Code::no_space && is_local(error)) {
-      if (std::exchange(done.disk_full, true)) return;  // those that were under way say the same
+      if (std::exchange(done.disk_full, true)) return;  // report it once, although other running jobs fail too
       advice = "free some space on this machine's disk, or choose another disk";
     }
     failures.push_back({std::move(error), std::move(advice)});
@@ -93,7 +93,7 @@ std::size_t end_of_group(const std::vector<FileJob>& jobs, std::size_t first) {
 Task<> for_each(std::size_t count, std::size_t limit, std::function<Task<>(std::size_t)> work) {
   auto next = std::make_shared<std::size_t>(0);
   std::vector<Task<>> workers;
-  for (std::size_t i = 0; i < std::min(count, limit); ++i) workers.push_back(work_off(next, count, work));
+  for (std::size_t i = 0; i < std::min(count, limit); ++i) workers.push_back(run_worker(next, count, work));
   co_await all_of<void>(std::move(workers));
 }
 

@@ -1,4 +1,4 @@
-// run_jobs: many transfers at once, each failure reported, and a sum.
+// run_jobs: runs many transfers concurrently, reports each failure, and computes totals.
 #pragma once
 
 #include <functional>
@@ -15,14 +15,14 @@ inline constexpr std::size_t kInFlight = 16;  // transfers at a time
 
 struct Moved {
   std::uint64_t bytes = 0;
-  std::string doubt;  // why it may be worthless though it was done
+  std::string doubt;  // why the copy may be unusable although it completed
   std::uint64_t files = 1;
-  std::vector<Error> failures;  // of others, in a job of several files
+  std::vector<Error> failures;  // the files that failed, in a job of several files
   bool only_synced = false;     // File::in_doubt() of the source
 };
 
 struct FileJob {
-  std::string name;  // for people
+  std::string name;  // for messages
   std::uint64_t size = 0;
   std::function<Task<Moved>(Filesystem&)> work;
 };
@@ -42,7 +42,7 @@ struct JobsDone {
   bool halted() const;
 };
 
-// What a group of jobs needs on the calling thread before it counts as done. Gives those that failed there.
+// Finishes a group of jobs on the calling thread, before they count as done. Returns the files for which that failed.
 using Settle = std::function<std::vector<std::pair<std::string, Error>>()>;
 
 // Adds to `done`. Fails only if it was interrupted. Stops after several failures because the cluster was not available,

@@ -14,8 +14,8 @@ struct SmallSource {
 // Reads the whole file `step.from`, which was small when it was listed.
 Result<SmallSource> read_small(const Step& step, bool replace);
 
-// At most Filesystem::kStoredAtOnce files that were small when they were listed. Failures are those that could not be read
-// or stored, and those that changed while they were read.
+// Uploads at most Filesystem::kStoredAtOnce files that were small when they were listed. A file counts as failed if it
+// cannot be read or stored, or changes while it is read.
 Task<Moved> upload_small(Filesystem& filesystem, ProgressSink& progress, std::vector<Step> steps, bool replace);
 
 }  // namespace gfs::transfer

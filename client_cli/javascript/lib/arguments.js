@@ -1,4 +1,4 @@
-// What callers give: refused at once if it makes no sense, with the value in the message.
+// Validates arguments. An invalid value throws immediately, and appears in the message.
 import { inspect } from "node:util";
 
 const shown = (value) => inspect(value, { depth: 0, breakLength: Infinity, maxStringLength: 100 });
@@ -26,7 +26,7 @@ export function millisecondsOf(time, what) {
   throw new TypeError(`${what} is a Date or a number of milliseconds, not ${shown(time)}`);
 }
 
-// As a Uint8Array, without a copy.
+// Returns the data as a Uint8Array. Binary data is not copied.
 export function bytesOf(data) {
   if (typeof data === "string") return Buffer.from(data);
   if (data instanceof Uint8Array) return data;
@@ -45,7 +45,7 @@ export function optionsOf(given, known) {
   return given;
 }
 
-// Addresses, as a list or with commas.
+// Accepts an array of addresses or a comma-separated string.
 export function addressesOf(given, what) {
   if (given === undefined || given === null) return null;
   const all = Array.isArray(given) ? given : [given];

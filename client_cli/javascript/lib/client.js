@@ -1,4 +1,4 @@
-// Client: everything that a cluster does.
+// Client: provides all operations on a cluster.
 import { pipeline } from "node:stream/promises";
 
 import { addressesOf, bytesOf, flagOf, millisecondsOf, optionsOf, pathOf, sizeOf } from "./arguments.js";
@@ -13,8 +13,8 @@ const TIMEOUT_MAX = 2 ** 32 - 1;
 const OF_STREAMS = ["reportOutages", "signal"];
 const OF_RETRIES = ["deadLetter", "maxTries", "delayMs", "maxDelayMs"];
 
-// Clients that nobody has closed: the process closes them before it ends by itself, so that other consumers get at once
-// what these had.
+// Clients that are still open. They are closed before the process exits normally, so that their jobs are redelivered
+// immediately.
 const open = new Set();
 const forgotten = new FinalizationRegistry(({ handle, reference }) => {
   open.delete(reference);
@@ -59,7 +59,7 @@ export class Client {
     return this.#closing !== undefined;
   }
 
-  // Its own, in Prometheus' text format.
+  // Returns the client's metrics in the Prometheus text format.
   metrics() {
     if (this.closed) throw new Error("this client is closed");
     for (let text = Buffer.alloc(1); ; ) {
@@ -70,7 +70,7 @@ export class Client {
     }
   }
 
-  // Ends the loops over its streams, and waits for what is under way. Open files go on.
+  // Ends the loops over the client's streams, and waits for running calls. Open files remain usable.
   close() {
     return (this.#closing ??= this.#close());
   }

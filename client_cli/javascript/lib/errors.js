@@ -1,4 +1,4 @@
-// What a call to the cluster can fail with.
+// The error of a failed call to the cluster.
 export class GfsError extends Error {
   // `details`: code, outcome and reasons.
   constructor(message, details) {

@@ -4,8 +4,8 @@ import { constants } from "node:buffer";
 import { bytesOf, sizeOf } from "./arguments.js";
 import { Running, call, forgotten } from "./library.js";
 
-export const PIECE = 4 << 20; // in one call
-const AT_ONCE = 4; // pieces that are read
+export const PIECE = 4 << 20; // the maximum number of bytes per call
+const AT_ONCE = 4; // pieces that are read concurrently
 
 // gfs_how
 const FLAGS = { r: 0, "r+": 1, a: 2, "a+": 2, wx: 3, "wx+": 3, w: 4, "w+": 4 };
@@ -29,7 +29,7 @@ export class File {
   #running = new Running();
   #closing;
   #replacement;
-  #next; // where write() goes on, once all writes before are over; undefined: at the end
+  #next; // the position for write() after all earlier writes; undefined: the end of the file
   #truncating; // the latest truncate(), which later writes wait for
 
   constructor(handle, path, flags) {
@@ -148,7 +148,7 @@ export class File {
   close() {
     return (this.#closing ??= this.#end("fileClose"));
   }
-  // Without a sync. What flag "w" has written is gone, and the file that is there stays.
+  // Closes the file without syncing. With flag "w", discards the new contents and keeps the existing file.
   drop() {
     return (this.#closing ??= this.#end("fileDrop"));
   }
@@ -158,7 +158,7 @@ export class File {
     await this.#running.over();
     await call(what, this.#handle);
   }
-  // An exception may have come before the file was complete: with flag "w" only close() puts it in its place.
+  // An exception may have left the file incomplete, so with flag "w" only an explicit close() publishes it.
   [Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose")]() {
     return replaces(this.flags) ? this.drop() : this.close();
   }

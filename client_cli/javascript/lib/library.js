@@ -1,5 +1,5 @@
-// libgfs, as gfs.h declares it. Every call is started here, and never waits: its result comes through a descriptor that
-// the event loop watches. So no thread is occupied, neither of Node's nor of ours.
+// The binding to libgfs (gfs.h). Calls never block: their results are signalled through a descriptor that the event
+// loop watches, so a pending call occupies no thread.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
@@ -98,7 +98,7 @@ const TAKES = {
   },
 };
 
-// Where the fields of the structs are.
+// The byte offsets of the struct fields.
 const INFO = { inode: 0, size: 8, mtime: 16, mode: 24, uid: 32, gid: 40, type: 48, replicas: 52, bytes: 120 };
 const ENTRY = { name: 0, info: 8, bytes: 128 };
 const RESULT = { id: 0, value: 8, opened: 16, data: 24, entries: 32, count: 40, bytes: 112 };
@@ -109,8 +109,8 @@ const MESSAGE = {
 const ERROR = { outcome: 4, name: 8, text: 16, count: 24, reasons: 32, bytes: 40 };
 const REASON = { server: 0, reason: 8, bytes: 32 };
 
-// koffi is unloaded with the last Worker that used it, but that one's event loop still calls it when it closes what koffi
-// has watched. So it has to stay.
+// Pins koffi in memory. It would be unloaded with the last Worker that used it, although that Worker's event loop still
+// calls it while closing the watched descriptors.
 function keepLoaded(koffi) {
   const path = /\/.*koffi\.node$/m.exec(readFileSync("/proc/self/maps", "utf8"))?.[0];
   const [RTLD_NOW, RTLD_NODELETE] = [2, 0x1000];
@@ -200,7 +200,7 @@ export function numberOf(value, what) {
 }
 const numberAt = (struct, offset, what) => numberOf(struct.readBigUInt64LE(offset), what);
 
-// Of the latest call here that failed.
+// Returns the error of this thread's last failed call.
 export function lastError() {
   const error = copied(gfs().lastError(), ERROR.bytes);
   const reasons = copied(error.readBigUInt64LE(ERROR.reasons), Number(error.readBigUInt64LE(ERROR.count)) * REASON.bytes);
@@ -220,7 +220,7 @@ function infoAt(struct, at) {
   const info = struct.subarray(at, at + INFO.bytes);
   const given = (offset) => {
     const value = Number(info.readBigInt64LE(offset));
-    return value < 0 ? null : value; // nobody has set it
+    return value < 0 ? null : value; // not set
   };
   const mtimeMs = Number(info.readBigInt64LE(INFO.mtime) / 1000n) / 1000;
   return {
@@ -244,7 +244,7 @@ function entriesAt(pointer, count) {
   }));
 }
 
-// `to`: a Buffer for the bytes that were read; else they get one of their own. `decode`: reads structs instead.
+// Data is read into the Buffer `to`, or into a new Buffer. If `decode` is given, it parses structs instead.
 function resultOf(struct, to, decode) {
   const count = Number(struct.readBigUInt64LE(RESULT.count));
   const value = numberOf(struct.readBigInt64LE(RESULT.value), "the result");
@@ -263,12 +263,12 @@ function resultOf(struct, to, decode) {
 
 const AT_ONCE = 512; // results for one turn of the event loop
 
-// Those of this thread of JavaScript. The process lives while somebody waits for one.
+// The pending calls of this JavaScript thread. They keep the process alive while one of them is awaited.
 class Calls {
   constructor() {
     const { koffi, callsOpen, callsFd } = gfs();
     this.running = new Map(); // by id
-    this.awaited = 0; // of them
+    this.awaited = 0; // the number of running calls that are awaited
     this.lastId = 0;
     this.result = Buffer.alloc(RESULT.bytes);
     this.handle = callsOpen();
@@ -277,7 +277,7 @@ class Calls {
     this.poll.unref();
   }
 
-  // `signal`: nobody waits any more after its abort. `cancel`: its abort stops the call, whose result still follows.
+  // Aborting `signal` only stops the wait. Aborting `cancel` stops the call itself, whose result still follows.
   start({ to, decode, signal, cancel, ...call }) {
     const id = ++this.lastId;
     const start = gfs().callsStartWithStruct.get(call.what) ?? gfs().callsStart;
@@ -297,7 +297,7 @@ class Calls {
     return new Promise((resolve, reject) => this.running.set(id, { resolve, reject, to, decode, left }));
   }
 
-  // The event loop takes no exception from here.
+  // Called by the event loop, so it must not throw.
   finish() {
     for (let i = 0; i < AT_ONCE && gfs().callsNext(this.handle, this.result) === 1; ++i) {
       const id = Number(this.result.readBigUInt64LE(RESULT.id));
@@ -323,7 +323,7 @@ let calls;
 
 const NONE = { path: null, other: null, offset: 0, from: null, size: 0, how: 0, ...UNUSED };
 
-// Calls that are under way with a client, file or stream, which may be closed when none is.
+// Counts the running calls on a client, file or stream, so that closing it can wait for them.
 export class Running {
   #count = 0;
   #idle = [];
@@ -340,9 +340,9 @@ export class Running {
   }
 }
 
-// Starts a function of gfs.h, one of CALLS, on a client, file or stream. Its arguments are copied before this returns.
-// `to`: a Buffer for what is read, `size` bytes at most. Only the caller may wait for the promise: then V8 finds the
-// functions that an error has passed through.
+// Starts one of CALLS on a client, file or stream, and copies its arguments before returning. `to` is a Buffer that
+// receives at most `size` bytes. Only the direct caller may await the promise, so that V8 can build the asynchronous
+// stack trace of an error.
 export async function call(what, on, given, running) {
   calls ??= new Calls();
   running?.begin();
@@ -356,7 +356,7 @@ export async function call(what, on, given, running) {
   }
 }
 
-// Closes the files and streams that nobody has closed, once nobody can: {what, handle, running}.
+// Closes files and streams that are garbage-collected while open. The held value is {what, handle, running}.
 export const forgotten = new FinalizationRegistry(async ({ what, handle, running }) => {
   await running.over();
   await call(what, handle).catch(() => {});
@@ -367,7 +367,7 @@ export const forgotten = new FinalizationRegistry(async ({ what, handle, running
 const WHAT = { 1: "record", 2: "cut", 3: "removed", 4: "event", 5: "end", 6: "unframed" };
 const message = Buffer.alloc(MESSAGE.bytes);
 
-// The next message of a stream, without waiting: {what, id, fields}. null: there is none now.
+// Returns the next message of a stream as {what, id, fields}, or null if none is ready.
 export function takeMessage(stream) {
   const taken = gfs().next(stream, message, 0);
   if (taken < 0) throw lastError();
@@ -397,7 +397,7 @@ export function takeMessage(stream) {
   return { what, id, fields };
 }
 
-// Tells `ready` each time a stream may have a message, until stop(). The process lives meanwhile.
+// Calls `ready` whenever a stream may have a message, and keeps the process alive, until stop().
 export class Readiness {
   #poll;
   #on = false;

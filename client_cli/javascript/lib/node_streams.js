@@ -1,11 +1,11 @@
-// Files as streams of Node.
+// Node.js readable and writable streams for files.
 import { Readable, Writable } from "node:stream";
 
 import { optionsOf, sizeOf } from "./arguments.js";
 import { howOf, replaces } from "./file.js";
 
 const PIECE = 1 << 20;
-const AHEAD = 4; // pieces that are read before somebody asks
+const AHEAD = 4; // pieces to read ahead
 
 export class FileReadStream extends Readable {
   #client;
@@ -34,7 +34,7 @@ export class FileReadStream extends Readable {
     while (this.#ahead.length < AHEAD && this.#next < this.#end) {
       const size = Math.min(PIECE, this.#end - this.#next);
       const piece = this.#file.read(this.#next, size);
-      piece.catch(() => {}); // who takes it hears of it
+      piece.catch(() => {}); // the error is reported when the piece is consumed
       this.#ahead.push(piece);
       this.#next += size;
     }
@@ -56,7 +56,7 @@ export class FileWriteStream extends Writable {
   #flags;
   #next;
   #piece; // collects the small writes of a replacement, which no reader can see before its end
-  #used = 0; // of it
+  #used = 0; // bytes in #piece
 
   constructor(client, path, given) {
     const { flags = "w", start, ...options } = optionsOf(given, ["flags", "start", "highWaterMark", "signal"]);
@@ -107,7 +107,7 @@ export class FileWriteStream extends Writable {
       .then(close)
       .then(() => done(), done);
   }
-  // Before its end: the file that is there stays, if this one was to replace it.
+  // If a replacement is destroyed before it has finished, the existing file is kept.
   _destroy(error, done) {
     if (!this.#file) return done(error);
     const over = () => done(error);

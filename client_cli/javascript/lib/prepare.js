@@ -1,4 +1,4 @@
-// `npm install FOLDER` links to the folder, and leaves it without its dependencies: this brings them.
+// Installs the dependencies, because `npm install FOLDER` only creates a link to the directory.
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";

@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { sizeOf } from "./arguments.js";
 import { Readiness, Running, call, forgotten, gfs, takeMessage } from "./library.js";
 
-const IN_A_ROW = 64; // messages before others on the event loop get their turn
+const IN_A_ROW = 64; // messages to deliver before yielding to the event loop
 const LEASE_MS = 30_000; // the default of libgfs
 
 class Message {
@@ -53,7 +53,7 @@ export class Subscription {
     if (!this.#settles) this.close();
   };
 
-  // `opening`: a promise of the stream. `closed` is called in the end.
+  // `opening` is a promise of the stream. `closed` is called once the subscription has closed.
   constructor(name, opening, { signal, leaseMs }, closed) {
     this.name = name;
     this.#leaseMs = leaseMs || LEASE_MS;
@@ -65,7 +65,7 @@ export class Subscription {
       forgotten.register(this, { what: "close", handle: stream, running: this.#running }, this);
       if (this.#ended) gfs().stop(stream);
     });
-    this.#opening.catch(() => closed()); // next() says it
+    this.#opening.catch(() => closed()); // next() reports the error
     if (signal?.aborted) this.close();
     else signal?.addEventListener("abort", this.#abort, { once: true });
   }
@@ -77,7 +77,7 @@ export class Subscription {
     try {
       await Promise.race([this.#opening, closed]);
     } catch (error) {
-      Error.captureStackTrace(error); // with the functions that wait here
+      Error.captureStackTrace(error); // include the awaiting callers
       throw error;
     }
   }
@@ -173,7 +173,7 @@ export class Subscription {
   async #close() {
     this.#signal?.removeEventListener("abort", this.#abort);
     clearTimeout(this.#abandoned);
-    await null; // #closing is set
+    await null; // lets close() assign #closing first
     this.#wake();
     try {
       await this.#opening;

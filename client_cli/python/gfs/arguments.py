@@ -1,4 +1,4 @@
-"""Paths and bytes as libgfs wants them."""
+"""Converts arguments to the types that libgfs expects."""
 
 import ctypes
 import operator
@@ -28,13 +28,13 @@ def given(text: Path | None) -> bytes | None:
 
 
 def path_of(path: Path) -> bytes:
-    """Without the slash that may end the name of a directory."""
+    """Encode a path, and remove any trailing slash."""
     found = encoded(path)
     return found.rstrip(b"/") or found[:1]
 
 
 def number_of(value: int, what: str) -> int:
-    """An offset or size. ctypes would take others modulo 2**64."""
+    """Validate an offset or size, because ctypes would silently reduce it modulo 2**64."""
     number = operator.index(value)
     if not 0 <= number < 1 << 63:
         raise ValueError(f"{number} is no {what}")
@@ -42,7 +42,7 @@ def number_of(value: int, what: str) -> int:
 
 
 def bytes_of(data: "ReadableBuffer") -> tuple[Any, int]:
-    """Where they are, for as long as the first result lives, and how many."""
+    """Return a pointer to the data, which keeps it alive, and its size."""
     if isinstance(data, str):
         raise TypeError("text has to be encoded: the cluster keeps bytes")
     view = memoryview(data).cast("B")

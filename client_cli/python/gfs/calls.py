@@ -1,8 +1,8 @@
-"""Calls of libgfs, which give a result or raise its error.
+"""Calls functions of libgfs, and converts their errors to exceptions.
 
-Python runs signal handlers on its main thread, and only between two of its own steps: Ctrl+C would wait for the end of
-a call. So calls of that thread run on a helper while it waits for the answer, which a signal interrupts. The call
-itself goes on then, and nobody hears how it ends.
+Python runs signal handlers only on the main thread and between bytecodes, so a blocking call would delay Ctrl+C. Calls
+from the main thread therefore run on a helper thread, and the main thread waits interruptibly. An interrupted call
+continues in the background, and its result is discarded.
 """
 
 import asyncio
@@ -21,7 +21,7 @@ Answer = tuple[Any, Exception | None]
 
 
 def last_error() -> Error:
-    """Of the latest call of this thread that failed."""
+    """Return the error of this thread's last failed call."""
     error = functions()["last_error"]().contents
     reasons = tuple(Reason(text_of(one.server), text_of(one.reason)) for one in error.reasons[:error.reasons_count])
     outcome = "may_have_happened" if error.outcome else "did_not_happen"
@@ -32,7 +32,7 @@ def answer_of(function: Callable[..., Any], arguments: tuple[Any, ...]) -> Answe
     try:
         result = function(*arguments)
         return result, last_error() if result is None or result < 0 else None
-    except Exception as error:  # an argument of another type
+    except Exception as error:  # an argument has the wrong type
         return None, error
 
 
@@ -48,7 +48,7 @@ class Helper(threading.Thread):
     def run(self) -> None:
         while ask := self.asked.get():
             answer = answer_of(*ask)
-            del ask  # before the caller goes on, who may let go of what was in it
+            del ask  # drop the references before the caller resumes and releases its own
             self.answers.put(answer)
             del answer
 
@@ -58,7 +58,7 @@ idle: list[Helper] = []  # more than one only if a signal handler calls, too
 
 def interruptible(function: Callable[..., Any], arguments: tuple[Any, ...]) -> Answer:
     helper = idle.pop() if idle else Helper()
-    if helper.process != os.getpid():  # it stayed in the parent of this process
+    if helper.process != os.getpid():  # the thread did not survive fork()
         return interruptible(function, arguments)
     helper.asked.put((function, arguments))
     try:
@@ -83,7 +83,7 @@ def run(function: Callable[..., Any], *arguments: Any, waits: bool = True, on_he
 
 
 def call(name: str, *arguments: Any, waits: bool = True) -> Any:
-    """`waits`: for the cluster, perhaps."""
+    """Call a function by name. `waits` means that it may block on the cluster."""
     return run(functions()[name], *arguments, waits=waits)
 
 
@@ -96,8 +96,8 @@ def on_event_loop() -> bool:
 
 
 class Handle:
-    """A client, file or stream of libgfs. It is closed when nobody uses it any more: a call on another thread goes on
-    with it after close()."""
+    """A client, file or stream of libgfs. It is closed when its last reference is dropped, so a call on another thread
+    can continue after close()."""
 
     def __init__(self, close: str, pointer: int | None = None, asynchronous: bool = False) -> None:
         self.closing = functions()[close]
@@ -111,7 +111,7 @@ class Handle:
         return self
 
     def _open(self, function: Callable[..., Any], arguments: tuple[Any, ...]) -> int | None:
-        self._as_parameter_ = function(*arguments)  # here, so that it is closed even if nobody waits for it any more
+        self._as_parameter_ = function(*arguments)  # stored here, so that it is closed even after Ctrl+C
         return self._as_parameter_
 
     def __del__(self) -> None:
@@ -131,12 +131,13 @@ class Handle:
 
     def settle(self) -> None:
         """Waits for the calls that Ctrl+C has left running."""
-        while self.left and self.process == os.getpid() and not sys.is_finalizing():  # where no thread goes on
+        while self.left and self.process == os.getpid() and not sys.is_finalizing():  # else the threads are gone
             self.left[-1].join()
             self.left.pop()
 
     def close(self, function: str) -> None:
-        """Closes it now, and raises the error if that fails; later, if calls are left running. The caller lets go."""
+        """Close the handle and raise any error, or defer that if calls are still running. The caller must drop its
+        reference."""
         self.closing = functions()[function]
         if not self.left and self.process == os.getpid():
             call(function, self.release())

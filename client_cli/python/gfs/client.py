@@ -19,7 +19,7 @@ from .streams import Stream
 if TYPE_CHECKING:
     from _typeshed import ReadableBuffer
 
-BUFFER = 1 << 20  # of open(), and the shortest write that streams
+BUFFER = 1 << 20  # the buffer size of open(), and the smallest write that is streamed
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -98,7 +98,7 @@ CLASSES: dict[str, type[Error]] = {
     "unreachable": Unreachable,
 }
 
-# Others are EIO. None is EINTR or EAGAIN, which Python's buffers would take for a reason to try again.
+# Other codes map to EIO. Avoid EINTR and EAGAIN, which would make Python's buffered I/O retry.
 ERRNOS = {
     "already_exists": errno.EEXIST,
     "cancelled": errno.ECANCELED,

@@ -23,15 +23,15 @@ from .structs import CInfo
 if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, WriteableBuffer
 
-PIECE = 8 << 20  # of what is copied at once
+PIECE = 8 << 20  # bytes to copy at a time
 
-new_bytes = ctypes.pythonapi.PyBytes_FromStringAndSize  # without a source: to be filled before anybody sees them
+new_bytes = ctypes.pythonapi.PyBytes_FromStringAndSize  # with a null source, allocates uninitialized bytes
 new_bytes.restype = ctypes.py_object
 new_bytes.argtypes = [ctypes.c_char_p, ctypes.c_ssize_t]
 
 
 def fetch(handle: Handle, offset: int, size: int) -> bytes:
-    """Up to `size` bytes. Nobody else has them before the call ends, even if Ctrl+C interrupts it."""
+    """Read up to `size` bytes into a private buffer, which is safe even if Ctrl+C leaves the call running."""
     data: bytes = new_bytes(None, size)
     got = call("file_read", handle, offset, data, size) if size else 0
     return data if got == size else data[:got]
@@ -54,7 +54,7 @@ class RawFile(io.RawIOBase):
         self._lock = threading.Lock()
         self._discarded = False
         self._at = 0
-        self._end = 0  # of what was written here
+        self._end = 0  # the end of the data written through this object
         self.name = text_of(path)
         self.mode = shown_mode
         self._handle = Handle(closing_of(mode)).open("file_open", client, path, mode.how)
@@ -106,9 +106,9 @@ class RawFile(io.RawIOBase):
         with self._lock:
             handle = self._use(self._mode.writes, "writing")
             if self._mode.appends:
-                self._at = self._end  # the same place again after a write that failed
+                self._at = self._end  # a failed write is retried at the same offset
             source, size = bytes_of(data)
-            if not self._discarded:  # a buffer that is closed still writes
+            if not self._discarded:  # the buffered layer still flushes when it is closed
                 call("file_write", handle, self._at, source, size)
             self._at += size
             self._end = max(self._end, self._at)
@@ -150,7 +150,7 @@ class RawFile(io.RawIOBase):
             call("file_sync", self._use(True, ""))
 
     def leave(self, with_error: type[BaseException] | None) -> None:
-        """The end of a `with` block."""
+        """Called at the end of a `with` block."""
         if with_error:
             self.discard()
 
@@ -193,7 +193,7 @@ class RawFile(io.RawIOBase):
 
 
 class Ending:
-    """What a buffer over a RawFile does otherwise than those of io."""
+    """Overrides for the buffered and text classes of the io module when they wrap a RawFile."""
 
     @property
     def file(self: Any) -> RawFile:
@@ -217,9 +217,9 @@ class Ending:
             super().close()  # type: ignore[misc]
 
     def __del__(self: Any) -> None:
-        """Nobody has closed it. What was written stays, but an empty file takes the place of none: Ctrl+C may have come
-        before the `with` block."""
-        with contextlib.suppress(OSError, ValueError):  # closed, or never whole
+        """Finalize a file that was not closed. Written data is kept, but an empty file does not replace an existing
+        file, because Ctrl+C may have arrived before the `with` block."""
+        with contextlib.suppress(OSError, ValueError):  # already closed, or not fully constructed
             self.flush()
             self.file.forsake()
         super().__del__()  # type: ignore[misc]
@@ -236,12 +236,12 @@ class Ending:
         return found
 
 
-# Also for writing only, as numpy takes an io.BufferedWriter for a file with a descriptor. typeshed's bases of these
-# classes do not agree with one another.
+# Used for write-only files too, because numpy assumes that an io.BufferedWriter has a descriptor. The type errors come
+# from typeshed, whose declarations of the base classes conflict.
 class WriteFile(Ending, io.BufferedRandom):  # type: ignore[misc]
 
     def __init__(self, file: RawFile, size: int) -> None:
-        file.reads_too = True  # or it is refused
+        file.reads_too = True  # BufferedRandom requires a readable file
         super().__init__(file, size)
         file.reads_too = False
 

@@ -1,4 +1,4 @@
-"""What open() is asked for."""
+"""Parses the mode argument of open()."""
 
 from typing import Literal, NamedTuple
 

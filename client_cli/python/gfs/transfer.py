@@ -1,4 +1,4 @@
-"""Whole files between the cluster and elsewhere."""
+"""Copies whole files to and from the cluster."""
 
 import os
 import tempfile
@@ -20,7 +20,7 @@ class Writable(Protocol):
 
 
 def copy(source: Readable, target: Writable) -> int:
-    """All that is left of the source. Returns the number of bytes."""
+    """Copy the rest of the source, and return the number of bytes."""
     copied = 0
     while piece := source.read(PIECE):
         if isinstance(piece, str):
@@ -31,7 +31,7 @@ def copy(source: Readable, target: Writable) -> int:
 
 
 def save(source: RawFile, path: str | os.PathLike[str]) -> int:
-    """Into a local file, which appears when it is complete."""
+    """Download to a local file, which appears only when it is complete."""
     place = os.path.realpath(path)
     if os.path.isdir(place):
         raise IsADirectoryError(f"{os.fspath(path)} is a directory: name the file in it")

@@ -1,4 +1,4 @@
-"""A key of a cluster that has keys: docs/reference/protocol.md, "Keys"."""
+"""Authentication for a cluster with keys. See "Keys" in docs/reference/protocol.md."""
 
 import base64
 import tomllib
@@ -15,7 +15,7 @@ def from_text(text: str) -> bytes:
 
 
 class Keys:
-    """Whose key answers at which address, and our own."""
+    """The client's key pair, and the public key of the node at each address."""
 
     def __init__(self, path: str) -> None:
         """`path`: a key file, as `gfs-cli join` writes it."""
@@ -27,11 +27,11 @@ class Keys:
         self.master: str = masters[0][0]
 
     def learn(self, listed: "list[Body]") -> None:
-        """What the master answers to key.watch."""
+        """Add the keys from the master's reply to key.watch."""
         for one in listed:
             self.at.update({address: one["key"] for address in one["addresses"]})
 
     def prepare(self, socket: "zmq.Socket[Any]", address: str) -> None:
-        """Before the socket connects to a port of the node with this control address."""
+        """Set the keys of a socket before it connects to any port of the node with this control address."""
         socket.curve_publickey, socket.curve_secretkey = self.own
         socket.curve_serverkey = self.at[address]

@@ -76,7 +76,8 @@ void Raft::describe(const NameOf& name, Numbers& out) const {
   put_sorted(std::exchange(rows, {}), out);
   for (const Message& message : out_) raft::describe(message, name, rows.emplace_back());
   std::ranges::sort(rows);
-  rows.erase(std::ranges::unique(rows).begin(), rows.end());  // a message that is sent twice may as well be repeated
+  // Duplicates are irrelevant, because the network may duplicate any message.
+  rows.erase(std::ranges::unique(rows).begin(), rows.end());
   put_sorted(std::move(rows), out);
 }
 

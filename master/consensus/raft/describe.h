@@ -1,5 +1,5 @@
-// describe(): numbers that stand for a state or a message, without clocks. Tests that visit every state of a small group
-// know by them where they have been. `name`: what a master is called, as two groups that differ only in that are the same.
+// describe(): encodes a state or a message as numbers, without clock values. The model checker uses them to recognize
+// states that it has visited. `name` relabels the masters, so that states which differ only in their ids compare equal.
 //
 // Pure.
 #pragma once

@@ -20,10 +20,10 @@ struct Members {
   bool has(MasterId id) const { return votes(id) || learns(id); }
   std::size_t size() const { return voters.size() + learners.size(); }
   std::size_t majority() const { return voters.size() / 2 + 1; }
-  // Nobody else has ever to be asked.
+  // Whether `id` is the only member.
   bool lone(MasterId id) const { return learners.empty() && voters.size() == 1 && voters.front() == id; }
 
-  // The highest value that a majority of the voters reaches. `value_of`: of one voter.
+  // Returns the highest value that a majority of the voters has reached. `value_of` returns the value of one voter.
   template <class ValueOf>
   auto reached(ValueOf value_of) const {
     std::vector<decltype(value_of(MasterId()))> values;
@@ -34,15 +34,14 @@ struct Members {
   }
 };
 
-// How many voters two consecutive configurations differ by. With one or none each majority of one has a member in each
-// majority of the other.
+// Counts the voters in which two configurations differ. If it is at most one, their majorities always overlap.
 inline std::size_t voters_changed(const Members& before, const Members& after) {
   std::vector<MasterId> changed;
   std::ranges::set_symmetric_difference(before.voters, after.voters, std::back_inserter(changed));
   return changed.size();
 }
 
-// The entry that set the members.
+// A membership, and the index of the entry that set it.
 struct MembersAt {
   std::uint64_t index = 0;
   Members members;

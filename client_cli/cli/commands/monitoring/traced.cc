@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kFetchedSpansMax = 200'000;
 
 struct FetchedTrace {
-  // False: that is no list of spans.
+  // Returns false if the text is not a list of spans.
   bool add(std::string_view text) {
     Json more = Json::parse(text, nullptr, false);
     if (!more.is_array() || !std::ranges::all_of(more, is_span)) return false;
@@ -41,7 +41,7 @@ Task<> fetch_spans(Filesystem& filesystem, bus::Address node, FetchedTrace* fetc
   }
 }
 
-// Asks each node that a known span has called.
+// Ends the trace, and fetches its spans from every node that an already fetched span has called.
 Task<FetchedTrace> end_trace(Filesystem& filesystem, trace::Span root, Code code) {
   FetchedTrace fetched;
   fetched.id = trace::id_of(root.ref());

@@ -50,7 +50,7 @@ Result<> JobWorkers::run() {
     co_return;
   };
   (void)session_.run_to_end<void>(open);
-  // The workers wait for their commands; signals are for this thread.
+  // Start the workers with all signals blocked, so that signals are delivered to this thread.
   sigset_t signals, before;
   sigfillset(&signals);
   pthread_sigmask(SIG_BLOCK, &signals, &before);
@@ -95,9 +95,9 @@ Result<Job> JobWorkers::next() {
   while (true) {
     Result<Job> job = session_.run<Job>([this](Filesystem&) { return next_of(*feed_); });
     const bool waits = !job && job.error().code != Code::cancelled && client::master_may_recover(job.error().code);
-    if (waits && !away_.exchange(true))
+    if (waits && !master_unavailable_.exchange(true))
       session_.warn("the master does not answer; the records wait: " + job.error().message);
-    if (job && away_.exchange(false)) session_.warn("the master answers again");
+    if (job && master_unavailable_.exchange(false)) session_.warn("the master answers again");
     if (!waits) return job;
   }
 }

@@ -1,7 +1,7 @@
-// Gives each job of a queue to a shell command, and settles it by the command's exit code. Without a command, it prints them.
+// Runs a shell command for each job of a queue, or prints the jobs if there is no command.
 //
-// 0: the record is done. Otherwise it comes again after a pause, until the last try has failed: then it is appended to
-// another file, and counts as done.
+// Exit status 0 acknowledges the job. Otherwise it is redelivered after a delay. If its last attempt fails, it is
+// appended to the dead-letter file and acknowledged.
 #pragma once
 
 #include <atomic>
@@ -23,7 +23,7 @@ struct JobOptions {
   client::GroupSettings group;
   std::string command;
   client::RetryRules retries;
-  std::size_t workers = 1;           // commands at the same time
+  std::size_t workers = 1;           // concurrent commands
   std::uint64_t count = UINT64_MAX;  // end after this many records are done
   bool length_prefixed = false;
   std::optional<Duration> timeout = {};  // of one command
@@ -33,8 +33,8 @@ class JobWorkers {
  public:
   JobWorkers(Session& session, JobOptions options) : session_(session), options_(std::move(options)) {}
 
-  // Until `count` records are done, an error, or an interruption (cancelled). The commands that run then are finished;
-  // all other records go to other consumers at once.
+  // Runs until `count` records are done, an error occurs, or it is interrupted (cancelled). It then waits for the
+  // running commands, and immediately releases all other records to other consumers.
   Result<> run();
 
  private:
@@ -44,7 +44,7 @@ class JobWorkers {
   Result<int> execute(client::Job& job);
   Result<> print(client::Job& job);
   void settle(client::Job& job, Result<int> exit_code);
-  // The record has failed too often.
+  // Appends a record whose last attempt has failed to the dead-letter file.
   Result<> set_aside(client::Job& job);
   void on_client(std::function<void()> call);
   // Whether a worker may take another record, as far as `count` is concerned.
@@ -60,9 +60,9 @@ class JobWorkers {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::size_t working_ = 0;    // workers that have not ended
-  std::uint64_t claimed_ = 0;  // records that are done or in work
+  std::uint64_t claimed_ = 0;  // records that are done or in progress
   std::optional<Error> error_;
-  std::atomic<bool> away_ = false;  // the master does not answer
+  std::atomic<bool> master_unavailable_ = false;  // the master does not answer
 };
 
 }  // namespace gfs::cli

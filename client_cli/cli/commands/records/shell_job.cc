@@ -17,7 +17,7 @@ namespace gfs::cli {
 
 namespace {
 
-// The input as a file without a name: it needs no writer while the command runs, and may stay unread.
+// Holds the input in an anonymous file. Unlike a pipe, this needs no writer, and the command may leave it unread.
 class Input {
  public:
   explicit Input(std::string_view bytes) : descriptor_(memfd_create("job", MFD_CLOEXEC)) {
@@ -59,13 +59,13 @@ Result<pid_t> spawn_shell(const std::string& command, Streams streams, const Env
   posix_spawnattr_t attributes;
   posix_spawn_file_actions_init(&files);
   posix_spawnattr_init(&attributes);
-  // Through high numbers, so that no stream is overwritten before it is used.
+  // Copy via higher descriptor numbers, so that no stream is overwritten before it has been copied.
   const int given[] = {streams.input, streams.output, streams.error};
   const int above = std::max({2, streams.input, streams.output, streams.error}) + 1;
   for (int i = 0; i < 3; ++i) posix_spawn_file_actions_adddup2(&files, given[i], above + i);
   for (int i = 0; i < 3; ++i) posix_spawn_file_actions_adddup2(&files, above + i, i);
   for (int i = 0; i < 3; ++i) posix_spawn_file_actions_addclose(&files, above + i);
-  // The signals that every program expects: this one ignores some, and blocks others in its threads.
+  // Restore the default signal handling, because gfs-cli ignores some signals and blocks others in its threads.
   sigset_t none, usual;
   sigemptyset(&none);
   sigemptyset(&usual);

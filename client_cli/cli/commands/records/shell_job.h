@@ -17,11 +17,11 @@ namespace gfs::cli {
 
 using Environment = std::vector<std::pair<std::string, std::string>>;
 
-// Starts `sh -c COMMAND` with these streams. `extra`: variables in addition to this program's. From any thread.
+// Starts `sh -c COMMAND` with these streams, and adds `extra` to its environment. Thread-safe.
 Result<pid_t> start_shell(const std::string& command, Streams streams, const Environment& extra = {});
 
-// Waits for its end. The exit code, as a shell counts: 128 and the signal's number if one ended it. `streams`: where
-// output and errors go. From any thread.
+// Runs a command and returns its exit status, which is 128 plus the signal number if it was killed. `streams` receives
+// its output and errors. Thread-safe.
 //
 // With a timeout, the command has its own process group. If it runs for longer, it is killed with its child processes,
 // and the error is Code::deadline.

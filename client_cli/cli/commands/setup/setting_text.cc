@@ -6,7 +6,7 @@ namespace gfs::cli {
 
 namespace {
 
-// Where a line begins with these words, and then has "="; npos: nowhere.
+// Returns the offset of the first line that has `start` followed by "=", or npos.
 std::size_t find_line(std::string_view text, const std::string& start) {
   for (std::size_t line = 0; line < text.size(); line = text.find('\n', line) + 1) {
     if (text.substr(line).starts_with(start)) {

@@ -6,7 +6,7 @@ namespace gfs::cli {
 namespace {
 
 Result<int> run_clear(Session& session, const Arguments&) {
-  constexpr std::string_view kHomeAndErase = "\033[H\033[2J\033[3J";  // also what has scrolled away
+  constexpr std::string_view kHomeAndErase = "\033[H\033[2J\033[3J";  // also clears the scrollback
   if (session.out().to_terminal()) session.out().data(kHomeAndErase);
   return kOk;
 }

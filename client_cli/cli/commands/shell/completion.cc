@@ -1,5 +1,5 @@
-// completion: the script by which bash, zsh or fish completes the arguments of gfs-cli. The script asks gfs-cli
-// what fits the line so far (completion_line.h).
+// completion: prints the completion script for bash, zsh or fish. The script calls gfs-cli to get the candidates for
+// the current line (completion_line.h).
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
 

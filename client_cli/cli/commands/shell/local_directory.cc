@@ -1,4 +1,4 @@
-// lcd and lpwd: the directory of this machine, where put and get look for files.
+// lcd and lpwd: change and print the local working directory, which put and get use.
 #include <unistd.h>
 
 #include <cerrno>

@@ -18,8 +18,8 @@ bool may_set_owners() {
 
 constexpr std::int64_t kSetIds = S_ISUID | S_ISGID;
 
-// Not every file system has owners and modes, and not every root may set them: such a file is as good as it can be.
-int unless_impossible(int result) {
+// Ignores errors which mean that the file system has no owners or modes, or that even root may not set them.
+int errno_unless_unsupported(int result) {
   const bool impossible = errno == EPERM || errno == EINVAL || errno == ENOTSUP || errno == ENOSYS;
   return result == 0 || impossible ? 0 : errno;
 }
@@ -28,9 +28,9 @@ template <class Chown, class Chmod, class SetTimes>
 int set(const Attributes& wanted, Chown chown, Chmod chmod, SetTimes set_times) {
   std::int64_t mode = wanted.mode;
   if (wanted.uid != Attributes::kKeep || wanted.gid != Attributes::kKeep) {
-    // kKeep is -1, which leaves an owner as it is here, too.
+    // kKeep is -1, which chown() also treats as "unchanged".
     const int result = chown(static_cast<uid_t>(wanted.uid), static_cast<gid_t>(wanted.gid));
-    if (int number = unless_impossible(result); number != 0) return number;
+    if (int number = errno_unless_unsupported(result); number != 0) return number;
     if (result != 0 && mode != Attributes::kKeep) mode &= ~kSetIds;
   }
   // After the owner, because a change of the owner clears the set-id bits.
@@ -38,7 +38,7 @@ int set(const Attributes& wanted, Chown chown, Chmod chmod, SetTimes set_times) 
     int result = chmod(static_cast<mode_t>(mode));
     // A sandbox may forbid the set-id bits, which must not cost the permissions.
     if (result != 0 && errno == EPERM && (mode & kSetIds) != 0) result = chmod(static_cast<mode_t>(mode & ~kSetIds));
-    if (int number = unless_impossible(result); number != 0) return number;
+    if (int number = errno_unless_unsupported(result); number != 0) return number;
   }
   if (wanted.mtime_ms == Attributes::kKeepTime) return 0;
   std::int64_t seconds = wanted.mtime_ms / 1000;
@@ -51,7 +51,7 @@ int set(const Attributes& wanted, Chown chown, Chmod chmod, SetTimes set_times) 
   times[0].tv_nsec = UTIME_OMIT;
   times[1].tv_sec = seconds;
   times[1].tv_nsec = rest * 1'000'000 + wanted.mtime_ns;
-  return unless_impossible(set_times(times));
+  return errno_unless_unsupported(set_times(times));
 }
 
 }  // namespace
@@ -75,7 +75,7 @@ Attributes attributes_of(const bus::FileInfo& info) {
 
 Attributes attributes_here(Attributes attributes, bus::FileType type) {
   if (!may_set_owners()) attributes.uid = attributes.gid = Attributes::kKeep;
-  // Whoever can write to the cluster could make a program of root's. On a directory the bit only hands on the group.
+  // Otherwise, any writer to the cluster could create a setuid-root program here. On a directory, the bit is harmless.
   const bool program = type == bus::FileType::file && attributes.mode != Attributes::kKeep;
   if (program) attributes.mode &= ~kSetIds;
   return attributes;

@@ -1,4 +1,4 @@
-// Attributes of files of this machine, as the cluster keeps them. Owners are only for root, as with `cp -a`.
+// Converts between the attributes of local files and cluster files. As with `cp -a`, only root preserves owners.
 #pragma once
 
 #include <sys/stat.h>
@@ -11,12 +11,12 @@ namespace gfs::transfer {
 
 // Owner and group are left out unless this process may set them.
 bus::Attributes attributes_of(const struct stat& found);
-// Those that a file of the cluster has.
+// Returns the attributes of a file in the cluster.
 bus::Attributes attributes_of(const bus::FileInfo& info);
-// Of these, what this process may set on a file here. Without its owner a program gets no set-id bits.
+// Keeps only the attributes that this process may set locally. A file whose owner is not kept loses its set-id bits.
 bus::Attributes attributes_here(bus::Attributes attributes, bus::FileType type);
 
-// Each sets what is given, the time last, and returns 0 or the errno.
+// Both overloads set the given attributes, with the time last, and return 0 or the errno.
 int set_attributes(int descriptor, const bus::Attributes& attributes);
 // Does not follow a link.
 int set_attributes(const std::string& path, bool is_link, const bus::Attributes& attributes);

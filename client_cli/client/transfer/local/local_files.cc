@@ -20,17 +20,17 @@ using bus::Attributes;
 
 namespace {
 
-// So many are forced to the disk one by one; more of them by what their file system has to write anyway.
+// Up to this many files are synced individually. For more, the whole file system is synced.
 constexpr std::size_t kOneByOne = 8;
 // Smaller downloads stay in the page cache, because the next command often reads them.
 constexpr std::uint64_t kDirectFrom = std::uint64_t{64} << 20;
 
 std::unexpected<Error> failed(const std::string& path, int number) { return fail(local_error(path, number)); }
 
-// Forces open files and directories to the disk.
-class Force {
+// Syncs open files and directories to disk.
+class FileSyncer {
  public:
-  explicit Force(std::size_t count) : one_by_one_(count <= kOneByOne) {}
+  explicit FileSyncer(std::size_t count) : one_by_one_(count <= kOneByOne) {}
 
   // Returns 0 or the errno.
   int operator()(int descriptor) {
@@ -42,22 +42,22 @@ class Force {
       if (::fstat(descriptor, &found) != 0) return errno;
       if (file_systems_.insert(found.st_dev).second) result = ::syncfs(descriptor);
     }
-    // Some file systems cannot force a directory: they have no need to, or no way.
+    // Some file systems do not support syncing a directory.
     return result == 0 || errno == EINVAL ? 0 : errno;
   }
 
  private:
   const bool one_by_one_;
-  std::set<dev_t> file_systems_;  // that were forced as a whole
+  std::set<dev_t> file_systems_;  // already synced as a whole
 };
 
-// A file in this directory that has no name yet; -1 where that is not possible.
+// Creates an unnamed file in this directory. Returns -1 if that is not possible.
 int open_nameless(const std::string& directory, mode_t mode) {
   static const bool can_be_named = ::access("/proc/self/fd", X_OK) == 0;  // appear() needs it
   return can_be_named ? ::open(directory.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, mode) : -1;
 }
 
-int name_it(int descriptor, const std::string& path) {
+int link_unnamed(int descriptor, const std::string& path) {
   const std::string open_file = fmt::format("/proc/self/fd/{}", descriptor);
   return ::linkat(AT_FDCWD, open_file.c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW);
 }
@@ -86,7 +86,7 @@ Result<LocalTarget> LocalTarget::begin(std::string path, Onto onto, const Attrib
     if (wanted.uid == Attributes::kKeep) wanted.uid = old.uid;
     if (wanted.gid == Attributes::kKeep) wanted.gid = old.gid;
   }
-  // Until it has its own mode nobody else may read it.
+  // Keep the file private until its final mode is set.
   const mode_t mode = wanted.mode == Attributes::kKeep ? 0666 : 0600;
   std::string temporary;
   int descriptor = open_nameless(parent_of(path), mode);
@@ -96,7 +96,7 @@ Result<LocalTarget> LocalTarget::begin(std::string path, Onto onto, const Attrib
   }
   if (descriptor < 0) return failed(path, errno);
   if (there && ::fchown(descriptor, static_cast<uid_t>(-1), found.st_gid) != 0) {
-    // It gets this user's group.
+    // Not an error: the file keeps this user's group.
   }
   LocalTarget target(std::move(path), std::move(temporary), onto.replace, descriptor);
   target.attributes_ = wanted;
@@ -143,10 +143,10 @@ Result<> LocalTarget::end() {
 
 Result<> LocalTarget::appear() {
   if (temporary_.empty()) {
-    if (name_it(descriptor_, path_) == 0) return {};
+    if (link_unnamed(descriptor_, path_) == 0) return {};
     if (errno != EEXIST || !replace_) return failed(path_, errno);
     std::string hidden = temporary_beside(path_);
-    if (name_it(descriptor_, hidden) != 0) return failed(path_, errno);
+    if (link_unnamed(descriptor_, hidden) != 0) return failed(path_, errno);
     temporary_ = std::move(hidden);
   }
   const int result = replace_ ? ::rename(temporary_.c_str(), path_.c_str()) : rename_to_new(temporary_, path_);
@@ -157,10 +157,10 @@ Result<> LocalTarget::appear() {
 
 std::vector<std::pair<std::string, Error>> LocalArrivals::appear() {
   std::vector<std::pair<std::string, Error>> errors;
-  Force force(targets_.size());
+  FileSyncer sync_one(targets_.size());
   int number = 0;
   for (const LocalTarget& target : targets_) {
-    if (number == 0) number = force(target.descriptor());
+    if (number == 0) number = sync_one(target.descriptor());
   }
   for (LocalTarget& target : targets_) {
     Result<> done = number == 0 ? target.appear() : failed(target.path(), number);
@@ -181,11 +181,11 @@ int rename_to_new(const std::string& from, const std::string& to) {
 }
 
 Result<> force_directories(const std::vector<std::string>& directories) {
-  Force force(directories.size());
+  FileSyncer sync_one(directories.size());
   for (const std::string& path : directories) {
     const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (descriptor < 0) continue;  // deleted since, or closed to this user by its own mode
-    const int number = force(descriptor);
+    if (descriptor < 0) continue;  // deleted since, or its mode denies this user access
+    const int number = sync_one(descriptor);
     ::close(descriptor);
     if (number != 0) return failed(path, number);
   }

@@ -1,5 +1,5 @@
-// LocalSource, LocalTarget, LocalArrivals: files of this machine that are read, that are written, and that get their
-// names.
+// Local files in transfers: LocalSource reads a file, LocalTarget writes one, and LocalArrivals publishes complete
+// files.
 #pragma once
 
 #include <sys/stat.h>
@@ -36,7 +36,7 @@ class LocalSource {
   // The available bytes, without waiting for more; empty at the end.
   Result<std::string> read_some();
 
-  // Of a file that was opened: as it was then, and whether it is another one since, or was not read to its end.
+  // For a file from open(): its attributes at that time, and whether it has changed since or was not read completely.
   bus::Attributes attributes() const;
   bool changed() const;
 
@@ -54,17 +54,17 @@ class LocalSource {
   Stop stop_;
 };
 
-// A file of this machine that is being written. It has no name until it appears, or a hidden one where the file system
-// cannot do without; then destroying it removes that.
+// A local file that is being written. It has no name until appear() is called. On a file system without O_TMPFILE it
+// has a hidden temporary name, which the destructor removes.
 class LocalTarget {
  public:
-  // What may be there. `through_link`: of a link, what it leads to is replaced, not the link.
+  // How to treat an existing file. With `through_link`, the target of a link is replaced instead of the link.
   struct Onto {
     bool replace = false;
     bool through_link = false;
   };
-  // What `attributes` leave open is as on the file that is there, else the
-  // default. Errors: already_exists without `replace`; refused: it is a device, fifo or socket.
+  // Attributes that are not given are taken from the existing file, or else from the defaults. Fails with
+  // already_exists without `replace`, and with refused if the path is a device, FIFO or socket.
   static Result<LocalTarget> begin(std::string path, Onto onto, const bus::Attributes& attributes);
   LocalTarget(LocalTarget&& other) noexcept;
   LocalTarget& operator=(LocalTarget&&) = delete;
@@ -75,12 +75,12 @@ class LocalTarget {
   Result<> write(std::string_view bytes);
   // Leaves a hole.
   Result<> skip(std::uint64_t size);
-  // After its last byte: it gets the bytes that were held back, and its attributes.
+  // Call this after the last write. It flushes the buffered bytes and sets the attributes.
   Result<> end();
 
   const std::string& path() const { return path_; }
   int descriptor() const { return descriptor_; }
-  // After it was forced to the disk.
+  // Gives the file its name. It must have been synced first.
   Result<> appear();
 
  private:
@@ -95,12 +95,12 @@ class LocalTarget {
   std::unique_ptr<DirectWriter> direct_;
 };
 
-// Complete files that have not appeared. They do together when all are on the disk: one wait for the disk after the
-// other would take longer than the files themselves.
+// Complete files that have no names yet. They are synced and published together, because a separate sync for each file
+// would take longer than the transfer.
 class LocalArrivals {
  public:
   void add(LocalTarget target) { targets_.push_back(std::move(target)); }
-  // Gives those that failed, by path.
+  // Returns the paths that failed, with their errors.
   std::vector<std::pair<std::string, Error>> appear();
 
  private:
@@ -113,7 +113,7 @@ int write_fully(int descriptor, std::string_view bytes, const Stop& stop = {});
 // Works like rename(2), but fails with EEXIST instead of replacing `to`.
 int rename_to_new(const std::string& from, const std::string& to);
 
-// Forces what was changed in these directories to the disk: names, links and attributes.
+// Syncs the names, links and attributes in these directories to disk.
 Result<> force_directories(const std::vector<std::string>& directories);
 
 }  // namespace gfs::transfer
