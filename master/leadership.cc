@@ -43,7 +43,7 @@ BalancePlanner::Settings for_balance(const Settings& settings) {
   return out;
 }
 
-// Members of the gossip are known by 16 bytes. The first master of a cluster has those of the cluster.
+// Derives a master's 16-byte gossip id. For the first master it equals the cluster id.
 gossip::NodeId node_of(ClusterId cluster, MasterId master) {
   gossip::NodeId node{cluster.bytes};
   for (std::size_t i = 0; i < 8; ++i) node.bytes[i] = static_cast<std::uint8_t>(master.value >> (56 - 8 * i));
@@ -200,7 +200,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
 
 Leadership::~Leadership() {
   if (replica_.following) replica_.following->set_led(false);  // it may never have started
-  // What these requests did is known to the next leader, so that they can be repeated there.
+  // Fail the running requests. They are safe to retry, because the next leader knows their effects.
   endpoint_.leader().end(Error{Code::lost_link, "this master lost the leadership of its group", {}});
   state_.stop_clock();
   state_.on_attach({});
@@ -335,8 +335,8 @@ void Leadership::take_over() {
   }
 }
 
-// A master carries no chunks. It learns from gossip which members are alive, checks on those that seem dead, and
-// spreads which servers it has given up.
+// A master stores no chunks. It learns from gossip which members are alive, probes those that seem dead, and broadcasts
+// which servers it has declared lost.
 void Leadership::join_gossip(Addresses addresses) {
   gossip::MemberRecord member;
   member.node = node_of(replica_.identity.cluster, replica_.group->raft().self());
@@ -358,7 +358,7 @@ void Leadership::join_gossip(Addresses addresses) {
   broadcast_.emplace(executor_, servers_, *members_,
                      [this](ServerId server) { return repair_.planner().drained(server); });
   members_->begin(replica_.identity.cluster);
-  if (replica_.alone()) return;  // the servers come to it
+  if (replica_.alone()) return;  // no seeds are needed, because the servers contact this master
   std::vector<bus::Address> seeds;
   for (const auto& [id, known] : state_.servers()) {
     const Result<bus::Address> seed = bus::gossip_at(known.control);
@@ -396,7 +396,7 @@ Task<> Leadership::leave_gossip() {
   if (members_) co_await members_->leave();
 }
 
-// Where other machines reach this one: what this master advertises if it listens on a wildcard.
+// Records the host under which other machines reach this master. It is advertised if the master listens on a wildcard.
 void Leadership::note_host(const std::string& host) {
   admin_.set_host(host);
   const bus::Address address =

@@ -1,7 +1,8 @@
-// Leadership: what a master has only while it leads: all that decides, and all that clients and chunkservers ask.
+// Leadership: the components that exist only on the leader. They make all decisions, and serve clients and
+// chunkservers.
 //
-// It is made when this master is elected, and destroyed when another one is: nothing that is only in memory outlives
-// its term. A master alone has one from its start to its end. Owned by Master; lives on its loop.
+// It is created when this master is elected and destroyed when it loses the leadership, so its in-memory state never
+// outlives a term. A single master keeps it for its whole run. Owned by Master; lives on its loop.
 #pragma once
 
 #include <memory>
@@ -61,9 +62,9 @@ class Leadership {
   Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Error)> fatal);
   ~Leadership();
 
-  // Before a master alone listens: whether another one has taken its place.
+  // Checks whether another master has replaced this one. A single master calls it before it listens.
   Task<> check() { co_await lead_.ask_first(); }
-  // Serves clients and chunkservers, and begins to decide.
+  // Starts to serve clients and chunkservers, and starts the background loops.
   void start(Addresses addresses);
   // Commits what is queued for the log.
   Task<> close();
@@ -81,7 +82,7 @@ class Leadership {
   void serve();
   void guard();
   void join_gossip(Addresses addresses);
-  // Tells the chunkservers that attended: from now on they obey this master.
+  // Announces the new leader to the chunkservers that were in contact with it as a follower.
   void take_over();
   void note_host(const std::string& host);
   Task<> tick();

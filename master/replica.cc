@@ -48,7 +48,7 @@ Replica::Replica(Environment given, const Settings& given_settings, RaftDriver::
            .file = std::clamp<std::uint64_t>(settings.events_kept_for_cursors / 4, 1024, EventLog::Settings().file)}),
       checkpointer(environment.executor, checkpoints, log, state, {.after_bytes = settings.checkpoint_after}),
       reserve(environment.disk, settings.log_reserve),
-      // What the log grows by until old segments go.
+      // The most that the log grows before old segments are deleted.
       disk_watch(environment.executor, environment.disk,
                  settings.log_segment + settings.log_reserve + 2 * settings.checkpoint_after),
       recent(environment.executor, {}),
@@ -83,7 +83,7 @@ Task<> Replica::format() {
 
 Task<> Replica::restore() {
   const Backup& backup = *settings.restore;
-  // Its servers say whether there is another master. To reach them it needs the keys of the cluster.
+  // Ask the backup's servers whether another master is running. Connecting to them needs the cluster's keys.
   state = co_await load_backup(backup, settings.chunk_size);
   endpoint.set_cluster(backup.about.cluster);
   if (settings.keys != nullptr) keys.refresh();
@@ -123,7 +123,7 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
   }
   lock = settings.lock;
   if (!lock) lock = co_await environment.disk.lock("LOCK");
-  if (!fresh) mending = co_await load_mending(environment.disk);  // another process may have ended it
+  if (!fresh) mending = co_await load_mending(environment.disk);  // another process may have completed it
   if (fresh) {
     if (settings.restore) co_await clear_unfinished(environment.disk);
     co_await check_empty(environment.disk);
@@ -179,7 +179,7 @@ Task<> Replica::set_aside(Error why) {
     why.message += "; with --join ADDRESS of another master it gets everything from there";
     co_await fail(std::move(why));
   }
-  // This may be the only copy of something, unless the others have a leader.
+  // Unless the other masters have a leader, this directory may hold the only copy of some entries.
   const Result<> replaceable =
       co_await ask_to_replace(endpoint, {mending.masters, mending.cluster, mending.before, {}}).outcome();
   if (!replaceable) {
@@ -200,7 +200,7 @@ Task<std::optional<GroupPlace>> Replica::find_place() {
                        "if all other masters are lost"));
   }
   if (place && place->installing != 0) {
-    // Without the checkpoint the log is as it was: a crash came first.
+    // If the checkpoint is missing, the crash happened before the log was changed.
     const bool there = co_await checkpoints.has(place->installing);
     if (there) {
       PROBE("a master began its log anew after a checkpoint of another one");
@@ -251,7 +251,7 @@ Task<std::uint64_t> Replica::check_recovery(MasterId self) {
   co_return std::max({epoch, taken + 1, identity.epoch});  // a crash may have interrupted the begin of identity.epoch
 }
 
-// A master alone has committed all that is durable, and may begin a log epoch. `lost`: it was a member of a group.
+// On a single master, every durable entry is committed, and a new log epoch may start. `lost` is its former membership.
 Task<> Replica::lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& rest) {
   std::optional<std::uint64_t> adopt = settings.adopt_epoch;
   if (lost) adopt = co_await check_recovery(lost->self);
@@ -261,7 +261,7 @@ Task<> Replica::lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& r
   const std::uint64_t epoch = co_await choose_epoch(state, identity, adopt);
   state.start_clock(now, wall);
   co_await enter_epoch(environment.disk, log, state, identity, epoch, now, wall);
-  co_await leave_group(log, state, now, wall);  // that of the master whose backup this was
+  co_await leave_group(log, state, now, wall);  // a restored backup may still list the old group
   if (lost) {
     co_await clear_superseded(environment.disk);
     co_await votes.remove();

@@ -1,6 +1,6 @@
-// Replica: what a master has whether it leads or not: its directory, the state, the log and its copies, the group.
+// Replica: the components of every master, whether leader or follower: its directory, state, log and Raft group.
 //
-// Leadership (leadership.h) comes and goes on top of it. Owned by Master; lives on its loop.
+// A Leadership (leadership.h) is built on top of it for each term as the leader. Owned by Master; lives on its loop.
 #pragma once
 
 #include <functional>
@@ -43,16 +43,15 @@ struct Replica {
   Replica(Environment given, const Settings& given_settings, RaftDriver::Callbacks callbacks);
   ~Replica();
 
-  // Locks and opens the directory, and reads the log. Before a new directory is made `listen` is called, and for a new
-  // member of a group `address`: where the others reach this master.
+  // Locks and opens the directory, and reads the log. Calls `listen` before it formats a new directory. A new member of
+  // a group calls `address` to get the address to advertise.
   Task<> open(std::function<Result<>()> listen, std::function<bus::Address(const std::string& host)> address);
-  // open() failed with `why`. If the directory is damaged and others have everything, it is set aside: the next open(),
-  // of another Replica, fetches all from them. Else this fails with `why`.
+  // Handles a failure of open(). If the directory is damaged and the other masters have the complete state, moves it
+  // aside, so that a new Replica can fetch the state from them. Otherwise fails with `why`.
   Task<> set_aside(Error why);
-  // Takes part in the group. A master alone leads from here on.
-  // `bound`: its control address, as it listens.
+  // Starts to take part in the group. A single master is the leader from now on. `bound` is the bound control address.
   void start(bus::Address address, const bus::Address& bound);
-  // Flushes nothing that others need; waits for the disk.
+  // Stops the services and background tasks, and waits for pending disk writes.
   Task<> stop();
 
   // Marks the directory as that of a member of a group, which older programs refuse.
@@ -64,7 +63,7 @@ struct Replica {
   const Settings& settings;
   const RaftDriver::Callbacks callbacks;
 
-  // What lies in the directory.
+  // The contents of the directory.
   std::shared_ptr<DiskLock> lock;
   Identity identity;
   MasterState state;
@@ -79,10 +78,10 @@ struct Replica {
   ServerTable servers;
   PageHistory history;
 
-  // Who may ask for it.
+  // The network services.
   bus::Endpoint endpoint;
   bus::NodeService node{endpoint, settings.report};
-  std::unique_ptr<LogEntries> entries, entries_for_people;  // apart, so that tools do not use up the shadows' reads
+  std::unique_ptr<LogEntries> entries, entries_for_people;  // separate, so that tools do not use up the shadows' reads
   std::unique_ptr<RaftDriver> group;
   KeyDirectory keys;
   std::unique_ptr<GroupSurvey::Keys> trust;  // null: the cluster never has keys
@@ -95,18 +94,18 @@ struct Replica {
   TaskGroup tasks;
 
  private:
-  // What a follower needs as well: its log, checkpoints and events must not grow without end.
+  // Housekeeping that keeps the log, checkpoints and events bounded, on followers too.
   Task<> tidy();
   Task<> format();
   Task<> restore();
   Task<> join(Newcomer newcomer);
   Task<> mend(Mending mending, std::function<bus::Address(const std::string& host)> address);
   Task<> recover();
-  // Writes down who the others are, if that has changed.
+  // Saves the addresses of the other masters if they have changed.
   Task<> note_masters();
-  // The epoch in which this master goes on alone, if the group is really lost.
+  // Verifies that the group is really lost, and returns the epoch in which this master continues alone.
   Task<std::uint64_t> check_recovery(MasterId self);
-  // This master's place in its group; nothing if it never had another one.
+  // Loads this master's id and vote. Returns nullopt if it has always been alone.
   Task<std::optional<GroupPlace>> find_place();
   Task<> lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& rest);
 

@@ -16,7 +16,7 @@ void add_log(Sheet& sheet, const Replica& replica) {
   sheet.gauge("gfs_master_commit_index", "The last log entry that is applied.", applied);
   sheet.gauge("gfs_master_apply_lag_entries", "Entries in its log that are not applied.",
               last - std::min(last, applied));
-  // The candidate's vote, a voter's, and the new leader's first entry.
+  // A failover needs three syncs: the candidate's vote, another master's vote, and the new leader's first entry.
   const Duration syncs = 3 * counted.log_syncs.quantile(0.99).value_or(Duration::zero());
   sheet.gauge("gfs_master_failover_budget_seconds",
               "The longest election timeout and three slow syncs; 0: it is alone.",
@@ -33,7 +33,7 @@ void add_log(Sheet& sheet, const Replica& replica) {
 
 void add_ops(Sheet& sheet) {
   static_assert(std::variant_size_v<OpBody> <= Counters().ops.size());
-  std::map<std::string, Counters::Ops> by_name;  // two kinds may share one
+  std::map<std::string, Counters::Ops> by_name;  // two kinds may have the same name
   for (std::size_t kind = 0; kind < std::variant_size_v<OpBody>; ++kind) {
     Counters::Ops& sum = by_name[std::string(name_of_op(kind))];
     sum = {sum.ok + counted.ops[kind].ok, sum.refused + counted.ops[kind].refused};
@@ -53,7 +53,7 @@ void add_ops(Sheet& sheet) {
                   {"fence", fenced}});
 }
 
-// By the usual size of an entry, which the tables' headers explain: to add up their pages would stall the loop.
+// Estimates from typical entry sizes (see the headers of the tables), because counting pages would stall the loop.
 void add_memory(Sheet& sheet, const Replica& replica) {
   constexpr std::uint64_t kPerName = 96, kPerChunk = 35, kPerMapEntry = 32;
   const Namespace& names = replica.state.names();

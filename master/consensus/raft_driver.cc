@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kApplyAtOnce = 256;  // entries in one turn of the loop
 constexpr std::size_t kAddressMax = 256, kAddressesMax = 256;
 
-// A master that never had another one has this id in its group.
+// Derives the id of a cluster's first master from the cluster id.
 MasterId founder_of(ClusterId cluster) {
   std::uint64_t id = 0;
   for (std::size_t i = 0; i < 8; ++i) id = id << 8 | cluster.bytes[i];
@@ -34,7 +34,7 @@ raft::Raft make_raft(ClusterId cluster, const std::optional<GroupPlace>& place, 
   kept.members = std::move(rest.members);
   kept.commit = rest.applied;
   kept.alone = !place;
-  // The founder, before its log names any member.
+  // Until the log names any members, the first master is the only voter.
   for (raft::MembersAt& one : kept.members) {
     if (one.members.size() == 0 && self == founder_of(cluster)) one.members.voters = {self};
   }
@@ -65,7 +65,7 @@ void RaftDriver::serve() {
 
 void RaftDriver::start() {
   if (raft_.alone()) {
-    phase_ = Phase::leading;  // nobody has to be told
+    phase_ = Phase::leading;  // no callback is needed
     lead_term_ = raft_.term();
   }
   if (!raft_.alone()) parts_.log.note_committed(raft_.commit());
@@ -83,7 +83,7 @@ const std::string& RaftDriver::entry(std::uint64_t index) const {
   return index >= tail_begin_ ? tail_[index - tail_begin_] : parts_.recent.at(index);
 }
 
-// The algorithm itself adds and drops entries: a new leader begins with an empty one.
+// Matches tail_ to the Raft log, in which the algorithm drops entries and adds the empty entry of a new leader.
 void RaftDriver::align() {
   while (tail_begin_ <= parts_.recent.last() && !tail_.empty()) {
     tail_.pop_front();
@@ -105,7 +105,7 @@ void RaftDriver::turn() {
     fetching_ = true;
     group_.spawn(fetch(*raft_.wanted()));
   }
-  look_at_lead();
+  update_leadership();
   if (may_apply() && !applying_) {
     applying_ = true;
     group_.spawn(apply_committed());
@@ -116,7 +116,7 @@ void RaftDriver::turn() {
       !MUTANT("answers_only_with_lease"))
     parts_.endpoint.leader().confirm(raft_.confirmed(now()));
   if (timer_ == 0 && !raft_.alone()) timer_ = executor().after(settings_.raft.heartbeat / 3, [this] { tick(); });
-  // Last: the journal may go on at once.
+  // This comes last, because it may resume the journal immediately.
   const bool done = appending_ && phase_ == Phase::leading && raft_.leads() && raft_.term() == lead_term_ &&
                     std::min(raft_.commit(), raft_.durable()) >= appending_->last;
   if (done) std::exchange(appending_, std::nullopt)->done.set({});
@@ -139,7 +139,7 @@ void RaftDriver::tick() {
   turn();
 }
 
-void RaftDriver::look_at_lead() {
+void RaftDriver::update_leadership() {
   if (raft_.leader().value != 0 && raft_.leader() != last_leader_) {
     if (last_leader_.value != 0) ++counted.leader_changes;
     last_leader_ = raft_.leader();
@@ -148,11 +148,11 @@ void RaftDriver::look_at_lead() {
   if (phase_ == Phase::leading && !leads) {
     phase_ = Phase::ending;
     log::warn("leadership_lost", {{"term", lead_term_}, {"leader", leader()}});
-    // The leader's parts may be running just now.
+    // Deferred, because this call may come from one of the leader's components.
     executor().cancel(change_);
     change_ = executor().after(Duration::zero(), [this] {
       callbacks_.lead(false);
-      appending_.reset();  // nobody waits for it any more: its entries may be committed yet
+      appending_.reset();  // its waiter is gone, although its entries may still be committed
       phase_ = Phase::following;
       turn();
     });
@@ -186,7 +186,7 @@ void RaftDriver::send(const raft::Message& message, std::vector<std::uint32_t> s
   if (message.kind == raft::Message::Kind::ask_vote) out.stamp = now().time_since_epoch().count();
   out.sizes = std::move(sizes);
   out.payload = Bytes::of(std::move(entries));
-  // Lost messages are sent again: the algorithm expects nothing else.
+  // Ignore errors, because Raft tolerates lost messages.
   (void)parts_.endpoint.cast(bus::Peer::at(to), std::move(out));
 }
 
@@ -226,7 +226,7 @@ void RaftDriver::send_entries(MasterId to) {
   }
 }
 
-// What is not in memory any more comes from the files.
+// Sends entries that are no longer in memory, by reading them from the log files.
 Task<> RaftDriver::send_older(MasterId to, std::uint64_t first) {
   std::shared_ptr<EntryReader>& reader = readers_[to];
   if (!reader) reader = std::make_shared<EntryReader>();
@@ -253,7 +253,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   const std::optional<raft::Message> heard = unpacked(message);
   if (!heard) co_await fail(Code::malformed, "master {}: a message with wrong sizes", message.from);
   if (message.epoch < settings_.epoch) {
-    // It hears of the epoch.
+    // Reply, so that the sender learns of the newer epoch.
     raft::Message answer;
     answer.kind = raft::Message::Kind::vote;
     answer.from = raft_.self();

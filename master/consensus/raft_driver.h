@@ -4,15 +4,15 @@
 //   committed   a majority of the voters has it: no failure undoes it
 //   applied     it is in the state; never before it is both
 //
-// The leader's journal appends ops here and applies them; in followers this does. An op is answered when it is
-// committed, so that the next leader has it. Several entries share one write, and one sync.
+// On the leader, the journal appends ops here and applies them. On a follower, the driver applies them. An op is
+// acknowledged only once it is committed, so the next leader has it. Several entries share one write and one sync.
 //
-// A master alone writes its log first, and nothing else happens.
+// A single master only writes its log, and sends no messages.
 //
-// A leader hands over if its disk is full or slow, or if most chunkservers cannot reach it. A follower that is far
-// behind fetches a checkpoint; then the master opens its directory anew.
+// The leader transfers the leadership if its disk is full or slow, or if most chunkservers cannot reach it. A follower
+// that is far behind fetches a checkpoint, after which the master reopens its directory.
 //
-// Owned by Master; lives on its loop.
+// Owned by Replica; lives on its loop.
 #pragma once
 
 #include <cstdint>
@@ -48,13 +48,13 @@ class RaftDriver final : public OpLog {
   struct Settings {
     ClusterId cluster;
     std::uint64_t epoch = 1;
-    bus::Address address;  // of this master, for the others
+    bus::Address address;  // the address that this master advertises to the others
     raft::Settings raft;
-    Duration election_limit = 10s;  // however slow disks and links are
+    Duration election_limit = 10s;  // the upper bound of the adaptive election timeout
     Duration servers_heard = 4s;    // a chunkserver that has been silent for longer cannot reach this master
     std::function<HeapUse()> measure_heap = {};  // may be empty
   };
-  // What the group's log is for. They outlive the driver.
+  // The components that the driver uses. They must outlive it.
   struct Parts {
     bus::Endpoint& endpoint;
     VoteFile& votes;
@@ -67,13 +67,15 @@ class RaftDriver final : public OpLog {
     Disk& disk;
   };
   struct Callbacks {
-    std::function<void(bool leads)> lead;  // from its own turn of the loop; true: all that is committed is applied
-    std::function<void()> applied;         // in a follower
-    std::function<void()> reopen;          // a checkpoint has come: the directory must be opened anew
+    // Runs in a separate loop iteration; with true, all committed entries are applied.
+    std::function<void(bool leads)> lead;
+    std::function<void()> applied;         // a follower has applied entries
+    std::function<void()> reopen;          // a checkpoint was fetched, so the directory must be reopened
     std::function<void(Error)> fatal;
   };
 
-  // After the log was read. `place`: nothing for a master that never had another one. `rest`: of its log.
+  // Create the driver after reading the log. `place` is nullopt for a master that has always been alone. `rest` is the
+  // part of the log that has not been applied.
   RaftDriver(Parts parts, Settings settings, Callbacks callbacks, std::optional<GroupPlace> place,
              Checkpointer::Rest rest);
   ~RaftDriver() override;
@@ -91,13 +93,13 @@ class RaftDriver final : public OpLog {
   bool leads() const { return phase_ == Phase::leading; }
   // It takes no further part in the group: it is stopping, superseded or diverged.
   bool stopped() const { return stopped_; }
-  // Of another master; empty: not known.
+  // Returns the address of a master, or an empty address if it is unknown.
   bus::Address address_of(MasterId master) const;
   bus::Address leader() const { return address_of(raft_.leader()); }
   void set_address(bus::Address address) { settings_.address = std::move(address); }
-  // Before the first op that sets other members. They begin with the checkpoint.
+  // Call this before the first op that adds a member. New members start from this checkpoint.
   Task<> leave_alone(std::uint64_t checkpoint);
-  // invalid_argument; unavailable.
+  // Fails like Raft::hand_over().
   Result<> hand_over(MasterId to);
   const FollowerProgress& followers() const { return followers_; }
   // This master's use, and the lowest limit of the members that it has heard from.
@@ -112,7 +114,7 @@ class RaftDriver final : public OpLog {
   // How long a message to another master and its answer may take, with a sync at each end.
   Duration round() const { return timing_.round(now()); }
 
-  // What others say (GroupSurvey). This master stands for no election before allow_elections().
+  // The interface for GroupSurvey. This master does not campaign before allow_elections().
   std::uint64_t epoch() const { return settings_.epoch; }
   void allow_elections() { surveyed_ = true; }
   void note_address(MasterId master, const bus::Address& address);
@@ -144,10 +146,10 @@ class RaftDriver final : public OpLog {
   std::uint64_t tail_end() const { return tail_begin_ + tail_.size() - 1; }
   const std::string& entry(std::uint64_t index) const;
   void align();
-  // After everything that may have changed the algorithm's state.
+  // Acts on the algorithm's outputs. Call it after anything that may have changed the algorithm's state.
   void turn();
   void tick();
-  void look_at_lead();
+  void update_leadership();
   void send(const raft::Message& message, std::vector<std::uint32_t> sizes = {}, std::string entries = {});
   void send_entries();
   void send_entries(MasterId to);
@@ -166,7 +168,7 @@ class RaftDriver final : public OpLog {
   // Notes whether this process has stalled since the last call.
   void watch_loop();
   void measure(const raft::Message& message);
-  void give_away(MasterId heir);
+  void transfer_leadership(MasterId heir);
   void end_with(Error error);
   Task<> end_superseded(Error why, std::uint64_t epoch);
 
@@ -192,7 +194,7 @@ class RaftDriver final : public OpLog {
   bool surveyed_ = false;
   std::uint64_t tail_begin_ = 1;
   std::deque<std::string> tail_;                // the entries that are not applied yet
-  std::map<MasterId, bus::Address> addresses_;  // as their messages say
+  std::map<MasterId, bus::Address> addresses_;  // learned from their messages
   Phase phase_ = Phase::following;
   std::uint64_t lead_term_ = 0;
   MasterId last_leader_;
@@ -200,7 +202,7 @@ class RaftDriver final : public OpLog {
   bool writing_ = false, applying_ = false, fetching_ = false, installing_ = false, stopped_ = false;
   bool disk_full_ = false;
   Instant write_began_{};
-  std::optional<Instant> gave_away_;
+  std::optional<Instant> last_transfer_;
   std::set<MasterId> reading_;  // followers for whom older entries are being read
   std::map<MasterId, std::shared_ptr<EntryReader>> readers_;
   TimerId timer_ = 0, change_ = 0, end_ = 0;

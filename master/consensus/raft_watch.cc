@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration kStall = 60ms, kLongStall = 250ms;
 constexpr Duration kSlowWrite = 500ms;  // a leader whose disk takes longer, and a follower's does not, hands over, ...
-constexpr Duration kGiveAwayEvery = 10s;  // ... but not more often than this
+constexpr Duration kTransferInterval = 10s;  // ... but not more often than this
 constexpr Duration kCountServersEvery = 250ms, kCutOffFor = 3s;
 
 }  // namespace
@@ -59,8 +59,8 @@ bool RaftDriver::current() const {
 
 // ---- handing over
 
-void RaftDriver::give_away(MasterId heir) {
-  gave_away_ = now();
+void RaftDriver::transfer_leadership(MasterId heir) {
+  last_transfer_ = now();
   // It may lack entries that are only here: then it cannot take over, and the others elect one of them.
   if (!raft_.hand_over(heir, now())) raft_.step_down(now());
 }
@@ -72,10 +72,10 @@ void RaftDriver::watch_disk() {
   // Where all disks are slow, another leader is no better.
   const Duration took = now() - write_began_;
   if (!overtaken_ || took <= kSlowWrite || took <= 4 * (*overtaken_ - write_began_)) return;
-  if (gave_away_ && now() - *gave_away_ < kGiveAwayEvery) return;
+  if (last_transfer_ && now() - *last_transfer_ < kTransferInterval) return;
   PROBE("a leader with a slow disk gave the leadership away");
   log::warn("log_disk_slow", {{"ms", to_ms(took)}, {"then", "another master leads"}});
-  give_away(heir);
+  transfer_leadership(heir);
 }
 
 void RaftDriver::watch_servers() {
@@ -87,12 +87,12 @@ void RaftDriver::watch_servers() {
   if (better.value == 0 || !raft_.leads() || MUTANT("unreachable_leader_stays")) return cut_off_since_.reset();
   if (!cut_off_since_) cut_off_since_ = now();
   if (now() - *cut_off_since_ < kCutOffFor + round() || raft_.handing_over()) return;
-  if (gave_away_ && now() - *gave_away_ < kGiveAwayEvery) return;
+  if (last_transfer_ && now() - *last_transfer_ < kTransferInterval) return;
   PROBE("a leader that chunkservers cannot reach gave the leadership away");
   log::warn("leader_cut_off", {{"servers_heard", servers_heard_},
                                {"heard_by_follower", servers},
                                {"then", "the master at " + address_of(better) + " leads"}});
-  give_away(better);
+  transfer_leadership(better);
 }
 
 // ---- witnesses

@@ -1,4 +1,4 @@
-// RaftDriver: what goes to the disk.
+// The disk writes of RaftDriver.
 #include <algorithm>
 #include <utility>
 
@@ -33,7 +33,7 @@ Task<std::uint64_t> RaftDriver::append(std::vector<std::string> ops) {
   if (phase_ != Phase::leading || !raft_.leads() || raft_.handing_over())
     co_await fail(Code::unavailable, "the leadership of the masters is changing");
   align();
-  // The journal has one batch under way at a time: all before this one is committed.
+  // The journal has only one batch in flight, so all earlier entries are committed.
   bool placed = !members || setter == 1 || raft_.propose(setter - 1);
   if (members) placed = placed && raft_.propose(std::move(*members));
   const std::size_t left = ops.size() - (members ? setter : 0);
@@ -48,7 +48,7 @@ Task<std::uint64_t> RaftDriver::append(std::vector<std::string> ops) {
   co_return last;
 }
 
-// A master alone writes its log before the algorithm hears of it.
+// A single master writes its log first, and updates the algorithm afterwards.
 void RaftDriver::note_written(std::uint64_t count) {
   (void)raft_.propose(count);
   (void)raft_.next_write();
@@ -139,7 +139,7 @@ Task<> RaftDriver::leave_alone(std::uint64_t checkpoint) {
   if (!raft_.alone()) co_return;
   GroupPlace place{raft_.self(), {raft_.term(), raft_.self()}, 0};
   co_await parts_.votes.save(settings_.cluster, place);
-  // Others begin with that checkpoint: what is before it may be of older log epochs.
+  // New members must start from the checkpoint, because earlier entries may belong to older log epochs.
   raft_.note_checkpoint(checkpoint, checkpoint);
 }
 
@@ -162,7 +162,7 @@ Task<> RaftDriver::fetch(raft::Raft::Checkpoint wanted) {
   Result<> taken = co_await fetch_events(parts_.endpoint, leader, parts_.events, through).outcome();
   if (taken) taken = co_await parts_.checkpoints.take(wanted.index, std::move(next)).outcome();
   if (taken) {
-    // The checkpoint counts only with the events before it.
+    // The events before the checkpoint must be durable before it is installed.
     parts_.events.cut();
     taken = co_await parts_.events.write().outcome();
   }

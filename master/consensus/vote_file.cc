@@ -62,7 +62,7 @@ Task<std::optional<GroupPlace>> VoteFile::load(ClusterId cluster, bool grouped) 
   for (std::uint64_t at = 0; at < 2 * kSlot && at < bytes.size(); at += kSlot) {
     const std::string_view text = bytes.view().substr(at, kSlot);
     const std::optional<Slot> slot = decode(text);
-    // Never written, or written when power failed: then nobody heard of that vote. It may also be damage.
+    // An invalid slot is unused, damaged, or torn by a power failure. In the last case its vote was never sent.
     if (!slot) unsure = unsure || text.find_first_not_of('\0') != text.npos;
     if (slot && (!newest || slot->number > newest->number)) newest = slot;
   }

@@ -1,9 +1,9 @@
-// VoteFile: what a member of a group must never forget: who it is, and whom it gave its vote in the latest term.
+// VoteFile: the persistent Raft state of a group member: its id, its current term and its vote.
 //
-//   DATA/vote   two slots of 512 bytes, written in turn: a torn one leaves the other
+//   DATA/vote   two slots of 512 bytes, written alternately, so that a torn write leaves one intact
 //   slot        magic u64  format u32  number u64  cluster 16  self u64  term u64  vote u64  installing u64  crc u32
 //
-// A master alone has no such file. Owned by RaftDriver; one call at a time.
+// A single master has no such file. Owned by Replica; one call at a time.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ namespace gfs::master {
 struct GroupPlace {
   MasterId self;
   raft::Vote vote;
-  // The log is being replaced by the checkpoint of this entry: the next start completes that. 0: it is not.
+  // If not 0, the checkpoint at this index is replacing the log, and the next start completes the replacement.
   std::uint64_t installing = 0;
   bool operator==(const GroupPlace&) const = default;
 };
@@ -28,12 +28,12 @@ class VoteFile {
  public:
   explicit VoteFile(Disk& disk) : disk_(disk) {}
 
-  // Nothing: this master is alone. `grouped`: the identity says that it is in a group; before that the first vote may
-  // have been cut short. corrupt, wrong_cluster.
+  // Returns nullopt for a single master. `grouped` is the flag from the identity file; until it is set, a torn first
+  // write is tolerated. Fails with corrupt or wrong_cluster.
   Task<std::optional<GroupPlace>> load(ClusterId cluster, bool grouped);
   // Durable on success.
   Task<> save(ClusterId cluster, GroupPlace place);
-  // The master is alone from now on.
+  // Removes the file, which makes this a single master again.
   Task<> remove();
 
  private:

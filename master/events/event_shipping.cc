@@ -36,7 +36,7 @@ Task<> fetch_events(bus::Endpoint& endpoint, bus::Peer from, EventLog& events, b
     co_await events.take(block, through);
     co_await events.catch_up();
   }
-  // There may be more, from another master's later checkpoint.
+  // Drop any later events, which may have been fetched for another master's newer checkpoint.
   co_await events.end_at(through);
   events.cut();
   co_await events.write();

@@ -1,6 +1,6 @@
-// EventShipping: past events for new members of a group, and for those that lagged far behind. They begin with a
-// checkpoint, so they have no log entries from which they could derive what was before. Without it subscribers would miss
-// events once such a master leads.
+// EventShipping: sends past events to new or lagging members of a group. These start from a checkpoint, so they cannot
+// derive earlier events from the log. Without them, subscribers would miss events when such a master becomes the
+// leader.
 //
 // Owned by Replica; lives on its loop.
 #pragma once
@@ -22,7 +22,8 @@ class EventShipping {
   EventLog& events_;
 };
 
-// Completes the events up to `through` with those of another master, durably. unavailable: it has fewer. Can be repeated.
+// Fetches the missing events up to `through` from another master, and stores them durably. Fails with unavailable if
+// that master lacks them. Safe to retry.
 Task<> fetch_events(bus::Endpoint& endpoint, bus::Peer from, EventLog& events, bus::EventPosition through);
 
 }  // namespace gfs::master

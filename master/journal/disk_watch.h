@@ -1,6 +1,6 @@
-// DiskWatch: whether the master's disk will soon be full. A full one takes no more changes (log_reserve.h).
+// DiskWatch: detects that the master's disk is nearly full. With a full disk, changes are rejected (log_reserve.h).
 //
-// Owned by Master; lives on its loop.
+// Owned by Replica; lives on its loop.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class DiskWatch {
   Task<> run() {
     while (true) {
       Result<Disk::Space> space = co_await disk_.space().outcome();
-      // Once it was nearly full, it needs a little more: the answer must not change with each write.
+      // Hysteresis keeps the result from changing with each write.
       if (space) nearly_full_ = space->available < needed_ + (nearly_full_ ? needed_ / 4 : 0);
       co_await executor_.sleep(kEvery);
     }

@@ -10,16 +10,16 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kLook = 200ms;
+constexpr Duration kKeyListPoll = 200ms;
 constexpr Duration kWaitMax = 20s;
 constexpr std::size_t kClientsMax = 10'000;
 
-// Those whose connections anybody in the cluster may need.
+// The roles whose keys every client may need in order to connect.
 constexpr bus::Roles kNodes = bus::kMaster | bus::kChunkserver | bus::kShadow;
 
 }  // namespace
 
-// A master that listens on a wildcard hears only later where others reach it.
+// Adds the current addresses of masters. A master that listens on a wildcard learns its address only after it starts.
 std::vector<bus::Address> KeyDirectory::addresses_of(const bus::KeyInfo& key) const {
   std::vector<bus::Address> all = key.addresses;
   const auto add = [&](bus::Address address) {
@@ -38,7 +38,7 @@ std::vector<bus::Address> KeyDirectory::addresses_of(const bus::KeyInfo& key) co
 void KeyDirectory::refresh() {
   // The version stays that of the applied state, so that the next leader's list can replace one from the view.
   const MasterState& state = view() != nullptr ? *view() : state_;
-  // The first ones are on their way to the log. Or they never got there, and nobody has keys.
+  // The first keys are not logged yet, or never will be. In either case the cluster has no keys.
   if (state.keys().empty() && keys_->beside()) keys_->set({});
   if (state.keys().empty()) return;
   // The file says that keys are required: this master has not applied the end of its log yet.
@@ -52,15 +52,15 @@ void KeyDirectory::refresh() {
   }
   if (state_.keys().all().contains(new_admin_)) new_admin_ = {};
   const std::uint64_t version = bus::key_version(state_.epoch(), state_.keys().revision());
-  const bool same = all == all_ && state.keys().open() == open_;
+  const bool same = all == all_ && state.keys().open() == keys_optional_;
   if (same && version == version_ && generation_ == keys_->generation()) return;
   all_ = std::move(all);
-  open_ = state.keys().open();
+  keys_optional_ = state.keys().open();
   version_ = version;
-  kept_ = false;
-  const Bytes contents = bus::encode(bus::WatchKeys::Reply{0, all_, open_});
+  saved_ = false;
+  const Bytes contents = bus::encode(bus::WatchKeys::Reply{0, all_, keys_optional_});
   revision_ = std::max<std::uint64_t>(hash64(contents.data(), contents.size()), 1);
-  (void)keys_->update(bus::known_keys(all_), open_, version_);  // a master that is behind keeps the newer list
+  (void)keys_->update(bus::known_keys(all_), keys_optional_, version_);  // a master that is behind keeps the newer list
   generation_ = keys_->generation();
 }
 
@@ -96,15 +96,16 @@ Task<> KeyDirectory::run() {
   while (true) {
     refresh();
     Result<> done;
-    if (keys_->used() && !kept_ && keep_ && view() == nullptr) {
+    if (keys_->used() && !saved_ && keep_ && view() == nullptr) {
       std::vector<bus::KnownMaster> known = all_.empty() ? std::vector<bus::KnownMaster>() : keys_->known_masters();
-      // A new cluster's first key is the admin's. The file of a master without masters is that of a cluster without keys.
+      // A new cluster logs the admin's key first. Do not save yet: a key file without masters means that keys are
+      // disabled.
       if (!known.empty()) {
-        done = keep_(endpoint_->cluster(), std::move(known), open_);
-        kept_ = done.has_value();
+        done = keep_(endpoint_->cluster(), std::move(known), keys_optional_);
+        saved_ = done.has_value();
       }
     }
-    if (done && open_ && !state_.keys().all().contains(keys_->own().key)) {
+    if (done && keys_optional_ && !state_.keys().all().contains(keys_->own().key)) {
       bus::AdoptKey own{keys_->own().key, hex(group_.self())};
       done = co_await adopt(std::move(own)).outcome();
     }
@@ -113,7 +114,7 @@ Task<> KeyDirectory::run() {
       done = co_await adopt(std::move(admin)).outcome();
     }
     if (!done) log::write_limited(log::Level::warn, "key_not_ready", {{"why", done.error().text()}});
-    co_await executor_.sleep(kLook);
+    co_await executor_.sleep(kKeyListPoll);
   }
 }
 
@@ -121,14 +122,14 @@ Task<bus::WatchKeys::Reply> KeyDirectory::watch(bus::WatchKeys ask, bus::Caller 
   const Duration wait = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);
   const Instant end = executor_.now() + wait;
   const auto current = [this] { return group_.current ? group_.current() : group_.leader().value != 0; };
-  while (revision_ == ask.revision && current() && executor_.now() < end) co_await executor_.sleep(kLook);
+  while (revision_ == ask.revision && current() && executor_.now() < end) co_await executor_.sleep(kKeyListPoll);
   // Its list may be old, and stay so. Servers must hear of revocations; for others any list is better than none.
   const bool follows = ask.wait_ms > 0 || (caller.role & (bus::kChunkserver | bus::kShadow)) != 0;
   // A server that has restarted beside the last master has no list, and could accept no reader.
   const bool first_list = ask.revision == 0 && view() != nullptr && !MUTANT("survivor_withholds_keys");
   if (follows && !first_list && !current())
     co_await fail(Code::unavailable, "this master is not up to date with a leader");
-  bus::WatchKeys::Reply reply{revision_, {}, open_, version_};
+  bus::WatchKeys::Reply reply{revision_, {}, keys_optional_, version_};
   if (revision_ == ask.revision) co_return reply;
   const bool node = (caller.role & kNodes) != 0;
   std::ranges::copy_if(all_, std::back_inserter(reply.keys),

@@ -1,6 +1,6 @@
-// KeyDirectory: brings what the state says of keys to the sockets of this master, and to the servers.
+// KeyDirectory: distributes the logged keys to this master's keyring and to the other nodes.
 //
-// Every master has one, whether it leads or not: each lets in the same keys, and answers who asks for them.
+// It runs on leaders and followers, so that all masters accept the same keys and serve WatchKeys.
 //
 // Owned by Replica; lives on its loop.
 #pragma once
@@ -21,32 +21,32 @@ namespace gfs::master {
 class KeyDirectory {
  public:
   struct Group {
-    std::function<bus::Address(MasterId)> address_of;  // of a master; MasterId 0: of this one
+    std::function<bus::Address(MasterId)> address_of;  // MasterId 0 means this master
     std::function<MasterId()> self, leader;            // no leader: 0
     std::function<bool()> current = {};                // it leads, or is up to date with the leader
     std::function<const MasterState*()> view = {};     // Survivor::view()
   };
-  // `keys`: of this process; null: it never has any.
+  // `keys` is the keyring of this process, or null if it has none.
   KeyDirectory(Executor& executor, const MasterState& state, bus::Keyring* keys, Group group, bus::KeepKey keep)
       : executor_(executor), state_(state), keys_(keys), group_(std::move(group)), keep_(std::move(keep)) {}
 
   void serve(bus::Endpoint& endpoint);
   Task<> run();
-  // At once, for a change that its sender must find in effect.
+  // Updates the keyring immediately, so that a change is in effect before it is acknowledged.
   void refresh();
-  // This master's key, before the cluster begins to use them.
+  // Saves this master's key file before keys are enabled.
   Result<> keep_first() const;
   // For --new-admin: this key is to be logged as an admin's, by whichever master leads. Nil: it has been.
   void add_admin(const bus::PublicKey& key) { new_admin_ = key; }
   const bus::PublicKey& new_admin() const { return new_admin_; }
 
   Task<bus::WatchKeys::Reply> watch(bus::WatchKeys ask, bus::Caller caller);
-  // Those that are let in now, with the addresses of servers and masters.
+  // The currently authorized keys, with the addresses of servers and masters.
   const std::vector<bus::KeyInfo>& all() const { return all_; }
   std::vector<bus::MasterKey> masters() const;
   std::uint64_t version() const { return version_; }              // of that list
   bus::Address address() const { return group_.address_of({}); }  // of this master
-  // The name of the key with which a client came last; empty: it is not known any more.
+  // Returns the name of the key that a client last used, or an empty string if it is no longer known.
   std::string name_of(ClientId client) const;
 
  private:
@@ -62,9 +62,9 @@ class KeyDirectory {
   const bus::KeepKey keep_;
   bus::Endpoint* endpoint_ = nullptr;
   std::vector<bus::KeyInfo> all_;
-  bool open_ = false, kept_ = false;
+  bool keys_optional_ = false, saved_ = false;
   std::map<ClientId, std::string> clients_;
-  std::uint64_t revision_ = 0;  // of the contents: the same on every master
+  std::uint64_t revision_ = 0;  // derived from the contents, so it is the same on every master
   std::uint64_t version_ = 0;
   std::uint64_t generation_ = 0;  // of the keyring, when it last got the list
   bus::PublicKey new_admin_;

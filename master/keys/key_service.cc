@@ -11,16 +11,16 @@ namespace gfs::master {
 
 namespace {
 
-constexpr WallMs kOverlap = 10 * 60'000;  // of a key and the next one
+constexpr WallMs kOverlap = 10 * 60'000;  // how long a renewed key stays valid
 constexpr std::uint64_t kInvitedMin = 1000, kInvitedMax = 30ull * 24 * 3600 * 1000;
 constexpr int kTries = 16;
 constexpr Duration kTidyEvery = 60s;
 
-// Until all nodes have heard of a key. Its owner may use it as soon as the answer is there.
-constexpr Duration kSpread = 1s;
+// The time for a new key to reach all nodes. The reply waits for it, because the owner may use the key immediately.
+constexpr Duration kKeyPropagation = 1s;
 
-// When a key ends that has a successor.
-std::int64_t ends_soon(const bus::KeyInfo& key, WallMs now) {
+// Returns the expiry time of a key that has a successor.
+std::int64_t overlap_end(const bus::KeyInfo& key, WallMs now) {
   return key.until_ms == 0 ? now + kOverlap : std::min<std::int64_t>(key.until_ms, now + kOverlap);
 }
 
@@ -66,7 +66,7 @@ Result<const bus::KeyInfo*> KeyService::sender(const bus::Caller& caller) const 
   return key;
 }
 
-std::vector<bus::PublicKey> KeyService::ended() const {
+std::vector<bus::PublicKey> KeyService::expired_keys() const {
   std::vector<bus::PublicKey> all;
   for (const auto& [key, one] : state_.keys().all()) {
     if (state_.keys().find(key, now()) == nullptr) all.push_back(key);
@@ -94,7 +94,7 @@ Task<> KeyService::run() {
   while (true) {
     const Result<> done = co_await change([&]() -> Result<ChangeKeysOp> {
                             ChangeKeysOp op;
-                            op.removed = ended();
+                            op.removed = expired_keys();
                             if (!state_.keys().all().contains(settings_.keys->own().key)) op.set.push_back(own_key());
                             const bool any = std::ranges::any_of(state_.keys().all(), [](const auto& one) {
                               return one.second.role == bus::kAdmin && one.second.until_ms == 0;
@@ -113,9 +113,9 @@ Task<bus::InviteKey::Reply> KeyService::invite(bus::InviteKey ask, bus::Caller c
   (void)co_await sender(caller);
   const bool known = bus::name_of(static_cast<bus::Role>(ask.role)) != "?";
   if (!known) co_await fail(Code::invalid_argument, "there is no role {}", ask.role);
-  // A monitoring system does not join: the token itself is what it shows, again and again.
-  const bool shown = ask.role == bus::kMetrics;
-  if (!(shown && ask.for_ms == 0) && (ask.for_ms < kInvitedMin || ask.for_ms > kInvitedMax))
+  // A monitoring system does not join. It sends the token itself as a reusable bearer token.
+  const bool bearer = ask.role == bus::kMetrics;
+  if (!(bearer && ask.for_ms == 0) && (ask.for_ms < kInvitedMin || ask.for_ms > kInvitedMax))
     co_await fail(Code::invalid_argument, "a token must be valid for between 1 s and 30 days");
   co_await change([&]() -> Result<ChangeKeysOp> {
     for (const auto& [key, one] : state_.keys().all()) {
@@ -139,14 +139,14 @@ Task<bus::InviteKey::Reply> KeyService::invite(bus::InviteKey ask, bus::Caller c
       return fail(Code::already_exists, "this is the key of {}", before->second.name);
     op.set.push_back({.key = ask.key,
                       .name = ask.name,
-                      .role = shown ? bus::kMetrics : bus::kGuest,
-                      .grants = shown ? bus::Roles() : ask.role,
+                      .role = bearer ? bus::kMetrics : bus::kGuest,
+                      .grants = bearer ? bus::Roles() : ask.role,
                       .until_ms = ask.for_ms == 0 ? 0 : now() + static_cast<WallMs>(ask.for_ms),
                       .node = {},
                       .path = ask.path});
     Result<> sound = KeyTable::check(op);
     if (!sound) return fail(std::move(sound));
-    op.removed = ended();
+    op.removed = expired_keys();
     std::erase(op.removed, ask.key);
     return op;
   });
@@ -162,9 +162,9 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
     Result<const bus::KeyInfo*> guest = sender(caller);
     if (!guest) return fail(std::move(guest));
     reply.name = (*guest)->name;
-    // A token for metrics stays good beside the key that somebody makes with it.
-    const bool shown = (*guest)->role == bus::kMetrics;
-    reply.role = shown ? bus::Roles{bus::kMetrics} : (*guest)->grants;
+    // A metrics token stays valid after it has been used to register a key.
+    const bool bearer = (*guest)->role == bus::kMetrics;
+    reply.role = bearer ? bus::Roles{bus::kMetrics} : (*guest)->grants;
     reply.path = (*guest)->path;
     const std::string asked = ask.key.text();
     if ((*guest)->node == asked) return ChangeKeysOp();  // the first answer was lost
@@ -177,11 +177,11 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
     bus::KeyInfo used = **guest;
     used.node = asked;
     bus::KeyInfo own{.key = ask.key, .name = reply.name, .role = reply.role, .node = {}, .path = reply.path};
-    if (shown) own.until_ms = used.until_ms;
+    if (bearer) own.until_ms = used.until_ms;
     op.set = {std::move(used)};
-    // The next key of somebody who is there already: the present one is good for a while.
+    // If a key with this name and role exists, the new key succeeds it, and the old key expires soon.
     for (const auto& [key, one] : state_.keys().all()) {
-      if (shown || one.name != own.name || one.role != own.role) continue;
+      if (bearer || one.name != own.name || one.role != own.role) continue;
       if (!one.node.empty() && !MUTANT("join_ends_running_key")) {
         if (is_running(one))
           return fail(Code::unavailable,
@@ -194,7 +194,7 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
         own.addresses = one.addresses;
       }
       op.set.push_back(one);
-      op.set.back().until_ms = ends_soon(one, now());
+      op.set.back().until_ms = overlap_end(one, now());
     }
     op.set.push_back(std::move(own));
     fresh = true;
@@ -205,7 +205,7 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
                              {"role", bus::name_of(static_cast<bus::Role>(reply.role))},
                              {"key", ask.key.text()},
                              {"invitation", invitation.text()}});
-  if (fresh) co_await executor_.sleep(kSpread);
+  if (fresh) co_await executor_.sleep(kKeyPropagation);
   reply.masters = directory_.masters();
   reply.open = state_.keys().open();
   reply.version = directory_.version();
@@ -253,7 +253,7 @@ Task<bus::Done> KeyService::renew(bus::RenewKey ask, bus::Caller caller) {
       return fail(Code::already_exists, "this key is in use");
     }
     ChangeKeysOp op;
-    // One old key beside the next one is enough.
+    // Keep only the current key and its successor.
     for (const auto& [key, one] : state_.keys().all()) {
       if (one.name == (*before)->name && one.role == (*before)->role && one.until_ms != 0 && key != (*before)->key)
         op.removed.push_back(key);
@@ -261,11 +261,11 @@ Task<bus::Done> KeyService::renew(bus::RenewKey ask, bus::Caller caller) {
     bus::KeyInfo old = **before, next = **before;
     next.key = ask.key;
     next.until_ms = 0;
-    old.until_ms = ends_soon(old, now());
+    old.until_ms = overlap_end(old, now());
     op.set = {std::move(next), std::move(old)};
     return op;
   });
-  co_await executor_.sleep(kSpread);
+  co_await executor_.sleep(kKeyPropagation);
   co_return bus::Done{};
 }
 
@@ -285,7 +285,7 @@ Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller)
     ~Beginning() { flag = false; }
   } beginning(beginning_);
   if (!settings_.make_admin) co_await fail(Code::refused, "this master keeps no keys");
-  co_await journal_.may_write(ChangeKeysOp());  // before there are files with keys
+  co_await journal_.may_write(ChangeKeysOp());  // check before any key file is written
   const bus::Address address = directory_.address();
   const bus::AdminKey admin = co_await settings_.make_admin(cluster_, {{address, settings_.keys->own().key}});
   co_await directory_.keep_first();
@@ -354,8 +354,8 @@ Task<bus::Done> KeyService::adopt(bus::AdoptKey ask, bus::Caller caller) {
   co_return bus::Done{};
 }
 
-KeyService::Without KeyService::without_key() const {
-  Without out;
+KeyService::Keyless KeyService::without_key() const {
+  Keyless out;
   const auto has_key = [this](const std::string& node) {
     return std::ranges::any_of(state_.keys().all(), [&](const auto& one) { return one.second.node == node; });
   };
@@ -371,7 +371,7 @@ KeyService::Without KeyService::without_key() const {
 }
 
 Task<bus::RequireKeys::Reply> KeyService::require(bus::RequireKeys, bus::Caller caller) {
-  Without without;
+  Keyless without;
   co_await change([&]() -> Result<ChangeKeysOp> {
     Result<const bus::KeyInfo*> admin = sender(caller);
     if (!admin) return fail(std::move(admin));
@@ -427,7 +427,7 @@ Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address addre
           state_.keys().find(other, now()) != nullptr) {
         if (one.node != node) return belongs_to(one.node);
         op.set.push_back(one);
-        op.set.back().until_ms = ends_soon(one, now());
+        op.set.back().until_ms = overlap_end(one, now());
       }
       if (one.node == node && one.name != (*key)->name && state_.keys().find(other, now()) != nullptr)
         return fail(Code::refused, "{} has the key of {}, not of {}; run `gfs-cli key revoke {}` to replace it", node,

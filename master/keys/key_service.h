@@ -1,7 +1,7 @@
-// KeyService: who gets a key, and who loses it.
+// KeyService: registers, renews and revokes keys.
 //
-// Nobody hands out a secret: whoever joins makes its own pair and hands in the public half, with the key of an invitation
-// that is good for one such answer. Times are the master's: a wrong clock elsewhere keeps nobody out.
+// A joining node generates its own key pair and registers only the public key, authenticated by a single-use
+// invitation. Expiry uses the master's clock, so a wrong clock on another machine cannot lock it out.
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -21,9 +21,9 @@ namespace gfs::master {
 class KeyService {
  public:
   struct Settings {
-    bus::Keyring* keys = nullptr;  // of this process; null: the cluster never has any
+    bus::Keyring* keys = nullptr;  // the keyring of this process; null: keys are not supported
     std::string self;              // this master's id
-    bus::PublicKey admin;          // becomes one if there is no other
+    bus::PublicKey admin;          // registered as an admin key if the cluster has none
     bus::MakeAdmin make_admin;
     std::function<bool(ServerId)> is_up;
     std::function<bool(MasterId)> answers;
@@ -33,7 +33,7 @@ class KeyService {
       : executor_(executor), state_(state), journal_(journal), directory_(directory), settings_(std::move(settings)) {}
 
   void serve(bus::Endpoint& endpoint);
-  // Logs the first keys of a cluster that begins with them, if they are missing, and from time to time what has ended.
+  // Logs the initial keys of a cluster that is created with keys, and periodically removes expired keys.
   Task<> run();
 
   Task<bus::InviteKey::Reply> invite(bus::InviteKey ask, bus::Caller caller);
@@ -45,29 +45,28 @@ class KeyService {
   Task<bus::RequireKeys::Reply> require(bus::RequireKeys ask, bus::Caller caller);
   Task<bus::Done> adopt(bus::AdoptKey ask, bus::Caller caller);
 
-  // From now on only the sender's key, and later ones of its name, may speak for this server or master, which is reached
-  // at `address`. `before`: a master whose place it takes. refused: the key belongs to another one, or another key to this
-  // one, or the address to a master. Without keys nothing happens.
+  // Binds the sender's key to the server or master at `address`, so that only this key and its successors may act as
+  // that node. `before` is a master that the node replaces. Fails with refused if the key is bound to another node, the
+  // node has another key, or the address belongs to a master. Does nothing in a cluster without keys.
   Task<> bind(bus::Caller caller, std::string node, bus::Address address, std::string before);
 
  private:
-  // Calls `make` until its op has met no other change. An op that changes nothing is not logged.
+  // Commits the op that `make` returns, and retries after a conflict. An op that changes nothing is not logged.
   Task<> change(std::function<Result<ChangeKeysOp>()> make);
   WallMs now() const { return journal_.now(); }
   Result<const bus::KeyInfo*> sender(const bus::Caller& caller) const;
-  // Those whose time is over.
-  std::vector<bus::PublicKey> ended() const;
+  std::vector<bus::PublicKey> expired_keys() const;
   Result<> check_address(const std::string& node, const bus::Address& address) const;
   bus::KeyInfo own_key() const;
   // Whether the server or master that has this key is running.
   bool is_running(const bus::KeyInfo& key) const;
   Task<> adopt_admin(bus::PublicKey key, bus::Caller caller);
-  // Masters and servers that have none.
-  struct Without {
-    std::vector<std::string> here;  // for people: those that would be shut out
+  // The masters and servers that have no key.
+  struct Keyless {
+    std::vector<std::string> here;  // the names of the nodes that would be locked out
     std::vector<ServerId> away;
   };
-  Without without_key() const;
+  Keyless without_key() const;
 
   Executor& executor_;
   const MasterState& state_;
@@ -75,7 +74,7 @@ class KeyService {
   KeyDirectory& directory_;
   const Settings settings_;
   ClusterId cluster_;
-  bool beginning_ = false;  // by init()
+  bool beginning_ = false;  // init() is running
   std::optional<std::pair<RequestId, bus::BeginKeys::Reply>> begun_;
 };
 

@@ -63,7 +63,7 @@ Result<> check_limit_path(const Namespace& names, std::string_view path) {
 Result<> check_inside(const Namespace& names, const bus::Caller& caller, const bus::Places& places) {
   const bus::Identity& who = *caller.sender;
   if (!places.at.empty() || !places.below.empty()) {
-    // Else who makes something in it would make what is above it, too.
+    // The directory must exist. Otherwise, creating a file in it could create parents outside the limit.
     const Result<InodeId> directory = names.find(who.path);
     if (!directory) return fail(Error(directory.error()));
   }
@@ -77,7 +77,7 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
     if (copies || snapshot_of(path).empty()) return outside(what);
     return check_own_snapshot(names, who, snapshot_of(path));
   };
-  // Who looks for links asks for each directory on the way.
+  // Allow the ancestors, because a client that resolves links looks up each component of a path.
   for (std::string_view path : places.along) {
     if (path == "/" || is_in(path, who.path)) continue;
     if (Result<> allowed = check_path(path, path); !allowed) return allowed;
@@ -104,7 +104,7 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
     return open_pack ? Result<>(outside(what)) : check_path(path, what);
   };
   for (InodeId inode : places.inodes) {
-    // Its parts may have gone elsewhere since.
+    // The files of a pack may have been moved to other directories.
     if (names.packs().contains(inode)) return outside(fmt::format("file {}", inode));
     if (Result<> allowed = check_inode(inode); !allowed) return allowed;
   }

@@ -1,4 +1,4 @@
-// What a key that is limited to a directory may ask a master or a shadow for.
+// Authorizes the requests of directory-limited keys on masters and shadows.
 #pragma once
 
 #include "bus/endpoint.h"
@@ -11,10 +11,10 @@ namespace gfs::master {
 // is limited to a directory cannot refer to it by its inode.
 inline constexpr std::string_view kOpenPackName = "/.gfs-open-pack";
 
-// invalid_argument, not_found, not_a_directory: it is no directory below the root.
+// Checks that `path` is a directory other than the root. Fails with invalid_argument, not_found or not_a_directory.
 Result<> check_limit_path(const Namespace& names, std::string_view path);
 
-// not_allowed; not_found: the file is gone.
+// Checks a request against the caller's limit. Fails with not_allowed, or with not_found if a file no longer exists.
 Result<> check_inside(const Namespace& names, const bus::Caller& caller, const bus::Places& places);
 
 // A limited key can create, read, list and remove the snapshots of its directory whose names begin with "mirror:". Other
@@ -27,7 +27,7 @@ bool is_in_own_snapshot(const Namespace& names, InodeId inode, const bus::Caller
 // The path of an inode. Of a file with several names, a limited key gets one inside its directory.
 std::string path_for_caller(const Namespace& names, InodeId inode, const bus::Caller& caller);
 
-// Holds keys to their limits there. Everything outlives the endpoint.
+// Makes the endpoint enforce the limits. Everything that `names` refers to must outlive the endpoint.
 void limit_keys(bus::Endpoint& endpoint, std::function<Result<const Namespace*>()> names);
 
 // Adds the ticket that the caller needs for the chunk, if it needs one.

@@ -1,4 +1,4 @@
-// The metrics of a cluster, of which only the master that leads knows. Pure.
+// The cluster-wide metrics, which only the leader exports. Pure.
 #pragma once
 
 #include <span>
@@ -10,7 +10,7 @@
 
 namespace gfs::master {
 
-// All series are there from the start, also those of servers that are lost.
+// All series are exported from the start, including those of lost servers.
 void add_status(Sheet& sheet, const bus::ClusterStatus::Reply& status);
 void add_groups(Sheet& sheet, std::span<const bus::ListGroups::Group> groups);
 void add_repairs(Sheet& sheet, const bus::ListRepairs::Reply& repairs);

@@ -1,6 +1,6 @@
-// What a master counts for its metrics, over all its terms. No decision depends on it.
+// The counters behind a master's metrics, over all its terms. No decision depends on them.
 //
-// A master is one thread, so each thread has its own, without a lock. Simulated masters share theirs.
+// They are thread-local and need no lock, because a master runs on one thread. Simulated masters share them.
 #pragma once
 
 #include <array>

@@ -14,14 +14,14 @@
 namespace gfs::master {
 
 struct Owner {
-  static constexpr std::uint32_t kNone = UINT32_MAX;  // nobody has set it
+  static constexpr std::uint32_t kNone = UINT32_MAX;  // not set
   std::uint32_t uid = kNone, gid = kNone;
   auto operator<=>(const Owner&) const = default;
 };
 
 class OwnerTable {
  public:
-  // The pair's number, for one more inode. 0: neither user nor group is set.
+  // Adds a reference to the pair, and returns its number. The number is 0 if neither user nor group is set.
   std::uint32_t hold(Owner owner) {
     if (owner == Owner()) return 0;
     auto [found, fresh] = numbers_.emplace(owner, 0);
@@ -29,7 +29,7 @@ class OwnerTable {
     ++rows_[found->second - 1].inodes;
     return found->second;
   }
-  // One more inode has the owner of that number; one less.
+  // Add and remove a reference to the pair with this number.
   void hold(std::uint32_t number) {
     if (number > 0) ++rows_.at(number - 1).inodes;
   }

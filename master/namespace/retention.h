@@ -1,8 +1,8 @@
-// Retention: for how long appended files keep their bytes, and where files begin that have let some go.
+// Retention: the retention policies of appended files, and the offsets at which trimmed files now begin.
 //
-// A rule is set on a file, or on a directory for everything below it. A file lets go of whole chunks at its head; all
-// offsets stay. The master does not know when bytes were appended, but a sealed chunk gets no more of them: a mark says
-// how many chunks were sealed by a time.
+// A policy is set on a file, or on a directory for everything below it. Whole chunks are deleted from the start of a
+// file, and offsets do not change. The master does not know when each record was appended. It uses marks instead, which
+// record how many chunks were sealed at a given time.
 //
 // Pure: part of the state that the log rebuilds. Owned by Namespace, which knows the tree.
 #pragma once
@@ -27,13 +27,13 @@ class Retention {
   static constexpr WallMs kAgeMax = 3650ll * 24 * 3600 * 1000;
   static constexpr std::uint64_t kSizeMax = 1ull << 62;
 
-  // What is older, or before the last `bytes`, may go. 0: no such limit. Both 0: everything is kept.
+  // Data may be deleted if it is older than `age`, or precedes the last `bytes`. A value of 0 disables that limit.
   struct Rule {
     WallMs age = 0;
     std::uint64_t bytes = 0;
     bool operator==(const Rule&) const = default;
   };
-  // At `time` the chunks before this index took no more appends.
+  // At `time`, all chunks before the index `chunks` were sealed.
   struct Mark {
     std::uint32_t chunks = 0;
     WallMs time = 0;
@@ -54,17 +54,17 @@ class Retention {
   // The total size of the gaps in the chunks that have expired since log level 6. A `begin` of 0 resets it.
   std::uint64_t expired_gaps(InodeId file) const;
   void add_expired_gaps(InodeId file, std::uint64_t bytes);
-  // Of kMarksMax marks every second one is dropped: then chunks are kept longer, never shorter.
+  // Adds a mark. At kMarksMax, every second mark is dropped, which can only delay the deletion of a chunk.
   void mark(InodeId file, Mark mark);
-  // The file was cut, and has only this many chunks.
+  // Called when the file is truncated to this many chunks.
   void cut(InodeId file, std::uint32_t chunks);
 
-  // The file or directory is gone.
+  // Called when the file or directory is deleted.
   void erase(InodeId inode);
 
   // Empty if there is nothing to keep.
   std::string freeze() const;
-  // Adds what freeze() returned; malformed.
+  // Loads the result of freeze(). May fail with malformed.
   Result<> load(std::string_view piece);
   // The expired gaps have their own piece, which is loaded afterwards: rows of {file u64, bytes u64}.
   std::string freeze_gaps() const;
@@ -86,7 +86,7 @@ class Retention {
   struct Head {
     std::uint64_t begin = 0;
     std::uint64_t gaps = 0;   // before `begin`
-    std::vector<Mark> marks;  // both rise
+    std::vector<Mark> marks;  // ascending in both fields
     bool empty() const { return begin == 0 && marks.empty(); }
   };
 

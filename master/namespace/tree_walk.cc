@@ -6,7 +6,7 @@ namespace gfs::master {
 
 std::string TreeWalk::run(InodeId top, std::string_view after, const Visitor& visitor) {
   open_.push_back({top, 0, {}});
-  find_again(after, visitor);
+  resume_after(after, visitor);
   while (!open_.empty()) {
     if (!step(visitor)) return path_;
   }
@@ -15,7 +15,7 @@ std::string TreeWalk::run(InodeId top, std::string_view after, const Visitor& vi
 
 // Returns to the place where the walk stopped, as far as the directories on the way still exist. If the name visited
 // last is a directory, its content comes next.
-void TreeWalk::find_again(std::string_view after, const Visitor& visitor) {
+void TreeWalk::resume_after(std::string_view after, const Visitor& visitor) {
   while (!after.empty()) {
     const std::size_t slash = after.find('/');
     open_.back().after = after.substr(0, slash);
@@ -38,7 +38,7 @@ bool TreeWalk::step(const Visitor& visitor) {
   InodeId inner;
   bool stopped = false, any = false, more = false;
   names_.list(level.directory, level.after, [&](std::string_view name, InodeId inode) {
-    // One name further than necessary: only so is it known whether the one before was the last.
+    // Read one name ahead, to find out whether the previous name was the last.
     more = stopped || inner.value != 0;
     if (more) return false;
     any = true;

@@ -1,7 +1,7 @@
-// TreeWalk: goes through everything below a directory: each directory before its content, names in order (bytewise).
+// TreeWalk: visits everything below a directory. A directory precedes its contents, and names are sorted bytewise.
 //
-// The place where it stops is a path, so it can go on in a later state: what was there all the time, and was not
-// renamed, is visited once.
+// Its position is a path, so a walk can resume after the namespace has changed. An entry that exists throughout and is
+// not renamed is visited exactly once.
 //
 // Pure.
 #pragma once
@@ -24,14 +24,14 @@ class TreeWalk {
     std::function<bool(const std::string& path, InodeId inode)> visit;
     // Whether to visit what is in a directory.
     std::function<bool(InodeId directory)> enters;
-    // The name visited before was the last one of its directory.
+    // Called if the entry that was just visited is the last in its directory.
     std::function<void()> last = [] {};
   };
 
   explicit TreeWalk(const Namespace& names) : names_(names) {}
 
-  // Visits what comes after the path `after`; empty: everything. Returns the path to go on after; empty: that was all.
-  // One call for each object.
+  // Visits the entries after the path `after`, or all entries if it is empty. Returns the path to resume after, or an
+  // empty string at the end. Call it only once per object.
   std::string run(InodeId top, std::string_view after, const Visitor& visitor);
 
  private:
@@ -41,8 +41,8 @@ class TreeWalk {
     std::string after;
   };
 
-  void find_again(std::string_view after, const Visitor& visitor);
-  // False: it is a file, or the visitor leaves it out.
+  void resume_after(std::string_view after, const Visitor& visitor);
+  // Returns false if the inode is not a directory, or the visitor skips it.
   bool enter(InodeId inode, const Visitor& visitor);
   // Visits the names of the innermost directory up to one that is entered, or to its end. False: the visitor stopped.
   bool step(const Visitor& visitor);

@@ -36,7 +36,7 @@ Task<PackService::Frozen> PackService::freeze(FileFreezer::Freeze& by, InodeId p
 
 Task<bus::FinishPack::Reply> PackService::finish(bus::FinishPack ask, bus::Caller caller) {
   FinishPackOp op{ask.inode, {}, {}, ask.files};
-  const std::uint32_t digest = digest_of(op);  // of what the client asked
+  const std::uint32_t digest = digest_of(op);  // covers only the fields from the client
   const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
   if (!repeat) co_await check(ask);
   for (int round = 0; round < kRoundsMax; ++round) {

@@ -1,10 +1,10 @@
 // PackService: names the files of packs that a client has written at once. Files that arrive alone go to OpenPacks.
 // PackCompactor maintains both kinds afterwards.
 //
-// A pack's chunk is frozen before the first of its files has a name: from then on the log says that it is shared, and
-// no version of it takes a write.
+// A pack's chunk is frozen before its first file is created. From then on the log marks the chunk as shared, and no
+// version of it accepts writes.
 //
-// Owned by Master; lives on its loop.
+// Owned by Leadership; lives on its loop.
 #pragma once
 
 #include "bus/endpoint.h"
@@ -33,7 +33,8 @@ class PackService {
     Version version;  // for the op
     std::uint64_t length = 0;
   };
-  // Until the pack's chunk takes no writes, for as long as `by` lives. conflict: look again.
+  // Freezes the pack's chunk for the lifetime of `by`. After conflict, the caller must look the chunk up again and
+  // retry.
   Task<Frozen> freeze(FileFreezer::Freeze& by, InodeId pack, ChunkHandle handle);
 
   const MasterState& state_;

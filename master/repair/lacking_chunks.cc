@@ -8,7 +8,7 @@ void LackingChunks::add_to(bus::ListRepairs::Reply& reply, std::size_t limit, In
   const ChunkCounts& counts = census_.counts(now);
   reply.known = counts.under + counts.lost;
   reply.by_sound.assign(counts.lacking_by_sound.begin(), counts.lacking_by_sound.end());
-  // The others in the list need another configuration, or are to leave a server that drains.
+  // Also count the queued chunks that only need a new configuration, or must leave a draining server.
   for (const auto& [handle, pending] : planner_.pending()) {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     if (!chunk || census_.lacking(handle, *chunk)) continue;
@@ -33,7 +33,7 @@ void LackingChunks::add_to(bus::ListRepairs::Reply& reply, std::size_t limit, In
 
 std::string LackingChunks::why(ChunkHandle handle, Instant now) {
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
-  (void)census_.counts(now);  // which servers are here
+  (void)census_.counts(now);  // refreshes the set of available servers
   if (!chunk || planner_.pending().contains(handle) || !census_.lacking(handle, *chunk)) return {};
   return why(handle, *chunk, now);
 }

@@ -1,8 +1,8 @@
-// LackingChunks: what operators are told of chunks that lack replicas.
+// LackingChunks: reports under-replicated chunks to operators.
 //
-// Repair lists only the chunks that it can do something for, and a bounded number of them. People want to know whether
-// anything is missing, and why nothing is done about it. So `repair status` counts what `status` counts, and each chunk
-// that lacks a replica has a reason.
+// The repair queue is bounded, and holds only chunks that can be repaired now. Operators need to see every chunk that
+// lacks replicas, and why it is not being repaired. This class makes `repair status` agree with `status`, and supplies
+// the reasons.
 //
 // Owned by OperationsService; pure: `now` is an argument.
 #pragma once
@@ -20,9 +20,9 @@ class LackingChunks {
   LackingChunks(const MasterState& state, const ServerTable& servers, const RepairPlanner& planner, ChunkCensus& census)
       : state_(state), servers_(servers), planner_(planner), census_(census) {}
 
-  // Completes the answer of RepairLoop, which has the chunks in its list.
+  // Completes the reply of RepairLoop, which lists only the queued chunks.
   void add_to(bus::ListRepairs::Reply& reply, std::size_t limit, Instant now);
-  // Why repair does nothing for a chunk that is not in its list. Empty: it lacks nothing.
+  // Explains why a chunk is not queued for repair. Returns an empty string if it is queued or lacks no replica.
   std::string why(ChunkHandle handle, Instant now);
 
  private:

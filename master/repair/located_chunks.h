@@ -1,10 +1,10 @@
-// LocatedChunks: the chunks whose places readers were told lately.
+// LocatedChunks: the chunks whose locations were recently sent to readers.
 //
-// A client uses what it knows of a chunk's place for kKept (client::Settings::layout_age). Until then the replicas stay
-// readable, even if the file was removed meanwhile and a full disk needs the space. Nobody is told of a chunk that no
-// file has any more, so none stays longer because of this.
+// A client caches a location for kKept (client::Settings::layout_age). The replicas stay readable for that time, even
+// if the file is removed and a full disk needs the space. The location of an unreferenced chunk is never sent, so the
+// delay cannot be extended.
 //
-// Two generations, so that forgetting costs nothing. One that has no room for more counts as if it had every chunk.
+// Entries expire cheaply in two generations. A generation that overflows is treated as containing every chunk.
 // Pure: `now` is an argument. Owned by GarbageCollector.
 #pragma once
 
@@ -46,7 +46,7 @@ class LocatedChunks {
  private:
   struct Generation {
     std::set<ChunkHandle> chunks;
-    ChunkHandle up_to;  // all of these count as well
+    ChunkHandle up_to;  // all handles up to this value are included as well
     bool has(ChunkHandle handle) const { return handle <= up_to || chunks.contains(handle); }
   };
 

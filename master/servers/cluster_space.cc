@@ -21,11 +21,11 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
     }
     fits += !space.space().full();
     fits_well += !space.space().full() && !space.nearly_full();
-    // What is in quarantine comes back first.
+    // The quarantine is purged before the trash.
     const std::uint64_t lacks = space.space().due_from_trash();
     due.emplace_back(lacks - std::min(lacks, server.quarantined_bytes), id);
   }
-  if (due.size() < needed || due.empty()) return all;  // room would not help
+  if (due.size() < needed || due.empty()) return all;  // too few servers are up, so free space would not help
   all.no_chunk_fits = fits < needed;
   all.few_fit = fits_well < needed;
   std::ranges::sort(due);

@@ -1,11 +1,11 @@
-// DiskMemory: how far each disk of the chunkservers had come when the master last heard of it. A disk that comes back with
-// less was put back from an older image, so it lacks what it has acknowledged since.
+// DiskMemory: remembers the last reported progress of each chunkserver disk. A disk that later reports less progress
+// was restored from an older image, and lacks writes that it had acknowledged.
 //
-// * A new generation of a disk is logged when its server registers, before that is answered. So an image from before
-//   the last start is always told, even by a master that has restarted since.
-// * An image of the same generation is told by the journal's last record, which comes with each heartbeat. It is logged
+// * A disk's new generation is logged before its server's registration is acknowledged. An image from before the
+//   server's last start is therefore always detected, even if the master has restarted since.
+// * An image of the same generation is detected by the journal position in each heartbeat. That position is logged
 //   at most every ten minutes.
-// * Nothing is held against a disk that the master does not know, as after an update, or in a new log epoch.
+// * A disk that the master does not know is trusted, for example after an upgrade or in a new log epoch.
 //
 // Owned by ServerService; lives on the master's loop.
 #pragma once
@@ -27,11 +27,11 @@ class DiskMemory {
   DiskMemory(const MasterState& state, Journal& journal) : state_(state), journal_(journal) {}
 
   // The disks that are older than the master remembers.
-  std::vector<DiskId> older(ServerId server, const std::vector<bus::DiskProgress>& said) const;
-  // From a registration that is accepted. Returns the disks whose generation is in the log now.
-  Task<std::vector<DiskId>> accept(ServerId server, std::vector<bus::DiskProgress> said, Instant now);
-  // From a heartbeat.
-  Task<> note(ServerId server, std::vector<bus::DiskProgress> said, Instant now);
+  std::vector<DiskId> older(ServerId server, const std::vector<bus::DiskProgress>& reported) const;
+  // Records the disks of an accepted registration. Returns the disks whose generation is now in the log.
+  Task<std::vector<DiskId>> accept(ServerId server, std::vector<bus::DiskProgress> reported, Instant now);
+  // Records the progress in a heartbeat.
+  Task<> note(ServerId server, std::vector<bus::DiskProgress> reported, Instant now);
 
  private:
   struct Latest {
@@ -39,7 +39,7 @@ class DiskMemory {
     Instant logged{};
   };
 
-  // What the log or a later heartbeat says; nothing: the disk is not known.
+  // Returns the latest progress from the log or a heartbeat, or nullopt for an unknown disk.
   std::optional<SeenDisk> known(ServerId server, DiskId disk) const;
   Task<> commit(ServerId server, std::vector<SeenDisk> disks, Instant now);
 
@@ -48,7 +48,7 @@ class DiskMemory {
   std::map<std::pair<ServerId, DiskId>, Latest> latest_;  // only of disks in the log
 };
 
-// Whether the disk has less than is known of it.
-bool is_older(const SeenDisk& known, const bus::DiskProgress& said);
+// Whether the disk reports less progress than it did earlier.
+bool is_older(const SeenDisk& known, const bus::DiskProgress& reported);
 
 }  // namespace gfs::master

@@ -1,4 +1,4 @@
-// Which versions of the programs run in the cluster, by what the members say of themselves. Pure.
+// Collects the program versions that the gossip members report. Pure.
 #pragma once
 
 #include <set>
@@ -8,7 +8,7 @@
 
 namespace gfs::master {
 
-// "gfs-chunkserver 0.1.0" -> "0.1.0". Members that are gone do not count, nor those that do not say it.
+// "gfs-chunkserver 0.1.0" -> "0.1.0". Ignores members that are gone or report no version.
 inline std::set<std::string> versions_of(const gossip::MemberRecord& self, const gossip::MemberTable& others) {
   std::set<std::string> versions;
   auto add = [&versions](const gossip::MemberRecord& member) {

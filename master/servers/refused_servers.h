@@ -1,5 +1,5 @@
-// RefusedServers: which servers ask to register and may not. They try again every two seconds or more often, so one
-// that has not asked for half a minute has given up.
+// RefusedServers: the servers whose registration is being refused. They retry at least every two seconds, so a server
+// is forgotten after half a minute without an attempt.
 //
 // Soft state. Owned by ServerTable; pure: `now` is an argument.
 #pragma once
@@ -14,7 +14,7 @@ namespace gfs::master {
 
 class RefusedServers {
  public:
-  static constexpr std::size_t kMost = 1024;  // one is enough to tell
+  static constexpr std::size_t kMost = 1024;  // dropping further servers does not change any()
   static constexpr Duration kKept = 30s;
 
   void note(ServerId server, Instant now) {

@@ -1,8 +1,8 @@
-// ServerSpace: whether a server has room, judged so that nothing flaps while its disks hover at the limit.
+// ServerSpace: tracks whether a server has free space, with hysteresis for disks that hover at the limit.
 //
-// A server that had no room takes no replicas of existing chunks, until it has a little more than a chunk's, and for at
-// least a minute; after the next time within an hour for two minutes, then four, up to half an hour. New chunks go there
-// as soon as one fits.
+// A server that was full gets no copies of existing chunks until a little more than one chunk is free, and for at least
+// a minute. That delay doubles each time it fills up again within an hour, up to half an hour. New chunks are placed
+// there as soon as one fits.
 //
 // Pure: `now` is an argument. Owned by ServerTable.
 #pragma once
@@ -17,7 +17,7 @@ namespace gfs::master {
 
 class ServerSpace {
  public:
-  // From a heartbeat. `disk_full`: one of the disks takes no more bytes.
+  // Records a heartbeat. `disk_full` means that one of the disks rejects writes.
   void note(const FreeSpace& space, bool disk_full, Instant now) {
     const FreeSpace less = space.less(space.chunk / 4);
     if (space.full() && !full_) run_out(now);
@@ -26,7 +26,7 @@ class ServerSpace {
     disk_full_ = disk_full;
     space_ = space;
   }
-  // It could not take bytes, for want of space.
+  // Records that the server ran out of space.
   void run_out(Instant now) {
     if (now < until_) return;
     times_ = now < last_ + 1h ? std::min(times_ + 1, 6) : 1;
@@ -37,9 +37,9 @@ class ServerSpace {
   bool full() const { return full_ || disk_full_; }
   bool nearly_full() const { return nearly_full_; }
   bool takes_replicas(Instant now) const { return !full_ && now >= until_; }
-  // A chunk that it holds may grow there, by a few writes at least.
+  // Whether its existing chunks have space for at least a few more writes.
   bool takes_writes() const { return space_.capacity == 0 || space_.free >= space_.chunk / 16; }
-  // Its disks that take writes, as of the last heartbeat.
+  // The space of its writable disks, as of the last heartbeat.
   const FreeSpace& space() const { return space_; }
 
  private:

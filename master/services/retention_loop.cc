@@ -11,7 +11,7 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kNamesAtOnce = 2000;
-constexpr Duration kPause = 20ms;  // after so many names: others come first
+constexpr Duration kPause = 20ms;  // between batches, to leave time for other work
 
 }  // namespace
 
@@ -31,14 +31,14 @@ Task<> RetentionLoop::round() {
     const Inode* inode = state_.names().inode(holder);
     if (inode == nullptr || state_.names().path_of(holder).empty()) continue;  // it is gone, or in the trash
     if (inode->type == FileType::directory) {
-      co_await look_below(holder);
+      co_await scan_directory(holder);
     } else {
-      co_await look_at(holder);
+      co_await trim_file(holder);
     }
   }
 }
 
-Task<> RetentionLoop::look_below(InodeId directory) {
+Task<> RetentionLoop::scan_directory(InodeId directory) {
   std::string after;
   do {
     const Namespace& names = state_.names();
@@ -55,12 +55,12 @@ Task<> RetentionLoop::look_below(InodeId directory) {
       return names.retention().rule(inner) == nullptr && inner != names.snapshots().directory();
     };
     after = TreeWalk(names).run(directory, after, visitor);
-    for (InodeId file : files) co_await look_at(file);
+    for (InodeId file : files) co_await trim_file(file);
     if (!after.empty()) co_await executor_.sleep(kPause);
   } while (!after.empty());
 }
 
-Task<> RetentionLoop::look_at(InodeId file) {
+Task<> RetentionLoop::trim_file(InodeId file) {
   while (in_doubt_().empty() && state_.names().inode(file) != nullptr) {
     std::optional<TrimHeadOp> op = plan_retention(state_, file, journal_.now());
     if (!op) co_return;

@@ -1,10 +1,9 @@
-// RetentionLoop: lets appended files go at their heads, as the rules say (setpolicy --keep).
+// RetentionLoop: trims the start of appended files according to their retention policies (setpolicy --keep).
 //
-// From time to time it goes through what is below each rule, some names at a time, and logs what plan_retention() says.
-// The replicas of the chunks that go become garbage, as after a truncation. Nothing goes while the master's state is in
-// doubt.
+// It periodically scans the files below each policy in batches, and logs the ops from plan_retention(). The replicas of
+// deleted chunks become garbage, as after a truncation. Nothing is deleted while the master's state is in doubt.
 //
-// Owned by Master; lives on its loop.
+// Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <functional>
@@ -17,7 +16,7 @@ namespace gfs::master {
 
 class RetentionLoop {
  public:
-  // `in_doubt`: why nothing may be deleted now; empty: it may.
+  // `in_doubt` returns the reason why deletion is suspended, or an empty string.
   RetentionLoop(Executor& executor, const MasterState& state, Journal& journal, std::function<std::string()> in_doubt,
                 Duration every)
       : executor_(executor), state_(state), journal_(journal), in_doubt_(std::move(in_doubt)), every_(every) {}
@@ -27,9 +26,9 @@ class RetentionLoop {
 
  private:
   Task<> round();
-  // The files below a directory with a rule, but not those below another rule.
-  Task<> look_below(InodeId directory);
-  Task<> look_at(InodeId file);
+  // Scans the files below a directory with a policy, except those that another policy covers.
+  Task<> scan_directory(InodeId directory);
+  Task<> trim_file(InodeId file);
 
   Executor& executor_;
   const MasterState& state_;

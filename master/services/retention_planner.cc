@@ -9,7 +9,7 @@ namespace gfs::master {
 
 namespace {
 
-// A mark is made no more often than this part of the time for which records are kept.
+// The maximum number of marks per retention period.
 constexpr WallMs kMarksInAge = 32;
 
 std::uint32_t old_chunks(const std::vector<Retention::Mark>& marks, WallMs until) {
@@ -49,7 +49,7 @@ std::optional<TrimHeadOp> plan_retention(const MasterState& state, InodeId file,
     upto = std::min(upto, begin + kLetGoAtOnce);
     for (ChunkHandle handle : chunks.range(file, begin, upto - begin)) {
       const Chunk chunk = *chunks.find(handle);
-      // It was written at positions before the first append, and may still be.
+      // An unsealed chunk was written by offset before the first append, and may still be written to.
       if (!chunk.sealed) upto = std::min(upto, chunk.index);
     }
     if (upto > begin) op.first = upto;

@@ -1,12 +1,12 @@
-// Decides which chunks at the head of an appended file may go, by the rule that holds for it. Pure.
+// Decides which chunks at the start of an appended file may be deleted under its retention policy. Pure.
 //
 //   kept            chunk 3        4        5        6         the last one
 //                   sealed      sealed   sealed   sealed       takes appends
-//   may go          if old, or before the last bytes to keep
-//                                          never: the append records of the ones before are here
+//   deletable       if old, or before the last bytes to keep
+//                                          never: it has the append records of earlier chunks
 //
-// Whole chunks go, and only from the head on. A chunk is old when a mark after it is (Retention::Mark). So what a file
-// had when it came under a rule stays for the rule's whole time from then on.
+// Only whole chunks are deleted, in order. A chunk's age is that of the first mark after it (Retention::Mark), so
+// existing data is kept for the full period after a policy is set.
 #pragma once
 
 #include <optional>
@@ -15,10 +15,10 @@
 
 namespace gfs::master {
 
-// At most this many chunks go at a time.
+// The most chunks that one op deletes.
 inline constexpr std::uint32_t kLetGoAtOnce = 1024;
 
-// What to log for the file now: chunks that go, or a mark, or both. Nothing: there is nothing to do.
+// Returns the op that deletes chunks, adds a mark, or both. Returns nullopt if there is nothing to do.
 std::optional<TrimHeadOp> plan_retention(const MasterState& state, InodeId file, WallMs now);
 
 }  // namespace gfs::master

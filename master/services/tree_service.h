@@ -1,6 +1,7 @@
 // TreeService: answers requests that go through whole trees.
 //
-// Owned by Master; lives on its loop. Each page is one turn of it, and bounded (master/services/answers/tree_answers.h).
+// Owned by Leadership; lives on its loop. Each page takes one bounded iteration
+// (master/services/answers/tree_answers.h).
 #pragma once
 
 #include "bus/endpoint.h"

@@ -22,22 +22,22 @@ Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, b
   const Server* server = servers_.find(ask.server);
   if (server == nullptr || server->session != ask.session)
     co_await fail(Code::unavailable, "server {} is not registered in this session", ask.server);
-  std::map<InodeId, News> files;
+  std::map<InodeId, FileChange> files;
   for (const bus::ReportWritten::Written& written : ask.chunks) gather(written, ask.server, files);
   std::vector<Task<>> records;
-  for (const auto& [file, news] : files) records.push_back(record(file, news));
+  for (const auto& [file, change] : files) records.push_back(record(file, change));
   const std::vector<Result<>> recorded = co_await all_of(std::move(records));
   bus::ReportWritten::Reply reply;
   auto result = recorded.begin();
-  for (const auto& [file, news] : files) {
+  for (const auto& [file, change] : files) {
     if (*result++) continue;
-    reply.again.insert(reply.again.end(), news.chunks.begin(), news.chunks.end());
+    reply.again.insert(reply.again.end(), change.chunks.begin(), change.chunks.end());
   }
   co_return reply;
 }
 
 void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId from,
-                            std::map<InodeId, News>& files) const {
+                            std::map<InodeId, FileChange>& files) const {
   const std::optional<Chunk> chunk = state_.chunks().find(written.handle);
   if (!chunk) return;
   const Inode* file = state_.names().inode(chunk->inode);
@@ -46,28 +46,28 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
   const std::uint64_t end = chunk->index * state_.chunk_size() + std::min(written.length, state_.chunk_size());
   // A snapshot records the size of a chunk that it shares, but not that bytes were overwritten before.
   const bool longer = leads && !chunk->shared() && written.length > 0 && end > file->size;
-  // A writer that has synced reports at once. If the file was not touched since the bytes changed, it did not. A time
-  // that a user has set came after the last report, and stays.
-  const bool told = written.synced && (file->timed || written.overwritten_ms + journal_.ahead() <= file->mtime);
-  const bool changed = written.overwritten_ms != 0 && !told;
+  // A writer reports right after a sync, so an mtime before the overwrite means that its report is missing. An mtime
+  // that a user has set is newer than the last report, and is kept.
+  const bool reported = written.synced && (file->timed || written.overwritten_ms + journal_.ahead() <= file->mtime);
+  const bool changed = written.overwritten_ms != 0 && !reported;
   if (!longer && !changed) return;
-  News& news = files[chunk->inode];
-  news.chunks.push_back(written.handle);
-  if (changed) news.changed_ms = std::max(news.changed_ms, written.overwritten_ms + journal_.ahead());
-  if (longer && (news.last.value == 0 || chunk->index > news.index)) {
-    news.last = written.handle;
-    news.index = chunk->index;
+  FileChange& change = files[chunk->inode];
+  change.chunks.push_back(written.handle);
+  if (changed) change.changed_ms = std::max(change.changed_ms, written.overwritten_ms + journal_.ahead());
+  if (longer && (change.last.value == 0 || chunk->index > change.index)) {
+    change.last = written.handle;
+    change.index = chunk->index;
   }
 }
 
-Task<> WrittenService::record(InodeId file, News news) {
-  SetSizeOp op{file, 0, news.changed_ms != 0};
+Task<> WrittenService::record(InodeId file, FileChange change) {
+  SetSizeOp op{file, 0, change.changed_ms != 0};
   if (const Inode* known = state_.names().inode(file); known != nullptr && !state_.mounts().all().empty())
     op.overtaken_at_ns = known->ctime_ns + 1;
   if (op.changed && op.overtaken_at_ns != 0)
     op.overtaken_at_ns =
-        std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(news.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
-  if (news.last.value != 0) op.size = co_await syncer_.sync(file, news.index);
+        std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(change.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
+  if (change.last.value != 0) op.size = co_await syncer_.sync(file, change.index);
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;
   PROBE("the master learned of written bytes from a chunkserver");

@@ -1,10 +1,10 @@
-// WrittenService: learns from the primaries of chunks that files are longer than their writers said, or have changed.
+// WrittenService: records the growth and overwrites of files that primaries report.
 //
-// Writers report both themselves (SetSize), unless they die or write for long without an fsync. A report names chunks;
-// only those with news cost an entry of the log, one for each file. The chunks are synced first, which also
-// gives their present length: a report from before a truncation makes no file longer.
+// Writers report both themselves (SetSize), unless they die or write for a long time without an fsync. A report costs
+// one log entry for each file with an unknown change. The chunks are synced first, which also returns their current
+// length, so a report from before a truncation cannot extend a file.
 //
-// Owned by Master; lives on its loop.
+// Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <map>
@@ -27,15 +27,15 @@ class WrittenService {
   Task<bus::ReportWritten::Reply> report(bus::ReportWritten ask, bus::Caller caller);
 
  private:
-  struct News {
-    std::vector<ChunkHandle> chunks;  // that brought them
+  struct FileChange {
+    std::vector<ChunkHandle> chunks;  // the reported chunks with changes
     std::int64_t changed_ms = 0;  // the wall time of the last overwrite that no writer has reported; 0: there is none
     ChunkHandle last;             // the last chunk beyond the known size; {0}: the file is not longer
     std::uint32_t index = 0;
   };
 
-  void gather(const bus::ReportWritten::Written& written, ServerId from, std::map<InodeId, News>& files) const;
-  Task<> record(InodeId file, News news);
+  void gather(const bus::ReportWritten::Written& written, ServerId from, std::map<InodeId, FileChange>& files) const;
+  Task<> record(InodeId file, FileChange change);
 
   const MasterState& state_;
   Journal& journal_;

@@ -5,9 +5,9 @@
 namespace gfs::master {
 
 raft::Raft::Known Freshness::newest(Instant now) const {
-  // A new leader may have entries of which it does not know yet that they are committed.
+  // A new leader's commit index may be too low until an entry of its own term is committed.
   if (group_.leads() && group_.settled()) return {group_.commit(), group_.confirmed(now)};
-  // The leader that said so may have been cut off from the others: it notices that after this time.
+  // The leader may have been partitioned for up to election_max without noticing.
   const raft::Raft::Known told = group_.told();
   return {told.commit, told.at - raft::Settings{}.election_max};
 }

@@ -1,7 +1,7 @@
-// Freshness: until when a master of a group has everything that the group has committed.
+// Freshness: the latest time at which this master is known to have had every entry that its group had committed.
 //
-// The leader knows that of itself. A follower hears with every message how far the leader has committed, and has that
-// once it has applied it. A master that is cut off from its group falls behind without a new message.
+// The leader knows this directly. A follower learns the leader's commit index from each message, and is fresh as of
+// that message once it has applied that index. A partitioned master gets no messages, so its time stops advancing.
 //
 // Pure: time is an argument. Owned by ShippingService.
 #pragma once
@@ -16,16 +16,16 @@ class Freshness {
  public:
   explicit Freshness(const raft::Raft& group) : group_(group) {}
 
-  // The master never had another one, and lacks nothing.
+  // Whether this is a single master, which is always up to date.
   bool alone() const { return group_.alone(); }
-  // `applied`: the last entry that this master has applied. Nothing: it has not had everything since its start.
+  // `applied` is this master's last applied entry. Returns nullopt if it has not caught up since it started.
   std::optional<Instant> complete_at(std::uint64_t applied, Instant now);
 
  private:
   raft::Raft::Known newest(Instant now) const;
 
   const raft::Raft& group_;
-  // One sample is kept until it is reached. While much is written, the newest one never is.
+  // A sample is kept until it is applied. Under constant writes, the newest sample would never be reached.
   std::optional<raft::Raft::Known> sample_;
   Instant complete_at_{};
 };

@@ -17,8 +17,8 @@ struct KeptMark {
   ClusterId cluster;
   std::uint64_t chunk_size = 0;
   std::uint64_t epoch = 0;
-  std::uint64_t installing = 0;  // the checkpoint after which the log begins anew; 0: none
-  std::string aside = {};        // where log and checkpoint go, or have gone; empty: they stay
+  std::uint64_t installing = 0;  // the checkpoint that is replacing the log; 0: none
+  std::string aside = {};        // where the old log and checkpoint are moved; empty: they stay
   GFS_FIELDS(cluster, chunk_size, epoch, installing, aside);
 };
 
@@ -34,7 +34,7 @@ const std::string kPath = "shadow";
 const std::string kTemporary = "shadow.tmp";
 constexpr std::size_t kSizeMax = 4096;
 
-// The kind byte of an entry, as the log has it.
+// The first byte of a log entry is the kind of its op.
 bool begins_epoch(const std::string& entry) {
   static const std::size_t kKind = OpBody(BeginEpochOp()).index();
   return !entry.empty() && static_cast<std::uint8_t>(entry.front()) == kKind;
@@ -83,7 +83,7 @@ Task<std::optional<KeptCopy::Place>> KeptCopy::open(std::optional<MasterState>& 
   if (!mark->aside.empty()) co_await move_to(mark->aside);
   const std::vector<std::string> segments = co_await segment_files(disk_),
                                  checkpoints = co_await checkpoint_files(disk_);
-  if (segments.empty() && checkpoints.empty()) co_return std::nullopt;  // it was interrupted at its begin
+  if (segments.empty() && checkpoints.empty()) co_return std::nullopt;  // the first begin() was interrupted
   co_return co_await recover(*mark, state);
 }
 
@@ -97,7 +97,7 @@ void KeptCopy::make_parts(MasterState& state) {
 Task<KeptCopy::Place> KeptCopy::recover(KeptMark mark, std::optional<MasterState>& state) {
   make_parts(state.emplace(mark.chunk_size));
   if (mark.installing != 0) {
-    // Without the checkpoint the log is as it was: a crash came first.
+    // If the checkpoint is missing, the crash happened before the log was changed.
     const bool there = co_await checkpoints_->has(mark.installing);
     if (there) {
       const MasterState loaded =
@@ -114,7 +114,7 @@ Task<KeptCopy::Place> KeptCopy::recover(KeptMark mark, std::optional<MasterState
   co_return place_;
 }
 
-// Of the log's last entry, if the last segment has one.
+// Returns the CRC32C of the last log entry, or 0 if the last segment is empty.
 Task<std::uint32_t> KeptCopy::last_digest() {
   const LogStore::Segment last = log_->segment_of(log_->last_index());
   if (last.path.empty()) co_return 0;
@@ -123,13 +123,13 @@ Task<std::uint32_t> KeptCopy::last_digest() {
   co_return content.records.empty() ? 0 : crc32c(content.records.back().op.view());
 }
 
-Task<> KeptCopy::rest() {
+Task<> KeptCopy::wait_for_checkpoint() {
   if (checkpointer_) co_await checkpointer_->stop();
 }
 
 Task<> KeptCopy::begin(Place place, MasterState& state) {
   PROBE("a shadow keeps what it fetched on its disk");
-  co_await rest();
+  co_await wait_for_checkpoint();
   make_parts(state);
   place_ = place;
   Result<> done = co_await install(state).outcome();
@@ -153,7 +153,7 @@ Task<> KeptCopy::install(MasterState& state) {
 }
 
 Task<> KeptCopy::begin_epoch(std::uint64_t epoch) {
-  // An empty segment would get a mark, and all that follows another index.
+  // LogStore::begin_epoch() would add a mark to an empty segment, which would shift all later indices.
   if (log_->first_index() == log_->last_index() + 1) {
     co_await log_->begin_after(place_.cluster, epoch, log_->last_index());
   } else {
@@ -181,7 +181,7 @@ void KeptCopy::tick() {
 
 Task<> KeptCopy::set_aside() {
   if (checkpointer_) {
-    co_await rest();
+    co_await wait_for_checkpoint();
     std::string place = fmt::format("lost/epoch-{}-index-{}", place_.epoch, log_->last_index());
     while (co_await disk_.exists(place)) place += "+";
     co_await disk_.make_directories(place);
@@ -201,7 +201,7 @@ Task<> KeptCopy::set_aside() {
   aside_.clear();
 }
 
-// A part of it may have been done before a crash.
+// Also completes a move that a crash has interrupted.
 Task<> KeptCopy::move_to(std::string place) {
   const bool kept = co_await disk_.exists(place);
   if (!kept) co_return;  // an operator has deleted it since
@@ -219,7 +219,7 @@ Task<> KeptCopy::move_to(std::string place) {
 
 Task<> KeptCopy::promote(std::uint64_t epoch, std::string followed) {
   if (!checkpointer_) co_await fail(Code::unavailable, "the copy of the master's state is not complete yet");
-  co_await rest();
+  co_await wait_for_checkpoint();
   std::shared_ptr<File> mark = co_await disk_.open(kPromoted, Disk::Mode::write);
   co_await mark->truncate(0);
   co_await mark->write_durably(0, Bytes::of(std::move(followed)));

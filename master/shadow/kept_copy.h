@@ -1,14 +1,14 @@
-// KeptCopy: what a shadow keeps on its disk, so that it can take the place of a master whose machine is lost.
+// KeptCopy: the on-disk state of a standby, with which it can replace a master whose machine is lost.
 //
 //   DATA/shadow                  what it follows: u32 CRC of the rest, msgpack KeptMark
 //   DATA/log, DATA/checkpoint    as in a master's directory, with the same entries at the same indices
-//   DATA/promoted                whom it followed before it became a master's
+//   DATA/promoted                the masters that it followed before its promotion
 //   DATA/lost/epoch-E-index-I    a copy that was replaced by that of another log; no program reads it
 //
-// The directory is a master's as soon as it has an identity: promote() writes that, of a later log epoch.
+// The directory becomes a master's directory when promote() writes an identity with a later log epoch.
 //
-// What was followed is appended before it is applied, so the directory never has less than the shadow shows. After an
-// error of append() other than no_space the owner ends the process.
+// Entries are appended before they are applied, so the directory has everything that the shadow serves. If append()
+// fails with any error but no_space, the owner terminates the process.
 //
 // Owned by Shadow; one call at a time; lives on its loop. The state is the follower's.
 #pragma once
@@ -28,7 +28,7 @@ namespace gfs::master {
 
 struct KeptMark;
 
-// In a master's directory that was a shadow's: whom that followed. The same --follow then means nothing.
+// The file that lists the masters which a promoted standby used to follow. A --follow with that value is ignored.
 inline constexpr const char* kPromoted = "promoted";
 std::string followed_text(const std::vector<bus::Address>& masters);
 
@@ -47,20 +47,20 @@ class KeptCopy {
 
   KeptCopy(Executor& executor, Disk& disk, Random& random, Settings settings);
 
-  // Locks the directory, and puts the state in it together. Nothing: it is empty. in_use, refused (it is something else),
-  // corrupt, wrong_version.
+  // Locks the directory and loads its state. Returns nullopt if it is empty. Fails with in_use, corrupt, wrong_version,
+  // or refused if it is not a standby's directory.
   Task<std::optional<Place>> open(std::optional<MasterState>& state);
-  // The state, which was fetched, takes the place of what is here. It stays where it is, and does not change meanwhile.
-  // After an error it can be repeated, and the next open() may find what was there before.
+  // Replaces the contents with a fetched state, which must not move, or change during the call. After an error, the
+  // call can be retried, and the next open() may find the previous contents.
   Task<> begin(Place place, MasterState& state);
-  // The next entries. An empty one is a mark.
+  // Appends the next entries. An empty entry is a mark.
   Task<> append(std::uint64_t term, std::vector<std::string> entries);
-  // Writes a checkpoint now and then. After the entries were applied.
+  // Writes a checkpoint when one is due. Call it after applying entries.
   void tick();
-  // Another log is followed from now on: moves away what there is of the old one.
+  // Moves the current copy to lost/, because the shadow now follows a different log.
   Task<> set_aside();
-  // Makes the directory that of a master, in this log epoch. The state must not change any more. `followed`: as in
-  // followed_text(), for kPromoted.
+  // Converts the directory to a master's directory with this log epoch. The state must no longer change. `followed` is
+  // the result of followed_text(), and is stored in kPromoted.
   Task<> promote(std::uint64_t epoch, std::string followed);
 
  private:
@@ -72,7 +72,7 @@ class KeptCopy {
   Task<std::uint32_t> last_digest();
   Task<> begin_epoch(std::uint64_t epoch);
   Task<> move_to(std::string place);
-  Task<> rest();  // until no checkpoint is being written
+  Task<> wait_for_checkpoint();
 
   // Set once.
   Executor& executor_;
@@ -86,7 +86,7 @@ class KeptCopy {
   std::unique_ptr<LogStore> log_;
   std::unique_ptr<CheckpointStore> checkpoints_;
   std::unique_ptr<Checkpointer> checkpointer_;  // null: nothing is here yet
-  std::string aside_;                           // what was here is on its way there
+  std::string aside_;                           // the destination of an unfinished set_aside()
 };
 
 }  // namespace gfs::master

@@ -1,7 +1,7 @@
 // MastersToFollow: the masters that a shadow may follow, and the one that it follows now.
 //
-// They are the members of the group, as the followed master names them, and the addresses that the shadow was given. A
-// master alone names no members: then it is the only one besides those given.
+// The candidates are the configured addresses and the group members that the current master reports. A single master
+// reports no members, and is then the only additional candidate.
 //
 // Pure. Owned by Follower.
 #pragma once
@@ -25,10 +25,10 @@ class MastersToFollow {
   void learn(std::vector<bus::Address> members);
   void go_to_next();
 
-  // The log of the current one is not the log that was followed before. Returns true if all masters have said so since
-  // the last accept(): then there is no such log any more.
+  // Notes that the current master has a different log than the shadow. Returns true if that holds for all masters since
+  // the last accept(), which means that the shadow's log no longer exists.
   bool reject();
-  // The current one has the same log.
+  // Notes that the current master has the same log as the shadow.
   void accept() { rejected_.clear(); }
 
  private:

@@ -16,20 +16,20 @@ class Alerts {
  public:
   static constexpr std::size_t kCodesMax = 256, kCodeMax = 64;
 
-  // Both are the master's time; 0: it is not so.
+  // Both times are on the master's clock, and 0 means unset.
   struct Entry {
-    WallMs told = 0;  // last, that it holds
+    WallMs told = 0;  // when the last firing alert was sent
     WallMs muted_until = 0;
   };
   const std::map<std::string, Entry, std::less<>>& all() const { return entries_; }
-  // For how many more ms; 0: it is not muted.
+  // Returns the remaining time of a mute in ms, or 0.
   WallMs muted(std::string_view code, WallMs now) const;
 
-  // Also drops that code's mute if it is over. too_large.
+  // Applies the op, and drops the code's mute if it has expired. May fail with too_large.
   Result<> note(const NoteAlertOp& op, WallMs now);
 
   std::string freeze() const;
-  // Adds what freeze() returned; malformed.
+  // Loads the result of freeze(). May fail with malformed.
   Result<> load(std::string_view piece);
   std::string dump() const;
 

@@ -57,10 +57,10 @@ void Raft::describe(const NameOf& name, Numbers& out) const {
   out.insert(out.end(), {log_.base(), log_.last(), log_.term_at(log_.base())});
   for (std::uint64_t index = log_.base() + 1; index <= log_.last(); ++index) out.push_back(log_.term_at(index));
   put(members_, name, out);
-  out.insert(out.end(), {alone_, durable_, given_, flight_.has_value(), commit_, matched_, owes_});
-  put(cut_, out);
+  out.insert(out.end(), {alone_, durable_, submitted_, flight_.has_value(), commit_, matched_, ack_pending_});
+  put(truncate_after_, out);
   if (flight_) out.insert(out.end(), {flight_->vote.term, name(flight_->vote.given), flight_->last});
-  out.insert(out.end(), {static_cast<std::uint64_t>(role_), name(leader_), name(heir_), handed_, checkpoint_});
+  out.insert(out.end(), {static_cast<std::uint64_t>(role_), name(leader_), name(transfer_target_), transfer_sent_, checkpoint_});
   out.push_back(wanted_.has_value());
   if (wanted_) {
     out.insert(out.end(), {wanted_->index, wanted_->term, name(wanted_->from)});

@@ -12,11 +12,11 @@ namespace gfs::master::raft {
 namespace {
 
 constexpr Duration kLeaseMargin = 10ms;
-// No master is configured to stay loyal for less, so the lease holds also where settings differ.
-constexpr Duration kLoyalMin = Settings().election_min;
-constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 62;  // no group gets there, and sums do not overflow
+// No master can be configured with a shorter election timeout, so the lease is safe even if their settings differ.
+constexpr Duration kElectionTimeoutMin = Settings().election_min;
+constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 62;  // never reached in practice; prevents overflow
 
-bool is_sound(const Message& message) {
+bool numbers_in_range(const Message& message) {
   for (std::uint64_t number : {message.term, message.index, message.log_term, message.at, message.entries_term,
                                message.count, message.commit}) {
     if (number >= kNumbersEnd) return false;
@@ -35,22 +35,22 @@ Raft::Raft(MasterId self, Kept kept, Settings settings, std::uint64_t seed, Inst
       alone_(kept.alone),
       vote_written_(kept.vote),
       durable_(log_.last()),
-      given_(log_.last()),
+      submitted_(log_.last()),
       random_(seed),
-      commit_(std::clamp(kept.commit, log_.base(), log_.last())),  // it may know of entries that never came here
-      heard_(MUTANT("raft_restart_forgets_leader") ? Instant{} : now) {
+      commit_(std::clamp(kept.commit, log_.base(), log_.last())),  // the commit index may be beyond the local log
+      leader_heard_at_(MUTANT("raft_restart_forgets_leader") ? Instant{} : now) {
   CHECK(!members_.empty(), "a master knows the members of its group");
   if (vote_.term < log_.last_term()) vote_ = vote_written_ = {log_.last_term(), {}};
   wait_for_leader(now);
-  // Nobody else can lead. A leader that is about to leave the group can, until the change is committed.
-  if (members().voters == std::vector{self_} && members_since() <= commit_) patience_ = now;
+  // A sole voter can campaign immediately. Until the membership is committed, however, a removed voter may still lead.
+  if (members().voters == std::vector{self_} && members_since() <= commit_) election_deadline_ = now;
   if (!alone_) return;
   CHECK(members().lone(self_), "whoever never had another member is alone");
   role_ = Role::leader;
   leader_ = self_;
   vote_.term = std::max<std::uint64_t>(vote_.term, 1);
   vote_.given = self_;
-  vote_written_ = {};  // and never, while it is alone
+  vote_written_ = {};  // a single master never writes its vote
   commit_ = log_.last();
 }
 
@@ -65,41 +65,41 @@ Message Raft::message(Message::Kind kind, MasterId to) const {
 
 void Raft::wait_for_leader(Instant now) {
   const Duration spread = settings_.election_max - settings_.election_min;
-  patience_ = now + settings_.election_min + slack_.silence +
+  election_deadline_ = now + settings_.election_min + slack_.silence +
               Duration(static_cast<Duration::rep>(random_.unit() * static_cast<double>(spread.count())));
 }
 
 void Raft::wait_for_election(Instant now) {
   wait_for_leader(now);
-  if (slack_.election > Duration::zero()) patience_ += random_.jitter(2 * slack_.election);
+  if (slack_.election > Duration::zero()) election_deadline_ += random_.jitter(2 * slack_.election);
 }
 
 void Raft::abstain(Instant now) {
-  if (leads() || now < patience_) return;
+  if (leads() || now < election_deadline_) return;
   follow(vote_.term, {}, now);
   wait_for_leader(now);
 }
 
 void Raft::note_stall(Instant now) {
   if (leads()) trusted_since_ = now;
-  patience_ = std::max(patience_, now + 2 * settings_.heartbeat);
+  election_deadline_ = std::max(election_deadline_, now + 2 * settings_.heartbeat);
 }
 
-bool Raft::hears_leader(Instant now) const { return leads() || now < heard_ + settings_.election_min; }
+bool Raft::hears_leader(Instant now) const { return leads() || now < leader_heard_at_ + settings_.election_min; }
 
 void Raft::follow(std::uint64_t term, MasterId leader, Instant now) {
   if (term > vote_.term) {
     vote_ = {term, {}};
     matched_ = 0;
-    owes_ = false;
+    ack_pending_ = false;
   }
   if (role_ != Role::follower) wait_for_leader(now);
   role_ = Role::follower;
   leader_ = leader;
   progress_.clear();
   votes_.clear();
-  heir_ = {};
-  handed_ = false;
+  transfer_target_ = {};
+  transfer_sent_ = false;
 }
 
 void Raft::step_down(Instant now) {
@@ -116,10 +116,10 @@ void Raft::tick(Instant now) {
       follow(vote_.term, {}, now);
       return;
     }
-    if (heir_.value != 0 && now >= heir_until_) {
-      heir_ = {};
-      // It was told to take over, and may still do so: in this term there is no lease any more.
-      if (handed_) {
+    if (transfer_target_.value != 0 && now >= transfer_deadline_) {
+      transfer_target_ = {};
+      // The target may still start its election, so this leader can never hold a lease again in this term.
+      if (transfer_sent_) {
         PROBE("a leader stepped down as its heir did not take over");
         follow(vote_.term, {}, now);
         return;
@@ -128,21 +128,21 @@ void Raft::tick(Instant now) {
     if (now >= next_beat_) beat(now);
     return;
   }
-  if (now < patience_) return;
-  // Its vote has not even left yet; the time counts from the end of that write.
+  if (now < election_deadline_) return;
+  // The vote is not sent until it is durable, so the timeout starts when that write completes.
   if (vote_ != vote_written_ && !MUTANT("fixed_election_timeout")) return;
   wait_for_election(now);
-  if (stands()) try_election(now);
+  if (may_campaign()) start_pre_vote(now);
 }
 
-// Whoever has the change that removes it in its log may be the only one with a complete log, until that is committed.
-bool Raft::stands() const {
+// A master may campaign until its own removal is committed, because it may be the only master with a complete log.
+bool Raft::may_campaign() const {
   if (wanted_) return false;
   const bool leaves = members_since() > commit_ && members_.size() > 1 && members_.rbegin()[1].members.votes(self_);
   return members().votes(self_) || leaves;
 }
 
-void Raft::try_election(Instant now) {
+void Raft::start_pre_vote(Instant now) {
   if (MUTANT("raft_no_trial")) return campaign(false, now);
   role_ = Role::trying;
   leader_ = {};
@@ -153,14 +153,14 @@ void Raft::try_election(Instant now) {
 }
 
 void Raft::campaign(bool handed, Instant now) {
-  if (!stands() || leads()) return;
+  if (!may_campaign() || leads()) return;
   role_ = Role::candidate;
   leader_ = {};
   const bool skips = std::exchange(skips_terms_, false) && !handed && !MUTANT("forgotten_term_reused");
   vote_ = {vote_.term + 1 + (skips ? random_.below(settings_.term_skip + 1) : 0), self_};
   matched_ = 0;
-  owes_ = false;
-  votes_.clear();  // its own counts when it is on the disk
+  ack_pending_ = false;
+  votes_.clear();  // its own vote counts once it is durable
   wait_for_election(now);
   ask_votes(false, handed);
 }
@@ -199,16 +199,16 @@ void Raft::lead(Instant now) {
   leader_ = self_;
   may_have_forgotten_ = false;
   trusted_since_ = now;
-  heir_ = {};
-  handed_ = false;
+  transfer_target_ = {};
+  transfer_sent_ = false;
   progress_.clear();
   add(vote_.term, 1, {});
   update_followers();
   beat(now);
 }
 
-// Two that try at the same time would take the votes from each other: the one with the longer log goes on, as the other
-// cannot win. If they are equal it is the one with the lower id.
+// Avoids a split vote between two simultaneous pre-votes. The master with the more recent log continues, because the
+// other cannot win. With equal logs, the master with the lower id continues.
 bool Raft::yields_to(const Message& ask, Instant now) {
   const bool equal = std::pair(ask.log_term, ask.index) == std::pair(log_.last_term(), log_.last());
   if (role_ == Role::trying && equal && self_ < ask.from) return false;
@@ -216,16 +216,16 @@ bool Raft::yields_to(const Message& ask, Instant now) {
     role_ = Role::follower;
     votes_.clear();
   }
-  patience_ = std::max(patience_, now + settings_.election_min / 3 + slack_.election);
+  election_deadline_ = std::max(election_deadline_, now + settings_.election_min / 3 + slack_.election);
   return true;
 }
 
 void Raft::note_gone(MasterId master) {
   if (role_ != Role::follower || master != leader_ || master.value == 0) return;
-  // One after the other.
+  // Stagger the elections by id, to avoid a split vote.
   const std::vector<MasterId>& voters = members().voters;
   const auto rank = std::ranges::count_if(voters, [&](MasterId one) { return one < self_ && one != master; });
-  patience_ = std::min(patience_, heard_ + settings_.election_min + settings_.heartbeat * (1 + 2 * rank) / 3);
+  election_deadline_ = std::min(election_deadline_, leader_heard_at_ + settings_.election_min + settings_.heartbeat * (1 + 2 * rank) / 3);
 }
 
 void Raft::on_ask_vote(const Message& ask, Instant now) {
@@ -240,9 +240,9 @@ void Raft::on_ask_vote(const Message& ask, Instant now) {
     vote.at = may_have_forgotten_ ? 1 : 0;
   } else {
     const bool free = vote_.given == ask.from || (vote_.given.value == 0 && leader_.value == 0);
-    // A refusal may have brought it to this term while an earlier leader still has a lease from it.
-    const bool loyal = !ask.handed && hears_leader(now) && !MUTANT("raft_loyal_in_one_term_only");
-    vote.granted = complete && !loyal && (free || MUTANT("raft_votes_twice"));
+    // A rejection may have moved this master to the new term while the previous leader's lease still depends on it.
+    const bool leader_alive = !ask.handed && hears_leader(now) && !MUTANT("raft_loyal_in_one_term_only");
+    vote.granted = complete && !leader_alive && (free || MUTANT("raft_votes_twice"));
     if (vote.granted) {
       vote_.given = ask.from;
       wait_for_election(now);
@@ -262,27 +262,27 @@ void Raft::on_vote(const Message& vote, Instant now) {
 
 Raft::Range Raft::receive(const Message& message, Instant now) {
   using enum Message::Kind;
-  if (message.to != self_ || message.from == self_ || alone_ || !is_sound(message)) return {};
-  const bool ask = message.kind == ask_vote, leads_there = message.kind == append || message.kind == install;
-  // A trial is about a term that has not begun. Its refusal shows the term of whoever refused.
+  if (message.to != self_ || message.from == self_ || alone_ || !numbers_in_range(message)) return {};
+  const bool ask = message.kind == ask_vote, from_leader = message.kind == append || message.kind == install;
+  // Pre-vote requests and grants carry a future term. Only a rejection carries the sender's actual term.
   const bool real = !message.trial || (!ask && !(message.kind == vote && message.granted));
   if (real && message.term > vote_.term) {
-    // Whoever left the group cannot depose its leader by an answer.
-    if (leads() && !ask && !leads_there && !progress_.contains(message.from)) return {};
-    // Whoever hears a leader deposes it only if it asks for that.
+    // A reply from a removed member must not depose the leader.
+    if (leads() && !ask && !from_leader && !progress_.contains(message.from)) return {};
+    // While the leader is alive, ignore vote requests unless the leader itself requested the election.
     if (ask && !message.handed && hears_leader(now)) return {};
-    follow(message.term, leads_there ? message.from : MasterId{}, now);
+    follow(message.term, from_leader ? message.from : MasterId{}, now);
   }
   if (real && message.term < vote_.term) {
-    if (!ask && !leads_there) return {};
+    if (!ask && !from_leader) return {};
     // The sender learns the term, and steps down or tries again.
     out_.push_back(this->message(ask ? vote : appended, message.from));
     return {};
   }
-  if (leads_there) {
+  if (from_leader) {
     if (leads()) return {};
     if (role_ != Role::follower || leader_ != message.from) follow(message.term, message.from, now);
-    heard_ = now;
+    leader_heard_at_ = now;
     may_have_forgotten_ = false;
     stamp_ = message.stamp;
     wait_for_leader(now);
@@ -320,8 +320,8 @@ Instant Raft::confirmed(Instant now) const {
 bool Raft::has_lease(Instant now) const {
   if (!leads() || !settled()) return false;
   if (alone_) return true;
-  if (handed_ && !MUTANT("raft_lease_after_handover")) return false;
-  const Duration length = std::min(settings_.election_min, kLoyalMin) * 100 / 101 - kLeaseMargin;
+  if (transfer_sent_ && !MUTANT("raft_lease_after_handover")) return false;
+  const Duration length = std::min(settings_.election_min, kElectionTimeoutMin) * 100 / 101 - kLeaseMargin;
   return now < confirmed(now) + length * (MUTANT("raft_long_lease") ? 10 : 1);
 }
 

@@ -1,21 +1,21 @@
-// Raft: how the masters of a group agree on one log. The algorithm alone: messages, time and finished writes go in;
-// messages, entries to write and the committed index come out.
+// Raft: the consensus algorithm with which the masters agree on one log, without any I/O. Its inputs are messages, time
+// and completed writes. Its outputs are messages, entries to write and the commit index.
 //
 //   receive(), tick(), propose()   may change what is to be written, sent and committed
-//   next_write(), written()        one write at a time: first the vote, then what is cut off, then new entries
-//   take_messages()                waits for the vote's write: nobody hears of a term that a power cut could undo
+//   next_write(), written()        one write at a time: first the vote, then a truncation, then new entries
+//   take_messages()                holds messages until the vote is durable, so a crash cannot undo an announced term
 //   due(), append()                entries for a follower; the caller adds their bytes
 //
 // An entry is committed when a majority of the voters has it on disk and its term is the leader's own. A leader begins
 // with an empty entry, so that this holds soon.
 //
-// * A master asks on trial before it stands for election, and nobody votes against a leader that he has just heard. So
-//   a master that was cut off deposes nobody when it returns.
-// * A leader that no majority has answered for `election_max` steps down.
-// * The owner lengthens these times on slow disks and links (Slack). The lease does not depend on that.
-// * The lease: until it ends no other leader can exist, by clocks that differ in speed by at most 1 %.
-// * Members change one voter at a time, and count from the moment at which the entry is in the log.
-// * A master that never had another member stays leader in its term, without an election.
+// * A master holds a pre-vote (a trial) before an election, and no master votes while it hears from a leader. A master
+//   that returns from a partition therefore cannot depose the leader.
+// * A leader steps down if no majority has replied for `election_max`.
+// * The owner extends these timeouts on slow disks and links (Slack). That does not affect the lease.
+// * No other leader can exist until the lease expires, provided that clock rates differ by at most 1 %.
+// * The membership changes by one voter at a time, and a change takes effect as soon as its entry is in the log.
+// * A master that has always been alone remains the leader of its term, without an election.
 //
 // Pure; copies are independent. Owned by RaftDriver.
 #pragma once
@@ -38,13 +38,13 @@ namespace gfs::master::raft {
 
 struct Vote {
   std::uint64_t term = 0;
-  MasterId given;  // 0: nobody got it in this term
+  MasterId given;  // the candidate voted for in this term; 0: none
   bool operator==(const Vote&) const = default;
 };
 
 struct Settings {
   Duration heartbeat = 30ms;
-  Duration election_min = 150ms, election_max = 300ms;  // without a word from the leader
+  Duration election_min = 150ms, election_max = 300ms;  // the range of the election timeout
   // A master that has heard no leader since its start may have been restored from an image, and have forgotten a term.
   // An election that needs such a master skips up to this many terms at random, so that two logs do not get different
   // entries with the same term, which could not be told apart.
@@ -61,31 +61,31 @@ struct Slack {
 
 enum class Role : std::uint8_t { follower, trying, candidate, leader };
 
-// What a master knows of a follower.
+// The leader's view of a follower.
 struct Progress {
   enum class State : std::uint8_t { streaming, probing, installing };
   State state = State::streaming;
-  std::uint64_t match = 0;            // its log is the leader's up to here, on its disk
-  std::uint64_t next = 1;             // the next entry for it
-  std::deque<std::uint64_t> flights;  // last entries of messages without an answer
-  Instant heard{};                    // the leader's clock when it sent what the follower answered last
+  std::uint64_t match = 0;            // the last entry that is known to match and be durable there
+  std::uint64_t next = 1;             // the next entry to send
+  std::deque<std::uint64_t> flights;  // the last entry of each unacknowledged message
+  Instant heard{};                    // when the leader sent the latest message that the follower has answered
   Instant matched{};                  // the leader's clock when `match` last rose
   bool operator==(const Progress&) const = default;
 };
 
 class Raft {
  public:
-  // What was on the disk at the start.
+  // The persistent state at startup.
   struct Kept {
     Vote vote;
     TermLog log;
-    std::vector<MembersAt> members;  // the last one up to the log's base, and those of later entries
+    std::vector<MembersAt> members;  // the membership at the log's base, followed by later changes
     std::uint64_t commit = 0;        // known to be committed
     bool alone = false;              // it never had another member
   };
   struct Write {
     std::optional<Vote> vote;
-    std::optional<std::uint64_t> keep;  // entries after this one go
+    std::optional<std::uint64_t> keep;  // truncate the log after this entry
     std::uint64_t first = 1, last = 0;  // new entries; none if last < first
   };
   struct Range {
@@ -102,21 +102,22 @@ class Raft {
   Raft(MasterId self, Kept kept, Settings settings, std::uint64_t seed, Instant now);
 
   void tick(Instant now);
-  // Returns the entries of the message that are new in this log; older entries from there on are gone.
+  // Returns the range of the message's entries that were added to the log. They replace any entries from that index on.
   Range receive(const Message& message, Instant now);
-  // Adds entries, whose bytes the caller has; returns the first. unavailable: this is no leader, or it hands over.
+  // Appends entries, whose contents the caller keeps, and returns the first index. Fails with unavailable if this
+  // master is not the leader or is transferring the leadership.
   Result<std::uint64_t> propose(std::uint64_t count);
-  // The next entry sets the members. unavailable; conflict: the change before is not committed yet, or this one changes
-  // more than one voter.
+  // Appends a membership change. Also fails with conflict if the previous change is not committed yet, or if more than
+  // one voter would change.
   Result<std::uint64_t> propose(Members members);
-  // Takes back the last entries, which could not be written. Only a master without other members can do that.
+  // Removes the entries after `last`, which could not be written. Only a master without other members may do so.
   void withdraw(std::uint64_t last);
-  // Hands the leadership over as soon as that voter has everything. invalid_argument: it is none.
+  // Transfers the leadership as soon as `to` has caught up. Fails with invalid_argument unless it is another voter.
   Result<> hand_over(MasterId to, Instant now);
   void campaign(bool handed, Instant now);
-  // Becomes follower: its disk fails, or is too slow.
+  // Makes the leader a follower, because its disk is failing or too slow.
   void step_down(Instant now);
-  // The connection to this master broke: if it leads, nobody has to wait for it longer than its lease may last.
+  // Reports a broken connection. If `master` is the leader, an election starts soon after its lease must have expired.
   void note_gone(MasterId master);
   void set_slack(Slack slack) { slack_ = slack; }
   // This process did not run for a while, so the silence of others means nothing yet: their messages may be queued.
@@ -125,21 +126,21 @@ class Raft {
   // forgotten in time, so that clients are not sent to it.
   void abstain(Instant now);
 
-  // Nothing while a write is under way, or if there is nothing to write.
+  // Returns nullopt while a write is in progress, or if there is nothing to write.
   std::optional<Write> next_write();
   void written(Instant now);
   std::vector<Message> take_messages();
 
-  // The entries that the follower should get now: all of one term.
+  // Returns the entries to send to a follower now. They all have the same term.
   Range due(MasterId to) const;
-  // The message for them, up to `last`.
+  // Builds the message for the due entries up to `last`.
   Message append(MasterId to, std::uint64_t last, Instant now);
 
-  // There is a checkpoint of this entry. Followers that lack entries up to `begin` get it.
+  // Reports a checkpoint at `index`. Followers that lack entries up to `begin` must install it.
   void note_checkpoint(std::uint64_t index, std::uint64_t begin);
   // The checkpoint that this master has to fetch before it can follow.
   const std::optional<Checkpoint>& wanted() const { return wanted_; }
-  // It is here, and the log begins after it.
+  // Reports that the checkpoint is installed, and that the log now starts after it.
   void installed(const Checkpoint& checkpoint, Instant now);
 
   MasterId self() const { return self_; }
@@ -155,31 +156,31 @@ class Raft {
   const Members& members() const { return members_.back().members; }
   std::uint64_t members_since() const { return members_.back().index; }
   const std::map<MasterId, Progress>& progress() const { return progress_; }
-  bool handing_over() const { return heir_.value != 0; }
+  bool handing_over() const { return transfer_target_.value != 0; }
   bool alone() const { return alone_; }
   // A leader has other entries than those that are committed here: a majority has lost part of its log.
   bool diverged() const { return diverged_; }
-  // What this master heard last of how far its leader had committed, and when. Never: Instant{}.
+  // The commit index that the leader last announced, and when. The time is Instant{} if there was no announcement.
   struct Known {
     std::uint64_t commit = 0;
     Instant at{};
   };
-  const Known& told() const { return told_; }
-  // An entry of this term is committed: everything that was acknowledged before is known.
+  const Known& told() const { return leader_commit_; }
+  // Whether an entry of this term is committed, so that the commit index covers all acknowledged changes.
   bool settled() const { return alone_ || log_.term_at(commit_) == vote_.term; }
-  // At that time this was the leader: a majority has confirmed it since.
+  // Returns the latest time for which a majority has confirmed that this master was the leader.
   Instant confirmed(Instant now) const;
   bool has_lease(Instant now) const;
-  // All that decides what it will do, besides time and chance.
+  // Encodes all state that determines the future behaviour, except time and randomness.
   void describe(const NameOf& name, Numbers& out) const;
 
  private:
   bool hears_leader(Instant now) const;
-  bool stands() const;
+  bool may_campaign() const;
   bool yields_to(const Message& ask, Instant now);
   void follow(std::uint64_t term, MasterId leader, Instant now);
   void lead(Instant now);
-  void try_election(Instant now);
+  void start_pre_vote(Instant now);
   void ask_votes(bool trial, bool handed);
   void count_votes(Instant now);
   void wait_for_leader(Instant now);
@@ -197,31 +198,31 @@ class Raft {
   void cut(std::uint64_t index);
   void set_members(std::uint64_t index, Members members);
   void update_followers();
-  void call_heir();
+  void prompt_transfer_target();
   void commit_by_majority(Instant now);
   void commit_to(std::uint64_t index);
   void beat(Instant now);
   void beat(MasterId to, Instant now);
-  // The entries that are certainly those of the leader, and on this disk.
-  std::uint64_t sure() const;
-  void tell_sure();
+  // Returns the last index that is durable here and known to match the leader's log.
+  std::uint64_t ack_index() const;
+  void send_ack();
   Message message(Message::Kind kind, MasterId to) const;
 
   // Set once.
   MasterId self_;
   Settings settings_;
 
-  // State: what must be on the disk.
+  // State that must be persisted.
   Vote vote_;
   TermLog log_;
   std::vector<MembersAt> members_;
   bool alone_;
 
-  // State: what is there.
+  // State of the disk.
   Vote vote_written_;
   std::uint64_t durable_ = 0;         // entries up to here are on the disk
-  std::uint64_t given_ = 0;           // and those up to here were given to it
-  std::optional<std::uint64_t> cut_;  // what lies behind this entry there must go
+  std::uint64_t submitted_ = 0;           // entries up to here were returned by next_write()
+  std::optional<std::uint64_t> truncate_after_;  // the log on disk must be truncated after this entry
   struct Flight {
     Vote vote;
     std::uint64_t last = 0;
@@ -234,28 +235,28 @@ class Raft {
   Slack slack_;
   bool diverged_ = false;
   bool may_have_forgotten_ = settings_.term_skip > 0;
-  bool skips_terms_ = false;  // in the election that is being tried
+  bool skips_terms_ = false;  // applies to the election after the current pre-vote
   Role role_ = Role::follower;
   MasterId leader_;
   std::uint64_t commit_ = 0;
-  std::uint64_t matched_ = 0;  // the log is that of the leader of this term up to here
-  bool owes_ = false;          // the leader is to hear when more of it is on the disk
+  std::uint64_t matched_ = 0;  // the log matches the current leader's up to here
+  bool ack_pending_ = false;          // send an acknowledgement when more entries are durable
   std::int64_t stamp_ = 0;     // of the leader's last message
-  Instant heard_{};            // the leader, or the start: what was heard before that is forgotten
-  Known told_;
-  Instant patience_{};  // then there is an election
+  Instant leader_heard_at_{};            // initially the start time, because a lease from before a restart may still be valid
+  Known leader_commit_;
+  Instant election_deadline_{};
   std::map<MasterId, bool> votes_;
   std::vector<Message> out_;
   std::optional<Checkpoint> wanted_;
 
   // State: as the leader.
   std::map<MasterId, Progress> progress_;
-  // Since then a majority has to answer. Nothing: since the next tick, as there are new voters.
+  // The start of the quorum timeout. It is reset when the voters change, and then starts at the next tick.
   std::optional<Instant> trusted_since_;
   Instant next_beat_{};
-  MasterId heir_;
-  Instant heir_until_{};
-  bool handed_ = false;  // in this term another one was told to take over: the lease is worth nothing
+  MasterId transfer_target_;
+  Instant transfer_deadline_{};
+  bool transfer_sent_ = false;  // another master was told to campaign in this term, which voids the lease
   std::uint64_t checkpoint_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Raft: the log, and how it gets to the followers.
+// The log replication of Raft.
 #include <algorithm>
 #include <utility>
 
@@ -11,7 +11,7 @@ namespace gfs::master::raft {
 
 namespace {
 
-constexpr std::size_t kFlightsMax = 4;  // messages with entries under way to a follower
+constexpr std::size_t kFlightsMax = 4;  // unacknowledged messages with entries, per follower
 
 std::int64_t stamp_of(Instant now) { return now.time_since_epoch().count(); }
 
@@ -39,23 +39,23 @@ void Raft::cut(std::uint64_t index) {
   CHECK(index >= commit_, "committed entries stay");
   log_.cut(index);
   while (members_.size() > 1 && members_.back().index > index) members_.pop_back();
-  if (given_ > index) cut_ = std::min(cut_.value_or(index), index);
-  given_ = std::min(given_, index);
+  if (submitted_ > index) truncate_after_ = std::min(truncate_after_.value_or(index), index);
+  submitted_ = std::min(submitted_, index);
   durable_ = std::min(durable_, index);
   if (flight_ && !MUTANT("raft_trusts_replaced_write")) flight_->last = std::min(flight_->last, index);
 }
 
 Result<std::uint64_t> Raft::propose(std::uint64_t count) {
   if (!leads()) return fail(Code::unavailable, "this master does not lead");
-  if (heir_.value != 0) return fail(Code::unavailable, "this master hands the leadership over");
+  if (transfer_target_.value != 0) return fail(Code::unavailable, "this master hands the leadership over");
   const std::uint64_t first = log_.last() + 1;
   add(vote_.term, count, {});
   return first;
 }
 
 Result<std::uint64_t> Raft::propose(Members members) {
-  const bool hasty = (members_since() > commit_ || !settled()) && !MUTANT("raft_hasty_members");
-  if (leads() && hasty) return fail(Code::conflict, "the change of members before is not committed yet");
+  const bool change_pending = (members_since() > commit_ || !settled()) && !MUTANT("raft_hasty_members");
+  if (leads() && change_pending) return fail(Code::conflict, "the change of members before is not committed yet");
   if (voters_changed(this->members(), members) > 1 || members.voters.empty())
     return fail(Code::conflict, "one voter can come or go at a time, and one must stay");
   Result<std::uint64_t> index = propose(1);
@@ -74,32 +74,32 @@ void Raft::withdraw(std::uint64_t last) {
 
 Result<> Raft::hand_over(MasterId to, Instant now) {
   if (!leads()) return fail(Code::unavailable, "this master does not lead");
-  const auto heir = progress_.find(to);
-  if (!members().votes(to) || heir == progress_.end())
+  const auto target = progress_.find(to);
+  if (!members().votes(to) || target == progress_.end())
     return fail(Code::invalid_argument, "only another voter can take the leadership over");
-  heir_ = to;
-  heir_until_ = now + settings_.election_max + slack_.election;
-  call_heir();
+  transfer_target_ = to;
+  transfer_deadline_ = now + settings_.election_max + slack_.election;
+  prompt_transfer_target();
   return {};
 }
 
-// Again with each of its answers, as the message may be lost.
-void Raft::call_heir() {
-  const auto heir = progress_.find(heir_);
-  if (heir == progress_.end() || heir->second.match < log_.last()) return;
-  handed_ = true;
-  out_.push_back(message(Message::Kind::campaign, heir_));
+// Tells the transfer target to campaign. Repeated after each of its replies, because the message may be lost.
+void Raft::prompt_transfer_target() {
+  const auto target = progress_.find(transfer_target_);
+  if (target == progress_.end() || target->second.match < log_.last()) return;
+  transfer_sent_ = true;
+  out_.push_back(message(Message::Kind::campaign, transfer_target_));
 }
 
 std::optional<Raft::Write> Raft::next_write() {
   const bool vote = !alone_ && vote_ != vote_written_;
-  if (flight_ || (!vote && !cut_ && given_ == log_.last())) return std::nullopt;
+  if (flight_ || (!vote && !truncate_after_ && submitted_ == log_.last())) return std::nullopt;
   Write write;
   if (vote) write.vote = vote_;
-  write.keep = std::exchange(cut_, std::nullopt);
-  write.first = given_ + 1;
-  write.last = given_ = log_.last();
-  flight_ = Flight{alone_ ? Vote{} : vote_, given_};
+  write.keep = std::exchange(truncate_after_, std::nullopt);
+  write.first = submitted_ + 1;
+  write.last = submitted_ = log_.last();
+  flight_ = Flight{alone_ ? Vote{} : vote_, submitted_};
   return write;
 }
 
@@ -114,21 +114,21 @@ void Raft::written(Instant now) {
     count_votes(now);
   }
   if (leads()) return commit_by_majority(now);
-  if (owes_) tell_sure();
+  if (ack_pending_) send_ack();
 }
 
-std::uint64_t Raft::sure() const {
+std::uint64_t Raft::ack_index() const {
   const std::uint64_t here = MUTANT("raft_answers_before_sync") ? log_.last() : durable_;
   return std::min(here, std::max(matched_, commit_));
 }
 
-void Raft::tell_sure() {
+void Raft::send_ack() {
   if (leader_.value == 0) return;
   Message answer = message(Message::Kind::appended, leader_);
   answer.granted = true;
-  answer.index = sure();
+  answer.index = ack_index();
   answer.stamp = stamp_;
-  owes_ = answer.index < matched_;
+  ack_pending_ = answer.index < matched_;
   out_.push_back(std::move(answer));
 }
 
@@ -156,12 +156,12 @@ Raft::Range Raft::on_append(const Message& ask, Instant now) {
   }
   wanted_.reset();  // another leader may have a longer log
   Range taken;
-  // The first entry that is missing here, or is another leader's.
+  // Find the first entry that is missing here or has a conflicting term.
   std::uint64_t first = std::max(ask.index, commit_) + 1;
   while (first <= end && log_.has(first) && log_.term_at(first) == ask.entries_term && !MUTANT("raft_cuts_what_fits"))
     first = log_.end_of_term(first) + 1;
   if (first <= end) {
-    // No leader says this: a gap, terms that fall, or other entries than it sent before.
+    // Ignore invalid messages: a gap, a decreasing term, or entries that contradict this leader's earlier entries.
     const bool changed = first <= matched_ && !MUTANT("raft_cuts_what_fits");
     if (first > log_.last() + 1 || log_.term_at(first - 1) > ask.entries_term || changed) return {};
     if (first <= log_.last()) {
@@ -173,12 +173,12 @@ Raft::Range Raft::on_append(const Message& ask, Instant now) {
   }
   matched_ = std::max(matched_, end);
   commit_to(std::min(ask.commit, matched_));
-  told_ = {ask.commit, now};
+  leader_commit_ = {ask.commit, now};
   answer.granted = true;
-  answer.index = sure();
-  owes_ = answer.index < matched_;
-  // New entries are answered once, when they are on the disk.
-  if (taken.empty() || !owes_) out_.push_back(std::move(answer));
+  answer.index = ack_index();
+  ack_pending_ = answer.index < matched_;
+  // New entries are acknowledged only once, when they are durable.
+  if (taken.empty() || !ack_pending_) out_.push_back(std::move(answer));
   return taken;
 }
 
@@ -200,7 +200,7 @@ void Raft::on_appended(const Message& answer, Instant now) {
     beat(answer.from, now);
   }
   commit_by_majority(now);
-  if (heir_ == answer.from) call_heir();
+  if (transfer_target_ == answer.from) prompt_transfer_target();
 }
 
 void Raft::on_rejected(Progress& follower, const Message& answer, Instant now) {
@@ -209,7 +209,7 @@ void Raft::on_rejected(Progress& follower, const Message& answer, Instant now) {
     PROBE("a follower went back in time");
     follower.match = 0;
   }
-  // An answer to something older.
+  // Ignore replies to outdated messages.
   if (answer.at <= follower.match || follower.state == Progress::State::installing) return;
   if (follower.state == Progress::State::probing && answer.at + 1 != follower.next) return;
   const std::uint64_t agreed = log_.last_up_to(answer.index, answer.log_term);
@@ -221,15 +221,15 @@ void Raft::on_rejected(Progress& follower, const Message& answer, Instant now) {
 
 void Raft::on_install(const Message& ask, Instant now) {
   if (ask.index > commit_ && log_.has(ask.index) && log_.term_at(ask.index) == ask.log_term) {
-    // The log goes on from there: nothing has to be fetched.
+    // The log already contains that entry, so the checkpoint is not needed.
     matched_ = std::max(matched_, ask.index);
     commit_to(ask.index);
   }
   const bool new_one = ask.index > commit_ && (!wanted_ || wanted_->index < ask.index || wanted_->from != ask.from);
   if (new_one && !ask.members.empty())
     wanted_ = Checkpoint{ask.index, ask.log_term, ask.members.front().members, ask.from};
-  heard_ = now;
-  tell_sure();
+  leader_heard_at_ = now;
+  send_ack();
 }
 
 void Raft::installed(const Checkpoint& checkpoint, Instant) {
@@ -237,9 +237,9 @@ void Raft::installed(const Checkpoint& checkpoint, Instant) {
   wanted_.reset();
   log_ = TermLog(checkpoint.index, checkpoint.term);
   members_ = {{checkpoint.index, checkpoint.members}};
-  commit_ = matched_ = durable_ = given_ = checkpoint_ = checkpoint.index;
-  cut_.reset();
-  tell_sure();
+  commit_ = matched_ = durable_ = submitted_ = checkpoint_ = checkpoint.index;
+  truncate_after_.reset();
+  send_ack();
 }
 
 void Raft::note_checkpoint(std::uint64_t index, std::uint64_t begin) {
@@ -263,7 +263,7 @@ void Raft::update_followers() {
 
 void Raft::commit_to(std::uint64_t index) {
   commit_ = std::max(commit_, index);
-  if (wanted_ && wanted_->index <= commit_) wanted_.reset();  // it would take back what is committed
+  if (wanted_ && wanted_->index <= commit_) wanted_.reset();  // installing it would discard committed entries
 }
 
 void Raft::commit_by_majority(Instant now) {
@@ -277,7 +277,7 @@ void Raft::commit_by_majority(Instant now) {
   const bool members_changed = members_since() > commit_ && members_since() <= reached;
   commit_to(reached);
   if (!members_changed) return;
-  beat(now);  // also to those that are members no more
+  beat(now);  // also informs the removed members
   std::erase_if(progress_, [this](const auto& one) { return !members().has(one.first); });
   if (members().votes(self_)) return;
   PROBE("a leader left the group");
@@ -312,8 +312,8 @@ Raft::Range Raft::due(MasterId to) const {
   const auto found = progress_.find(to);
   if (!leads() || found == progress_.end()) return {};
   const Progress& follower = found->second;
-  // A master that gets its first companion begins to keep its vote, in the same write as that change. If it lost both it
-  // would lead on in the same term, with other entries than those that it had sent.
+  // A single master first persists its vote in the write that adds a second member. Send nothing until then: if a crash
+  // lost that write, the master would continue in the same term with entries that differ from those it had sent.
   const bool kept = vote_ == vote_written_ || MUTANT("raft_first_companion_early");
   const bool ready = kept && follower.state == Progress::State::streaming && follower.flights.size() < kFlightsMax;
   if (!ready || follower.next > log_.last()) return {};

@@ -1,7 +1,7 @@
 // TermLog: the terms of a log's entries. Entries of one term follow each other, so it needs one row per term.
 //
-// An entry is known by its index and its term: two logs that have the same term at an index have the same entries up to
-// there. Entry 0, of term 0, is the empty beginning.
+// An entry is identified by its index and term: two logs with the same term at an index are identical up to there.
+// Entry 0, with term 0, stands for the empty log.
 //
 // Pure.
 #pragma once
@@ -13,7 +13,7 @@ namespace gfs::master::raft {
 
 class TermLog {
  public:
-  // A log whose entries up to `base` are only in a checkpoint. `term`: of that entry.
+  // Creates a log whose entries up to `base` exist only in a checkpoint. `term` is the term of that entry.
   explicit TermLog(std::uint64_t base = 0, std::uint64_t term = 0) : base_(base), base_term_(term), last_(base) {}
 
   std::uint64_t base() const { return base_; }

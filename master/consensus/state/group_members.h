@@ -12,7 +12,7 @@
 namespace gfs::master {
 
 raft::Members members_of(const std::vector<bus::MasterInfo>& masters);
-// Nothing: the log's entry is no SetMastersOp. malformed.
+// Returns nullopt if the entry is not a SetMastersOp. May fail with malformed.
 Result<std::optional<raft::Members>> members_set_by(std::string_view entry);
 
 }  // namespace gfs::master

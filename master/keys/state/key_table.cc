@@ -11,8 +11,8 @@ namespace gfs::master {
 
 namespace {
 
-// Of a frozen revision: the cluster is open; each key has a path. Older programs refuse such keys: they would let them
-// reach everything.
+// Flags in the stored revision: the table is open, and each key has a path field. Older versions reject a table with
+// paths, because they would not enforce the limits.
 constexpr std::uint64_t kOpen = std::uint64_t{1} << 63, kPaths = std::uint64_t{1} << 62;
 
 }  // namespace

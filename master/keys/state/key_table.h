@@ -1,5 +1,5 @@
-// KeyTable: the keys that are let into the cluster, by their public halves. Empty: the cluster has no keys. While it
-// changes over to keys, it is open: others are let in, too.
+// KeyTable: the authorized keys, by public key. It is empty in a cluster without keys. During the migration to keys it
+// is "open", which means that connections without a key are accepted as well.
 //
 // Pure: part of the state that the log rebuilds. Owned by MasterState.
 #pragma once
@@ -19,19 +19,19 @@ namespace gfs::master {
 
 class KeyTable {
  public:
-  static constexpr std::size_t kMost = 2048;  // one answer has room for all of them
+  static constexpr std::size_t kMost = 2048;  // so that the whole list fits into one reply
   static constexpr std::size_t kNameMax = 64, kNodeMax = 64, kAddressMax = 256, kPathMax = 256;
 
-  // invalid_argument, naming the key that makes no sense.
+  // Fails with invalid_argument, and names the invalid key.
   static Result<> check(const ChangeKeysOp& op);
-  // conflict, too_large: nothing has changed.
+  // Fails with conflict or too_large, in which case nothing changes.
   Result<> change(const ChangeKeysOp& op, std::uint64_t index);
 
-  // The keys of a master that is no member any more.
+  // Removes the keys of a master that has left the group.
   void forget(std::string_view node, std::uint64_t index);
 
   const std::map<bus::PublicKey, bus::KeyInfo>& all() const { return keys_; }
-  // Null: it is not there, or its time is over.
+  // Returns null if the key is unknown or has expired.
   const bus::KeyInfo* find(const bus::PublicKey& key, WallMs now) const;
   bool empty() const { return keys_.empty(); }
   bool open() const { return open_; }
@@ -39,7 +39,7 @@ class KeyTable {
   std::uint64_t revision() const { return revision_; }
 
   std::string freeze() const;
-  // Adds what freeze() returned; malformed.
+  // Loads the result of freeze(). May fail with malformed.
   Result<> load(std::string_view piece);
   std::string dump() const;
 

@@ -9,19 +9,19 @@ namespace {
 
 constexpr Duration kTick = 250ms;
 constexpr unsigned kRounds = 4;
-// After a failure there is more time for an answer: the link may be busy.
-constexpr Duration kPatience = 3 * AddressProbe::kTime;
+// Use a longer timeout after a failure, because the link may be busy.
+constexpr Duration kReprobeTimeout = 3 * AddressProbe::kTime;
 
 }  // namespace
 
 Task<> AddressLoop::run() {
   while (true) {
     co_await executor_.sleep(kTick);
-    look();
+    start_due_checks();
   }
 }
 
-void AddressLoop::look() {
+void AddressLoop::start_due_checks() {
   const Instant now = executor_.now();
   std::erase_if(watches_, [this](const auto& one) { return servers_.find(one.first) == nullptr; });
   for (const auto& [id, server] : servers_.all()) {
@@ -34,12 +34,12 @@ void AddressLoop::look() {
     }
     const auto [at, first] = watches_.try_emplace(id);
     Watch& watch = at->second;
-    // Many servers may have registered at once.
+    // Spread the checks randomly, because many servers may have registered at the same time.
     if (first)
       watch.next = now + Duration(static_cast<Duration::rep>(random_.unit() * servers_.clocks().lost_after.count()));
-    if (watch.under_way || now < watch.next) continue;
-    watch.under_way = true;
-    const Duration time = watch.failures > 0 ? kPatience : AddressProbe::kTime;
+    if (watch.in_progress || now < watch.next) continue;
+    watch.in_progress = true;
+    const Duration time = watch.failures > 0 ? kReprobeTimeout : AddressProbe::kTime;
     group_.spawn(check(id, {id, known->second.control, server.named}, time));
   }
 }
@@ -50,7 +50,7 @@ Task<> AddressLoop::check(ServerId id, AddressProbe::Subject subject, Duration t
   const auto found = watches_.find(id);
   const auto known = state_.servers().find(id);
   if (found == watches_.end() || known == state_.servers().end() || servers_.find(id) == nullptr) co_return;
-  found->second.under_way = false;
+  found->second.in_progress = false;
   if (known->second.control == address) note_result(id, found->second, there);
 }
 

@@ -1,11 +1,11 @@
-// AddressLoop: checks the address of each chunkserver as long as it lives.
+// AddressLoop: periodically checks that each live chunkserver is reachable at its address.
 //
-// Heartbeats show only that a server reaches the master. Its own address may be gone all the same: it has got another
-// one, or a firewall is in between. Then every write to it fails, while it looks healthy. So each address is dialled
-// once in `lost_after` (10 s), by another server (AddressProbe). If nobody reaches it in several rounds, for most of
-// that time, its heartbeats stop to count (ServerTable) until it is reached again.
+// Heartbeats prove only that a server can reach the master. If its address has changed or a firewall blocks it, every
+// write to it fails although it looks healthy. Another server therefore probes each address once per `lost_after` (10
+// s; see AddressProbe). If several rounds fail for most of that time, ServerTable ignores the server's heartbeats until
+// it is reachable again.
 //
-// Owned by Master; lives on its loop.
+// Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <map>
@@ -28,13 +28,13 @@ class AddressLoop {
 
  private:
   struct Watch {
-    Instant next{};         // check
+    Instant next{};         // the time of the next check
     Instant since{};        // the first of the failed rounds
     unsigned failures = 0;  // in a row
-    bool under_way = false;
+    bool in_progress = false;
   };
 
-  void look();
+  void start_due_checks();
   Task<> check(ServerId server, AddressProbe::Subject subject, Duration time);
   void note_result(ServerId server, Watch& watch, const Result<>& there);
 

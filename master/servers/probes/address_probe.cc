@@ -11,25 +11,25 @@
 namespace gfs::master {
 
 Task<> AddressProbe::may_join(Subject subject) {
-  const Views views = co_await look(subject, kTime);
+  const Views views = co_await probe_all(subject, kTime);
   if (views.by_server || (views.by_master && !views.denied)) co_return;
-  std::string why = views.denied ? views.denied->message : views.silent.message;
+  std::string why = views.denied ? views.denied->message : views.master_error.message;
   if (bus::only_local(subject.address)) why += "; only its own machine can use this address: see --advertise";
   co_await fail(Code::unreachable, "{}", why);
 }
 
 Task<> AddressProbe::still_there(Subject subject, Duration time) {
-  const Views views = co_await look(subject, time);
+  const Views views = co_await probe_all(subject, time);
   // On the master's machine an address like 127.0.0.1 works, whatever others see.
   const bool by_master = views.by_master && (views.alone || !bus::only_local(subject.address));
   if (views.by_server || by_master) co_return;
   if (views.denied) co_await fail(*views.denied);
-  // The master's word alone counts only if the address refuses: silence may be the fault of one link.
-  const Code code = views.alone && views.silent.code == Code::unreachable ? Code::unreachable : Code::unavailable;
-  co_await fail(code, "{}", views.silent.message);
+  // The master's probe alone decides only if the connection fails outright. A timeout may be a fault of one link.
+  const Code code = views.alone && views.master_error.code == Code::unreachable ? Code::unreachable : Code::unavailable;
+  co_await fail(code, "{}", views.master_error.message);
 }
 
-Task<AddressProbe::Views> AddressProbe::look(Subject subject, Duration time) {
+Task<AddressProbe::Views> AddressProbe::probe_all(Subject subject, Duration time) {
   Semaphore::Held turn = co_await dials_.take(1);
   Views views;
   const std::vector<ServerId> probers = choose_probers(subject);
@@ -45,7 +45,7 @@ Task<AddressProbe::Views> AddressProbe::look(Subject subject, Duration time) {
   for (std::size_t i = 1; i < probers.size(); ++i) asked.push_back(from_server(probers[i], subject, time));
   std::vector<Result<>> answers = co_await all_of(std::move(asked));
   views.by_master = answers.front().has_value();
-  if (!views.by_master) views.silent = answers.front().error();
+  if (!views.by_master) views.master_error = answers.front().error();
   std::move(answers.begin() + 1, answers.end(), std::back_inserter(told));
   for (Result<>& one : told) {
     views.by_server = views.by_server || one.has_value();
@@ -58,7 +58,8 @@ std::vector<ServerId> AddressProbe::choose_probers(const Subject& subject) {
   const Instant now = endpoint_.executor().now();
   std::vector<ServerId> probers;
   for (const auto& [id, one] : servers_.all()) {
-    // One that nobody reaches can still tell. An older one takes any answer for that of the subject.
+    // An unreachable server can still probe others. An older server is skipped if there is an id to check, as it
+    // cannot.
     if (id != subject.server && servers_.speaks(id, now) && (one.named || !subject.named)) probers.push_back(id);
   }
   const std::size_t wanted = std::min(probers.size(), kMembers);
@@ -108,7 +109,7 @@ Task<> AddressProbe::from_here(Subject subject) {
                     answer.error().message);
       break;
     default:
-      break;  // any other error is the answer of a server
+      break;  // any other error proves that a server replied
   }
 }
 

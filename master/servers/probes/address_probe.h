@@ -1,13 +1,12 @@
 // AddressProbe: whether a server answers at the address that it advertises, seen from other machines.
 //
-// An address can be wrong in a way that its owner does not notice: 127.0.0.1 leads from every machine to that machine
-// itself, and a board that gets the address of another one answers in its place. So other servers dial it, and the
-// master does. What counts is that the server itself answers, with its own id. (Older servers do not say who they are:
-// from them any answer counts.)
+// A server may not notice that its address is wrong: 127.0.0.1 works only locally, and another machine may have taken
+// over the address. Other servers and the master therefore connect to it, and check the server id in the reply. Older
+// servers do not send their id, so any reply is accepted from them.
 //
-// A limited number at once, so that many servers that start together do not make the others dial without end.
+// The number of concurrent probes is limited, in case many servers start at the same time.
 //
-// Owned by Master; lives on its loop.
+// Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <optional>
@@ -25,20 +24,20 @@ class AddressProbe {
   struct Subject {
     ServerId server;
     bus::Address address;
-    bool named = false;  // it says who it is
+    bool named = false;  // the server sends its id in replies
   };
   static constexpr Duration kTime = 1s;
   static constexpr std::uint64_t kAtOnce = 32;
-  static constexpr std::size_t kMembers = 3;  // asked about one server
+  static constexpr std::size_t kMembers = 3;  // the most servers that probe one address
 
   AddressProbe(ServerTable& servers, bus::Endpoint& endpoint) : servers_(servers), endpoint_(endpoint) {}
 
-  // For a server that joins. Another server must reach it, or the master if there is no other one to ask.
+  // Checks a joining server. Another server must reach it, or the master if there is no other server.
   //   unreachable: with address and reason
   Task<> may_join(Subject subject);
-  // For a server that lives: it is enough that another server or the master reaches it.
-  //   unreachable: nobody does
-  //   unavailable: nobody knows
+  // Checks a registered server. It is enough that another server or the master reaches it.
+  //   unreachable: no node reaches it
+  //   unavailable: the probes were inconclusive
   Task<> still_there(Subject subject, Duration time);
 
  private:
@@ -46,11 +45,11 @@ class AddressProbe {
     bool alone = false;  // there is no other server to ask
     bool by_server = false, by_master = false;
     std::optional<Error> denied;  // the answer of a server that cannot reach it
-    Error silent;                 // what the master's own attempt ended with
+    Error master_error;                 // the error of the master's own probe
   };
 
-  // One server first, as nearly always it reaches the address. If not, others and the master, side by side.
-  Task<Views> look(Subject subject, Duration time);
+  // Asks one server first, which nearly always succeeds. Otherwise, further servers and the master probe concurrently.
+  Task<Views> probe_all(Subject subject, Duration time);
   std::vector<ServerId> choose_probers(const Subject& subject);
   Task<> from_server(ServerId prober, Subject subject, Duration time);
   Task<> from_here(Subject subject);

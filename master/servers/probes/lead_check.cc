@@ -77,7 +77,7 @@ Task<bool> LeadCheck::ask(ServerId server) {
   options.deadline = listening_ ? kLaterAnswerTime : kAnswerTime;
   Result<bus::AskLogSeen::Reply> said =
       co_await endpoint_.call(bus::Peer::at(address), std::move(question), options).outcome();
-  // An older program does not know the question, and tells its position when it registers.
+  // An older version does not support the request, and reports its position when it registers.
   const bool old = !said && said.error().code == Code::unknown_kind;
   if (!said && epoch_of_ && bus::is_key_failure(said.error())) {
     const std::uint64_t epoch = co_await epoch_of_(address);
@@ -87,7 +87,7 @@ Task<bool> LeadCheck::ask(ServerId server) {
   answered_.insert(server);
   if (old || said->server != server) co_return true;
   const LogComparison log = compare_log(log_, said->seen);
-  // Once this master listens, the one that answers the server may be this one.
+  // Once this master listens, the master that the server reports may be this master itself.
   const bool led = !said->master.empty() && !listening_;
   if (!log.outdated && !led) co_return true;
   PROBE("a master found before its first change that it may not lead");

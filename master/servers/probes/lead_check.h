@@ -1,18 +1,18 @@
-// LeadCheck: whether this master may lead, by what the chunkservers have seen.
+// LeadCheck: asks the chunkservers whether this master has been superseded.
 //
-// A master that moved to another machine leaves an old directory behind. If that one is started again, clients that
-// still have its address would get changes acknowledged that nobody sees later. So a master first asks the servers that
-// its log knows how far they have seen the log, and whether another master leads them. One such answer is enough: this
-// master changes nothing then (ServerTable::any_ahead, led_elsewhere) until that server registers here.
+// A master that moves to another machine leaves its old directory behind. If that directory were started again, clients
+// with the old address would get acknowledgements for changes that are then lost. A master therefore first asks its
+// known servers for the latest log position that they have seen, and whether they follow another master. After one such
+// reply it rejects all changes (ServerTable::any_ahead, led_elsewhere), until that server registers here.
 //
-// The first round ends before the master listens: whoever answers a server then is another master. It takes as long as
-// the slowest answer, at most kAnswerTime; up to kNobodyTime while no server answers at all, as after a power cut of the
-// site. A master without any server then begins alone, and goes on asking.
+// The first round ends before this master listens, so any master that a server can reach then is a different master.
+// The round waits up to kAnswerTime for the slowest reply, or up to kNobodyTime if no server replies, as after a power
+// failure of the whole site. The master then starts anyway, and keeps asking.
 //
-// Later it asks the servers that do not come. It tells them where it is: one whose own master does not answer then comes
-// here. And if they follow a master of a later log epoch meanwhile, this one changes nothing any more.
+// Later rounds query the servers that have not registered, and include this master's address, so that a server whose
+// master is unreachable can switch to it. If a server follows a master of a later log epoch, changes are rejected.
 //
-// Owned by Master; lives on its loop.
+// Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <functional>
@@ -36,15 +36,15 @@ class LeadCheck {
   LeadCheck(const MasterState& state, ServerTable& servers, const LogStore& log, bus::Endpoint& endpoint)
       : state_(state), servers_(servers), log_(log), endpoint_(endpoint) {}
 
-  // Where others reach this master, if they reach its machine at `host`. Empty: nowhere.
+  // Sets the function that returns this master's address, given its machine's host. The result may be empty.
   void tell_address(std::function<bus::Address(const std::string& host)> own) { own_ = std::move(own); }
 
   // Returns the log epoch that a server has signed for, if it does not accept this master's key.
   void ask_strangers(std::function<Task<std::uint64_t>(bus::Address)> epoch_of) { epoch_of_ = std::move(epoch_of); }
 
-  // Before the master listens.
+  // Runs the first round. Call it before the master listens.
   Task<> ask_first();
-  // Asks those that are missing, for ever.
+  // Keeps querying the missing servers until it is cancelled.
   Task<> run();
 
  private:
@@ -67,7 +67,8 @@ class LeadCheck {
   bool listening_ = false;
 };
 
-// Whether a server that has seen `seen` knows more of the log than this one has, or another one. `differs`: another.
+// The result of comparing this log with the position that a server has seen. `outdated` means that the server has seen
+// entries that this log lacks, and `differs` that it has seen a different history.
 struct LogComparison {
   bool outdated = false, differs = false;
 };

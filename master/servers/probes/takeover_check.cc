@@ -16,10 +16,10 @@ constexpr Duration kAnswerTime = 6s;  // with the handshake, over a long link; a
 constexpr Duration kNobodyTime = 3s, kPause = 200ms;
 constexpr std::size_t kAtOnce = 64;
 
-struct Said {
+struct TakeoverReplies {
   std::size_t answers = 0, unsure = 0;
   std::uint64_t epoch = 0;
-  std::string master;  // that leads; empty: none
+  std::string master;  // the address of an active master, if any
   ServerId server;
 };
 
@@ -30,8 +30,8 @@ Task<bus::AskLogSeen::Reply> ask(bus::Endpoint& endpoint, bus::Address server) {
   co_return co_await endpoint.call(bus::Peer::at(std::move(server)), std::move(question), options);
 }
 
-Task<Said> ask_all(bus::Endpoint& endpoint, std::vector<bus::Address> servers) {
-  Said said;
+Task<TakeoverReplies> ask_all(bus::Endpoint& endpoint, std::vector<bus::Address> servers) {
+  TakeoverReplies said;
   for (std::size_t i = 0; i < servers.size(); i += kAtOnce) {
     std::vector<Task<bus::AskLogSeen::Reply>> batch;
     for (std::size_t j = i; j < std::min(servers.size(), i + kAtOnce); ++j) batch.push_back(ask(endpoint, servers[j]));
@@ -57,7 +57,7 @@ Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& s
     if (!known.control.starts_with("inproc://")) servers.push_back(known.control);  // only their process reaches them
   }
   const Instant end = endpoint.executor().now() + kNobodyTime;
-  Said said;
+  TakeoverReplies said;
   while (!servers.empty()) {
     said = co_await ask_all(endpoint, servers);
     const bool most = (said.answers + said.unsure) * 2 > servers.size();

@@ -1,7 +1,7 @@
-// What the chunkservers say before a directory takes the place of a master that was lost: of a backup, or of a shadow.
+// Queries the chunkservers before a restored backup or a standby replaces a lost master.
 //
-// There must not be two masters. If one of the servers follows a master that answers it, that master is not lost. And the
-// log epoch of the next one must be above all that any server has seen, or they refuse it.
+// This prevents two active masters: if any server can still reach its master, that master is not lost. It also finds a
+// log epoch above all that the servers have seen, because they would reject a lower epoch.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,17 @@
 namespace gfs::master {
 
 struct TakeoverCheck {
-  std::uint64_t epoch = 0;             // the one to begin
+  std::uint64_t epoch = 0;             // the log epoch to start
   std::size_t asked = 0, answers = 0;  // servers
-  std::size_t unsure = 0;              // that answer, and cannot tell: their release does not know the question
+  std::size_t unsure = 0;              // servers whose version does not support the request
 
-  // refused: most servers do not say that they have no master, and one that is cut off could lead them.
+  // Fails with refused unless a majority confirms that it has no master. Otherwise a partitioned master could be
+  // active.
   Result<> expect_majority() const;
 };
 
-// Asks the servers that the state knows; waits 3 s if most of them are silent. `epoch`: that of the state's log. refused:
-// names the master that leads.
+// Queries the servers in the state, and waits 3 s if most of them do not reply. `epoch` is the state's log epoch. Fails
+// with refused, and names the master, if one is active.
 Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& state, std::uint64_t epoch);
 
 }  // namespace gfs::master

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint32_t kPageMax = 1000;
 constexpr std::size_t kPageBytesMax = 512 << 10;  // of paths: a page must fit into a frame
-constexpr std::size_t kLookedAtMost = 20'000;     // some milliseconds
+constexpr std::size_t kNamesScannedMax = 20'000;     // some milliseconds
 constexpr std::size_t kCursorMax = 32 << 10;      // a mount makes paths of up to 16 KiB
 
 Result<InodeId> top_of(const MasterState& state, std::string_view path, std::string_view after) {
@@ -40,7 +40,7 @@ Result<bus::ListTree::Reply> answer(const MasterState& state, const bus::ListTre
   visitor.visit = [&](const std::string& path, InodeId inode) {
     reply.entries.push_back({state.info(inode, path)});
     const bus::FileInfo& info = reply.entries.back().info;
-    // What is neither a file nor a directory carries its size in text: where it points.
+    // The size of a link is the length of its target, which is part of the reply.
     bytes += path.size() + (info.type == FileType::file ? 0 : info.size);
     return reply.entries.size() < limit && bytes <= kPageBytesMax;
   };
@@ -58,14 +58,14 @@ Result<bus::ListUsage::Reply> answer(const MasterState& state, const bus::ListUs
   reply.top = describe(names, {}, *top);
   const std::uint32_t limit = std::min(ask.limit, kPageMax);
   if (limit == 0 || reply.top.directories == 0) return reply;
-  std::size_t bytes = 0, looked_at = 0;
+  std::size_t bytes = 0, scanned = 0;
   TreeWalk::Visitor visitor;
   visitor.visit = [&](const std::string& path, InodeId inode) {
     if (names.inode(inode)->type == FileType::directory) {
       reply.directories.push_back(describe(names, path, inode));
       bytes += path.size();
     }
-    return reply.directories.size() < limit && bytes <= kPageBytesMax && ++looked_at < kLookedAtMost;
+    return reply.directories.size() < limit && bytes <= kPageBytesMax && ++scanned < kNamesScannedMax;
   };
   visitor.enters = [&](InodeId directory) { return names.usage(directory).directories > 0; };
   reply.next = TreeWalk(names).run(*top, ask.after, visitor);

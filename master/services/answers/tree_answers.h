@@ -1,4 +1,4 @@
-// Answers to questions about whole trees. They need only a state, so masters and shadows give the same ones. Pure.
+// Computes the replies to queries about whole trees. Masters and shadows share these functions. Pure.
 #pragma once
 
 #include "bus/messages/client/tree.h"
@@ -8,7 +8,7 @@ namespace gfs::master {
 
 // One page of at most kPageMax entries.
 Result<bus::ListTree::Reply> answer(const MasterState& state, const bus::ListTree& ask);
-// Looks at no more than kLookedAtMost names for a page. Directories without directories in them are not looked into.
+// Scans at most kNamesScannedMax names per page, and does not enter directories without subdirectories.
 Result<bus::ListUsage::Reply> answer(const MasterState& state, const bus::ListUsage& ask);
 
 }  // namespace gfs::master
