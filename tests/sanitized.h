@@ -1,5 +1,5 @@
-// What a test does often, or with much: less of it where a sanitizer makes it ten times slower. `scripts/campaign --only
-// units` runs all of it.
+// Reduces the iterations and sizes of tests under a sanitizer, which makes them ten times slower.
+// `scripts/campaign --only units` runs them at full size.
 #pragma once
 
 namespace gfs {

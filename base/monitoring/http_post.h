@@ -21,7 +21,7 @@ inline bool is_http_address(std::string_view text) {
 // its path is often a secret.
 Result<> check_http_address(std::string_view address);
 
-// Loads libcurl now. A fork() while another thread does that would leave the child waiting for ever.
+// Loads libcurl now, because a fork() while another thread is loading it would deadlock the child.
 void prepare_posts();
 
 struct HttpPost {

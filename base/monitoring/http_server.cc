@@ -165,7 +165,8 @@ void HttpServer::Parts::on_end(void*, MHD_Connection*, void** state, MHD_Request
   *state = nullptr;
 }
 
-MHD_Result HttpServer::Parts::take(MHD_Connection* connection, const char* path, const std::shared_ptr<PendingRequest>& pending) {
+MHD_Result HttpServer::Parts::take(MHD_Connection* connection, const char* path,
+                                   const std::shared_ptr<PendingRequest>& pending) {
   std::unique_lock lock(shared_state->mutex);
   if (!pending->answer && shared_state->closed) pending->answer = {.status = 503, .body = "the server stops\n"};
   if (pending->answer) {

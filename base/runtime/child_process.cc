@@ -19,7 +19,7 @@ namespace gfs {
 namespace {
 
 constexpr std::size_t kPrintedMax = 512;
-constexpr int kLookEveryMs = 20;
+constexpr int kChildPollMs = 20;
 
 std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   std::vector<char*> pointers;
@@ -85,7 +85,7 @@ Result<> run_child(ChildProcess child) {
       ::waitpid(*process, &status, 0);
       return fail(Code::deadline, "the command did not end within {}", format_duration(child.patience));
     }
-    read_printed(from, kLookEveryMs, printed);
+    read_printed(from, kChildPollMs, printed);
   }
   if (status == 0) return {};
   read_printed(from, 0, printed);

@@ -27,7 +27,7 @@ struct KeyInfo {
   std::int64_t until_ms = 0;            // the expiry time on the master's clock; 0: never
   std::string node;                     // the id of the server or master that uses the key; empty: none yet
   std::vector<Address> addresses = {};  // the control addresses of that node
-  std::string path = {};  // the directory to which a client, reader or guest is limited; empty: no limit
+  std::string path = {};                // the directory to which a client, reader or guest is limited; empty: no limit
   GFS_FIELDS(key, name, role, grants, until_ms, node, addresses, path);
   bool operator==(const KeyInfo&) const = default;
 };

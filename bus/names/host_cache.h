@@ -48,7 +48,7 @@ class HostCache {
   struct Host {
     HostNumbers numbers;
     std::string preferred;  // the address that last accepted a connection; cleared by a failure
-    Error error;       // set if the last lookup failed
+    Error error;            // set if the last lookup failed
     std::vector<Found> waiting;
     NameService::QueryId query = 0;  // in flight; 0: none
     Instant asked{}, not_before{}, used{};

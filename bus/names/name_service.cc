@@ -21,7 +21,7 @@ namespace {
 
 constexpr unsigned kThreadsMax = 32;
 constexpr std::size_t kQueriesMax = 4096;
-constexpr std::size_t kNumbersMax = 8;
+constexpr std::size_t kIpsPerHostMax = 8;
 
 std::unexpected<Error> unknown_host(const std::string& host, int error) {
   switch (error) {
@@ -51,7 +51,7 @@ Result<HostNumbers> look_up(const std::string& host) {
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> list(first, &freeaddrinfo);
   HostNumbers numbers;
   for (const int family : {AF_INET, AF_INET6}) {
-    for (const addrinfo* one = first; one != nullptr && numbers.size() < kNumbersMax; one = one->ai_next) {
+    for (const addrinfo* one = first; one != nullptr && numbers.size() < kIpsPerHostMax; one = one->ai_next) {
       char text[NI_MAXHOST];
       if (one->ai_family != family) continue;
       if (getnameinfo(one->ai_addr, one->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST) != 0) continue;

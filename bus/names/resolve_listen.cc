@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kTime = 10s;
 
 // Tests whether the IP address is local by binding a socket to it. Nothing is sent.
-bool is_own(const std::string& number) {
+bool is_local_ip(const std::string& number) {
   addrinfo hints{};
   hints.ai_flags = AI_NUMERICHOST;
   hints.ai_socktype = SOCK_DGRAM;
@@ -45,7 +45,7 @@ bool interface_has_address(const std::string& name) {
   return found;
 }
 
-Result<HostNumbers> numbers_of(const std::string& host, NameService& names) {
+Result<HostNumbers> resolve_ips(const std::string& host, NameService& names) {
   EventLoop loop;
   Result<HostNumbers> numbers = fail(Code::unreachable, "unknown host {}: no name server answers", host);
   const NameService::QueryId query = names.ask(host, loop, [&](const Result<HostNumbers>& answer) {
@@ -63,9 +63,9 @@ Result<HostNumbers> numbers_of(const std::string& host, NameService& names) {
 Result<> resolve_listen(Address& listen, NameService& names) {
   const std::string host = host_name(listen);
   if (host.empty() || if_nametoindex(host.c_str()) != 0) return {};
-  Result<HostNumbers> numbers = numbers_of(host, names);
+  Result<HostNumbers> numbers = resolve_ips(host, names);
   if (!numbers) return fail(numbers.error().code, "--listen {}: {}", listen, numbers.error().message);
-  const auto own = std::ranges::find_if(*numbers, is_own);
+  const auto own = std::ranges::find_if(*numbers, is_local_ip);
   if (own == numbers->end()) {
     return fail(Code::invalid_argument, "--listen {}: {} is {}, which is no address of this machine", listen, host,
                 numbers->front());
@@ -83,9 +83,9 @@ Result<> check_own_address(const Address& address, NameService& names) {
     return fail(Code::unavailable, "the network interface {} has no address", host);
   }
   const bool is_name = !host_name(with_host("tcp://host:1", host)).empty();
-  Result<HostNumbers> numbers = is_name ? numbers_of(host, names) : HostNumbers{host};
+  Result<HostNumbers> numbers = is_name ? resolve_ips(host, names) : HostNumbers{host};
   if (!numbers) return fail(std::move(numbers));
-  if (std::ranges::any_of(*numbers, is_own)) return {};
+  if (std::ranges::any_of(*numbers, is_local_ip)) return {};
   return fail(Code::unavailable, "this machine does not have the address {}{}", numbers->front(),
               is_name ? " of " + host : "");
 }
@@ -98,7 +98,7 @@ std::vector<Address> listen_names(const Address& address, NameService& names) {
   std::vector<Address> all{address};
   const std::string host = host_name(address);
   if (host.empty()) return all;
-  const Result<HostNumbers> numbers = numbers_of(host, names);
+  const Result<HostNumbers> numbers = resolve_ips(host, names);
   if (!numbers) return all;
   for (const std::string& number : *numbers) all.push_back(with_host(address, number));
   return all;

@@ -12,7 +12,7 @@ constexpr std::uint32_t kWaitMs = 20'000;
 constexpr Duration kKeyCallTimeout = 10s;  // allows for a handshake over a slow link
 constexpr Duration kKeyRetryDelay = 200ms, kHedge = 250ms;
 constexpr Retry kWatchPauses{Retry::Kind::jittered, kKeyRetryDelay, 2s, 0};
-constexpr Duration kWarnAfter = 5s;   // a new key needs a moment to reach all masters, and so does a new leader
+constexpr Duration kWarnAfter = 5s;        // a new key needs a moment to reach all masters, and so does a new leader
 constexpr Duration kOldMasterDelay = 60s;  // the retry delay if the master's version does not support keys
 
 }  // namespace
@@ -48,7 +48,7 @@ void KeyWatch::prefer(const Address& master) {
 }
 
 void KeyWatch::on_unexpected_key(const Address& address) {
-  // The introduction comes first, so that the refresh waits for it and does not dial with the wrong keys again.
+  // Start the introduction first, so that the refresh waits for it instead of connecting with the wrong keys again.
   if (std::ranges::count(keys_.masters(), address) > 0) introductions_.meet_soon(address);
   if (!is_master_) (void)refresh();
 }
@@ -109,7 +109,8 @@ Task<> KeyWatch::fetch(Address master, std::uint32_t wait_ms, Duration delay) {
   if (reply.revision == request.revision || reply.revision == revision_) co_return;
   if (is_master_ && reply.version == 0) co_await fail(Code::unavailable, "the list of {} has no version", master);
   // Reject a list without masters, because this process could never fetch another list after it.
-  if (std::ranges::none_of(reply.keys, [](const KeyInfo& one) { return one.role == kMaster && !one.addresses.empty(); }))
+  if (std::ranges::none_of(reply.keys,
+                           [](const KeyInfo& one) { return one.role == kMaster && !one.addresses.empty(); }))
     co_await fail(Code::unavailable, "a master has no list of keys yet");
   const bool changes = keys_.open() || reply.open;
   if (!keys_.update(known_keys(reply.keys), reply.open, reply.version))

@@ -73,6 +73,7 @@ std::vector<Keyring::Known> known_keys(const std::vector<KeyInfo>& keys) {
 
 void Keyring::set(std::vector<Known> all, bool open) {
   listed_ = std::move(all);
+  // Keys are optional only during a migration, in which authenticated connections use the side ports.
   keys_optional_ = migrating_ = prefer_side_port_ = open;
   rebuild();
 }
@@ -108,7 +109,8 @@ void Keyring::rebuild() {
     const PublicKey key = one.identity.key;
     for (const Address& address : one.addresses) {
       const auto [first, last] = next->by_address.equal_range(address);
-      if (std::none_of(first, last, [&](const auto& any) { return any.second == key; })) next->by_address.emplace(address, key);
+      if (std::none_of(first, last, [&](const auto& any) { return any.second == key; }))
+        next->by_address.emplace(address, key);
     }
     const bool fresh = next->keys.emplace(key, std::make_shared<const Identity>(one.identity)).second;
     if (fresh && !one.identity.node.empty()) next->by_node.emplace(one.identity.node, key);
@@ -125,8 +127,8 @@ void Keyring::rebuild() {
   ++generation_;
   // Guest keys are short-lived, so removing one does not count as a revocation.
   const bool any_revoked = before && std::ranges::any_of(before->keys, [&](const auto& one) {
-                      return one.second->role != kGuest && !next->keys.contains(one.first);
-                    });
+                             return one.second->role != kGuest && !next->keys.contains(one.first);
+                           });
   std::erase_if(learned_, [&](const auto& one) { return !next->keys.contains(one.second); });
   notify_observers(any_revoked);
 }

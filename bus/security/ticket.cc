@@ -85,7 +85,8 @@ Result<> check_ticket(Keyring& keys, const PublicKey& holder, std::string_view t
     return fail(Code::not_allowed, "chunk {}: the ticket was issued by a node that is not a master", part.handle);
   const std::string expected = seal(keys.shared_with(master), holder, ticket);
   bool found = false;
-  while (in.left() >= kSealSize) found = sodium_memcmp(in.span(kSealSize).data(), expected.data(), kSealSize) == 0 || found;
+  while (in.left() >= kSealSize)
+    found = sodium_memcmp(in.span(kSealSize).data(), expected.data(), kSealSize) == 0 || found;
   if (!found) return fail(Code::not_allowed, "chunk {}: the ticket is for another chunk or server", part.handle);
   if (part.changes && !ticket.changes)
     return fail(Code::not_allowed, "chunk {}: the ticket is for reading", part.handle);

@@ -108,7 +108,8 @@ void ZmqDialler::abandon_attempt(LinkLoss why) {
 }
 
 void ZmqDialler::on_timeout() {
-  if (lookup_alive_) return abandon_attempt({true, fmt::format("unknown host {}: no name server has answered within 2 s", host_)});
+  if (lookup_alive_)
+    return abandon_attempt({true, fmt::format("unknown host {}: no name server has answered within 2 s", host_)});
   if (reached_ && owner_.handshake_moves()) return set_timer(kDialTime);
   abandon_attempt({true, reached_ ? "no handshake within 2 s" : "no answer within 2 s"});
 }

@@ -52,10 +52,10 @@ Task<> DiskSet::doubt(std::vector<DiskId> disks) {
 
 Task<> DiskSet::note_compared(std::vector<bus::DiskProgress> asked, std::vector<DiskId> confirmed) {
   for (Slot& slot : slots_) {
-    auto said = std::ranges::find(asked, slot.id, &bus::DiskProgress::disk);
-    if (!alive(slot) || said == asked.end()) continue;
+    auto reported = std::ranges::find(asked, slot.id, &bus::DiskProgress::disk);
+    if (!alive(slot) || reported == asked.end()) continue;
     Stack* stack = slot.stack.get();
-    if (said->generation != stack->generation.present()) continue;  // the disk was reopened after the request
+    if (reported->generation != stack->generation.present()) continue;  // the disk was reopened after the request
     if (stack->generation.next != 0 && std::ranges::find(confirmed, slot.id) != confirmed.end()) {
       Disk& disk = *slot.given.disk;
       Result<DiskGeneration> kept = co_await confirm_generation(disk, stack->generation, disk.boot_id()).outcome();

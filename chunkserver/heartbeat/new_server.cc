@@ -18,12 +18,12 @@ Task<> ask(bus::Endpoint& endpoint, bus::Address master, bus::Address address) {
   bus::Hello hello{"gfs-chunkserver " GFS_VERSION};
   bus::Peer peer = bus::Peer::at(master);
   endpoint.set_cluster({});
-  const bus::Hello::Reply said = co_await endpoint.call(peer, std::move(hello), options);
-  endpoint.set_cluster(said.cluster);
-  if (said.term != 0 && !said.masters.empty()) peer = bus::Peer::at(said.masters.front());  // the leader
+  const bus::Hello::Reply greeting = co_await endpoint.call(peer, std::move(hello), options);
+  endpoint.set_cluster(greeting.cluster);
+  if (greeting.term != 0 && !greeting.masters.empty()) peer = bus::Peer::at(greeting.masters.front());  // the leader
   // Compute the address that HeartbeatLoop would advertise.
   const std::string here = endpoint.bus().ends(master).here;
-  const std::string host = bus::is_loopback(here) && !said.host.empty() ? said.host : here;
+  const std::string host = bus::is_loopback(here) && !greeting.host.empty() ? greeting.host : here;
   bus::CheckNewServer check{bus::advertised(address, host)};
   (void)co_await endpoint.call(std::move(peer), std::move(check), options);
 }

@@ -38,8 +38,8 @@ class Appenders : public std::enable_shared_from_this<Appenders> {
   void keep(Executor& executor, ClientId writer, std::shared_ptr<client::Appender> appender);
   void drop_idle(Executor& executor);
 
-  std::map<std::pair<InodeId, ClientId>, Cached> cached_;   // the id is nil for gfs_append()
-  std::map<ClientId, std::weak_ptr<Semaphore>> turns_;  // of the writers with calls in progress
+  std::map<std::pair<InodeId, ClientId>, Cached> cached_;  // the id is nil for gfs_append()
+  std::map<ClientId, std::weak_ptr<Semaphore>> turns_;     // of the writers with calls in progress
   bool timer_ = false;
   SingleFlight<std::string, std::shared_ptr<client::Appender>> lookups_;  // by path
 };

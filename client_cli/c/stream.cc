@@ -70,7 +70,7 @@ struct Pump {
   }
 
   // Releases messages that the application does not take in time.
-  Task<> keep(Executor& executor) {
+  Task<> release_untaken(Executor& executor) {
     for (std::uint64_t before = 0;;) {
       co_await executor.sleep(kUntaken);
       const std::uint64_t oldest = mailbox.oldest();
@@ -111,7 +111,7 @@ Task<c::Returned> begin(Filesystem& filesystem, c::Core core, Result<c::StreamRe
   auto pump = std::make_unique<Pump>(*stream->core, stream->mailbox, std::move(request));
   co_await pump->source->begin();
   pump->tasks.spawn(pump->run(filesystem.executor()));
-  if (!pump->source->ahead()) pump->tasks.spawn(pump->keep(filesystem.executor()));
+  if (!pump->source->ahead()) pump->tasks.spawn(pump->release_untaken(filesystem.executor()));
   stream->pump = pump.release();
   co_return c::Returned{.opened = stream.release()};
 }

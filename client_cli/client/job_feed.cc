@@ -10,7 +10,7 @@ namespace gfs::client {
 namespace {
 
 constexpr Duration kPrefetchedWork = 200ms;  // one batch holds about this much work
-constexpr Duration kPrefetchHoldMax = 1s;      // a prefetched job is released if no worker takes it within this time
+constexpr Duration kPrefetchHoldMax = 1s;    // a prefetched job is released if no worker takes it within this time
 
 }  // namespace
 
@@ -42,7 +42,7 @@ Task<> JobFeed::report() {
 }
 
 Task<Job> JobFeed::next() {
-  if (!std::exchange(kept_, true)) tasks_.spawn(keep());
+  if (!std::exchange(maintaining_, true)) tasks_.spawn(maintain_leases());
   while (waiting_.empty()) {
     Task<> fetched = fetching_->join(0, fetch()).landing;
     co_await std::move(fetched);
@@ -57,7 +57,8 @@ Task<> JobFeed::fetch() {
   std::size_t most = 1;
   if (fetched_ > 0) {
     const auto took = static_cast<std::size_t>(std::max<std::int64_t>(to_ms(executor_.now() - fetched_at_), 1));
-    most = std::clamp<std::size_t>(fetched_ * static_cast<std::size_t>(to_ms(kPrefetchedWork)) / took, 1, settings_.records);
+    most = std::clamp<std::size_t>(fetched_ * static_cast<std::size_t>(to_ms(kPrefetchedWork)) / took, 1,
+                                   settings_.records);
   }
   std::vector<Job> jobs = co_await consumer_->jobs(most);
   fetched_ = jobs.size();
@@ -75,7 +76,7 @@ void JobFeed::stop() {
   give_back();
 }
 
-Task<> JobFeed::keep() {
+Task<> JobFeed::maintain_leases() {
   Instant extended = executor_.now();
   while (true) {
     co_await executor_.sleep(std::min<Duration>(settings_.lease / 3, kPrefetchHoldMax));

@@ -40,7 +40,7 @@ class JobFeed {
 
  private:
   Task<> fetch();
-  Task<> keep();
+  Task<> maintain_leases();
 
   // Set once.
   Filesystem& filesystem_;
@@ -52,8 +52,8 @@ class JobFeed {
   std::unique_ptr<JobSource> consumer_;  // after begin()
   std::deque<Job> waiting_;
   std::size_t fetched_ = 0;  // the size of the last batch
-  Instant fetched_at_{};          // when that batch arrived
-  bool kept_ = false;
+  Instant fetched_at_{};     // when that batch arrived
+  bool maintaining_ = false;
   bool stopped_ = false;
   std::optional<SingleFlight<int>> fetching_;
   TaskGroup tasks_;

@@ -17,16 +17,16 @@
 
 namespace gfs::master {
 
-// Beside the health codes.
+// Alert codes that are not health codes.
 inline constexpr std::string_view kNoLeaderAlert = "GFS_NO_LEADER", kTestAlert = "GFS_TEST";
 
-// An alert with all that its receiver gets.
+// An alert, with all the details that are sent to the receiver.
 struct AlertMessage {
   Alert alert;
   ClusterId cluster;
   std::string master;  // the sender's address
   WallMs time = 0;
-  std::string servers = {};                // those that are not up: "pi2: lost"
+  std::string servers = {};                // the servers that are not up, such as "pi2: lost"
   std::string summary = {}, advice = {};   // of the cluster's diagnosis
   std::vector<std::string> findings = {};  // of this code
   std::string page = {};                   // the URL of the sender's web page

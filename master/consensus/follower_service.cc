@@ -65,7 +65,8 @@ Task<bus::AttendMaster::Reply> FollowerService::attend(bus::AttendMaster ask, bu
   co_return bus::AttendMaster::Reply{addresses_of(state_, group_)};
 }
 
-bool FollowerService::redirect_or_forward(const bus::Peer& from, const bus::Envelope& header, const bus::Frames& frames) {
+bool FollowerService::redirect_or_forward(const bus::Peer& from, const bus::Envelope& header,
+                                          const bus::Frames& frames) {
   if (leading_) return false;
   const bus::Address leader = group_.raft().leader() == group_.raft().self() ? bus::Address() : group_.leader();
   const bool client = (header.role & bus::kAnyClient) != 0;

@@ -28,19 +28,19 @@ Task<Identity> try_to_join(Disk& disk, VoteFile& votes, LogStore& log, bus::Endp
   bus::CallOptions options;
   options.deadline = kCallTime;
   endpoint.set_cluster({});
-  const bus::Hello::Reply said = co_await endpoint.call(bus::Peer::at(leader), std::move(hello), options);
-  if (said.cluster.nil()) co_await fail(Code::malformed, "the master at {} names no cluster", leader);
-  if (!newcomer.cluster.nil() && said.cluster != newcomer.cluster)
+  const bus::Hello::Reply response = co_await endpoint.call(bus::Peer::at(leader), std::move(hello), options);
+  if (response.cluster.nil()) co_await fail(Code::malformed, "the master at {} names no cluster", leader);
+  if (!newcomer.cluster.nil() && response.cluster != newcomer.cluster)
     co_await fail(Code::unavailable, "the master at {} is of another cluster now", leader);
-  if (said.chunk_size != newcomer.chunk_size) {
+  if (response.chunk_size != newcomer.chunk_size) {
     co_await fail(Code::refused, "the cluster at {} has chunks of {} bytes, this master makes them of {}", leader,
-                  said.chunk_size, newcomer.chunk_size);
+                  response.chunk_size, newcomer.chunk_size);
   }
-  endpoint.set_cluster(said.cluster);
-  std::optional<GroupPlace> place = co_await votes.load(said.cluster, false);
+  endpoint.set_cluster(response.cluster);
+  std::optional<GroupPlace> place = co_await votes.load(response.cluster, false);
   if (!place) {
     place = GroupPlace{{std::max<std::uint64_t>(endpoint.random().next(), 1)}, {}, 0};
-    co_await votes.save(said.cluster, *place);
+    co_await votes.save(response.cluster, *place);
   }
   bus::JoinMasters ask{place->self, newcomer.own(endpoint.bus().ends(leader).here), leader, newcomer.before, false};
   const bus::JoinMasters::Reply taken = co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options);
@@ -67,12 +67,13 @@ Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer) {
     bus::JoinMasters ask{{}, {}, {}, newcomer.before, true};
     bus::CallOptions options;
     options.deadline = kCallTime;
-    Result<bus::JoinMasters::Reply> said =
+    Result<bus::JoinMasters::Reply> response =
         co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options).outcome();
-    if (said) co_return;
-    if (!join_is_retryable(said.error().code) || endpoint.executor().now() >= end) co_await fail(std::move(said).error());
+    if (response) co_return;
+    if (!join_is_retryable(response.error().code) || endpoint.executor().now() >= end)
+      co_await fail(std::move(response).error());
     bool redirected = false;
-    leader = next_to_ask(newcomer, said.error(), attempt, redirected);
+    leader = next_to_ask(newcomer, response.error(), attempt, redirected);
     if (!redirected) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));
   }
 }

@@ -178,7 +178,8 @@ Task<bus::Done> MastersService::remove(bus::RemoveMaster ask, bus::Caller caller
   request.request = caller.request;
   request.digest = crc32c(ask.master);
   // The change in progress may be an earlier attempt of this request.
-  for (const Instant end = now() + kChangeTime; changing_ && now() < end;) co_await endpoint_->executor().sleep(kChangePoll);
+  for (const Instant end = now() + kChangeTime; changing_ && now() < end;)
+    co_await endpoint_->executor().sleep(kChangePoll);
   if (changing_) co_await fail(Code::unavailable, "another change of the group is still in progress");
   // Check for a duplicate request first, because another master may have the address by now.
   if (const std::optional<Decision> before = state_.repeated(request)) {

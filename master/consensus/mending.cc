@@ -16,11 +16,12 @@ namespace gfs::master {
 namespace {
 
 const std::string kPath = "mending";
-const std::string kAside = "damaged";
+const std::string kDamagedDirectory = "damaged";
 const std::string kMasters = "masters";
 const std::string kLog = "log";
 constexpr std::size_t kSizeMax = 64 << 10;
-const std::set<std::string> kStay = {kPath, kPath + ".tmp", kAside, "LOCK", "lost+found", "key", "admin.key"};
+const std::set<std::string> kFilesNotMoved = {kPath,        kPath + ".tmp", kDamagedDirectory, "LOCK",
+                                              "lost+found", "key",          "admin.key"};
 
 Task<> remove_tree(Disk& disk, std::string path) {
   const bool there = co_await disk.exists(path);
@@ -72,22 +73,22 @@ Task<std::optional<Mending>> load_mending(Disk& disk) {
 Task<> begin_mending(Disk& disk, Mending mending) {
   const bool begun = co_await disk.exists(kPath);
   if (!begun) {
-    co_await remove_tree(disk, kAside);
-    co_await disk.make_directories(kAside);
+    co_await remove_tree(disk, kDamagedDirectory);
+    co_await disk.make_directories(kDamagedDirectory);
     co_await save(disk, mending);
   }
   const bool has_log = co_await disk.exists(kLog);
   Result<> moved;
-  if (has_log) moved = co_await disk.rename(kLog, kAside + "/" + kLog).outcome();
+  if (has_log) moved = co_await disk.rename(kLog, kDamagedDirectory + "/" + kLog).outcome();
   if (!moved) {  // another disk is mounted there
     co_await end_mending(disk);
     co_await std::move(moved);
   }
   std::vector<Disk::Entry> entries = co_await disk.list_names("");
   for (const Disk::Entry& entry : entries) {
-    if (!kStay.contains(entry.name)) co_await disk.rename(entry.name, kAside + "/" + entry.name);
+    if (!kFilesNotMoved.contains(entry.name)) co_await disk.rename(entry.name, kDamagedDirectory + "/" + entry.name);
   }
-  co_await disk.sync_directory(kAside);
+  co_await disk.sync_directory(kDamagedDirectory);
   co_await disk.sync_directory("");
   mending.aside = true;
   co_await save(disk, mending);

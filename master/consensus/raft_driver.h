@@ -69,8 +69,8 @@ class RaftDriver final : public OpLog {
   struct Callbacks {
     // Runs in a separate loop iteration; with true, all committed entries are applied.
     std::function<void(bool leads)> lead;
-    std::function<void()> applied;         // a follower has applied entries
-    std::function<void()> reopen;          // a checkpoint was fetched, so the directory must be reopened
+    std::function<void()> applied;  // a follower has applied entries
+    std::function<void()> reopen;   // a checkpoint was fetched, so the directory must be reopened
     std::function<void(Error)> fatal;
   };
 

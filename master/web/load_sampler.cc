@@ -7,7 +7,7 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kCountsPatience = 2s;
-// An older program logs each question that it does not know.
+// Query older versions rarely, because they log every unknown request.
 constexpr Duration kAskOlderAgain = 10min;
 
 std::uint64_t rounded_rate(double value) { return static_cast<std::uint64_t>(std::llround(std::max(value, 0.0))); }
@@ -49,7 +49,7 @@ Task<> LoadSampler::ask(bus::ServerInfo server, bus::Rates* rates) {
   if (!counts && counts.error().code == Code::unknown_kind)
     asked.not_before = endpoint_.executor().now() + kAskOlderAgain;
   if (!counts) co_return;
-  // All that a server has done belongs to this point only if it has just started.
+  // Without an earlier sample, a server's totals belong to this interval only if it has just started.
   if (asked.counts || counts->counted_ms <= to_ms(2 * PageHistory::kStep))
     rates->add(asked.counts.value_or(bus::AskCounts::Reply()), *counts);
   asked.counts = std::move(*counts);

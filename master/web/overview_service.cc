@@ -19,7 +19,7 @@ constexpr std::size_t kServersShown = 256;
 
 PageJson or_null(std::optional<double> value) { return value ? PageJson(*value) : PageJson(); }
 
-// Those that are not up come first.
+// Lists the servers that are not up first.
 PageJson servers_json(const HealthService::Report& report, Duration late_after) {
   PageJson json = PageJson::array();
   for (const bool up : {false, true}) {
@@ -100,7 +100,7 @@ PageJson space_json(const HealthService::Report& report, const Trends& trends, s
           {"days_until_full", or_null(trends.days_until_full(room * replicas))}};
 }
 
-// Chunks without a sound replica cannot be copied.
+// Chunks without a healthy replica cannot be copied.
 std::optional<double> seconds_left(const bus::ListRepairs::Reply& repairs, const Trends& trends) {
   const std::uint64_t lost = repairs.by_sound.empty() ? 0 : repairs.by_sound.front();
   if (lost > 0 && lost >= repairs.known) return std::nullopt;

@@ -58,7 +58,7 @@ class OverviewService {
 
   // State.
   LoadSampler load_;
-  bool repairing_ = false;  // chunks needed repair at the last look
+  bool repairing_ = false;  // chunks needed repair at the last check
 };
 
 }  // namespace gfs::master

@@ -1,4 +1,4 @@
-// The master's page: page.html, which the build makes a part of the program.
+// The master's web page. The build embeds page.html in the program.
 #pragma once
 
 #include <string_view>

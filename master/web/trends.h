@@ -1,7 +1,7 @@
-// Trends: how fast the disks fill and how fast repair goes, for saying when each will end.
+// Trends: measures the growth of the data and the speed of repair, to estimate when disks fill up and repair ends.
 //
-// Growth is added up server by server, so a server or disk that comes or goes is no growth. Nor is the time in which
-// replicas are copied: what they replace is not counted off.
+// Growth is summed per server, so adding or removing a server or disk does not count. Periods in which replicas are
+// copied are excluded, because the replicas that they replace are not subtracted.
 //
 // Pure: `now` is an argument.
 #pragma once
@@ -51,12 +51,12 @@ class Trends {
   // Call before note_space(), and every second while chunks need repair. `copied`: chunks so far. `busy`: copies run.
   void note_repair(std::uint64_t copied, bool busy, Instant now);
 
-  // Bytes, as in the last day; nothing: it is too early to say.
+  // The growth in bytes per day, measured over the last day. Returns nullopt if there are too few samples.
   std::optional<double> growth_per_day() const;
   Duration growth_measured() const { return growth_.measured(); }
-  // Nothing: too early, or it does not grow.
+  // Returns nullopt if there are too few samples, or there is no growth.
   std::optional<double> days_until_full(std::uint64_t free) const;
-  // At the pace of the latest copies. Nothing: too few have ended to tell.
+  // Estimates the time to copy `chunks` at the recent rate. Returns nullopt if too few copies have finished.
   std::optional<double> repair_seconds(std::uint64_t chunks) const;
 
  private:

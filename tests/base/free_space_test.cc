@@ -1,4 +1,4 @@
-// FreeSpace: in which order deleted data gives way and alarms follow, on large and on small disks.
+// FreeSpace: the order of the purge and warning thresholds, on large and small disks.
 #include "base/disk/free_space.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,5 @@
-// The parts that metrics and alerts stand on: quantiles, the text of a sheet, the pool of buffers, other programs.
+// The building blocks of metrics and alerts: quantiles, the Prometheus text format, the buffer pool and child
+// processes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -37,7 +37,7 @@ class TraceTest : public testing::Test {
   void request(const std::string& name, Duration second = 1ms, Code code = Code::ok) {
     group.spawn(within(Span::operation(name), steps(name, second, code)));
   }
-  // Each as "parent/name".
+  // Returns each exported span as "parent/name".
   std::vector<std::string> family() {
     clock.run_for(1min);
     std::vector<std::string> names;

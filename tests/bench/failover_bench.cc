@@ -1,14 +1,14 @@
 // failover_bench BIN [--times N] [--how kill|stop|clean] [--speed SECONDS] [--tasks N] [--calm SECONDS]
 //   [--subscribers N] [--directory DIR] [--keys]
 //
-// Three masters, real processes on loopback with fsync. Again and again the leader is killed (-9), stopped (SIGSTOP) or
-// told to end (SIGTERM) while a client creates files, one after the other. Prints how long it takes until a create that
-// began after that is acknowledged, by another master.
+// Runs three real masters on loopback, with fsync. The leader is repeatedly killed (SIGKILL), paused (SIGSTOP) or
+// terminated (SIGTERM) while a client creates files sequentially. Prints the time until another master acknowledges a
+// create that started after the signal.
 //
-// --calm: no master goes, but other processes want all processors, and clients work. Prints how often the leader
-// changed all the same.
+// --calm: no master fails, but clients work while other processes saturate the CPUs. Prints the number of leader
+// changes.
 //
-// --speed: creates and lookups a second of N tasks at once (256), with one master and with three, by turns.
+// --speed: creates and lookups per second with N concurrent tasks (256), alternating between one and three masters.
 //
 // --subscribers: N clients in this process, each with its own connections, wait for events while the leader is killed
 // (or as --how says). Exits with status 1 if a subscriber fails or misses the next event, or if the reconnecting
@@ -42,7 +42,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using Ms = std::chrono::duration<double, std::milli>;
 
-// Creates files one after the other, and knows when the last one was begun and done.
+// Creates files sequentially, and records when the latest create started and finished.
 class Creator {
  public:
   explicit Creator(client::Settings settings) : client_(std::move(settings)), thread_([this] { run(); }) {}
@@ -51,7 +51,7 @@ class Creator {
     thread_.join();
   }
 
-  // When the first create was done that began at this time or later.
+  // Returns the completion time of the first create that started at or after `when`.
   Clock::time_point first_since(Clock::time_point when) {
     while (true) {
       {
@@ -85,7 +85,7 @@ class Creator {
         std::lock_guard lock(mutex_);
         if (all_.size() < 100'000) all_.emplace_back(began, Clock::now());
       }
-      // The cluster and its log stay small: a master that starts again is there at once.
+      // Keep the state small, so that a restarted master catches up quickly.
       (void)client_.run<bus::Remove::Reply>([path](client::Filesystem& fs) { return fs.remove(path); });
       std::this_thread::sleep_for(std::chrono::milliseconds(2));
     }
@@ -256,8 +256,8 @@ bool check_subscribers(const MasterGroup::Options& options, int count, const std
 }
 
 struct Speed {
-  double creates = 0, lookups = 0;  // a second
-  double create_cpu = 0;            // us of all masters for one create
+  double creates = 0, lookups = 0;  // per second
+  double create_cpu = 0;            // CPU microseconds of all masters per create
 };
 
 Task<> work(client::Filesystem& fs, int worker, bool create, Instant end, std::uint64_t* count) {

@@ -1,5 +1,5 @@
-"""What keys cost: the same work with and without them, in one run; and a master that strangers keep busy. Prints a
-table; asserts nothing.
+"""Measures the cost of keys: the same work with and without them, and a master under load from unauthorized
+connections. Prints a table; asserts nothing.
 
   python3 tests/bench/keys_bench.py [--names 40000] [--size 1GiB]
 
@@ -29,7 +29,7 @@ import harness  # noqa: E402
 from gfs_client import Client  # noqa: E402
 from small_files_bench import cpu_seconds  # noqa: E402
 
-SILENT, WRONG = 400, 1000  # connections of strangers
+SILENT, WRONG = 400, 1000  # unauthorized connections: idle, and with a wrong key
 
 
 class Cluster:
@@ -78,7 +78,7 @@ def stats(client: Any, seconds: float) -> str:
 
 
 def crowd(cluster: Cluster) -> None:
-    """Strangers that say nothing, and strangers with a wrong key, who come back again and again."""
+    """Loads the master with idle connections, and with clients that keep reconnecting with a wrong key."""
     port = int(cluster.address.rsplit(":", 1)[1])
     master = cluster.daemons[0]
     with Client(key=cluster.key) as client:

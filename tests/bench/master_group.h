@@ -28,13 +28,13 @@ class MasterGroup {
 
   // Returns the settings for one client, with the addresses of all masters. With keys, it uses the first admin key.
   client::Settings client_settings() const;
-  // The number of the one with this address.
+  // Returns the number of the master with this address.
   std::size_t number_of(const std::string& address) const;
   void signal(std::size_t master, int signal) const;
-  // After a signal that ends it.
+  // Waits for a master to exit after a signal.
   void wait(std::size_t master);
   void start(std::size_t master, std::vector<std::string> more = {});
-  double cpu() const;  // seconds of those that run
+  double cpu() const;  // CPU seconds of the running masters
   // Returns how often any master has become the leader, according to the logs.
   std::size_t elections_won() const;
 

@@ -1,5 +1,5 @@
-"""What being watched costs: CPU seconds of all processes for a write and for creates, in clusters that take turns.
-Prints a table; asserts nothing.
+"""Measures the overhead of monitoring, as CPU seconds of all processes for a write and for creates, alternating between
+configurations. Prints a table; asserts nothing.
 
   python3 tests/bench/monitoring_bench.py [--size 1GiB] [--names 100000] [--turns 7] [--baseline BIN] [--profile]
 
@@ -28,8 +28,8 @@ from typing import NamedTuple
 sys.path.append(str(Path(__file__).parents[1] / "monitoring"))
 from watching import address_of, get, harness  # noqa: E402
 
-# Jobs by the functions that do them. Each reading of a clock is taken for counting, also one for a deadline. An
-# addition that is inlined in another function is not seen.
+# Assigns profiled functions to jobs. Every clock read is attributed to counting, even if it serves a deadline.
+# Increments that are inlined into other functions are missed.
 JOBS = {"counting": r"\[vdso\]|clock_gettime|EventLoop::now|Latencies|Serving|Meter::|_activit|note_stall|DiskHealth",
         "tracing": r"trace::",
         "scraping": r"prometheus|Sheet|microhttpd"}

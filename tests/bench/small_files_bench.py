@@ -67,7 +67,7 @@ class Bench:
             (folder / str(number)).write_bytes(content.randbytes(size))
 
     def step(self, system: str, what: str, *commands: list[str]) -> None:
-        subprocess.run(["sync"], check=True)  # what was written before is no part of it
+        subprocess.run(["sync"], check=True)  # exclude earlier writes from the measurement
         cpu, begin = cpu_seconds(), time.monotonic()
         for command in commands:
             done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=STEP_SECONDS)
@@ -77,7 +77,7 @@ class Bench:
         print(f"| {system:10} | {what:30} | {self.files / took:7.0f} | {1000 * cpu / self.files:11.2f} |", flush=True)
 
     def copies(self, system: str, target: Path, same: Path) -> None:
-        """`same` is `target` for a client that remembers nothing of it."""
+        """`same` is the directory `target` as seen through a client with a cold cache."""
         back = self.root / f"back from {system}"
         self.step(system, "cp -r, sync", ["cp", "-r", f"{self.tree}", f"{target}/tree"], ["sync"])
         self.step(system, "cp -r back, sync", ["cp", "-r", f"{same}/tree", f"{back}"], ["sync"])

@@ -1,5 +1,5 @@
-// A node that serves some requests only while it leads: what becomes of them when it stops leading, and of those that it
-// does not serve at all.
+// A node that serves some requests only as the leader: what happens to them when it steps down, and to unknown
+// requests.
 #include <gtest/gtest.h>
 
 #include <optional>

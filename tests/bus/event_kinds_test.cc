@@ -1,5 +1,4 @@
-// The list of kinds has every event that the master's log gives: those of tests/compat/surface.txt, which is compared
-// with the sources, except notices.
+// The list of event kinds matches the events in tests/compat/surface.txt, except for notices.
 #include "bus/messages/event_kinds.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// For tests of buses with keys: key pairs, and a node that writes down what it hears.
+// For tests of buses with keys: key pairs, and a node that records what it receives.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// NodeBus: a cluster begins to use keys while its nodes talk.
+// NodeBus: a cluster enables keys while its nodes exchange messages.
 #include "bus/zmq/keys/node_bus.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +25,7 @@ class NodeBusTest : public testing::Test {
     Random random;
     NodeBus bus;
   };
-  // A program of a user.
+  // A client program.
   struct Person : Hearer {
     Person(EventLoop& loop, Keyring* keys) : random(9), bus(loop, random) {
       if (keys != nullptr) bus.use_keys(*keys);
@@ -80,7 +80,7 @@ TEST_F(NodeBusTest, EachMessageIsAnsweredWhileTheClusterGetsKeys) {
   EXPECT_FALSE(has_key(b.senders));
   ASSERT_TRUE(stranger_is_heard());
 
-  a.keys.set(all(), true);  // it hears of the keys first
+  a.keys.set(all(), true);  // this node gets the key list first
   ASSERT_TRUE(talk_until([&] { return said == 20; }));
   b.keys.set(all(), true);
   ASSERT_TRUE(talk_until([&] { return has_key(b.senders) && has_key(b.data); }));
@@ -108,7 +108,7 @@ TEST_F(NodeBusTest, EachMessageIsAnsweredWhileTheClusterGetsKeys) {
   ASSERT_TRUE(until([&] { return latecomer.senders.size() == 1; })) << "keys are taken at the first ports now";
 }
 
-// A connection that a node has dialled must not let anybody in by the back door.
+// A plain connection that the node itself opened must not bypass authentication.
 TEST_F(NodeBusTest, NobodyIsHeardOnOldConnectionsOnceKeysAreRequired) {
   Node a(loop, 1, one);
   a.echoes = nullptr;
@@ -131,7 +131,7 @@ TEST_F(NodeBusTest, NobodyIsHeardOnOldConnectionsOnceKeysAreRequired) {
   EXPECT_FALSE(until(more_come, 500ms)) << "one may have been on its way";
 }
 
-// Ports that another program has must not cut a node off.
+// A node must stay reachable if another program uses its side ports.
 TEST_F(NodeBusTest, ANodeWithoutPortsForKeysGoesOn) {
   Person other(loop, nullptr);
   ASSERT_TRUE(other.bus.listen({beside(two.control), {}, {}}));

@@ -7,7 +7,7 @@
 
 namespace gfs::bus {
 
-// False: it was not done in time.
+// Returns false on timeout.
 inline bool run_until(EventLoop& loop, const std::function<bool()>& done, Duration limit = 4s) {
   bool late = false;
   const EventLoop::HookId hook = loop.before_sleep([&] {

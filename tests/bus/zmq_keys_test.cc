@@ -1,4 +1,4 @@
-// ZmqBus with keys, on sockets of this test: who gets an answer, and who gets nothing.
+// ZmqBus with keys, on this test's own sockets: which clients get a reply, and which are rejected.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -44,7 +44,7 @@ class ZmqKeysTest : public testing::Test {
     server_keys.set(std::move(all));
   }
   bool until(const std::function<bool()>& done, Duration limit = 4s) { return run_until(loop, done, limit); }
-  // Until it is certain that its key is not let in.
+  // Retries until the node's key is definitely rejected.
   bool is_turned_away(Node& node) {
     const Instant end = loop.now() + 5s;
     while (loop.now() < end) {
@@ -74,10 +74,10 @@ TEST_F(ZmqKeysTest, AMessageSaysWhoseKeySentIt) {
   EXPECT_EQ(server->senders[0]->role, kReader);
   EXPECT_EQ(client.senders[0]->role, kMaster) << "the answer is from the owner of the server's key";
   ASSERT_TRUE(client.bus.push(at.data, message()));
-  (void)until([&] { return !client.losses.empty(); }, 100ms);  // nobody knows a key at that address
+  (void)until([&] { return !client.losses.empty(); }, 100ms);  // no key is known for that address
 }
 
-// Small messages travel as one frame once both ends know that; nobody sees it.
+// Small messages are transparently combined into one frame once both ends support that.
 TEST_F(ZmqKeysTest, MessagesArriveAsTheyWereSentInWhateverFrames) {
   Keyring keys(pair(11), known());
   Node client(loop, &keys);
@@ -126,7 +126,7 @@ TEST_F(ZmqKeysTest, AKeyThatIsRevokedLosesItsConnection) {
   EXPECT_EQ(server->senders.size(), 1u);
 }
 
-// The connection must not be forgotten before it is closed: nobody would answer its peer, and nothing would tell it.
+// The connection must be closed, not just forgotten, or its peer would get neither replies nor an error.
 TEST_F(ZmqKeysTest, AKeyThatIsRevokedWhileItTalksLosesItsConnection) {
   Keyring keys(pair(10), known());
   Node client(loop, &keys);
@@ -139,7 +139,7 @@ TEST_F(ZmqKeysTest, AKeyThatIsRevokedWhileItTalksLosesItsConnection) {
   EXPECT_TRUE(until([&] { return !client.losses.empty(); }, 2s));
 }
 
-// ZeroMQ lets a peer choose an id that looks like one of its own, and use it again with another key.
+// A peer can choose a routing id that looks like one that ZeroMQ generated, and reuse it with another key.
 TEST_F(ZmqKeysTest, AKeyIsThatOfItsOwnConnection) {
   for (std::uint8_t number : {10, 11}) {
     zmq::socket_t socket(shared_context(), zmq::socket_type::dealer);

@@ -1,5 +1,4 @@
-// ZmqBus with addresses that have names, on loopback: names that nobody answers for, that are unknown, that have
-// several addresses or move to another one.
+// ZmqBus with host names, on loopback: lookups that hang, unknown names, several addresses, and addresses that change.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -64,7 +63,7 @@ class ZmqNamesTest : public testing::Test {
     EXPECT_EQ(client.messages.back().first, Peer::at(to)) << "the peer keeps the name by which it was dialled";
     return "answered";
   }
-  // Tries again as callers do: a name that was asked for just now is asked for again after a pause.
+  // Retries as real callers do, because a name is resolved again only after a delay.
   std::string ask_until_answered(Node& client, const Address& to) {
     std::string last;
     for (const Instant end = loop_.now() + 4s; last != "answered" && loop_.now() < end;) last = ask(client, to);

@@ -14,7 +14,7 @@
 namespace gfs::bus {
 namespace {
 
-// ZeroMQ would end the process. Without a linger time this takes a second or two.
+// This must not make ZeroMQ abort the process. Without a linger time, it would do so within a second or two.
 TEST(ZmqSocket, ConnectionsMayBreakWhileSocketsCloseWithHalfAMessageSent) {
   EventLoop loop;
   const Bytes part = Bytes::of(std::string(100'000, 'x'));

@@ -1,4 +1,4 @@
-// consume --exec: the exit code of a command says what becomes of its record.
+// consume --exec: the exit status of the command decides whether a record is acknowledged or retried.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -40,7 +40,7 @@ TEST_F(CliConsume, TheOutputOfCommandsGoesWhereTheVerbsGoes) {
   EXPECT_EQ(ok({"-c", consume + " | tr a-z A-Z"}), "TWO\n");
 }
 
-// The others do not wait for the one that fails.
+// A failing record does not delay the other records.
 TEST_F(CliConsume, AFailedRecordComesAgainAndIsSetAsideOnce) {
   ok({"rappend", remote("q")}, "good 1\nbad\ngood 2\ngood 3\n");
   const std::string out = local("out");

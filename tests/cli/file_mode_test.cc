@@ -1,4 +1,4 @@
-// Permission bits and owners as people write and read them.
+// Parsing and formatting of permissions and owners.
 #include "client_cli/cli/commands/attributes/file_mode.h"
 
 #include <gtest/gtest.h>

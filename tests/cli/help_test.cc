@@ -1,4 +1,4 @@
-// Help fits a terminal of 80 columns, and what is suggested is what was probably meant.
+// Help fits a terminal of 80 columns, and mistyped commands get sensible suggestions.
 #include <gmock/gmock.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// ls: the options that people type out of habit, and paths that other verbs take.
+// ls accepts the familiar options, and prints paths that other commands accept.
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>

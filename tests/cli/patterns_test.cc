@@ -1,4 +1,4 @@
-// Patterns and what they stand for, and the parts of a line that go to the local machine: tables of input and result.
+// Table tests of pattern expansion, and of the parts of a line that go to the local shell.
 #include "client_cli/cli/session/patterns.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Scripts: what editors write is read, a file is run by its name, and errors name the line.
+// Scripts: common encodings and line endings are accepted, a file can be run by name, and errors name the line.
 #include <gmock/gmock.h>
 
 #include <cstdlib>
@@ -56,7 +56,7 @@ TEST(ScriptLines, ReadsWhatEditorsWrite) {
   EXPECT_THAT(lines_of("\xff\xfel\0\n"s, 1000).back(), HasSubstr("not valid UTF-16"));
 }
 
-// In a process of its own, which is told to end by the program that it runs.
+// Runs in a separate process, because the local program in `line` sends it a signal.
 int code_after_signal(const std::string& line) {
   catch_interrupts();
   return run({"-c", line}, {0, 1, 2});

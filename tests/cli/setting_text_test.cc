@@ -1,4 +1,4 @@
-// A setting is changed where it stands in the file, and everything around it stays.
+// A setting is changed in place, and the rest of the file is preserved.
 #include "client_cli/cli/commands/setup/setting_text.h"
 
 #include <gtest/gtest.h>

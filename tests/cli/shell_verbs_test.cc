@@ -1,4 +1,4 @@
-// What a line of the shell or a script can do beyond one verb: patterns, pipes, files, and several paths at once.
+// Features of shell and script lines: patterns, pipes, redirection, and several paths in one command.
 #include <gmock/gmock.h>
 
 #include <filesystem>

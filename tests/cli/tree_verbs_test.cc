@@ -1,4 +1,4 @@
-// Trees that go to the cluster and back: modes, times and links, updates, several sources.
+// Uploads and downloads of trees: modes, times, links, updates and several sources.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <sys/stat.h>
@@ -96,7 +96,7 @@ TEST_F(CliTrees, UpdateSendsWhatChangedAndDeletesOnlyWhenTold) {
   EXPECT_EQ(done["deleted"], 1);
   EXPECT_EQ(ok({"ls", remote("t")}), "keys\nmore\nrun\n");
   EXPECT_THAT(ok({"trash", "ls"}), HasSubstr(remote("t/extra")));
-  // And to this machine.
+  // The same for a download.
   ok({"get", "-r", remote("t"), local("back")});
   write_file(local("back/extra"), "x");
   write_file(local("back/run"), "");

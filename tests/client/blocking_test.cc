@@ -15,7 +15,7 @@
 namespace gfs::client {
 namespace {
 
-// Nobody answers there.
+// Settings with an address at which no master listens.
 Settings nobody() { return {.master = "tcp://127.0.0.1:1", .deadline = 300ms, .call_deadline = 300ms}; }
 
 Code stat(Blocking& client) {
@@ -23,7 +23,7 @@ Code stat(Blocking& client) {
   return info ? Code::ok : info.error().code;
 }
 
-// It has asked, until its time was over.
+// Whether the client still sends requests, which then time out.
 bool asks(Blocking& client) {
   const Code code = stat(client);
   return code == Code::unreachable || code == Code::deadline || code == Code::expired;
@@ -82,7 +82,7 @@ TEST(Blocking, SignalsStayWithTheApplication) {
   ::sigaction(SIGUSR1, &before, nullptr);
 }
 
-// Ends on the loop's thread, whoever lets go of it.
+// Must be destroyed on the loop's thread, whichever thread releases it.
 struct Held {
   std::thread::id& ended;
   explicit Held(std::thread::id& by) : ended(by) {}

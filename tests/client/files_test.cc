@@ -99,7 +99,7 @@ TEST_F(Files, LinksAreFollowedOnTheWayAndWhenAFileIsOpened) {
   EXPECT_EQ(*get("/v1/x/f"), "hello") << "only the link is gone";
 }
 
-// It compared the file with the link, and asked for ever.
+// A follower must not compare the file with the link itself, which would make it retry forever.
 TEST_F(Files, CanBeFollowedThroughALink) {
   open();
   ASSERT_TRUE(store("/f", "hello"));

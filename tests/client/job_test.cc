@@ -1,4 +1,4 @@
-// JobLedger: the master learns of each job once, with its latest fate, and in few ranges.
+// JobLedger reports each job once, with its latest result, and merges adjacent ranges.
 #include "client_cli/client/job.h"
 
 #include <gtest/gtest.h>
@@ -61,7 +61,7 @@ TEST_F(Ledger, UnbegunJobsGoBackAsOneRange) {
   EXPECT_EQ(ledger.size(), 0u);
 }
 
-// The file was cut and written again, or a lease ended: a worker is late with a job whose place another one has.
+// After a truncation or an expired lease, a late worker settles a job whose range now belongs to another job.
 TEST_F(Ledger, ALateWorkerDoesNotSettleAnotherJob) {
   ledger.open({15, 35}, 1);
   EXPECT_EQ(ledger.size(), 4u);

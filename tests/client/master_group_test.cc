@@ -1,4 +1,4 @@
-// Which master a client asks, by what the masters say.
+// How a client chooses a master from the masters' replies.
 #include "client_cli/client/cluster/master_group.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ TEST(KnownMasters, TheLatestTermCounts) {
   EXPECT_EQ(group.leader(), "b");
 }
 
-// A follower that had not heard of the new leader sent the client back to the old one, which stands still.
+// A follower that did not know the new leader redirected the client to the old leader, which hangs.
 TEST(KnownMasters, TheSameTermIsHeardAgain) {
   MasterGroup group("a,b,c");
   ASSERT_TRUE(group.learn(said(5, {"b", "a", "c"})));

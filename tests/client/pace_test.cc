@@ -1,4 +1,4 @@
-// Pace: how much of a file is under way over fast and slow connections.
+// Pace: the bytes in flight over fast and slow connections.
 #include "client_cli/client/io/pace.h"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ class Connection {
   Duration took() const { return now_ - Instant{}; }
   std::uint64_t widest() const { return widest_; }
 
-  // As a reader does it: asks for as much as it may, waits for the oldest, and so on.
+  // Behaves like a reader: fills the window, waits for the oldest piece, and repeats.
   void carry(std::uint64_t bytes) {
     while (bytes > 0 || !under_way_.empty()) {
       while (bytes > 0 && (under_way_.empty() || waiting_ + pace_.piece() <= pace_.window())) {

@@ -1,4 +1,4 @@
-// Whole trees: the same answers from a master that knows trees, and from one that knows only directories.
+// Tree listings are the same whether the master supports tree requests or only lists single directories.
 #include "client_cli/client/cluster/trees.h"
 
 #include <gmock/gmock.h>
@@ -10,7 +10,7 @@
 namespace gfs::client::fake {
 namespace {
 
-// A master with names only.
+// A master that serves only the namespace.
 class NamesMaster : public Node {
  public:
   NamesMaster(SimExecutor& world, Random& random, bus::SimNetwork& network, std::string name, bool knows_trees)

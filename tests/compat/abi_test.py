@@ -1,4 +1,4 @@
-"""libgfs.abi has what was released of libgfs.so.0: functions, structs, constants. Nothing of it is removed or changed.
+"""libgfs.abi lists the released functions, structs and constants of libgfs.so.0. None may be removed or changed.
 
   python3 tests/compat/abi_test.py          compares them with gfs.h, by abidiff
   python3 tests/compat/abi_test.py --add    adds what is new; refuses if anything else is changed

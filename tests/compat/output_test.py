@@ -1,5 +1,5 @@
-"""The fields that each verb of gfs-cli writes with --json, as surface.txt lists them in its lines `output`. Runs the
-verbs on what the first released programs wrote.
+"""Checks the --json fields of each gfs-cli command against the `output` lines of surface.txt. The commands run on data
+that the first release wrote.
 
   output_test.py          compares
   output_test.py --add    adds what is new
@@ -13,7 +13,7 @@ import unittest
 from archive import ARCHIVES, close, open_archive, program, wait_for
 from surface import add_lines, listed_lines
 
-# In an order in which each verb finds something. SERVER and OTHER are chunkservers, HANDLE is a chunk.
+# Ordered so that each command has something to print. SERVER and OTHER are chunkservers, and HANDLE is a chunk.
 COMMANDS = """
 repair pause | status | health | df | version | server ls | server info SERVER | server ok-to-stop SERVER | gossip
 ls / | tree / | find /tree | stat /tree | du /tree | checksum /big | getpolicy /tree/a | test -e /big
@@ -54,7 +54,7 @@ TYPES = {str: "text", bool: "truth", int: "number", float: "number"}
 
 
 def paths(value, above=""):
-    """The fields of an object and of those in it, with what they hold. Null says nothing."""
+    """Yields the nested fields of an object with their types. Null values are skipped."""
     if isinstance(value, dict):
         for name, inner in value.items():
             yield from paths(inner, f"{above}.{name}" if above else name)
@@ -66,7 +66,7 @@ def paths(value, above=""):
 
 
 def commands():
-    """(verb, words) of each command."""
+    """Yields the name and the words of each command."""
     verbs = {line.removeprefix("verb ") for line in listed_lines() if line.startswith("verb ") and " -" not in line}
     for command in filter(str.strip, COMMANDS.replace("\n", "|").split("|")):
         words = command.split()
@@ -88,7 +88,7 @@ def fields(cluster):
         words = [names.get(word, word) for word in words]
         done = subprocess.run([program("gfs-cli"), "--master", cluster.address, "--json", *words], input=INPUT,
                               capture_output=True, timeout=120)
-        if done.returncode not in (0, 1):  # 1: the answer is no
+        if done.returncode not in (0, 1):  # 1 is a negative result, not an error
             raise AssertionError(f"{' '.join(words)} ended with {done.returncode}: {done.stderr.decode()}")
         found = [{f"output {verb} {path}" for path in paths(json.loads(line))} for line in done.stdout.splitlines()]
         if found:

@@ -1,6 +1,5 @@
-"""A cluster of released programs is updated while clients work: one process after the other, as its operator would do
-it. Then back to the released programs, forward again, and the update is finished. No operation may fail, and no byte
-change.
+"""A rolling upgrade from a released version while clients work, followed by a rollback, a second upgrade and its
+finalization. No operation may fail, and no data may change.
 
 GFS_RELEASED is the folder of the released programs; scripts/campaign --only update builds them.
 """
@@ -22,7 +21,7 @@ import harness  # noqa: E402
 
 RELEASED = Path(os.environ.get("GFS_RELEASED", Path(__file__).parents[2] / "build/commits/5ea994c/build/release/bin"))
 TODAY = Path(harness.BIN)
-PAUSE = 3.0  # of work between two steps
+PAUSE = 3.0  # seconds of client work between two steps
 
 
 class Nodes:
@@ -41,7 +40,7 @@ class Nodes:
         self.running: dict[str, harness.Daemon] = {}
 
     def start(self, name: str, programs: Path, *more: str) -> None:
-        """In place of the one that runs."""
+        """Starts a daemon, after stopping its running instance."""
         if name in self.running:
             assert self.running[name].kill(signal.SIGTERM) == 0
         program, *flags = self.flags[name]
@@ -124,8 +123,8 @@ class Update(unittest.TestCase):
         self.assertTrue(self.nodes.status()["may_go_back"])
         schedule = self.nodes.cli("snapshot", "schedule", "/today", "--every", "1h", "--keep", "2", check=False)
         self.assertIn(b"upgrade finalize", schedule.stderr)
-        self.nodes.cli("put", "-r", str(Path(__file__).parent), "/tree")  # in the old way
-        for _ in range(2):  # the program before finds nothing else
+        self.nodes.cli("put", "-r", str(Path(__file__).parent), "/tree")  # still uses the old format
+        for _ in range(2):  # so that the old version finds only checkpoints of the new version
             self.nodes.cli("checkpoint", "now")
         self.replace_all(RELEASED, *servers, "master")
         self.replace_all(TODAY, "master", *servers)

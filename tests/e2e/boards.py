@@ -1,4 +1,4 @@
-"""Boards on a network of their own: network namespaces that a bridge joins, with addresses and names.
+"""Simulated machines on a private network: network namespaces that a bridge joins, with addresses and names.
 
 Nothing here reaches this machine's network. run_inside() starts the script again in a network and mount namespace,
 where it may make more of them; the kernel removes all when their processes end.
@@ -13,7 +13,7 @@ INSIDE = "GFS_E2E_INSIDE"
 
 
 def run_inside():
-    """Goes on in namespaces of its own. Returns False where they cannot be made."""
+    """Restarts this script in new namespaces. Returns False if they cannot be created."""
     if os.environ.get(INSIDE):
         return True
     unshare = ["unshare", "--net", "--mount"] + ([] if os.getuid() == 0 else ["--map-root-user"])
@@ -29,7 +29,7 @@ def ip(*arguments, board=None):
 
 
 class Network:
-    """The switch that all boards hang on, and the names that all of them know."""
+    """The switch that connects all machines, and their shared host names."""
 
     def __init__(self, root):
         self.boards, self.names = [], {}
@@ -60,7 +60,7 @@ class Network:
 
     def remove(self, board):
         self.boards.remove(board)
-        ip("link", "delete", board.port)  # the kernel takes its time with those of an ended namespace
+        ip("link", "delete", board.port)  # the kernel is slow to remove the links of a deleted namespace
         board.holder.communicate()  # ends its input
 
     def close(self):
@@ -93,7 +93,7 @@ class Board:
         ip("link", "set", self.port, "up" if connected else "down")
 
     def lose_packets_to(self, other, lost):
-        """What this board sends to the other one goes nowhere, without an error; the other direction works."""
+        """Silently drops the packets from this machine to `other`. The opposite direction still works."""
         if lost:
             nobody = ("lladdr", "02:00:00:00:00:01", "nud", "permanent")
             ip("neighbour", "replace", other.address, *nobody, "dev", "eth0", board=self)
@@ -101,7 +101,7 @@ class Board:
             ip("neighbour", "delete", other.address, "dev", "eth0", board=self)
 
     def move_to(self, address):
-        """Another address, as after a new lease of DHCP."""
+        """Changes the address, as a new DHCP lease would."""
         ip("address", "delete", f"{self.address}/24", "dev", "eth0", board=self)
         self.address = address
         ip("address", "add", f"{self.address}/24", "dev", "eth0", board=self)

@@ -1,5 +1,5 @@
-"""A cluster with keys: who gets an answer at which socket, three machines that join by the lines of the manual, and a
-cluster that gets its keys while it runs.
+"""A cluster with keys: authentication at each socket, three machines that join with the manual's commands, and enabling
+keys on a running cluster.
 
 The strangers here are ZeroMQ sockets of this test, at daemons that it has started.
 """
@@ -56,7 +56,7 @@ class Keyed:
         return self.cli("key", "invite", "--role", role, "--name", name, *options).stdout.decode().strip()
 
     def key_of(self, role, name=None, *options):
-        """The file of a new key of that role."""
+        """Creates a key with this role, and returns the path of its file."""
         name = name or f"one-{role}"
         path = f"{self.root}/{name}.key"
         self.cli("join", self.invite(role, name, *options), key=path)
@@ -67,13 +67,13 @@ class Keyed:
 
 
 def from_text(text):
-    """A key as it stands in key files."""
+    """Decodes a key from its form in a key file."""
     import base64
     return base64.urlsafe_b64decode(text + "=")
 
 
 def gets_in(kind, address, key, server_key):
-    """Whether a socket with this key (a key file; None: a socket without one) is let in there."""
+    """Whether a socket with this key file, or with no key if it is None, is accepted."""
     context = zmq.Context.instance()
     with context.socket(kind) as one:
         one.linger = 0
@@ -191,7 +191,7 @@ class Sockets(unittest.TestCase):
 
 
 class Limited(unittest.TestCase):
-    """Keys that are good for one directory only."""
+    """Keys that are limited to one directory."""
 
     def test_a_key_reaches_its_directory_and_nothing_else(self):
         cluster = Keyed(self)
@@ -230,7 +230,7 @@ class Limited(unittest.TestCase):
                     refused = cluster.cli(*outside, key=key, check=False)
                     self.assertEqual(refused.returncode, 5, refused.stderr)
 
-        # Its owner may write a client of his own, and ask the servers themselves.
+        # The limit must also hold for a custom client that contacts the servers directly.
         with Client(key=yard) as client, Client(key=cluster.admin) as admin:
             with client.appender("/cameras/yard/python") as log:
                 log.append(b"from Python")
@@ -304,7 +304,7 @@ class Writer:
         wait_for("more lines", lambda: self.lines >= wanted)
 
     def end(self):
-        """Ends it; returns what it complained about."""
+        """Stops the writer, and returns its error output."""
         self.over.set()
         self.thread.join()
         complaint = self.process.communicate(timeout=60)[1].decode()
@@ -351,7 +351,7 @@ class Running(unittest.TestCase):
         cluster.cli("key", "require")
         wait_for("strangers to be turned away", lambda: open_cli("ls", "/").returncode == 5)
         self.assertEqual(cluster.cli("health").stdout.split(), [b"OK"])
-        # One that starts again takes keys at its own ports only.
+        # After a restart, a daemon no longer listens on its side ports.
         for daemon in (daemons[5], daemons[2]):
             daemon.kill(signal.SIGTERM)
             daemon.start().wait_ready()

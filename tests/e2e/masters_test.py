@@ -1,5 +1,5 @@
-"""Three masters: the leader is killed, stopped or told to end, again and again, while clients make directories, append
-records, consume them and watch. What was acknowledged is there, once; events and records are complete and in order.
+"""The leader of three masters is repeatedly killed, paused or terminated while clients create directories, append,
+consume and watch. Acknowledged changes exist exactly once, and events and records are complete and in order.
 
 GFS_E2E_FAILOVERS is the number of leaders that go (default 5; the campaign uses 300). Prints how long changes took.
 """

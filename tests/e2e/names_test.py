@@ -26,7 +26,7 @@ class Names(unittest.TestCase):
         with subprocess.Popen([harness.program("gfs-cli"), "--master", self.cluster.address, *words],
                               stdin=subprocess.DEVNULL, stdout=terminal, stderr=terminal):
             os.close(terminal)
-            with contextlib.suppress(OSError):  # its end
+            with contextlib.suppress(OSError):  # raised at the end of the terminal's output
                 while more := os.read(screen, 65536):
                     shown += more
         os.close(screen)

@@ -33,7 +33,7 @@ class Boards(unittest.TestCase):
 
     @staticmethod
     def place(daemon, board, *options):
-        """On its board, with these options instead of what a cluster on one machine has."""
+        """Runs the daemon on its machine, with these options replacing those for a single-machine cluster."""
         names = options[::2]
         pairs = zip(daemon.arguments[1::2], daemon.arguments[2::2])
         kept = [one for pair in pairs if pair[0] not in names for one in pair]
@@ -43,7 +43,7 @@ class Boards(unittest.TestCase):
         return self.cluster.json("server", "ls")
 
     def server(self, number):
-        """The line of `server ls` for the server that was on this board first."""
+        """The `server ls` entry of the server that first ran on this machine."""
         first = self.ids[f"tcp://{boards.NETWORK}.{11 + number}:7510"]
         return next(one for one in self.servers() if one["server"] == first)
 

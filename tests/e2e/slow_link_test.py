@@ -1,5 +1,5 @@
-"""A chunkserver whose connections carry 110 kB/s together: 1 MiB takes longer than a call has (5 s), and longer than a
-silent connection lives (8 s). Writers and readers get their files all the same, as bytes move all the time."""
+"""A chunkserver is limited to 110 kB/s, so 1 MiB takes longer than the call deadline (5 s) and the idle timeout of a
+connection (8 s). Reads and writes succeed anyway, because they make continuous progress."""
 
 import random
 import subprocess

@@ -1,5 +1,5 @@
-// Fuzz target: a master that gets any messages, in any order, from other members and from strangers. It never ends, and
-// what it has committed stays as it is.
+// Fuzz target: a master receives arbitrary messages from members and non-members. It must never crash, and its
+// committed entries must never change.
 #include <cstdint>
 #include <cstdlib>
 #include <vector>
@@ -11,7 +11,7 @@ namespace {
 using namespace gfs;
 using namespace gfs::master::raft;
 
-// Small numbers, as large ones are refused at once.
+// Produces small numbers, because large numbers are rejected immediately.
 class Tape {
  public:
   Tape(const std::uint8_t* data, std::size_t size) : at_(data), end_(data + size) {}

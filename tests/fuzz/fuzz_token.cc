@@ -1,5 +1,4 @@
-// Fuzz target: tokens and key files, which people copy. Any bytes give one or an error, and one that was read is written
-// the same way.
+// Fuzz target: tokens and key files. Any input is parsed or rejected, and a parsed value survives a round trip.
 #include <cstdint>
 #include <cstdlib>
 #include <string_view>

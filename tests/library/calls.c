@@ -1,4 +1,4 @@
-/* Every function of gfs.h against a cluster: calls MASTERS. Ends with the number of the line that found a fault. */
+/* Every function of gfs.h against a cluster: calls MASTERS. Reports the line number of a failed check. */
 #include <gfs.h>
 #include <poll.h>
 #include <pthread.h>
@@ -77,7 +77,7 @@ static void bytes(gfs_client *gfs) {
   free(back);
 }
 
-/* A path means the file that is there now, whoever has moved the one before. */
+/* A path refers to the current file, even if another client renamed the previous file. */
 static void moved(gfs_client *gfs, gfs_client *other) {
   gfs_info info;
   CHECK(gfs_append(gfs, "/c/moved", "first", 5) == 0 && gfs_append(gfs, "/c/moved", "second", 6) > 0);
@@ -124,7 +124,7 @@ static void *wait_long(void *stream) {
   return NULL;
 }
 
-/* What one worker holds and has not begun is for the others. */
+/* Jobs that a worker has prefetched but not started go to other workers. */
 static void workers(gfs_client *gfs) {
   gfs_message one, other, got;
   for (int i = 0; i < 3; ++i) CHECK(gfs_append(gfs, "/c/jobs", "job", 3) >= 0);
@@ -136,7 +136,7 @@ static void workers(gfs_client *gfs) {
   gfs_close(first); /* somebody had begun this one */
   CHECK(gfs_next(second, &got, 10000) == 1 && got.offset == one.offset && got.tries == 2 && gfs_done(second, &got) == 0);
 
-  /* Who polls and comes late gets the record all the same. */
+  /* A polling consumer still gets the record if it reads late. */
   struct pollfd ready = {gfs_fd(second), POLLIN, 0};
   CHECK(gfs_next(second, &got, 0) == 0 && gfs_append(gfs, "/c/jobs", "job", 3) > 0 && poll(&ready, 1, 10000) == 1);
   sleep(3);
@@ -338,7 +338,7 @@ static void without_waiting(gfs_client *gfs) {
   gfs_calls_close(calls);
 }
 
-/* With few file descriptors there is an error, whichever of them is the last: the process goes on. */
+/* Running out of file descriptors at any point gives an error, and never aborts the process. */
 static void few_descriptors(const char *masters) {
   for (int free = 0; free < 24; ++free) {
     const pid_t child = fork();

@@ -28,7 +28,7 @@ class JavaScript(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.folder = Path(tempfile.mkdtemp(prefix="gfs-javascript-"))
         cls.addClassCleanup(shutil.rmtree, cls.folder)
-        # npm leaves what the package needs beside it.
+        # Use a copy, because npm installs the dependencies inside the package's directory.
         shutil.copytree(PACKAGE, cls.folder / "package", ignore=shutil.ignore_patterns("node_modules"))
         shutil.copytree(HERE, cls.folder / "app")
         (cls.folder / "app/package.json").write_text('{"private": true}\n')

@@ -1,5 +1,4 @@
-"""The Python package as its users have it: installed with pip from git, with a real cluster. The program of the manual
-runs as it stands there."""
+"""The Python package, installed with pip from git and used with a real cluster. The manual's program runs verbatim."""
 
 import asyncio
 import contextlib
@@ -37,7 +36,7 @@ work = python = None  # the folder of this test, and the interpreter that has th
 
 
 def run(*command, check=True, **more):
-    """What it prints, without settings of this process that its user would not have."""
+    """Runs a command without this test's own environment variables, and returns its output."""
     clean = {name: value for name, value in os.environ.items() if name not in ("GFS_LIBRARY", "PYTHONPATH")}
     done = subprocess.run(list(map(str, command)), cwd=work, env=clean | more, text=True, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300)
@@ -47,7 +46,7 @@ def run(*command, check=True, **more):
 
 
 def install():
-    """From a repository of its own, which has what is not committed yet, too."""
+    """Installs the package from a temporary repository, which includes uncommitted changes."""
     repository = work / "repository"
     shutil.copytree(Path(SOURCE) / "client_cli/python", repository / "client_cli/python", ignore=NO_SOURCES)
     git = ["git", "-C", repository, "-c", "user.name=test", "-c", "user.email=test@example.org"]
@@ -416,7 +415,7 @@ class Calls(unittest.TestCase):
         cluster.cli("chmod", "640", self.path)
         impatient = gfs.Client(timeout=1)
         impatient.listdir()
-        cluster.master.process.send_signal(signal.SIGSTOP)  # the first question has no answer in time, the next one has
+        cluster.master.process.send_signal(signal.SIGSTOP)  # the first request times out, and its retry succeeds
         threading.Timer(1.5, cluster.master.process.send_signal, [signal.SIGCONT]).start()
         with self.assertRaises(OSError):
             impatient.put(self.path, b"new")
@@ -652,7 +651,7 @@ class Calls(unittest.TestCase):
             stream.close()
             await asyncio.wait(tasks, timeout=10)
             self.assertEqual([one.cancelled() for one in tasks], [True, False])
-            # Cancelled again and again, it loses none.
+            # Repeated cancellation loses no message.
             with client.follow(self.path) as stream:
                 got = []
                 while len(got) < 20:

@@ -1,4 +1,5 @@
-"""What daemons say over HTTP: health, metrics that Prometheus can read, JSON; with keys only to whom it is for."""
+"""The HTTP interface of daemons: health, Prometheus metrics and JSON, and their authorization in a cluster with
+keys."""
 
 import http.client
 import json

@@ -1,4 +1,5 @@
-"""Traces across a client, a master and three chunkservers: each span is one of Zipkin's v2, and the times add up."""
+"""Traces across a client, a master and three chunkservers: spans are valid Zipkin v2, and their times are
+consistent."""
 
 import json
 import os
@@ -56,7 +57,7 @@ class Traces(unittest.TestCase):
                 self.assertEqual([other["name"] for other in children], [one["name"]])
             parent = by_id[one.get("parentId", root["id"])]
             self.assertGreaterEqual(one["timestamp"] + SLACK, parent["timestamp"], one)
-            if one.get("kind") != "CONSUMER":  # nobody waits for a push
+            if one.get("kind") != "CONSUMER":  # the sender does not wait for a push
                 self.assertLessEqual(end(one), end(parent) + SLACK, (one, parent))
         covered = reached = 0
         for one in sorted((one for one in spans if one.get("parentId") == root["id"]), key=lambda s: s["timestamp"]):

@@ -19,7 +19,7 @@ BOARDS = ("pi1", "pi2", "pi3")
 
 
 class Manual:
-    """Runs lines of the page, in which only what is in capitals, or the name of a board, is replaced."""
+    """Runs the page's commands. Only placeholders in capitals and machine names are replaced."""
 
     def __init__(self, name: str) -> None:
         page = (ROOT / "docs/operations" / name).read_text(encoding="utf-8")

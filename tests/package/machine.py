@@ -16,12 +16,12 @@ from collections.abc import Callable
 ROOT = pathlib.Path(__file__).parents[2]
 RELEASES = {12: "bookworm", 13: "trixie"}
 NSPAWN = ["systemd-nspawn", "--quiet", "--register=no", "--console=pipe"]
-if not os.path.exists("/run/systemd/system"):  # without a systemd outside nobody makes a unit for it
+if not os.path.exists("/run/systemd/system"):  # the host has no systemd that could create a unit
     NSPAWN.append("--keep-unit")
 
 
 def own_cgroup(name: str) -> list[str]:
-    """Begins a command in a control group of its own: without a systemd outside, machines would share one."""
+    """Starts a command in its own cgroup. On a host without systemd, the machines would otherwise share one."""
     folders = [f"{folder}/{name}" for folder in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup")
                if os.path.exists(f"{folder}/cgroup.procs")]
     enter = "".join(f"mkdir -p {one} && echo $$ >{one}/cgroup.procs; " for one in folders)
@@ -75,7 +75,7 @@ class Machine:
         (self.root / "etc/hostname").write_text(name + "\n", encoding="ascii")
 
     def install(self, packages: list[pathlib.Path], *of_debian: str) -> None:
-        """With apt, before the machine boots: only then it reaches Debian's packages."""
+        """Installs with apt before the machine boots, because it cannot reach Debian's archive afterwards."""
         for package in packages:
             shutil.copy(package, self.root / "root")
         names = " ".join([*(f"/root/{package.name}" for package in packages), *of_debian])
@@ -114,7 +114,7 @@ class Machine:
         self.booted = None
 
     def leader(self) -> str:
-        """The process that is number 1 in there."""
+        """Returns the pid of the machine's init process."""
         assert self.booted is not None, "it has not booted"
         supervisor = self.booted.pid
         return pathlib.Path(f"/proc/{supervisor}/task/{supervisor}/children").read_text(encoding="ascii").strip()

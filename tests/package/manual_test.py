@@ -1,4 +1,4 @@
-"""The manual pages have what the programs say with --help."""
+"""The manual pages contain the --help output of the programs."""
 
 import os
 import re

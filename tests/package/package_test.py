@@ -137,7 +137,7 @@ class Package(unittest.TestCase):
     def idle_daemons_are_small(self, machine: Machine) -> None:
         """If they are not: docs/design/toolchain.md."""
         machine.run("systemctl", "restart", *UNITS)
-        time.sleep(45)  # of being idle
+        time.sleep(45)  # let the daemons become idle
         for unit in UNITS:
             process = machine.unit_property(unit, "MainPID")
             private, resident = (int(machine.run("grep", field, f"/proc/{process}/status").split()[1])
@@ -171,7 +171,7 @@ class Package(unittest.TestCase):
             self.assertEqual(machine.unit_property("gfs-chunkserver", "UnitFileState"), "disabled")
 
     def add_chunkserver(self, machine: Machine, number: int) -> None:
-        """Another one on this machine, from the same unit and settings."""
+        """Adds another chunkserver on this machine, from the same unit and settings."""
         name, unit = f"chunkserver{number}", f"/etc/systemd/system/gfs-chunkserver{number}.service"
         replace = {
             f"s|/chunkserver.toml|/{name}.toml|": f"/lib/systemd/system/gfs-chunkserver.service >{unit}",

@@ -13,7 +13,7 @@ struct Entry {
   std::uint64_t term = 0;
   std::uint64_t value = 0;                 // stands for its contents; 0: the empty entry of an election
   std::shared_ptr<const Members> members;  // if it sets them
-  std::uint64_t chain = 0;                 // stands for all entries up to here
+  std::uint64_t chain = 0;                 // a hash of all entries up to here
 };
 
 // A whole log, from entry 1 on: also what is only in a checkpoint.

@@ -6,12 +6,12 @@
 //   completeness         a leader has every entry that was committed in an earlier term
 //   committed            committed entries never change, and are the same everywhere
 //   durable              what a leader commits is on the disks of a majority of the voters
-//   votes                a vote never changes within its term, and nobody hears of one that a power cut could undo
+//   votes                a vote never changes within its term, and is not sent before it is durable
 //   leases               while a leader has its lease no later leader exists, and it knows all that is committed
 //   confirmed            at the time that a leader calls confirmed no later leader existed
 //
-// Call check() after every step of the group, and step() for the master that made it. Each returns what is wrong, or
-// nothing. For unit tests, tests/raft_check and simulators.
+// Call check() after every step of the group, and step() for the master that made it. Both return the violation, or an
+// empty string. Used by unit tests, tests/raft_check and the simulators.
 #pragma once
 
 #include <fmt/format.h>
@@ -31,12 +31,12 @@ struct View {
   MasterId id;
   const Raft* raft = nullptr;     // null while it is down
   const Entries* log = nullptr;   // what it has in memory
-  const Entries* disk = nullptr;  // what a power cut leaves
+  const Entries* disk = nullptr;  // the entries that would survive a power failure
   Instant now{};                  // by its own clock
   Instant confirmed{};            // raft->confirmed(now), as true time
 };
 
-// What a master was before a step.
+// The state of a master before a step.
 struct Before {
   std::uint64_t term = 0, last = 0, chain = 0;
   bool leads = false;
@@ -64,7 +64,7 @@ class Invariants {
     return {};
   }
 
-  // A message that leaves a master whose disk has this vote.
+  // Checks an outgoing message against the vote on the sender's disk.
   static std::string sent(const Message& message, const Vote& disk) {
     if (message.trial) return {};
     if (message.term > disk.term) return "others hear of a term that is not on the disk";
@@ -95,7 +95,7 @@ class Invariants {
     return {};
   }
 
-  // All that decides what it will say, besides time.
+  // Encodes all state that affects later checks, except time.
   void describe(const NameOf& name, Numbers& out) const {
     for (const Committed& one : committed_) {
       out.insert(out.end(), {one.term, one.entry.term, one.entry.value, one.entry.members != nullptr});

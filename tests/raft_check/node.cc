@@ -88,7 +88,7 @@ void Node::cut_power(std::size_t parts) {
   log_.clear();
 }
 
-// What a Raft did may have added the empty entry of an election, and may not have changed a leader's log.
+// Runs a step, adds the empty entry if it won an election, and checks that a leader's existing entries are unchanged.
 void Node::step(const std::function<void()>& change) {
   const Before before = Before::of(*raft_, log_);
   change();
@@ -174,7 +174,7 @@ std::vector<Packet> Node::send(Instant now, std::uint64_t most) {
       out.push_back(std::move(packet));
     }
   }
-  // Whoever never had another member keeps its vote in memory: until it has one, nobody hears from it.
+  // A single master does not persist its vote, but it also sends no messages.
   for (const Packet& packet : out) blame(Invariants::sent(packet.message, disk_.vote));
   return out;
 }

@@ -1,7 +1,7 @@
-// Node: one master of a group in a test: a Raft, the contents of its entries, and its disk. It does what the driver does
-// around a Raft, and checks by itself what can be seen from one master alone (invariants.h).
+// Node: one master in a test: a Raft, the contents of its entries, and its disk. It plays the role of the driver, and
+// checks the invariants that concern a single master (invariants.h).
 //
-// A write counts as kept only after finish_write(). A power cut loses the write under way, or keeps any first part of it.
+// A write is durable only after finish_write(). A power failure keeps an arbitrary prefix of the write in progress.
 //
 // Pure; copies are independent.
 #pragma once
@@ -29,18 +29,18 @@ class Node {
  public:
   struct Disk {
     Vote vote;
-    Entries log;                   // also what is only in the checkpoint
-    std::uint64_t begin = 0;       // entries up to here are only there
-    std::uint64_t checkpoint = 0;  // it holds the entries up to this one
-    Members first_members;         // those before the first entry that sets them
+    Entries log;                   // includes the entries in the checkpoint
+    std::uint64_t begin = 0;       // entries up to here are only in the checkpoint
+    std::uint64_t checkpoint = 0;  // the last entry in the checkpoint
+    Members first_members;         // the membership before the first change
   };
 
-  // `members`: of the group at its beginning. Empty: this one waits until a group takes it in.
+  // `members` is the initial membership. If it is empty, this master waits to be added to a group.
   Node(MasterId self, Members members, Settings settings);
 
   // Starts from what is on the disk. `commit`: what it remembers of the committed index.
   void start(std::uint64_t seed, Instant now, std::uint64_t commit = 0);
-  // `parts` of the write under way (vote, cut, each entry) are on the disk.
+  // Keeps the first `parts` parts of the write in progress. The parts are the vote, the truncation and each entry.
   void cut_power(std::size_t parts = 0);
   std::size_t parts() const;
 
@@ -53,12 +53,12 @@ class Node {
   void step_down(Instant now);
   void begin_write();
   void finish_write(Instant now);
-  // What it has to say. `most`: entries in a message.
+  // Returns the outgoing messages, each with up to `most` entries.
   std::vector<Packet> send(Instant now, std::uint64_t most = 1000);
 
   // Makes a checkpoint of all that is committed, and drops the entries before its last `trailing` ones.
   void compact(std::uint64_t trailing);
-  // Fetches the checkpoint that it wants from `source`, if that one has it.
+  // Fetches the wanted checkpoint if `source` has it.
   bool fetch(const Node& source, Instant now);
 
   MasterId id() const { return self_; }
@@ -67,10 +67,10 @@ class Node {
   const Entries& log() const { return log_; }
   const Disk& disk() const { return disk_; }
   bool writes() const { return write_.has_value(); }
-  // What is wrong here, or nothing.
+  // The violated invariant, or an empty string.
   const std::string& wrong() const { return wrong_; }
   View view(Instant now) const;
-  // All that decides what it will do, besides time.
+  // Encodes all state that determines the future behaviour, except time.
   void describe(const NameOf& name, Numbers& out) const;
 
  private:

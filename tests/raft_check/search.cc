@@ -18,7 +18,7 @@ constexpr Instant kNow{1h};
 constexpr Settings kNoClocks{.heartbeat = 0ms, .election_min = 0ms, .election_max = 0ms};
 constexpr std::size_t kMastersMax = 3, kOrders = 6;
 
-// One for each way to name the masters.
+// One hash for each permutation of the masters.
 using Hashes = std::array<std::uint64_t, kOrders>;
 
 struct Event {
@@ -40,7 +40,7 @@ struct Master {
 
 struct Letter {
   Packet packet;
-  std::array<std::uint32_t, kOrders> names{};  // what it is for each way to name the masters
+  std::array<std::uint32_t, kOrders> names{};  // its id under each permutation of the masters
 };
 
 struct Past {
@@ -80,7 +80,8 @@ class Search {
   Found go() {
     begin();
     while (!waiting_.empty() && !done()) {
-      // Depth first there are fewer: states with many messages come early, and cover those with fewer.
+      // Depth-first search visits fewer states, because states with many messages come early and subsume those with
+      // fewer.
       const bool last = order_ == Order::depth_first;
       const State state = std::move(last ? waiting_.back() : waiting_.front());
       last ? waiting_.pop_back() : waiting_.pop_front();
@@ -122,7 +123,7 @@ class Search {
     add(state, {}, {});
   }
 
-  // Lets a master do what it can do without time.
+  // Runs all actions of a master that need no time.
   Effect keep(Node node) {
     std::vector<Packet> packets;
     for (;;) {
@@ -196,7 +197,7 @@ class Search {
     return keep(std::move(node));
   }
 
-  // With this voter, or without it.
+  // Toggles the membership of this voter.
   static Members changed(Members members, MasterId voter) {
     if (std::erase(members.voters, voter) == 0) members.voters.push_back(voter);
     std::ranges::sort(members.voters);
@@ -238,8 +239,8 @@ class Search {
     add(state, event, from.number);
   }
 
-  // Adds all messages that the masters can send without a change of their own: heartbeats, and answers to what arrives
-  // again. More messages make more possible, and nothing impossible. Only this master has changed, and has sent `fresh`.
+  // Adds all messages that the masters can send without changing state: heartbeats, and replies to duplicates. This is
+  // safe, because more messages only enable more behaviours. Only `master` has changed, and it has sent `fresh`.
   void saturate(State& state, std::uint32_t master, std::vector<std::uint32_t> fresh = {}) {
     const auto send = [&](const Event& event) {
       const Effect& effect = this->effect(state, event);
@@ -283,7 +284,7 @@ class Search {
     const Message& message = letters_[letter].packet.message;
     const Node& receiver = masters_[state.masters[message.to.value - 1]].node;
     const std::uint64_t term = receiver.disk().vote.term;
-    // Its sender could still learn of the later term. It also does so from the messages of that one.
+    // A reply could still tell the sender of the later term, but the messages of that term do so as well.
     if (message.term != term) return message.term < term;
     const Raft& raft = receiver.raft();
     const bool now = raft.term() == term;
@@ -298,7 +299,7 @@ class Search {
     return false;
   }
 
-  // Whether its receiver has all that it says on the disk.
+  // Whether the receiver already has the contents of the message on disk.
   bool is_old(const State& state, std::uint32_t letter) const {
     const Message& message = letters_[letter].packet.message;
     const Node& receiver = masters_[state.masters[message.to.value - 1]].node;
@@ -310,7 +311,7 @@ class Search {
            chain_at(receiver.disk().log, end) == chain_at(receiver.log(), end);
   }
 
-  // Whether the other one says all that this one does.
+  // Whether `other` subsumes `one`.
   static bool is_covered(const Message& one, const Message& other) {
     const bool same = one.kind == other.kind && one.from == other.from && one.to == other.to && one.term == other.term;
     if (!same) return false;
@@ -324,7 +325,7 @@ class Search {
 
   void add(State& state, const Event& event, std::uint32_t parent) {
     state.past = past_of(state);
-    // Whether no state with the same masters and at least these messages was visited, whatever the masters are called.
+    // Skip the state if a visited state has the same masters, up to permutation, and a superset of its messages.
     if (!seen_.insert(names_of(state))) return;
     state.number = static_cast<std::uint32_t>(parents_.size());
     parents_.emplace_back(parent, event.packed());
@@ -335,7 +336,7 @@ class Search {
     if (!found_.wrong.empty()) explain(state.number);
   }
 
-  // The masters' part of the state and its messages, with the masters named so that equal states look equal.
+  // Returns the canonical form of the masters' states and the messages, which is the same for all permutations.
   NamedSet names_of(const State& state) const {
     std::pair<std::uint64_t, std::size_t> least{~std::uint64_t{0}, 0};
     for (std::size_t i = 0; i < orders_.size(); ++i) {
@@ -350,7 +351,7 @@ class Search {
     return {least.first, std::move(names)};
   }
 
-  // What was committed and who led, which nobody may remember now.
+  // The history of commits and leaders, which the masters themselves may have forgotten.
   std::uint32_t past_of(const State& state) {
     std::uint64_t key = state.past + 1;
     for (std::uint32_t i = 0; i < scope_.masters; ++i) key = mix(key, state.masters[i]);

@@ -1,8 +1,8 @@
 // search(): visits every state that a small group of masters can reach, and checks the invariants in each.
 //
-// Anything can happen at any moment: an election, a new entry, a heartbeat, the end of a write, a power cut that keeps any
-// first part of a write, and the arrival of any message that was ever sent. So each message is also lost, late and
-// repeated. Time does not exist: there are no leases, and nobody is loyal to a leader.
+// Any event can happen at any moment: an election, a new entry, a heartbeat, the end of a write, a power failure that
+// keeps any prefix of a write, or the arrival of any message that was ever sent. This covers lost, delayed and
+// duplicated messages. Time is not modelled, so there are no leases, and a live leader does not block votes.
 //
 // Two states that differ only in the masters' names count as one. What a master does on an event is computed once, and
 // looked up afterwards.
@@ -17,22 +17,22 @@ namespace gfs::master::raft {
 struct Scope {
   std::uint64_t masters = 3;
   std::uint64_t terms = 3;
-  std::uint64_t entries = 3;  // nobody proposes to a longer log; an election adds its empty entry all the same
+  std::uint64_t entries = 3;  // the log length at which proposals stop; elections still add their empty entries
   std::uint64_t crashes = 2;
   std::uint64_t checkpoints = 0;
-  std::uint64_t changes = 0;  // of the members; the group begins with the first master alone
-  bool late = false;          // messages also arrive after others that say as much, and when they tell nothing new
-  bool slow_disks = true;     // a write takes time; else it is over before anything else happens
+  std::uint64_t changes = 0;  // membership changes; the group then starts as a single master
+  bool late = false;          // also deliver messages that are superseded or redundant
+  bool slow_disks = true;     // if false, each write completes before any other event
   std::uint64_t states = 0;   // stop after so many; 0: never
 };
 
 struct Found {
   std::uint64_t states = 0;  // visited
-  std::uint64_t groups = 0;  // that differ in more than the messages under way
+  std::uint64_t groups = 0;  // distinct states, ignoring the messages in flight
   std::uint64_t steps = 0;
   bool complete = false;           // there are no other states in the scope
   std::string wrong;               // the first invariant that broke
-  std::vector<std::string> trace;  // the shortest way there
+  std::vector<std::string> trace;  // the shortest sequence of events that breaks it
 };
 
 Found search(const Scope& scope);

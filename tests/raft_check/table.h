@@ -60,7 +60,7 @@ class Index {
 
  private:
   HashMap numbers_;
-  std::deque<T> values_;  // references last
+  std::deque<T> values_;  // a deque keeps references valid
 };
 
 struct NamedSet {
@@ -71,7 +71,7 @@ struct NamedSet {
 // Sets of numbers under hashes.
 class Covers {
  public:
-  // Adds a set, unless one that contains it is there under the same hash.
+  // Adds a set, unless a superset is stored under the same hash.
   bool insert(const NamedSet& named) {
     const std::vector<std::uint32_t>& set = named.set;
     std::uint64_t& newest = newest_[named.hash];
@@ -81,14 +81,14 @@ class Covers {
         return false;
     }
     const std::uint64_t older = std::exchange(newest, sets_.size());
-    // Where the one before it begins, its size, and itself.
+    // Each record has the offset of the previous set, the size, and the elements.
     sets_.push_back(static_cast<std::uint32_t>(older));
     sets_.push_back(static_cast<std::uint32_t>(older >> 32));
     sets_.push_back(static_cast<std::uint32_t>(set.size()));
     sets_.insert(sets_.end(), set.begin(), set.end());
     return true;
   }
-  // Hashes.
+  // The number of distinct hashes.
   std::uint64_t size() const { return newest_.size(); }
 
  private:

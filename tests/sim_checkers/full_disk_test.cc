@@ -1,5 +1,5 @@
-// Small disks and default settings, with nobody who looks after them: a recorder that removes its old files goes on for
-// ever, and one full disk of three stops nobody.
+// Small disks with default settings and no operator: a recorder that removes its old files can run forever, and one
+// full disk of three blocks no writer.
 #include <gmock/gmock.h>
 
 #include "tests/sim_checkers/cluster_fixture.h"

@@ -1,4 +1,4 @@
-// Chunkservers and clients of a group of masters, of which they were told only the first one.
+// Chunkservers and clients of a Raft group that are configured with only the first master's address.
 #include <gtest/gtest.h>
 
 #include "client_cli/client/subscriber.h"
@@ -14,7 +14,7 @@ struct MasterGroupTest : ClusterTest {
     plan.one_address = true;
     plan.chunkservers = 3;
     cluster.emplace(world, network, plan);
-    // The servers are there before the group is.
+    // The servers start before the other masters join.
     cluster->start_master();
     for (int i = 0; i < plan.chunkservers; ++i) cluster->start_chunkserver(i);
     ASSERT_TRUE(world.run_until([this] { return cluster->registered() == plan.chunkservers; }, 60s));

@@ -1,5 +1,5 @@
-// A chunkserver's disk is put back from an older image: what was acknowledged since is read from the other servers, and
-// the old replicas become equal to theirs. A normal restart costs nothing.
+// A chunkserver's disk is restored from an older image. Later writes are read from the other servers, and the old
+// replicas are resynced. A normal restart needs no resync.
 #include "base/mutant.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
@@ -41,7 +41,7 @@ struct OlderDisk : ClusterTest {
     }
     return {};
   }
-  // Whether the first reads after this moment give old bytes. An error would be honest.
+  // Whether the next reads return stale data. An error is acceptable.
   bool gives_old_bytes(const std::string& wanted) {
     only_victim(true);
     bool old = false;
@@ -139,7 +139,7 @@ TEST_F(OlderDisk, ANormalRestartPutsNothingInDoubt) {
   }
 }
 
-// Nobody remembers more than the images have, so they are the truth.
+// No node has seen anything newer than the images, so they are accepted.
 TEST_F(OlderDisk, AWholeSiteThatWasPutBackGoesOn) {
   start(3);
   ASSERT_TRUE(put("/f", "old old old"));

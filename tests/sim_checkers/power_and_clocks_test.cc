@@ -1,4 +1,4 @@
-// A site without an operator: the power goes, a board does not come back, clocks are wrong.
+// A site without an operator: power failures, a machine that does not return, and wrong clocks.
 #include <gmock/gmock.h>
 
 #include "client_cli/client/transfer/target/cluster_target.h"
@@ -48,7 +48,7 @@ TEST_F(SiteTest, ClosedFilesAreReadableWithoutTheBoardThatStaysDead) {
   EXPECT_THAT(codes(), Not(Contains("GFS_CHUNKS_SUSPECT")));
 }
 
-// What was written and not synced may be lost on the others. They wait for the third one, until it is forgotten.
+// The surviving servers may have lost unsynced writes, so they wait for the third server until it is forgotten.
 TEST_F(SiteTest, ForgettingADeadBoardEndsTheWaitForIt) {
   start(3);
   std::shared_ptr<client::File> file;

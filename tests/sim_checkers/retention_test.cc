@@ -1,5 +1,4 @@
-// Appended files that let go of old chunks, in a whole cluster in virtual time: what readers, consumers and writers see
-// who come too late.
+// Retention in a simulated cluster: what readers, consumers and writers see after the chunks they need were deleted.
 #include "base/runtime/task_group.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/group_consumer.h"
@@ -29,7 +28,7 @@ struct Retaining : ClusterTest {
       (void)co_await log->append(std::move(record));
     }
   }
-  // The first kept byte, after the file has let go of something.
+  // Lets retention trim the file, and returns its first remaining offset.
   std::uint64_t let_go(std::uint64_t kept) {
     EXPECT_TRUE(world.run(filesystem->set_retention({"/log", 0, kept}), 10s));
     world.run_for(30s);
@@ -37,7 +36,7 @@ struct Retaining : ClusterTest {
     EXPECT_TRUE(info && info->begin > 0 && info->size - info->begin >= kept);
     return info ? info->begin : 0;
   }
-  // All records from `offset` to the end. `missed`: what the first one says.
+  // Reads all records from `offset` on. `missed` receives the gap that the first record reports.
   Task<int> read(std::uint64_t offset, std::uint64_t* missed) {
     std::shared_ptr<client::File> file = co_await filesystem->open("/log", client::Filesystem::Open::read);
     client::RecordReader reader(file, kChunk, offset);

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Holds docs/reference/protocol.md to the messages: it has every kind that a client may send, with all fields of the
-question and of the answer, and none that do not exist.
+"""Checks that docs/reference/protocol.md lists every message that a client may send, with exactly the fields of its
+request and reply.
 
 The page writes `kind {field, field: default}`, then `← {field}`, or `← Name` for an answer of a named type. Other
 fields may stand in the text of the same section, as `field` or `field: value`. Usage: protocol.py ROOT
@@ -45,7 +45,7 @@ def clients_kinds(sources: Sources) -> set[str]:
 
 
 def answer_of(sources: Sources, message: Struct) -> Struct | None:
-    """None: its type has a name on the page, or is empty."""
+    """Returns None if the reply is empty, or is a type that the page names."""
     return None if "Reply" in message.aliases else sources.find("Reply", (*message.scope, message.name))
 
 

@@ -20,8 +20,7 @@ struct AskLogSeen {
     GFS_FIELDS(server, seen, master);
   };
   std::string program;  // of the sender
-  std::string
-      address;  // the sender's address, if any; a server tries it when its own master is unreachable
+  std::string address;  // the sender's address, if any; a server tries it when its own master is unreachable
   GFS_FIELDS(program, address);
 };
 

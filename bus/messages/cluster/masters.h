@@ -92,7 +92,7 @@ struct FetchEvents {
   static constexpr Roles senders = kMaster;
   struct Reply {
     EventPosition last;  // the position of the receiver's latest event
-    Bytes payload;  // the events that follow `after`, as one block of an event file; empty: there are none
+    Bytes payload;       // the events that follow `after`, as one block of an event file; empty: there are none
     GFS_FIELDS(last);
   };
   EventPosition after;

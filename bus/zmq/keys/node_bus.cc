@@ -135,7 +135,9 @@ void NodeBus::close_plain_bus() {
 
 // ---- sending
 
-bool NodeBus::BusChoice::may_await_plain_reply(Instant now) const { return !keyed || now < last_plain_send + kPlainReplyTime; }
+bool NodeBus::BusChoice::may_await_plain_reply(Instant now) const {
+  return !keyed || now < last_plain_send + kPlainReplyTime;
+}
 
 ZmqBus& NodeBus::choose_bus(const Address& to, bool data) {
   if (!keys_.used()) return plain();
@@ -194,7 +196,9 @@ bool NodeBus::crowded(const Peer& to) {
   return choice != nullptr && choice->crowded(peer);
 }
 
-Bus::Traffic NodeBus::traffic(const Address& to) const { return plain_ || keyed_ ? current_bus(to).traffic(to) : Traffic{}; }
+Bus::Traffic NodeBus::traffic(const Address& to) const {
+  return plain_ || keyed_ ? current_bus(to).traffic(to) : Traffic{};
+}
 
 Bus::Ends NodeBus::ends(const Address& to) const { return plain_ || keyed_ ? current_bus(to).ends(to) : Ends{}; }
 

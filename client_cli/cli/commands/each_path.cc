@@ -8,7 +8,7 @@ namespace {
 
 // Whether the remaining paths would fail in the same way, perhaps after another long wait. Examples are an unreachable
 // cluster, and --req with several paths.
-bool ends_all(Session& session, const Error& error) {
+bool aborts_remaining_paths(Session& session, const Error& error) {
   return error.code == Code::cancelled || error.code == Code::unreachable || error.code == Code::deadline ||
          error.code == Code::invalid_argument || session.out().reader_left();
 }
@@ -32,7 +32,7 @@ Result<int> for_each_path(Session& session, std::string_view verb, const Words& 
       continue;
     }
     const std::size_t left = paths.size() - done - failed - 1;
-    const bool last = ends_all(session, one.error());
+    const bool last = aborts_remaining_paths(session, one.error());
     if (paths.size() == 1 || (last && done + failed == 0) || one.error().code == Code::cancelled ||
         session.out().reader_left())
       return fail(std::move(one));

@@ -13,24 +13,24 @@ constexpr std::size_t kWordMax = 40;  // longer words cannot be typos of a comma
 
 // Command names of other tools, and their equivalents here.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 19> kForeignCommands{{{"copy", "cp"},
-                                                                                         {"del", "rm"},
-                                                                                         {"delete", "rm"},
-                                                                                         {"remove", "rm"},
-                                                                                         {"unlink", "rm"},
-                                                                                         {"dir", "ls"},
-                                                                                         {"list", "ls"},
-                                                                                         {"ll", "ls"},
-                                                                                         {"md", "mkdir"},
-                                                                                         {"move", "mv"},
-                                                                                         {"rename", "mv"},
-                                                                                         {"type", "cat"},
-                                                                                         {"more", "cat"},
-                                                                                         {"less", "cat"},
-                                                                                         {"upload", "put"},
-                                                                                         {"download", "get"},
-                                                                                         {"info", "stat"},
-                                                                                         {"man", "help"},
-                                                                                         {"he", "help"}}};
+                                                                                          {"del", "rm"},
+                                                                                          {"delete", "rm"},
+                                                                                          {"remove", "rm"},
+                                                                                          {"unlink", "rm"},
+                                                                                          {"dir", "ls"},
+                                                                                          {"list", "ls"},
+                                                                                          {"ll", "ls"},
+                                                                                          {"md", "mkdir"},
+                                                                                          {"move", "mv"},
+                                                                                          {"rename", "mv"},
+                                                                                          {"type", "cat"},
+                                                                                          {"more", "cat"},
+                                                                                          {"less", "cat"},
+                                                                                          {"upload", "put"},
+                                                                                          {"download", "get"},
+                                                                                          {"info", "stat"},
+                                                                                          {"man", "help"},
+                                                                                          {"he", "help"}}};
 
 // How many letters must be changed, added, removed or swapped to turn one word into the other.
 std::size_t distance(std::string_view from, std::string_view to) {

@@ -45,13 +45,13 @@ Task<> LeaderWatch::ask(bus::Address master) {
   const bus::Hello hello{"gfs-client " GFS_VERSION};
   const bus::CallOptions options{probe.timeout.get()};
   const Instant sent = endpoint_.executor().now();
-  const Result<bus::Hello::Reply> said = co_await endpoint_.call(bus::Peer::at(master), hello, options).outcome();
+  const Result<bus::Hello::Reply> response = co_await endpoint_.call(bus::Peer::at(master), hello, options).outcome();
   const Instant now = endpoint_.executor().now();
-  if (said) {
+  if (response) {
     probe.timeout.answered(now - sent);
     probe.failed = 0;
-    (void)masters_.learn(*said);
-  } else if (said.error().code == Code::deadline) {
+    (void)masters_.learn(*response);
+  } else if (response.error().code == Code::deadline) {
     probe.timeout.expired();
   } else {
     probe.next = now + kProbePauses.delay(probe.failed++, endpoint_.random());

@@ -41,16 +41,16 @@ class MasterGroup {
   }
 
   // Processes a master's reply. Returns true if the presumed leader has changed.
-  bool learn(const bus::Hello::Reply& said) {
-    for (const bus::Address& one : said.masters) add(one);
-    if (said.term == 0 || said.term < term_ || said.masters.empty()) return false;
+  bool learn(const bus::Hello::Reply& response) {
+    for (const bus::Address& one : response.masters) add(one);
+    if (response.term == 0 || response.term < term_ || response.masters.empty()) return false;
     // A reply with the known term is used again, because a follower may have named an older leader in between. However,
     // keep a current address that responds but is not listed, because it may be an alias of this leader.
-    if (said.term == term_ && answered_ && std::ranges::find(said.masters, leader()) == said.masters.end())
+    if (response.term == term_ && answered_ && std::ranges::find(response.masters, leader()) == response.masters.end())
       return false;
-    term_ = said.term;
+    term_ = response.term;
     const bus::Address before = leader();
-    turn_to(said.masters.front(), said.masters);
+    turn_to(response.masters.front(), response.masters);
     return leader() != before;
   }
   // Makes `address` the presumed leader. `group` lists the current members, if they are known.

@@ -17,7 +17,8 @@ constexpr std::uint64_t kUnavailableMax = 16;
 constexpr std::size_t kGroupFiles = 512;
 constexpr std::uint64_t kGroupBytes = 1 << 30;
 
-Task<> run_worker(std::shared_ptr<std::size_t> next, std::size_t count, const std::function<Task<>(std::size_t)>& work) {
+Task<> run_worker(std::shared_ptr<std::size_t> next, std::size_t count,
+                  const std::function<Task<>(std::size_t)>& work) {
   while (*next < count) {
     std::size_t index = (*next)++;
     (void)co_await work(index).outcome();

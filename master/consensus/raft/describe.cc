@@ -60,7 +60,8 @@ void Raft::describe(const NameOf& name, Numbers& out) const {
   out.insert(out.end(), {alone_, durable_, submitted_, flight_.has_value(), commit_, matched_, ack_pending_});
   put(truncate_after_, out);
   if (flight_) out.insert(out.end(), {flight_->vote.term, name(flight_->vote.given), flight_->last});
-  out.insert(out.end(), {static_cast<std::uint64_t>(role_), name(leader_), name(transfer_target_), transfer_sent_, checkpoint_});
+  out.insert(out.end(),
+             {static_cast<std::uint64_t>(role_), name(leader_), name(transfer_target_), transfer_sent_, checkpoint_});
   out.push_back(wanted_.has_value());
   if (wanted_) {
     out.insert(out.end(), {wanted_->index, wanted_->term, name(wanted_->from)});

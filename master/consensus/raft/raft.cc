@@ -14,12 +14,12 @@ namespace {
 constexpr Duration kLeaseMargin = 10ms;
 // No master can be configured with a shorter election timeout, so the lease is safe even if their settings differ.
 constexpr Duration kElectionTimeoutMin = Settings().election_min;
-constexpr std::uint64_t kNumbersEnd = std::uint64_t{1} << 62;  // never reached in practice; prevents overflow
+constexpr std::uint64_t kNumberLimit = std::uint64_t{1} << 62;  // never reached in practice; prevents overflow
 
 bool numbers_in_range(const Message& message) {
   for (std::uint64_t number : {message.term, message.index, message.log_term, message.at, message.entries_term,
                                message.count, message.commit}) {
-    if (number >= kNumbersEnd) return false;
+    if (number >= kNumberLimit) return false;
   }
   return true;
 }
@@ -66,7 +66,7 @@ Message Raft::message(Message::Kind kind, MasterId to) const {
 void Raft::wait_for_leader(Instant now) {
   const Duration spread = settings_.election_max - settings_.election_min;
   election_deadline_ = now + settings_.election_min + slack_.silence +
-              Duration(static_cast<Duration::rep>(random_.unit() * static_cast<double>(spread.count())));
+                       Duration(static_cast<Duration::rep>(random_.unit() * static_cast<double>(spread.count())));
 }
 
 void Raft::wait_for_election(Instant now) {
@@ -225,7 +225,8 @@ void Raft::note_gone(MasterId master) {
   // Stagger the elections by id, to avoid a split vote.
   const std::vector<MasterId>& voters = members().voters;
   const auto rank = std::ranges::count_if(voters, [&](MasterId one) { return one < self_ && one != master; });
-  election_deadline_ = std::min(election_deadline_, leader_heard_at_ + settings_.election_min + settings_.heartbeat * (1 + 2 * rank) / 3);
+  election_deadline_ = std::min(election_deadline_,
+                                leader_heard_at_ + settings_.election_min + settings_.heartbeat * (1 + 2 * rank) / 3);
 }
 
 void Raft::on_ask_vote(const Message& ask, Instant now) {

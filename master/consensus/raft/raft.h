@@ -220,8 +220,8 @@ class Raft {
 
   // State of the disk.
   Vote vote_written_;
-  std::uint64_t durable_ = 0;         // entries up to here are on the disk
-  std::uint64_t submitted_ = 0;           // entries up to here were returned by next_write()
+  std::uint64_t durable_ = 0;                    // entries up to here are on the disk
+  std::uint64_t submitted_ = 0;                  // entries up to here were returned by next_write()
   std::optional<std::uint64_t> truncate_after_;  // the log on disk must be truncated after this entry
   struct Flight {
     Vote vote;
@@ -240,9 +240,9 @@ class Raft {
   MasterId leader_;
   std::uint64_t commit_ = 0;
   std::uint64_t matched_ = 0;  // the log matches the current leader's up to here
-  bool ack_pending_ = false;          // send an acknowledgement when more entries are durable
+  bool ack_pending_ = false;   // send an acknowledgement when more entries are durable
   std::int64_t stamp_ = 0;     // of the leader's last message
-  Instant leader_heard_at_{};            // initially the start time, because a lease from before a restart may still be valid
+  Instant leader_heard_at_{};  // initially the start time, because a lease from before a restart may still be valid
   Known leader_commit_;
   Instant election_deadline_{};
   std::map<MasterId, bool> votes_;

@@ -204,7 +204,7 @@ void Raft::on_appended(const Message& answer, Instant now) {
 }
 
 void Raft::on_rejected(Progress& follower, const Message& answer, Instant now) {
-  // It lacks an entry that it had confirmed before the question was sent: its disk was restored from an image.
+  // The follower lacks an entry that it acknowledged before this request was sent: its disk was restored from an image.
   if (answer.at <= follower.match && answer.stamp > stamp_of(follower.matched) && !MUTANT("follower_never_reseeded")) {
     PROBE("a follower went back in time");
     follower.match = 0;

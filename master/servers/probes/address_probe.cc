@@ -103,7 +103,7 @@ Task<> AddressProbe::from_here(Subject subject) {
       co_await fail(Code::deadline, "{} does not answer the master: {}", subject.address, answer.error().message);
       break;
     case Code::unreachable:
-    case Code::invalid_argument:  // an address that cannot be dialled
+    case Code::invalid_argument:  // the address is malformed
     case Code::wrong_cluster:
       co_await fail(Code::unreachable, "{} cannot be reached from the master: {}", subject.address,
                     answer.error().message);

@@ -45,7 +45,7 @@ class AddressProbe {
     bool alone = false;  // there is no other server to ask
     bool by_server = false, by_master = false;
     std::optional<Error> denied;  // the answer of a server that cannot reach it
-    Error master_error;                 // the error of the master's own probe
+    Error master_error;           // the error of the master's own probe
   };
 
   // Asks one server first, which nearly always succeeds. Otherwise, further servers and the master probe concurrently.

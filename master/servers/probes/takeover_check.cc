@@ -12,7 +12,7 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kAnswerTime = 6s;  // with the handshake, over a long link; a dial that gets no answer fails sooner
+constexpr Duration kAnswerTime = 6s;  // allows for a handshake over a slow link; a failed connection ends sooner
 constexpr Duration kNobodyTime = 3s, kPause = 200ms;
 constexpr std::size_t kAtOnce = 64;
 
@@ -31,22 +31,22 @@ Task<bus::AskLogSeen::Reply> ask(bus::Endpoint& endpoint, bus::Address server) {
 }
 
 Task<TakeoverReplies> ask_all(bus::Endpoint& endpoint, std::vector<bus::Address> servers) {
-  TakeoverReplies said;
+  TakeoverReplies replies;
   for (std::size_t i = 0; i < servers.size(); i += kAtOnce) {
     std::vector<Task<bus::AskLogSeen::Reply>> batch;
     for (std::size_t j = i; j < std::min(servers.size(), i + kAtOnce); ++j) batch.push_back(ask(endpoint, servers[j]));
     const std::vector<Result<bus::AskLogSeen::Reply>> answers = co_await all_of(std::move(batch));
     for (const Result<bus::AskLogSeen::Reply>& one : answers) {
-      if (!one && one.error().code == Code::unknown_kind) ++said.unsure;
+      if (!one && one.error().code == Code::unknown_kind) ++replies.unsure;
       if (!one) continue;
-      ++said.answers;
-      said.epoch = std::max(said.epoch, one->seen.epoch);
+      ++replies.answers;
+      replies.epoch = std::max(replies.epoch, one->seen.epoch);
       if (one->master.empty()) continue;
-      said.master = one->master;
-      said.server = one->server;
+      replies.master = one->master;
+      replies.server = one->server;
     }
   }
-  co_return said;
+  co_return replies;
 }
 
 }  // namespace
@@ -57,20 +57,20 @@ Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& s
     if (!known.control.starts_with("inproc://")) servers.push_back(known.control);  // only their process reaches them
   }
   const Instant end = endpoint.executor().now() + kNobodyTime;
-  TakeoverReplies said;
+  TakeoverReplies replies;
   while (!servers.empty()) {
-    said = co_await ask_all(endpoint, servers);
-    const bool most = (said.answers + said.unsure) * 2 > servers.size();
-    if (most || !said.master.empty() || endpoint.executor().now() >= end) break;
+    replies = co_await ask_all(endpoint, servers);
+    const bool most = (replies.answers + replies.unsure) * 2 > servers.size();
+    if (most || !replies.master.empty() || endpoint.executor().now() >= end) break;
     co_await endpoint.executor().sleep(kPause);
   }
-  if (!said.master.empty()) {
+  if (!replies.master.empty()) {
     co_await fail(Code::refused,
                   "the cluster has a master: {} answers server {}. Stop that master permanently before you replace it",
-                  said.master, said.server);
+                  replies.master, replies.server);
   }
-  const std::uint64_t next = epoch_after(std::max(epoch, said.epoch), state.names().inodes().last());
-  co_return TakeoverCheck{next, servers.size(), said.answers, said.unsure};
+  const std::uint64_t next = epoch_after(std::max(epoch, replies.epoch), state.names().inodes().last());
+  co_return TakeoverCheck{next, servers.size(), replies.answers, replies.unsure};
 }
 
 Result<> TakeoverCheck::expect_majority() const {

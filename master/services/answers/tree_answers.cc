@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint32_t kPageMax = 1000;
 constexpr std::size_t kPageBytesMax = 512 << 10;  // of paths: a page must fit into a frame
-constexpr std::size_t kNamesScannedMax = 20'000;     // some milliseconds
+constexpr std::size_t kNamesScannedMax = 20'000;  // some milliseconds
 constexpr std::size_t kCursorMax = 32 << 10;      // a mount makes paths of up to 16 KiB
 
 Result<InodeId> top_of(const MasterState& state, std::string_view path, std::string_view after) {

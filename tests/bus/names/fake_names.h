@@ -24,8 +24,8 @@ class FakeNames final : public NameService {
   void forget(QueryId) override {}
 
   std::map<std::string, HostNumbers> table;
-  std::set<std::string> silent;      // nobody ever answers for them
-  std::map<std::string, int> asked;  // how often
+  std::set<std::string> silent;      // lookups of these names never complete
+  std::map<std::string, int> asked;  // the number of lookups per name
 
  private:
   QueryId last_ = 0;

@@ -1,5 +1,4 @@
-// Which address of a host is dialled, and when its name is asked for again: in virtual time, with a table for a name
-// server.
+// Which address of a host is used, and when its name is resolved again. Uses virtual time and a fake name service.
 #include "bus/names/host_cache.h"
 
 #include <gmock/gmock.h>

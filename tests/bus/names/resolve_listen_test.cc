@@ -14,7 +14,7 @@ namespace {
 TEST(ResolveListen, BindsTheHostsOwnAddress) {
   FakeNames names;
   names.table["localhost"] = {"127.0.0.1", "::1"};
-  names.table["board"] = {"192.0.2.1", "127.0.1.1"};  // the first one is for documents only: no machine has it
+  names.table["board"] = {"192.0.2.1", "127.0.1.1"};  // the first is reserved for documentation, so it is never local
   names.table["other"] = {"192.0.2.1"};
   struct Case {
     Address given, bound;

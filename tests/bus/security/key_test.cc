@@ -1,4 +1,4 @@
-// Keys, tokens and key files: what was written comes back whole, and nothing else is taken.
+// Keys, tokens and key files survive a round trip, and invalid input is rejected.
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 #include <unistd.h>

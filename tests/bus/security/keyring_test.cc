@@ -1,4 +1,4 @@
-// Which keys a process lets in, and which one it expects at an address.
+// Which keys a process accepts, and which key it expects at an address.
 #include "bus/security/keyring.h"
 
 #include <gmock/gmock.h>
@@ -36,12 +36,12 @@ TEST_F(KeyringTest, TheKeyOfAnAddressIsThatOfItsNode) {
   EXPECT_FALSE(ring.knows("tcp://s:7514"));
   EXPECT_THAT(ring.keys_at("tcp://other:7500"), ElementsAre(pair(1).key)) << "it may be another name of a master";
   ring.learn("tcp://other:7500", pair(1).key);
-  ring.learn("tcp://other:7503", pair(1).key);  // its gossip: no master answers there
+  ring.learn("tcp://other:7503", pair(1).key);  // the gossip port, which is not a master's address
   EXPECT_TRUE(ring.knows("tcp://other:7502"));
   EXPECT_THAT(ring.masters(), ElementsAre("tcp://m:7500", "tcp://other:7500")) << "one that was restored there";
 }
 
-// As a shadow that can take the master's place: after a move it is only told the new address.
+// A standby shares its master's key, and gets only the new address when the master moves.
 TEST_F(KeyringTest, AMasterMayHaveTheOwnKey) {
   const Keyring shadow{pair(1), {{"tcp://m:7500", pair(1).key}}};
   EXPECT_THAT(shadow.keys_at("tcp://moved:7500"), ElementsAre(pair(1).key));
@@ -50,7 +50,7 @@ TEST_F(KeyringTest, AMasterMayHaveTheOwnKey) {
   EXPECT_THAT(other.keys_at("tcp://moved:7500"), ElementsAre(pair(1).key, pair(5).key)) << "its own comes last";
 }
 
-// A board that took the address of another one, whose key is still listed.
+// A machine has taken over the address of another machine, whose key is still listed.
 TEST_F(KeyringTest, TheKeyThatAnsweredLastComesLast) {
   ring.set({master, server, {{pair(4).key, "next", kChunkserver, "4"}, {"tcp://s:7510"}}});
   for (std::uint8_t number : {4, 2}) {

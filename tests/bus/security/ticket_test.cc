@@ -1,4 +1,4 @@
-// Tickets: good for one key, one chunk, one part of it, one minute, and at the chunk's servers alone.
+// A ticket is valid only for one key, one range of one chunk, one minute, and that chunk's servers.
 #include "bus/security/ticket.h"
 
 #include <gtest/gtest.h>
@@ -57,13 +57,13 @@ TEST_F(TicketTest, SaysWhichBytesAndWhetherTheyMayChange) {
   EXPECT_EQ(check(second, give({.handle = chunk, .changes = true, .until_ms = 2000}), {chunk, 0, 9, true}), Code::ok);
 }
 
-// The holder knows every byte of it, and each server's public key.
 TEST_F(TicketTest, TheTicketOfARemovedMasterIsOutdated) {
   const std::string text = give({.handle = chunk, .until_ms = 2000});
   second.set({{{pair(7).key, "next", kMaster, "n"}, {}}});
   EXPECT_EQ(check(second, text, {chunk, 0, 5}), Code::stale_version) << "so that the client asks for another";
 }
 
+// The holder knows every byte of the ticket, and the public key of each server.
 TEST_F(TicketTest, NobodyElseCanMakeOrChangeOne) {
   const Ticket all{.handle = chunk, .changes = true, .until_ms = 2000};
   const std::string own = give_ticket(client, pair(5).key, all, {{id(2)}});

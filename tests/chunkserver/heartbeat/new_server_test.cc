@@ -1,5 +1,5 @@
-// An empty directory may be the mount point of a missing disk. It becomes a server only if the master misses none
-// there, and nothing is written to it before.
+// An empty directory may be the mount point of a missing disk. It stays untouched until the master confirms that no
+// server is missing at that address.
 #include "chunkserver/heartbeat/new_server.h"
 
 #include <gmock/gmock.h>

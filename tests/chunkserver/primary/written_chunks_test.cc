@@ -54,7 +54,7 @@ TEST(WrittenChunks, RememberOverwritingAndWhetherItWasSynced) {
   EXPECT_EQ(taken[0].second.overwritten_ms, 70);
   EXPECT_TRUE(taken[0].second.synced);
 
-  // It could not be reported. Meanwhile nothing was written: it stays as it was.
+  // The report failed. Without further writes, the entry is unchanged.
   chunks.put_back(kOne, taken[0].second, now);
   taken = chunks.take(now += 1min, kMany);
   ASSERT_EQ(taken.size(), 1u);

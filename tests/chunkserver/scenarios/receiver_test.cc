@@ -1,5 +1,4 @@
-// Orders between chunkservers name their receiver: an address that leads to another server never makes one copy count
-// as several.
+// Commands between chunkservers name their receiver, so a wrong address cannot make one replica count as several.
 #include "base/mutant.h"
 #include "tests/chunkserver/server_fixture.h"
 
@@ -8,7 +7,7 @@ namespace {
 
 class ReceiverTest : public ServerTest {
  protected:
-  // Members 1 and 2 have addresses that lead to server 0, as 127.0.0.1 does on three boards with equal ports.
+  // The addresses of members 1 and 2 lead to server 0, as 127.0.0.1 would on three machines with the same ports.
   bus::Configure all_at_one_address(std::uint64_t version) {
     bus::Configure order = configuration(version, {0, 1, 2}, true);
     for (bus::Member& member : order.members) {
@@ -66,7 +65,7 @@ TEST_F(ReceiverTest, AServerOnAWildcardAdvertisesItsMachinesAddress) {
   EXPECT_EQ(told.here, "cs0");
   EXPECT_EQ(told.there, "master");
   EXPECT_TRUE(told.named);
-  // DHCP gives the board another address.
+  // DHCP gives the machine another address.
   nodes[0]->bus->move_to("cs0-new");
   EXPECT_TRUE(until([&] { return master.servers.begin()->second.control == "tcp://cs0-new:7510"; }, 5s));
   bus::Hello hello{"test"};

@@ -1,5 +1,4 @@
-// What servers remember of written chunks, and tell: how far a chunk is committed is found out again after it was
-// forgotten, and the master hears of chunks that were written to.
+// Servers recover the committed length of a chunk after forgetting it, and report modified chunks to the master.
 #include <gmock/gmock.h>
 
 #include "base/mutant.h"
@@ -17,7 +16,7 @@ class WrittenScenario : public ServerTest {
     settings.commit_marks = 1;
     return settings;
   }
-  // Appends to another chunk of the same members, which have room for one commit mark each.
+  // Evicts the commit mark by appending to another chunk, because each member keeps only one mark.
   void forget(std::vector<int> members) {
     for (int member : members) master.members[chunk].push_back(id_of(member));
     const ChunkHandle wanted = std::exchange(chunk, ChunkHandle{chunk.value + 1});
@@ -25,7 +24,7 @@ class WrittenScenario : public ServerTest {
     ASSERT_TRUE(append(members.front(), 1, "other"));
     chunk = wanted;
   }
-  // The last report of the chunk; waits for the next one.
+  // Waits for the next report of the chunk, and returns it.
   std::optional<bus::ReportWritten::Written> reported() {
     const std::size_t before = master.written.size();
     if (!until([&] { return master.written.size() > before; }, 70s)) return std::nullopt;

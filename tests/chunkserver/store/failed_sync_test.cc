@@ -1,5 +1,5 @@
-// After a failed sync the machine's memory has bytes that no later sync writes: the kernel takes them for written. The
-// next process reads them, so it has to write them again before it relies on them.
+// After a failed sync, the kernel marks the unwritten pages as clean, so no later sync writes them. The next process
+// can still read them, and must rewrite them before it relies on them.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"

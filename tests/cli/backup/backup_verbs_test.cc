@@ -1,4 +1,4 @@
-// backup and the orphan verbs, with a cluster in this process. tests/e2e/lost_master/ restores real ones.
+// The backup and orphan commands, with an embedded cluster. tests/e2e/lost_master/ restores real processes.
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 

@@ -1,4 +1,4 @@
-// The tree of --trace: wrong clocks, many steps of one name, and answers that are no spans.
+// The tree of --trace: clock skew, many steps with the same name, and malformed spans.
 #include "client_cli/cli/output/span_tree.h"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,5 @@
-"""In a cluster with keys a shadow that keeps its copy has the key of its master. It finds that master after a move,
-also after a promotion that was refused, and takes its place when it is lost.
-"""
+"""In a cluster with keys, a standby shares its master's key. It finds the master after a move, even after a refused
+promotion, and replaces the master when that is lost."""
 
 import signal
 import sys

@@ -1,7 +1,6 @@
-"""The master's machine is lost, while writers run. A backup, or a shadow that keeps its copy on disk, takes its place
-at another address: the chunkservers find it by themselves, everything that was acknowledged before is there byte for
-byte, what came later is found without its name, and writes go on. The lost master changes nothing when it comes back.
-"""
+"""The master's machine is lost while writers run, and a backup or a standby replaces it at another address. The
+chunkservers find it automatically, earlier data is intact, later data can be recovered as orphans, and writes resume.
+The lost master rejects changes when it returns."""
 
 import fcntl
 import json
@@ -68,14 +67,14 @@ class LostMaster(ClusterTest):
         wait_for(f"{more} more files", lambda: len(self.stored()) >= count + more)
 
     def lose_master(self):
-        """Its machine is gone, with the directory."""
+        """Simulates the loss of the master's machine, including its directory."""
         self.cluster.master.kill(signal.SIGKILL)
         for writer in self.writers:
             writer.stop()
         os.rename(f"{self.cluster.root}/master", f"{self.work}/lost")
 
     def begin_again(self, daemon):
-        """From here on the cluster has its master there."""
+        """Makes this daemon the cluster's master for the rest of the test."""
         self.old = self.cluster.master, self.cluster.address
         self.addCleanup(self.old[0].kill)
         self.cluster.master, self.cluster.address = daemon, self.next
@@ -93,7 +92,7 @@ class LostMaster(ClusterTest):
         done = subprocess.run([program("gfs-cli"), "--master", address, "mkdir", "/lost"], capture_output=True)
         self.assertEqual(done.returncode, REFUSED, done.stderr)
         old.kill()
-        # It cannot become a shadow with what it has, and must not serve instead.
+        # The old master's directory cannot be used for a shadow, and must not start as a master instead.
         follow = [program("gfs-master"), "--data", f"{self.cluster.root}/master", "--listen", address, "--follow",
                   self.next, "--check-config"]
         done = subprocess.run(follow, capture_output=True, timeout=60 * SLOW)
@@ -120,7 +119,7 @@ class Backup(LostMaster):
         self.begin_again(master)
         self.expect(before)
 
-        # What came later has a chunk, or even its name: some of it was acknowledged before the checkpoint.
+        # Each later file is an orphan, or still has its name if it was acknowledged before the checkpoint.
         names = {f"/{name}" for name in self.cluster.cli("ls", "/").stdout.decode().split()}
         orphans = self.cluster.json("orphan", "ls")
         found = set()
@@ -134,19 +133,19 @@ class Backup(LostMaster):
         self.assertEqual([path for path in nameless if not any(later[path] in one for one in found)], [])
         self.expect({path: content for path, content in later.items() if path in names})
 
-        # Writes go on, also into an old file, and orphans go on order only.
+        # Writes resume, also to old files, and orphans are removed only on request.
         self.cluster.cli("put", "-", "/new", stdin=b"new")
         self.assertEqual(self.cluster.cli("cat", "/new").stdout, b"new")
         old = next(iter(before))
         self.cluster.cli("append", old, stdin=b"more")
         before[old] += b"more"
         self.assertEqual(self.cluster.cli("cat", old).stdout, before[old])
-        # The first ones may be of files that were being written during the backup, and stay as long as those.
+        # The first orphans may belong to files that were unfinished during the backup, and last as long as those files.
         self.cluster.cli("orphan", "rm", orphans[-1]["handle"])
         self.assertEqual(len(self.cluster.json("orphan", "ls")), len(orphans) - 1)
         self.expect_that_the_lost_master_changes_nothing()
 
-        # The restored one is a master like any other.
+        # The restored master restarts like any other.
         self.assertEqual(master.kill(signal.SIGTERM), 0)
         master.start().wait_ready()
         self.cluster.wait_up(3)
@@ -181,8 +180,8 @@ class Backup(LostMaster):
             self.assertIn(bad.encode(), done.stderr)
         self.assertFalse(os.path.exists(f"{self.work}/x"))
 
-        # The master lives: there must not be two. With the key that a try with another cluster's backup has left, it
-        # would not hear the servers say so.
+        # The restore must be refused while the master is running. It must not use a key that was left by an attempt
+        # with another cluster's backup, because it could then not query the servers.
         other = Daemon("other", [program("gfs-master"), "--data", f"{self.work}/other", "--listen", self.next],
                        self.work)
         self.addCleanup(other.kill)
@@ -190,7 +189,7 @@ class Backup(LostMaster):
         os.mkdir(f"{self.work}/y")
         shutil.copy(f"{self.work}/other/key", f"{self.work}/y")
         shutil.copy(f"{self.work}/other/admin.key", f"{self.work}/y")
-        with open(f"{self.work}/y/LOCK", "w") as lock:  # as a restore that still runs has it
+        with open(f"{self.work}/y/LOCK", "w") as lock:  # as if another restore were running
             fcntl.flock(lock, fcntl.LOCK_EX)
             self.assertIn(b"in_use", restore(f"{self.work}/y", file).stderr)
             self.assertIn("key", os.listdir(f"{self.work}/y"))
@@ -228,7 +227,7 @@ class Shadow(LostMaster):
         self.cluster.cli("put", "-", "/new", stdin=b"new")
         self.expect_that_the_lost_master_changes_nothing()
 
-        # It is started as before, and stays the master.
+        # Restarted with its old command line, it remains the master.
         self.assertEqual(shadow.kill(signal.SIGTERM), 0)
         shadow.start().wait_ready()
         self.cluster.wait_up(3)

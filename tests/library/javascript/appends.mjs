@@ -1,4 +1,4 @@
-// Appends that run at the same time: each is there once, in the order of the calls.
+// Concurrent appends are applied exactly once, in the order of the calls.
 import assert from "node:assert/strict";
 import { Client } from "gfs";
 

@@ -1,4 +1,4 @@
-// Every call that answers once: names, bytes, open files, errors.
+// All calls other than streams: names, data, open files and errors.
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { Client, GfsError } from "gfs";
@@ -25,7 +25,7 @@ await gfs.remove("/c/names/a");
 await gfs.removeTree("/c/names");
 assert.match(gfs.metrics(), /_count\{op="metadata",code="ok"\} [1-9].*\n$/s);
 
-// What went wrong is told in full.
+// Errors carry all details.
 const error = await gfs.get("/c/none").catch((thrown) => thrown);
 assert(error instanceof GfsError && error instanceof Error && error.name === "GfsError");
 assert.deepEqual([error.code, error.outcome, error.mayHaveHappened], ["not_found", "did_not_happen", false]);
@@ -58,7 +58,7 @@ assert.equal(await gfs.get("/c/text", "utf8"), "ABCD");
 await gfs.put("/c/text", "");
 assert.equal((await gfs.get("/c/text")).length, 0);
 
-// Small files that travel together have results of their own.
+// Batched small files get individual results.
 const puts = Array.from({ length: 300 }, (_, i) => gfs.put(i % 100 === 7 ? "/c/none/x" : `/c/many-${i}`, `file ${i}`));
 const stored = await Promise.allSettled(puts);
 assert.deepEqual(
@@ -93,7 +93,7 @@ await longer.write("!");
 await longer.close();
 assert.equal(await gfs.get("/c/handle", "utf8"), "Jello world!");
 
-// What makes no sense is refused at once.
+// Invalid arguments are rejected immediately.
 for (const [wrong, message] of [
   [() => gfs.stat(5), /a path is a string, not 5/],
   [() => gfs.get("/a\0b"), /zero byte/],

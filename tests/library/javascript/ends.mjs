@@ -1,4 +1,4 @@
-// How a process ends: its argument says what is still open then.
+// How a process exits. The argument selects what is still open at that time.
 import { Worker, isMainThread, workerData } from "node:worker_threads";
 import { Client } from "gfs";
 

@@ -8,7 +8,7 @@ import { Client } from "gfs";
 const gfs = new Client();
 await gfs.mkdir("/s");
 
-// A loop sees what comes later, and ends with its file.
+// A loop receives later records, and ends when its file is removed.
 await gfs.append("/s/log", "one");
 setTimeout(async () => {
   await gfs.append("/s/log", "two");
@@ -22,7 +22,7 @@ for await (const { data, cut } of gfs.follow("/s/log")) seen.push([String(data),
 assert.deepEqual(seen[0], ["one", false]);
 assert.deepEqual(seen.at(-1), ["three", true]);
 
-// It goes on from an offset.
+// It can resume at an offset.
 const first = await gfs.append("/s/more", "1");
 await gfs.append("/s/more", "2");
 const all = gfs.follow("/s/more", { offset: first });
@@ -46,7 +46,7 @@ assert(performance.now() - begun < 5000);
 await assert.rejects(gfs.consume("/s/more", "g", { signal: AbortSignal.abort() }).next(), { name: "AbortError" });
 await assert.rejects(gfs.follow("/s/none").next(), { code: "not_found" });
 
-// Each record goes to one worker, and again to somebody if it is not done.
+// Each record goes to one worker, and is redelivered unless it is acknowledged.
 for (let i = 0; i < 40; ++i) gfs.append("/s/jobs", `job ${i}`);
 await gfs.append("/s/jobs", "last");
 const done = new Map();
@@ -110,7 +110,7 @@ assert.match((await once(process, "warning"))[0].message, /skipped 7 bytes at of
 lines.stop();
 assert((await nothing).done);
 
-// A cursor goes on where done() was called.
+// A cursor resumes after the last done().
 const events = gfs.watch("/s", { cursor: "me" });
 await events.ready();
 await gfs.put("/s/a", "x");

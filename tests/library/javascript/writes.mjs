@@ -1,4 +1,5 @@
-// Writes without an offset follow each other, also if nobody waits or one fails. Arguments: the processes of the servers.
+// Writes without an offset are sequential, even if they are not awaited or one fails. The arguments are the servers'
+// pids.
 import assert from "node:assert/strict";
 import { Client } from "gfs";
 

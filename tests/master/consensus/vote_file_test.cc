@@ -1,4 +1,4 @@
-// The vote file: a first vote that was cut short means a master that is alone, a damaged one in a group is refused.
+// The vote file: a torn first write means a single master, and a damaged file of a group member is rejected.
 #include "master/consensus/vote_file.h"
 
 #include <gtest/gtest.h>

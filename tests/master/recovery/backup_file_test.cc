@@ -1,4 +1,4 @@
-// The file of a backup gives back what was put in, in pieces of any size, and nothing that is damaged, cut off or newer.
+// A backup file survives a round trip in pieces of any size. Damaged, truncated and newer files are rejected.
 #include "master/backup/backup_file.h"
 
 #include <gmock/gmock.h>

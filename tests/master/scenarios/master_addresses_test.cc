@@ -1,4 +1,4 @@
-// Addresses of chunkservers: which ones may register, and what becomes of a server that nobody can reach.
+// Addresses of chunkservers: which may register, and what happens to an unreachable server.
 #include "bus/messages/client/repair.h"
 #include "tests/master/master_fixture.h"
 
@@ -73,7 +73,7 @@ TEST_F(AddressesTest, ServersTellTheMasterWhereItsMachineIs) {
 
 TEST_F(AddressesTest, AServerThatNobodyReachesIsNotUpUntilItIsReached) {
   for (std::uint8_t number = 1; number <= 4; ++number) ASSERT_TRUE(joins(add(number)));
-  // Its heartbeats go on, but it listens elsewhere.
+  // It still sends heartbeats, but listens at another address.
   FakeServer& hidden = *servers[3];
   hidden.advertise = hidden.control;
   hidden.control = "sim://elsewhere";

@@ -1,4 +1,4 @@
-// A master tells each change of a health code once: also across its restarts, a receiver that is away, and mutes.
+// A master reports each change of a health code once, despite restarts, an unavailable receiver and mutes.
 #include "bus/messages/monitoring.h"
 #include "master/alerts/alert_queue.h"
 #include "master/state/cursors.h"

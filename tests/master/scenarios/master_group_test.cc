@@ -138,7 +138,7 @@ TEST_F(MasterGroupTest, ALostMasterIsReplacedAndTheGroupShrinksAgain) {
   const RequestId request{ClientId::random(world.random), 1};
   ASSERT_TRUE(call(leader()->address, bus::RemoveMaster{lost.address}, request));
   EXPECT_EQ(voters(), 2u);
-  // A late copy is answered, and would not remove the next master at that address.
+  // A delayed duplicate gets the recorded reply, so it could not remove a successor at that address.
   EXPECT_TRUE(call(leader()->address, bus::RemoveMaster{lost.address}, request));
   EXPECT_EQ(call(leader()->address, bus::RemoveMaster{lost.address}).error().code, Code::not_found);
   ASSERT_TRUE(start(*nodes[3], false, leader()->address));
@@ -153,7 +153,7 @@ TEST_F(MasterGroupTest, ALostMasterIsReplacedAndTheGroupShrinksAgain) {
   EXPECT_TRUE(call(last, bus::CreateFile{"/alone"}));
 }
 
-// The group took the members from the log entry, and the state did not: the next change ended the leader.
+// Raft takes the members from the log entry, so the state must apply it too, or the next change would crash the leader.
 TEST_F(MasterGroupTest, MembersChangeUnderTheIdOfAnotherRequest) {
   make_group();
   Node& at = *leader();
@@ -183,7 +183,7 @@ TEST_F(MasterGroupTest, TwoCopiesOfARemovalBothSucceed) {
   EXPECT_EQ(voters(), 2u);
 }
 
-// Its board got the address of a master that is gone.
+// A machine has taken over the address of a dead master.
 TEST_F(MasterGroupTest, TwoMastersAtOneAddressAreToldApart) {
   make_group();
   std::vector<Node*> others;

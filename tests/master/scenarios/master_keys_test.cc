@@ -1,4 +1,4 @@
-// A master of a cluster with keys: who may send what, and how keys come and go.
+// A master of a cluster with keys: authorization, and the life cycle of keys.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -87,7 +87,7 @@ TEST_F(KeysTest, EachRoleMaySendWhatIsDeclared) {
   EXPECT_GT(refused, 200);
 }
 
-// Whatever there is, now or later: it is kept from a key that is limited to another directory.
+// No request, including those added later, may give a limited key access outside its directory.
 TEST_F(KeysTest, AKeyWithAPathReachesNothingElse) {
   begin();
   const std::set<std::string_view> harmless{
@@ -225,7 +225,7 @@ TEST_F(KeysTest, AnInvitationEndsWithItsTime) {
   EXPECT_EQ(call(bus::JoinCluster{pair(11).key}).error().code, Code::not_allowed) << "not in the master's list";
 }
 
-// Else a guest could take the place of somebody who is there.
+// Otherwise a guest could take over an existing key's identity.
 TEST_F(KeysTest, AGuestCannotHandInTheKeyOfAnother) {
   begin();
   ASSERT_TRUE(invite(10, bus::kReader, "eve"));
@@ -273,7 +273,7 @@ TEST_F(KeysTest, TheOldKeyIsGoodForAWhileAfterTheNextOne) {
   EXPECT_NE(ring.find(pair(12).key), nullptr);
 }
 
-// A stolen key must not speak for another server.
+// A stolen key must not be able to impersonate another server.
 TEST_F(KeysTest, AServersKeyIsItsOwn) {
   begin();
   ASSERT_TRUE(invite(10, bus::kChunkserver, "pi1"));
@@ -285,7 +285,7 @@ TEST_F(KeysTest, AServersKeyIsItsOwn) {
   ask.session = bus::example_id<SessionId>(2);
   ask.control = ask.data = "sim://cs1";
   use(11);
-  (void)call(bus::RegisterServer(ask));  // nobody answers at that address, but the key is its own by then
+  (void)call(bus::RegisterServer(ask));  // the address probe fails, but the key is bound by then
   EXPECT_EQ(ring.find(pair(11).key)->node, ask.server.text());
   use(21);
   const auto other = call(bus::RegisterServer(ask));
@@ -349,7 +349,7 @@ TEST_F(KeysTest, ACandidateForTheGroupCanBeRevoked) {
   EXPECT_EQ(call(bus::RevokeKeys{pair(1).key.text()}).error().code, Code::refused) << "that of this master";
 }
 
-// A cluster without keys, whose master has one ready.
+// A cluster without keys, whose master has generated a key pair in advance.
 class KeysBeginTest : public KeysTest {
  protected:
   void SetUp() override {

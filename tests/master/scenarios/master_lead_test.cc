@@ -1,5 +1,5 @@
-// Before its first change a master asks the chunkservers whether another one has gone further: an old directory that is
-// started again acknowledges nothing.
+// Before its first change, a master asks the chunkservers whether it has been superseded. A master that is started on
+// an old directory therefore acknowledges nothing.
 #include <gmock/gmock.h>
 
 #include "master/servers/probes/lead_check.h"
@@ -59,7 +59,7 @@ TEST_F(LeadTest, AMasterWhoseServersFollowAnotherChangesNothing) {
   EXPECT_EQ(made.error().code, Code::refused);
   EXPECT_THAT(made.error().message, HasSubstr("sim://elsewhere"));
   EXPECT_THAT(codes(), Contains("GFS_OTHER_MASTER"));
-  // The other one was stopped, and the servers were told to come back.
+  // The other master is stopped, and the servers are pointed back at this master.
   move_away({});
   ASSERT_TRUE(wait([&] { return call(bus::MakeDirectory{"/kept"}).has_value(); }));
   EXPECT_THAT(codes(), Not(Contains("GFS_OTHER_MASTER")));

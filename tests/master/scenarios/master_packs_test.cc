@@ -86,7 +86,7 @@ TEST_F(MasterPacksTest, AWriterAndAnOldReaderGetAChunkOfTheirOwn) {
   EXPECT_NE(old.layout[0].handle, handle);
   EXPECT_FALSE(old.layout[0].packed);
   EXPECT_TRUE(read("/a")->layout[0].packed);
-  // The last file takes the pack with it.
+  // Removing the last file deletes the pack.
   ASSERT_TRUE(call(bus::Remove{"/a", false, true}));
   EXPECT_EQ(call(bus::FindChunk{handle}).error().code, Code::not_found);
   EXPECT_EQ(call(bus::FinishPack{pack, {{"/d", 0, 1}}}).error().code, Code::not_found);

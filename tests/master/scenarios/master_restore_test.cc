@@ -1,5 +1,5 @@
-// A backup is taken while the master serves, and makes an empty directory that of its successor: with everything that was
-// acknowledged before it, in a log epoch of its own. Chunks that no file has then are kept, found and put away on order.
+// An online backup is restored into an empty directory, with all earlier changes and a new log epoch. Orphaned chunks
+// are kept, listed, and quarantined on request.
 #include <gmock/gmock.h>
 
 #include "base/encoding/crc32c.h"
@@ -73,7 +73,7 @@ TEST_F(RestoreTest, EverythingBeforeTheBackupIsThere) {
   EXPECT_FALSE(call(bus::Stat{"/b0"}));
   EXPECT_TRUE(call(bus::CreateFile{"/new"}));
 
-  // A restart, and the same backup once more: no number of a lost future is given again.
+  // After a restart and a second restore of the same backup, no number from the lost history is reused.
   kill_master(true);
   ASSERT_TRUE(start_master());
   EXPECT_EQ(epoch(), 2u);
@@ -91,7 +91,7 @@ TEST_F(RestoreTest, NothingIsRestoredBesideAnotherMaster) {
   EXPECT_EQ(started.error().code, Code::refused);
   EXPECT_THAT(started.error().message, HasSubstr("sim://elsewhere"));
   servers[1]->other_master.clear();
-  const Result<> again = restore(backup, false);  // nothing is in the way
+  const Result<> again = restore(backup, false);  // the failed attempt left nothing behind
   EXPECT_TRUE(again) << again.error().text();
 }
 

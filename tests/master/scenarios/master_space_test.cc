@@ -1,4 +1,4 @@
-// Disks that fill: health says so before writes fail, what was deleted gives way, and so do members without room.
+// When disks fill up, health warns before writes fail, deleted data is purged early, and full members are dropped.
 #include <string>
 
 #include "tests/master/master_fixture.h"
@@ -22,7 +22,7 @@ class SpaceTest : public ChunksTest {
   }
   void set_free(std::uint64_t bytes) {
     for (const auto& one : servers) one->free = bytes;
-    world.clock.run_for(2s);  // the next heartbeat says it
+    world.clock.run_for(2s);  // until the next heartbeat
   }
   void set_free(int server, std::uint64_t bytes) {
     servers[server]->free = bytes;
@@ -148,7 +148,7 @@ TEST_F(SpaceTest, StatusSaysWhereTheSpaceIs) {
   EXPECT_THAT(call(bus::Diagnose{}).value().advice, HasSubstr("Other data"));
 }
 
-// A server that was away for long has more old replicas than it may put away at once. That must not fill the others.
+// After a long outage, a server has more stale replicas than it may quarantine at once. The others must not fill up.
 TEST_F(SpaceTest, TheTrashGivesWayWhileOneServerOfThreeRefusesGarbage) {
   settings.collect_after = 10s;
   restart_master();
@@ -181,7 +181,7 @@ TEST_F(SpaceTest, TheTrashGivesWayWhileOneServerOfThreeRefusesGarbage) {
   EXPECT_EQ(trash(), 1u) << "it would free nothing";
 }
 
-// One full disk of three: the others go on, and the full one does not come and go.
+// With one full disk of three, the others continue, and the full server's membership does not flap.
 TEST_F(SpaceTest, AFullMemberLeavesAndStaysAwayWhileItHovers) {
   start_servers(3);
   const InodeId file = make_file("/f");
@@ -211,7 +211,7 @@ TEST_F(SpaceTest, AFullMemberIsReplacedWhereAnotherServerHasRoom) {
   EXPECT_THAT(members(layout.handle), Not(Contains(layout.primary)));
 }
 
-// All disks are equally full: to drop one member after the other would help nobody.
+// All disks are equally full, so dropping members would not help.
 TEST_F(SpaceTest, AFullMemberStaysWhereNoOtherHasRoom) {
   start_servers(3);
   const bus::ChunkLayout layout = locate(make_file("/f")).value();

@@ -1,5 +1,4 @@
-// The master learns of written bytes from the chunks' primaries: files get their size, directories their usage, and
-// subscribers an event, though no writer has said anything.
+// Reports from primaries update file sizes and directory usage, and produce events, without any report from the writer.
 #include "base/mutant.h"
 #include "bus/codec/codec.h"
 #include "bus/messages/client/group.h"
@@ -149,7 +148,7 @@ TEST_F(MasterWrittenTest, ChunkThatMayBeLongerIsMadeActiveAfterARestart) {
   EXPECT_LE(orders(), before + 2) << "once is enough, whatever its primary reports";
 }
 
-// The file goes into the trash while its end is being cut off.
+// The file is moved to the trash while it is being truncated.
 TEST_F(MasterWrittenTest, TruncationThatCutBytesIsNeverDenied) {
   ASSERT_TRUE(call(bus::SetSize{file, 100}));
   server(layout.primary).truncate_takes = 500ms;

@@ -1,4 +1,4 @@
-// Appended files let go of old chunks at their heads: which ones, what counts afterwards, and what is refused.
+// Retention of appended files: which chunks are deleted, the accounting afterwards, and which ops are refused.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -35,7 +35,7 @@ class RetentionTest : public testing::Test {
     EXPECT_TRUE(made.ok()) << made.text;
     run(ActivateOp{made.handle, {1}});
   }
-  // What the loop does in its rounds.
+  // Does the work of RetentionLoop.
   void look(InodeId file) {
     for (int round = 0; round < 3; ++round) {
       if (std::optional<TrimHeadOp> op = plan_retention(state, file, time)) EXPECT_TRUE(run(*op).ok());

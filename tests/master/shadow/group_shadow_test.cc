@@ -1,5 +1,5 @@
-// A shadow of a group of masters: it goes on with another one when the one that it follows is gone, cut off or behind,
-// keeps its copy, and never has an entry that the group has not committed.
+// A shadow of a Raft group switches masters when its master is down, partitioned or lagging. It keeps its copy, and
+// never has an uncommitted entry.
 #include <array>
 
 #include "bus/messages/client/masters.h"
@@ -65,7 +65,7 @@ class GroupShadowTest : public testing::Test {
                                       ShadowSettings{node.address, "sim://shadow", {}, std::move(others)});
     ASSERT_TRUE(world.clock.run(shadow->start()));
   }
-  // Both ways, between masters only.
+  // Blocks both directions, but only between masters.
   void cut_off(const Node& node) {
     for (const Node& other : nodes) {
       world.network.block(node.host, other.host);
@@ -161,7 +161,7 @@ TEST_F(GroupShadowTest, BeginsWithACheckpointIfTheNextMastersLogBeginsLater) {
   EXPECT_EQ(shadow->follower().restarts(), 0u);
 }
 
-// The entry is on two disks of three, but its leader never learns that, and nobody can lead: it is not committed.
+// The entry is on two of three disks, but stays uncommitted: the leader never learns that, and no election can succeed.
 TEST_F(GroupShadowTest, HasNoEntryThatIsNotCommitted) {
   make_group();
   create("/before");

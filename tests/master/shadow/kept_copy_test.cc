@@ -1,5 +1,5 @@
-// A shadow with a disk has the master's state after any restart, also without the master, and its directory is that of a
-// master once it was promoted. What another log replaces is kept.
+// A standby recovers its state after any restart, even without the master, and can be promoted. A copy that is replaced
+// by another log is preserved.
 #include "master/shadow/kept_copy.h"
 
 #include <set>
@@ -93,7 +93,7 @@ TEST_P(KeptCopySeeds, HasEverythingWithoutItsMasterAndCanTakeItsPlace) {
 
 TEST_F(KeptCopyTest, WhatAnotherLogReplacesIsKept) {
   start(true);
-  // A random change could name more masters, whose word the shadow would wait for.
+  // Avoid random ops here: they could add masters, for whose replies the shadow would wait.
   for (int i = 0; i < 50; ++i) create("/file" + std::to_string(i));
   keep();
   expect_level();

@@ -1,4 +1,4 @@
-// Whom a shadow may follow, and in which order.
+// Which masters a shadow may follow, and in which order.
 #include "master/shadow/masters_to_follow.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ TEST(MastersToFollow, GivenAddressesStayWhenTheMembersChange) {
   EXPECT_EQ(masters.current(), "b");
   masters.go_to_next();
   EXPECT_EQ(masters.current(), "c");
-  masters.learn({});  // it went on alone
+  masters.learn({});  // it has become a single master
   masters.go_to_next();
   EXPECT_EQ(masters.current(), "a");
   masters.go_to_next();

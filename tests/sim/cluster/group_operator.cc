@@ -52,7 +52,7 @@ void GroupOperator::transfer() {
 Task<> GroupOperator::exchange(int number) {
   if (!co_await is_whole()) co_return;
   if (random_.chance(0.5)) {
-    cluster_.damage_master(number);  // it needs nobody
+    cluster_.damage_master(number);  // the master recovers without an operator
     while (cluster_.damaged(number) || !co_await is_whole()) co_await node_.sleep(kLook);
     co_return;
   }

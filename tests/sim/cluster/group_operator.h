@@ -1,5 +1,5 @@
-// GroupOperator: the person who looks after the group of masters. If a master's disk is gone for good, the operator
-// removes it from the group, and a new master with an empty disk joins.
+// GroupOperator: simulates the operator of the Raft group. If a master's disk is permanently lost, it removes that
+// master and adds a new master with an empty disk.
 //
 // One thread.
 #pragma once
@@ -19,10 +19,10 @@ class GroupOperator {
   // In a cluster with keys, the first master must have been formatted.
   GroupOperator(SimExecutor& world, bus::SimNetwork& network, Cluster& cluster, const Plan& plan);
 
-  // The master's disk breaks, unless another one is being replaced, or one of the masters does not vote yet or lags
-  // behind: then committed entries could be lost. No caller has to wait for the replacement.
+  // Destroys a master's disk, and replaces the master in the background. Does nothing while another master is being
+  // replaced, is a learner or lags, because committed entries could then be lost.
   void replace(int number);
-  // Another master is to lead.
+  // Transfers the leadership.
   void transfer();
   // Waits until all masters vote and have caught up, and one of them leads.
   Task<> until_whole();

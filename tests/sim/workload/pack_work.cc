@@ -108,7 +108,7 @@ Task<> PackWork::store(std::string folder, Files* files) {
   const std::vector<Result<>> results = co_await std::move(storing);
   for (std::size_t i = 0; i < results.size(); ++i) {
     if (results[i]) (*files)[asked[i].path] = stored[asked[i].path];
-    // It may still happen: the tree is given up.
+    // The store may still take effect, so abandon this tree.
     if (!results[i] && results[i].error().outcome() == Outcome::may_have_happened)
       co_await fail(Error(results[i].error()));
   }

@@ -2,7 +2,7 @@
 // their own, or separately, in open packs that it shares with the other clients. It reads them, writes or appends to
 // some, which then leave their pack, takes snapshots, and removes them in any order.
 //
-// A file whose outcome is unknown is not looked at. Owned by a Client. One thread.
+// Files with an unknown outcome are not checked. Owned by a Client. One thread.
 #pragma once
 
 #include <map>

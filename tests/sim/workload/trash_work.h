@@ -12,9 +12,9 @@ namespace gfs::sim {
 
 // Before any fault: removes a file.
 Task<> throw_away(client::Filesystem& filesystem);
-// At the end of the run, which lasts less than the longest time in the trash: it can be restored.
+// Checks that the file can still be restored at the end of the run, which is shorter than the longest trash period.
 Task<> check_trash_kept(History& history, const Plan& plan, client::Filesystem& filesystem);
-// A while after the last removal: the trash is empty if it keeps things for a minute at most.
+// Checks, some time after the last removal, that the trash is empty if its period is at most a minute.
 Task<> check_trash_purged(History& history, const Plan& plan, Executor& executor, client::Filesystem& filesystem);
 
 }  // namespace gfs::sim

@@ -55,8 +55,8 @@ Task<bus::PromoteShadow::Reply> promote_shadow(Filesystem& filesystem, bus::Addr
   bus::Endpoint& endpoint = context.endpoint;
   bus::CallOptions options;
   bus::Hello hello{"gfs-cli " GFS_VERSION};
-  const bus::Hello::Reply said = co_await endpoint.call(bus::Peer::at(shadow), std::move(hello), options);
-  endpoint.set_cluster(said.cluster);
+  const bus::Hello::Reply greeting = co_await endpoint.call(bus::Peer::at(shadow), std::move(hello), options);
+  endpoint.set_cluster(greeting.cluster);
   bus::PromoteShadow ask{master_is_off};
   options.deadline = context.settings.deadline;
   const bus::PromoteShadow::Reply promoted = co_await endpoint.call(bus::Peer::at(shadow), std::move(ask), options);

@@ -38,7 +38,7 @@ bool is_better(const Replica& one, const Replica& other) {
          std::tuple(one.held.version, one.held.length, other.server.server);
 }
 
-Result<> look(Session& session, const bus::ServerInfo& server, Found& found) {
+Result<> list_server_orphans(Session& session, const bus::ServerInfo& server, Found& found) {
   for (ChunkHandle after;;) {
     auto list = [&](Filesystem& fs) { return list_orphans(fs, server.server, after); };
     Result<Page> page = session.run<Page>(list);
@@ -58,11 +58,11 @@ Result<Found> find_all(Session& session) {
   for (const bus::ServerInfo& server : *servers) {
     // A request about such a server would be retried until the timeout.
     const bool down = server.state == "lost" || server.state == "left";
-    Result<> looked = down ? fail(Code::unavailable, "it is down") : look(session, server, found);
-    if (looked) continue;
-    const Code code = looked.error().code;
+    Result<> scanned = down ? fail(Code::unavailable, "it is down") : list_server_orphans(session, server, found);
+    if (scanned) continue;
+    const Code code = scanned.error().code;
     if (code != Code::unavailable && code != Code::not_found && code != Code::unreachable)
-      return fail(std::move(looked));
+      return fail(std::move(scanned));
     found.silent.push_back(server.address);
   }
   for (auto& [handle, replicas] : found.chunks) std::ranges::sort(replicas, is_better);

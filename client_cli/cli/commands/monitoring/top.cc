@@ -19,7 +19,7 @@ struct TopView {
 
 using CountsByNode = std::map<bus::Address, bus::AskCounts::Reply>;
 
-Result<TopView> look_at_nodes(Session& session, const std::vector<ClusterNode>& nodes, CountsByNode& before) {
+Result<TopView> sample_nodes(Session& session, const std::vector<ClusterNode>& nodes, CountsByNode& before) {
   auto answers = ask_nodes(session, nodes, bus::AskCounts(), 1s);
   if (!answers) return fail(std::move(answers));
   TopView view;
@@ -114,10 +114,10 @@ Result<int> run_top(Session& session, const Arguments& arguments) {
   if (!nodes) return fail(std::move(nodes));
   CountsByNode before;
   std::set<bus::Address> missed;
-  Result<TopView> view = look_at_nodes(session, *nodes, before);
+  Result<TopView> view = sample_nodes(session, *nodes, before);
   for (std::uint64_t shown = 0; view && shown < *count; ++shown) {
     Result<> paused = session.run<void>([&](Filesystem& filesystem) { return pause_top(filesystem, *every); });
-    view = paused ? look_at_nodes(session, *nodes, before) : fail(std::move(paused));
+    view = paused ? sample_nodes(session, *nodes, before) : fail(std::move(paused));
     if (!view) break;
     if (out.json()) {
       out.object(top_json(*view));

@@ -203,7 +203,7 @@ int write_fully(int descriptor, std::string_view bytes, const Stop& stop) {
 }
 
 Result<LocalSource> LocalSource::open(const std::string& path, bool follow_links) {
-  // Without O_NONBLOCK, opening a fifo could block for ever.
+  // Without O_NONBLOCK, opening a FIFO could block forever.
   int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | (follow_links ? 0 : O_NOFOLLOW));
   if (descriptor < 0) return failed(path, errno);
   LocalSource source(descriptor, true, path);

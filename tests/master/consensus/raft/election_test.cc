@@ -1,4 +1,4 @@
-// Who leads: elections, trials, votes on the disk, and masters that return.
+// Leader election: pre-votes, durable votes, and masters that return.
 #include <gtest/gtest.h>
 
 #include "tests/master/consensus/raft/situations.h"
@@ -101,7 +101,7 @@ TEST(RaftElection, SplitVoteIsFollowedByALeader) {
   EXPECT_TRUE(group.leader() == first || group.leader() == second);
 }
 
-// Both try again and again. The one whose log is behind must not insist on going first.
+// Both keep starting pre-votes. The master whose log is behind must yield.
 TEST(RaftElection, MasterThatIsBehindLetsTheOtherLead) {
   SoundGroup group(3);
   group.run(1s);
@@ -122,7 +122,7 @@ TEST(RaftElection, VoterThatRestartsWaitsBeforeItVotes) {
   EXPECT_TRUE(play_forgetful_voter(group));
 }
 
-// A refusal moves the voter to a later term, in which it has not voted. The lease of the leader that it heard goes on.
+// A rejection moves the voter to a later term, in which it has not voted. The previous leader's lease is still valid.
 TEST(RaftElection, VoterStaysLoyalInALaterTerm) {
   SoundGroup group(3);
   group.run(1s);
@@ -140,7 +140,7 @@ TEST(RaftElection, VoteCountsWhenItIsOnTheDisk) {
   group.campaign(1);
   group.deliver();
   EXPECT_EQ(group.leader(), 0U);
-  group.crash(2);  // it forgets that it voted, and nobody has heard of it
+  group.crash(2);  // its vote is lost, but was never sent
   group.start(2);
   EXPECT_EQ(group.raft(2).term(), 0U);
   group.stick(2, false);

@@ -82,7 +82,8 @@ void Group::receive(const Packet& packet) {
 
 void Group::inject(const Message& message) { receive({message, {}}); }
 
-// What a driver does whenever something may have changed. `quiet`: time alone breaks no invariant.
+// Does the driver's work after each possible change. `quiet` means that only time has passed, which breaks no
+// invariant.
 void Group::after(Seat& seat, bool quiet) {
   const std::uint64_t id = seat.node.id().value;
   if (!seat.node.writes()) {

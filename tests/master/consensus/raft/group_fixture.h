@@ -1,9 +1,8 @@
 // Group: some masters in virtual time, with disks that power cuts interrupt and a network that loses, repeats, delays and
 // reorders messages. After each step the invariants are checked (tests/raft_check/invariants.h).
 //
-// Two ways to use it. run() lets time pass: leaders send heartbeats, and followers that hear none begin elections.
-// deliver() does everything that can happen without time. With kNoClocks nobody is loyal to a leader, and campaign()
-// decides who leads.
+// There are two ways to use it. run() advances time, so leaders send heartbeats and followers time out. deliver() does
+// everything that needs no time. With kNoClocks, a live leader does not block votes, and campaign() selects the leader.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -41,14 +40,14 @@ class Group {
     Duration ahead = 1h;
   };
 
-  // Masters 1 to `voters`. One that begins alone never had another member.
+  // Creates the masters 1 to `voters`. A group of one starts as a single master.
   explicit Group(std::size_t voters, Settings settings = {}, std::uint64_t seed = 1);
 
-  // A master with an empty disk that waits to be taken in.
+  // Adds a master with an empty disk, which is not a member yet.
   void create(std::uint64_t id);
   void set_clock(std::uint64_t id, Clock clock) { seats_.at(id).clock = clock; }
   Faults faults;
-  std::function<bool(const Message&)> loses;  // these are lost
+  std::function<bool(const Message&)> loses;  // selects the messages to drop
 
   void run(Duration time);
   void deliver();
@@ -61,7 +60,7 @@ class Group {
   void compact(std::uint64_t id, std::uint64_t trailing = 0);
   void step_down(std::uint64_t id);
 
-  // The parts of its write under way that are kept: 0 for none.
+  // `parts` is the number of parts of the write in progress that survive.
   void crash(std::uint64_t id, std::size_t parts = 0);
   void start(std::uint64_t id, std::uint64_t commit = 0);
   // While it is stuck a disk finishes no write.
@@ -71,7 +70,7 @@ class Group {
   void cut(std::uint64_t a, std::uint64_t b);
   void isolate(std::uint64_t id);
   void connect() { cuts_.clear(); }
-  // A message from anybody, now.
+  // Delivers an arbitrary message immediately.
   void inject(const Message& message);
   // Takes the messages that wait for this master out of the network.
   std::vector<Packet> take_packets(std::uint64_t to);
@@ -79,7 +78,7 @@ class Group {
 
   Node& operator[](std::uint64_t id) { return seats_.at(id).node; }
   const Raft& raft(std::uint64_t id) const { return seats_.at(id).node.raft(); }
-  // Leads in the latest term; 0 if nobody leads.
+  // Returns the leader of the latest term, or 0.
   std::uint64_t leader() const;
   // Terms of its entries, or their values: "1 1 2".
   std::string terms(std::uint64_t id) const;
@@ -98,7 +97,7 @@ class Group {
   struct Seat {
     Node node;
     Clock clock;
-    std::optional<Duration> written;  // when the write under way ends
+    std::optional<Duration> written;  // when the write in progress completes
     bool stuck = false;
   };
 

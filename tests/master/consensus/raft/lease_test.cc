@@ -1,4 +1,4 @@
-// Leases, and the leadership that is handed over.
+// Leader leases and leadership transfer.
 #include <gtest/gtest.h>
 
 #include "tests/master/consensus/raft/group_fixture.h"
@@ -34,7 +34,7 @@ TEST_F(RaftLease, EndsBeforeAnotherMasterCanLead) {
 
 TEST_F(RaftLease, LeaderThatWasCutOffConfirmsNoLaterTime) {
   group.isolate(leader);
-  group.run(5ms);  // what was under way
+  group.run(5ms);  // deliver the messages in flight
   const Instant confirmed = group.raft(leader).confirmed(group.local(leader));
   group.run(200ms);
   ASSERT_TRUE(group.raft(leader).leads());
@@ -66,7 +66,7 @@ TEST_F(RaftLease, SlowHeirTakesOverWhenItHasEverything) {
   EXPECT_EQ(group.values(heir), "10");
 }
 
-// The leader must not stay without a lease for ever: it steps down, and one of those that live is elected.
+// The leader must not remain without a lease forever. It steps down, and a live master is elected.
 TEST_F(RaftLease, DeadHeirIsGivenUpAndAnotherTakesOver) {
   group.crash(heir);
   ASSERT_TRUE(group.hand_over(leader, heir));

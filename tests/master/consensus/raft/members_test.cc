@@ -1,4 +1,4 @@
-// Masters that come and go: learners, voters, leaders that leave, and the first companion of a master that was alone.
+// Membership changes: learners, voters, leaders that leave, and the second member of a former single master.
 #include <gtest/gtest.h>
 
 #include "tests/master/consensus/raft/group_fixture.h"
@@ -59,7 +59,7 @@ TEST(RaftMembers, GroupGrowsFromOneAndShrinksToOne) {
   EXPECT_EQ(group.values(1), "10");
 }
 
-// If the change is lost it goes on alone, in the same term: then nobody may have heard of its entries.
+// If the change is lost, the master continues alone in the same term, so it must not have sent any entries.
 TEST(RaftMembers, FirstCompanionHearsNothingThatAPowerCutUndoes) {
   for (std::size_t parts = 0; parts <= 3; ++parts) {
     SoundGroup group(1);
@@ -116,7 +116,7 @@ TEST(RaftMembers, UncommittedChangeIsRolledBackWithItsEntry) {
   EXPECT_EQ(group.raft(1).members(), members_of({1, 2, 3}));
 }
 
-// Its candidate may know of a change that makes it a voter, and it does not yet.
+// The candidate may know of a change that promotes the learner before the learner does.
 TEST(RaftMembers, LearnerVotesIfItIsAsked) {
   SoundGroup group(3, kNoClocks);
   group.create(4);
@@ -167,7 +167,7 @@ TEST(RaftMembers, LeavingLeaderStandsAgainIfItsLeaveIsNotCommitted) {
   EXPECT_EQ(group.raft(other).members(), members_of({other}));
 }
 
-// After its removal it does not hear of it, and stands for election for ever.
+// The removed master never learns of its removal, and keeps campaigning.
 TEST(RaftMembers, RemovedMasterDisturbsNobody) {
   SoundGroup group(3);
   group.run(1s);

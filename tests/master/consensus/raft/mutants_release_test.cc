@@ -12,7 +12,7 @@ namespace {
 
 #ifdef GFS_MUTANTS
 
-// What the first of these seeds that fails says.
+// Returns the failure of the first seed that fails.
 std::string first_failure(std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     if (std::string wrong = random_run(seed).wrong; !wrong.empty()) return wrong;

@@ -44,7 +44,7 @@ class Run {
   }
 
   std::uint64_t any() { return random_.pick(group_.ids()); }
-  // One that leads, or believes so.
+  // Returns a master that considers itself the leader.
   std::uint64_t any_leader() {
     std::vector<std::uint64_t> leaders;
     for (std::uint64_t id : group_.ids()) {
@@ -90,7 +90,7 @@ class Run {
     if (group_[id].up()) return;
     const std::uint64_t known = group_.invariants().committed().size();
     std::uint64_t commit = random_.chance(0.5) ? 0 : random_.below(known + 1);
-    // What it may have noted: an entry that it had when it was committed.
+    // The remembered commit index must be an entry that this master has in its committed form.
     const Entries& log = group_[id].disk().log;
     while (commit > 0 &&
            (commit > log.size() || chain_at(log, commit) != group_.invariants().committed()[commit - 1].entry.chain))

@@ -1,5 +1,4 @@
-// random_run(seed): a group lives through faults of every kind, and then through a time without any, in which it has to
-// work again.
+// random_run(seed): subjects a group to faults of every kind, followed by a calm period in which it must recover.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +7,8 @@
 namespace gfs::master::raft {
 
 struct RandomRun {
-  std::string wrong;  // what broke, or nothing
-  std::string group;  // how it was at the end
+  std::string wrong;  // the failure, if any
+  std::string group;  // the final state
   std::uint64_t committed = 0, terms = 0;
 };
 

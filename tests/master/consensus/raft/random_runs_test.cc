@@ -20,7 +20,7 @@ TEST(RaftRandomRuns, InvariantsHoldUnderEveryFault) {
     committed += run.committed;
     terms += run.terms;
   }
-  // The runs were about something.
+  // Make sure that the runs were not trivial.
   EXPECT_GT(committed, seeds * 10);
   EXPECT_GT(terms, seeds * 2);
 }

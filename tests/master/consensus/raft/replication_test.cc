@@ -55,14 +55,14 @@ TEST(RaftWrites, FinishedWriteOfReplacedEntriesCountsForNothing) {
   group.deliver();
   group.stick(3);
   group.loses = [](const Message& message) { return message.count > 0 && message.to.value != 3; };
-  group.propose(1, 10);  // under way to the disk of 3
+  group.propose(1, 10);  // being written on master 3
   group.deliver();
   group.crash(1);
   group.loses = nullptr;
   group.stick(4);
   group.campaign(2);
   group.deliver();
-  group.finish_write(3);  // now the new term is under way
+  group.finish_write(3);  // now the new term is being written
   group.stick(4, false);
   group.deliver();
   ASSERT_EQ(group.leader(), 2U);
@@ -82,7 +82,7 @@ TEST(RaftWrites, FinishedWriteOfReplacedEntriesCountsForNothing) {
 
 TEST_F(RaftReplication, LeaderFindsTheCommonPartInAFewSteps) {
   group.isolate(1);
-  propose(1, 100, 200);  // one term, which nobody else has
+  propose(1, 100, 200);  // entries of one term that no other master has
   lead(2);
   propose(2, 300, 400);
   int refusals = 0;
@@ -139,7 +139,7 @@ TEST_F(RaftReplication, SlowFollowerGetsACheckpointAfterCompaction) {
   EXPECT_EQ(group.raft(3).commit(), group.raft(1).last());
 }
 
-// It is not told to go back: the leader itself notices that the next entries are gone.
+// The follower sends no rejection. The leader itself must notice that the next entries were compacted.
 TEST_F(RaftReplication, CompactionTakesEntriesFromAFollowerThatWasGettingThem) {
   group.loses = [](const Message& message) { return message.to.value == 3; };
   propose(1, 10, 20);
@@ -195,7 +195,7 @@ TEST_F(RaftReplication, CheckpointOfAnEntryThatIsHereIsNotFetched) {
   EXPECT_EQ(group.raft(2).commit(), 4U);
 }
 
-// Only a broken leader says that. What is committed stays all the same.
+// Only a faulty leader would send this. Committed entries must survive anyway.
 TEST_F(RaftReplication, ACheckpointBehindTheLastCommittedEntryIsNotFetched) {
   Raft::Kept kept;
   kept.members = {{0, members_of({1, 2, 3})}};

@@ -1,4 +1,4 @@
-// Situations that both a test of the rule and a test of the bug that breaks it play.
+// Scenarios that are shared by the test of a rule and the test of the mutant that breaks it.
 #pragma once
 
 #include "tests/master/consensus/raft/group_fixture.h"

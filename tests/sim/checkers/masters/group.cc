@@ -14,7 +14,7 @@ namespace gfs::sim {
 
 namespace {
 
-// What a master would start with on this disk. Its process may go on meanwhile.
+// Returns the state that a master would recover from this disk. Works on a copy, so the master may keep running.
 Result<master::MasterState> state_on(const SimDisk& disk, std::uint64_t chunk_size) {
   SimExecutor world;
   SimDisk copy(world, 1);

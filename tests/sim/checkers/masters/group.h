@@ -1,5 +1,5 @@
-// Group checker: the masters of a group agree. At most one of them leads in a term; what one has committed no other one
-// lacks or has otherwise; and each directory holds the state that the whole log gives.
+// Group checker: there is at most one leader per term, all masters have the same committed entries, and each directory
+// holds the state that results from the whole log.
 #pragma once
 
 #include <cstdint>
