@@ -33,6 +33,22 @@ std::string name_of_server_on(const MasterState& state, std::string_view host) {
   return name;
 }
 
+// All daemons on loopback share a host, so the host does not identify a machine. The first master has no token that
+// names its machine. If each other master has one, it belongs to the only chunkserver that is left without a master.
+std::string name_of_remaining_server(const MasterState& state, const bus::MasterInfo& master) {
+  std::set<std::string> names;
+  for (const auto& [id, known] : state.servers()) {
+    if (bus::host_of(known.control) == bus::host_of(master.address)) names.insert(known.name);
+  }
+  for (const bus::MasterInfo& other : state.masters()) {
+    if (other.id == master.id || bus::host_of(other.address) != bus::host_of(master.address)) continue;
+    const std::string key = chosen_key_name(state, other.id);
+    if (!key.ends_with(bus::kMasterKeySuffix)) return {};
+    names.erase(key.substr(0, key.size() - bus::kMasterKeySuffix.size()));
+  }
+  return names.size() == 1 ? *names.begin() : std::string();
+}
+
 }  // namespace
 
 std::string machine_name(const MasterState& state, const bus::MasterInfo& master) {
@@ -44,7 +60,9 @@ std::string machine_name(const MasterState& state, const bus::MasterInfo& master
   if (std::string server = own_host ? name_of_server_on(state, host) : ""; !server.empty()) return server;
   if (!key.empty()) return key;
   if (own_host) return std::string(host);
-  return host.empty() ? hex(master.id) : master.address.substr(master.address.find("//") + 2);
+  if (host.empty()) return hex(master.id);
+  const std::string server = name_of_remaining_server(state, master);
+  return server.empty() ? master.address.substr(master.address.find("//") + 2) : server;
 }
 
 }  // namespace gfs::master
