@@ -65,7 +65,10 @@ bool is_diagnostic(std::string_view kind) {
 }  // namespace
 
 AlertService::Settings alert_settings(const Settings& settings) {
-  return {{settings.alert_after, settings.alert_repeat}, 2 * settings.lost_after, settings.send_alert};
+  return {{settings.alert_after, settings.alert_repeat},
+          2 * settings.lost_after,
+          settings.send_alert,
+          settings.alerts_to_chat};
 }
 
 Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Error)> fatal)
@@ -133,6 +136,14 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
                 {state_, census_, collector_, admin_, health_, operations_, masters_, replica.node, replica.history,
                  replica.group->raft().self()},
                 {settings_.heartbeat, settings_.replicas}),
+      page_(executor_, state_,
+            {overview_,
+             {mounts_.sessions, scheduler_, groups_.monitor(), events_},
+             {state_, admin_, policies_},
+             [this]() -> Result<> {
+               if (replica_.group->current()) return check_serving();
+               return fail(Code::unavailable, "no majority of the masters answers the leader");
+             }}),
       presences_(executor_, state_, journal_, servers_,
                  [this](bus::Event event) { events_.notice(std::move(event)); }) {
   journal_.use_reserve(replica.reserve);
@@ -274,6 +285,7 @@ void Leadership::serve() {
   health_.serve(endpoint_);
   alerts_.serve(endpoint_);
   overview_.serve();
+  page_.serve(endpoint_);
 }
 
 void Leadership::start(Addresses addresses) {

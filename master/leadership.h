@@ -47,6 +47,7 @@
 #include "master/services/tree_service.h"
 #include "master/services/written_service.h"
 #include "master/web/overview_service.h"
+#include "master/web/page_service.h"
 
 namespace gfs::master {
 
@@ -76,7 +77,8 @@ class Leadership {
   // For monitoring: the cluster as this master sees it.
   Task<> observe(Sheet& sheet);
   Task<bus::ClusterStatus::Reply> status() { return admin_.status({}, {}); }
-  Task<bus::AskOverview::Reply> overview(bus::AskOverview ask) { return overview_.overview(ask, {}); }
+  Task<bus::AskOverview::Reply> for_page(bus::AskOverview ask) { return overview_.overview(ask, {}); }
+  Task<bus::ViewPage::Reply> for_page(bus::ViewPage ask) { return page_.view(std::move(ask), {}); }
 
  private:
   void serve();
@@ -139,6 +141,7 @@ class Leadership {
   HealthService health_;
   AlertService alerts_;
   OverviewService overview_;
+  PageService page_;
   std::optional<gossip::GossipService> members_;
   std::optional<LossLoop> losses_;
   std::optional<DecisionBroadcast> broadcast_;

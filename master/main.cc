@@ -353,6 +353,7 @@ int run(const Options& options, Settings settings) {
              settings.alert_repeat});
   if (!options.alert.empty())
     settings.send_alert = [&alerts](AlertMessage message) { return alerts.send(std::move(message)); };
+  settings.alerts_to_chat = alerts.is_chat();
   settings.history = true;
   settings.measure_heap = [meter = std::make_shared<HeapMeter>()] { return meter->measure(); };
   const bus::HttpService* page = nullptr;
@@ -367,7 +368,8 @@ int run(const Options& options, Settings settings) {
                                   .status = [&master] { return master.status(); },
                                   .ready = [&master] { return master.ready(); },
                                   .page = page_html(),
-                                  .overview = [&master](bool history) { return master.overview(history); }},
+                                  .overview = [&master](bool history) { return master.overview(history); },
+                                  .view = [&master](bus::ViewPage ask) { return master.view_page(std::move(ask)); }},
                                  own.keys(), {options.http, master.listening().control, options.data + "/http.pem"});
   if (!http) return complain("cannot serve HTTP", http.error());
   reporter.follow([&master] { return master.ready(); });

@@ -54,6 +54,9 @@ struct Master::Parts {
   bus::Address known_address() const;
   void lead(bool leads);
   void die(Error error);
+  // For the web page. The leader may be this master.
+  template <class Request>
+  Task<typename Request::Reply> ask_leader(Request ask);
   bool knows_leader() const {
     return leadership || (replica && replica->group && replica->group->raft().leader().value != 0);
   }
@@ -254,22 +257,27 @@ Task<std::string> Master::status() {
   co_return bus::json_line(json);
 }
 
-Task<std::string> Master::overview(bool history) {
-  Parts& parts = *parts_;
-  if (!parts.knows_leader())
+template <class Request>
+Task<typename Request::Reply> Master::Parts::ask_leader(Request ask) {
+  if (!knows_leader())
     co_await fail(Code::unavailable,
                   "this master knows no leader: too few masters are running, or it is cut off from the others");
-  const bus::AskOverview ask{history};
-  Task<bus::AskOverview::Reply> answer =
-      parts.leadership
-          ? parts.leadership->overview(ask)
-          : parts.replica->endpoint.call(bus::Peer::at(parts.replica->group->leader()), ask, {.deadline = kAskLeader});
-  Result<bus::AskOverview::Reply> reply = co_await std::move(answer).outcome();
+  Task<typename Request::Reply> answer =
+      leadership ? leadership->for_page(ask)
+                 : replica->endpoint.call(bus::Peer::at(replica->group->leader()), ask, {.deadline = kAskLeader});
+  Result<typename Request::Reply> reply = co_await std::move(answer).outcome();
   if (!reply && reply.error().code == Code::unknown_kind)
-    co_await fail(Code::unavailable, "the leader runs an older version, which has no web page");
+    co_await fail(Code::unavailable, "the leader runs an older version, which cannot show this");
   if (!reply) co_await fail(Code::unavailable, "the leader does not answer this master");
-  co_return (co_await std::move(reply)).payload.str();
+  co_return std::move(*reply);
 }
+
+Task<std::string> Master::overview(bool history) {
+  const bus::AskOverview ask{history};
+  co_return (co_await parts_->ask_leader(ask)).payload.str();
+}
+
+Task<bus::ViewPage::Reply> Master::view_page(bus::ViewPage ask) { return parts_->ask_leader(std::move(ask)); }
 
 Result<> Master::ready() const {
   const Replica* replica = parts_->replica.get();

@@ -18,6 +18,7 @@
 #include "base/runtime/executor.h"
 #include "base/runtime/heap_meter.h"
 #include "bus/bus.h"
+#include "bus/messages/cluster/web_page.h"
 #include "bus/security/key_file.h"
 #include "bus/security/keyring.h"
 
@@ -87,6 +88,7 @@ struct Settings {
   std::function<Task<>(AlertMessage)> send_alert;  // empty: nobody is told
   Duration alert_after = 10s;   // a health code has come or gone for this long: a server that restarts calls nobody
   Duration alert_repeat = 12h;  // while it holds; 0: never
+  bool alerts_to_chat = false;  // a dead machine is then one alert, instead of one for each health code
   bool history = false;         // the leader measures load and trends, for the page
   std::function<std::string(const std::string& host)> page_url;  // as bus::HttpService::url(); empty: there is no page
   std::function<Task<std::string>(std::string part)> report;     // of the process (bus::Monitor); empty: it has none
@@ -115,6 +117,8 @@ class Master {
   Task<std::string> status();
   // JSON for the page, from the master that leads: the present, or the last hour.
   Task<std::string> overview(bool history);
+  // Passes a request of the page to the leader, which authorizes it.
+  Task<bus::ViewPage::Reply> view_page(bus::ViewPage ask);
   // Whether requests of clients succeed here. The error says why they do not.
   Result<> ready() const;
 

@@ -1,13 +1,12 @@
 #include "master/replica_metrics.h"
 
 #include "bus/monitoring/node_metrics.h"
+#include "master/monitoring/cluster_metrics.h"
 #include "master/monitoring/counters.h"
 
 namespace gfs::master {
 
 namespace {
-
-constexpr std::size_t kCursorsWithSeries = 20;
 
 void add_log(Sheet& sheet, const Replica& replica) {
   const std::uint64_t last = replica.log.last_index(), applied = replica.state.index();

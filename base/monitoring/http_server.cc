@@ -60,6 +60,13 @@ std::string bearer_token(const char* authorization) {
   return token + std::strspn(token, " ");
 }
 
+MHD_Result add_query_argument(void* request, MHD_ValueKind, const char* name, std::size_t name_size, const char* value,
+                              std::size_t value_size) {
+  if (value != nullptr)
+    static_cast<HttpServer::Request*>(request)->query.try_emplace(std::string(name, name_size), value, value_size);
+  return MHD_YES;
+}
+
 // Reads for GnuTLS, which begins with the five bytes of a record's header. If those are the start of a plain HTTP
 // request, this answers the request and lets the handshake fail.
 ssize_t read_tls(gnutls_transport_ptr_t transport, void* data, std::size_t size) {
@@ -175,6 +182,7 @@ MHD_Result HttpServer::Parts::take(MHD_Connection* connection, const char* path,
     return reply(connection, answer);
   }
   Request request{path, bearer_token(MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization"))};
+  MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, &add_query_argument, &request);
   MHD_suspend_connection(connection);
   shared_state->waiting.insert(connection);
   ask(connection, std::move(request), pending);

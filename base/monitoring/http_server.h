@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -19,8 +20,9 @@ namespace gfs {
 class HttpServer {
  public:
   struct Request {
-    std::string path;   // without the query string
-    std::string token;  // the bearer token, if any
+    std::string path;                               // without the query string
+    std::string token;                              // the bearer token, if any
+    std::map<std::string, std::string> query = {};  // decoded
   };
   struct Answer {
     int status = 200;

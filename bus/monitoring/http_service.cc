@@ -124,6 +124,10 @@ Task<HttpServer::Answer> HttpService::serve(HttpServer::Request request) {
     co_return HttpServer::Answer{refused == 0 ? 200 : refused, "text/html; charset=utf-8", std::string(node_.page)};
   }
   const bool for_page = node_.overview && (request.path == "/overview" || request.path == "/history");
+  // With a metrics token, the overview does not need `view`, which a leader of an older version lacks.
+  if (node_.view &&
+      (request.path == "/activity" || request.path == "/browse" || (for_page && refusal(request.token) != 0)))
+    co_return co_await serve_view(std::move(request));
   if (!for_page && request.path != "/metrics" && request.path != "/status")
     co_return HttpServer::Answer{.status = 404, .body = "there are /metrics, /status, /healthz and /readyz\n"};
   if (const int status = refusal(request.token); status != 0)
@@ -138,6 +142,22 @@ Task<HttpServer::Answer> HttpService::serve(HttpServer::Request request) {
   Sheet sheet;
   co_await node_.observe(sheet);
   co_return HttpServer::Answer{.type = "text/plain; version=0.0.4; charset=utf-8", .body = text_of(sheet)};
+}
+
+Task<HttpServer::Answer> HttpService::serve_view(HttpServer::Request request) {
+  ViewPage ask{.view = request.path.substr(1), .path = request.query["path"], .from = request.query["from"]};
+  if (keys_.used()) {
+    if (request.token.empty())
+      co_return HttpServer::Answer{
+          .status = 401, .body = "A bearer token is required. Create one with `gfs-cli key invite --role reader`.\n"};
+    const Result<Token> token = Token::parse(request.token);
+    if (!token) co_return HttpServer::Answer{.status = 403, .body = "this token is incomplete\n"};
+    ask.key = KeyPair::from(token->secret).key;
+  }
+  const ViewPage::Reply reply = co_await node_.view(std::move(ask));
+  HttpServer::Answer answer{.status = static_cast<int>(reply.status), .body = reply.payload.str()};
+  if (answer.status == 200) answer.type = "application/json";
+  co_return answer;
 }
 
 }  // namespace gfs::bus

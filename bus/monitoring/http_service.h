@@ -4,11 +4,12 @@
 //   /readyz    it serves its cluster; 503 if not, with the reason
 //   /metrics   in Prometheus' format
 //   /status    JSON
-//   /          masters only: the web page, which fetches /overview and /history
+//   /          masters only: the web page, which fetches /overview, /history, /activity and /browse
 //
 // In a cluster with keys, all paths but the first two need a bearer token with the role `metrics`, and non-loopback
 // addresses use TLS. A browser does not send a token at first, so the refusal contains the empty page, which prompts
 // for it. SIGHUP reloads the certificate. An unusable certificate never stops the daemon.
+// The page also accepts the tokens that master/web/page_service.h lists.
 //
 // Owned by the composition root, and used on the loop's thread.
 #pragma once
@@ -21,6 +22,7 @@
 #include "base/monitoring/http_server.h"
 #include "base/monitoring/sheet.h"
 #include "base/runtime/hangup.h"
+#include "bus/messages/cluster/web_page.h"
 #include "bus/monitoring/host_port.h"
 #include "bus/monitoring/port_handover.h"
 #include "bus/security/keyring.h"
@@ -35,6 +37,7 @@ class HttpService {
     std::function<Result<>()> ready;
     std::string_view page = {};                                    // HTML; empty: it has none
     std::function<Task<std::string>(bool history)> overview = {};  // JSON for the page
+    std::function<Task<ViewPage::Reply>(ViewPage)> view = {};      // the same, authorized by the leader
   };
   struct Settings {
     std::string http;         // "HOST:PORT", "off", or empty: four ports after `control`, if that is free
@@ -62,6 +65,7 @@ class HttpService {
   // Switches to TLS when the cluster enables keys.
   void on_keys();
   Task<HttpServer::Answer> serve(HttpServer::Request request);
+  Task<HttpServer::Answer> serve_view(HttpServer::Request request);
   // Returns 0 if the token is accepted, or else the HTTP status of the refusal.
   int refusal(const std::string& token) const;
 

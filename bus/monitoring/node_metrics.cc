@@ -37,7 +37,7 @@ double open_files() {
 std::string_view op_label(std::string_view kind) {
   if (kind == "master.meet") return "master.group";
   if (kind == "master.diagnose") return "master.status";
-  if (kind == "master.copy_history") return "master.overview";
+  if (kind == "master.copy_history" || kind == "master.view_page") return "master.overview";
   if (kind == "master.stat_inode") return "master.stat";
   if (kind == "master.truncate_inode") return "master.truncate";
   return kind.starts_with("node.") ? "node" : kind;

@@ -18,6 +18,13 @@ std::vector<Alert> AlertPlanner::plan(const Health& health, Instant now) {
   return alerts;
 }
 
+bool AlertPlanner::is_reported(const AlertSubject& subject) const {
+  const auto code = codes_.find(subject.code);
+  if (code == codes_.end()) return false;
+  const auto machine = code->second.find(subject.machine);
+  return machine != code->second.end() && machine->second.told.has_value();
+}
+
 std::optional<Alert> AlertPlanner::plan_code(const std::string& code, Machines& machines, const Health& health,
                                              Instant now) const {
   const auto any_told = [&machines] {
@@ -31,7 +38,7 @@ std::optional<Alert> AlertPlanner::plan_code(const std::string& code, Machines& 
     const AlertSubject subject{code, machine};
     const bool holds = health.holding.contains(subject);
     one.differs = holds != one.told.has_value() ? std::optional(one.differs.value_or(now)) : std::nullopt;
-    if (health.muted && health.muted(subject)) continue;
+    if (health.held_back.contains(subject) || (health.muted && health.muted(subject))) continue;
     due = due || (holds && one.told && settings_.repeat > Duration::zero() && now - *one.told >= settings_.repeat);
     if (!one.differs || now - *one.differs < settings_.after) continue;
     one = {.told = holds ? std::optional(now) : std::nullopt};

@@ -41,6 +41,7 @@ class AlertPlanner {
   struct Health {
     std::set<AlertSubject> holding = {};
     std::function<bool(const AlertSubject&)> muted = {};
+    std::set<AlertSubject> held_back = {};  // treated as muted
   };
 
   explicit AlertPlanner(Settings settings) : settings_(settings) {}
@@ -48,6 +49,8 @@ class AlertPlanner {
   // An earlier leader has reported this subject. It is taken to hold until `known`: a new leader needs time to find out.
   void inherit(const AlertSubject& subject, Instant told, Instant known);
   std::vector<Alert> plan(const Health& health, Instant now);
+  // Whether the last alert about the subject said that it is active.
+  bool is_reported(const AlertSubject& subject) const;
 
  private:
   struct Watched {

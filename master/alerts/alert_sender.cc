@@ -39,6 +39,11 @@ Task<> AlertSender::send(AlertMessage message) {
   co_await worker_->run<void>(std::move(work));
 }
 
+bool AlertSender::is_chat() const {
+  return is_http_address(target_.to) && target_.format != AlertFormat::json &&
+         target_.format != AlertFormat::alertmanager;
+}
+
 Result<> check_alert_target(std::string_view to) {
   if (is_http_address(to)) return check_http_address(to);
   if (to.find("://") < to.find_first_of(" ="))

@@ -23,6 +23,8 @@ class AlertSender {
 
   // Within 20 s.
   Task<> send(AlertMessage message);
+  // Whether the target is the webhook of a chat. A command is not, whatever its format.
+  bool is_chat() const;
 
  private:
   Executor& executor_;

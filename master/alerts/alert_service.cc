@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "bus/monitoring/health_codes.h"
+#include "master/alerts/outage_filter.h"
 
 namespace gfs::master {
 
@@ -54,6 +55,7 @@ Task<> AlertService::run() {
   if (!settings_.send) co_return;
   AlertPlanner planner(settings_.planner);
   inherit(planner);
+  OutageFilter outages;
   while (true) {
     co_await executor_.sleep(kHealthEvery);
     const HealthService::Report report = co_await health_.report();
@@ -64,6 +66,7 @@ Task<> AlertService::run() {
     health.muted = [&](const AlertSubject& one) {
       return muted_for(state_.alerts(), one, report.diagnosis, journal_.now()) > 0;
     };
+    if (settings_.to_chat) health.held_back = outages.held_back(report.facts, health, planner, executor_.now());
     for (Alert& alert : planner.plan(health, executor_.now())) queue_.add(message_of(std::move(alert), report));
     if (!unnoted_.empty() && noting_.empty()) noting_.spawn(note_told());
   }

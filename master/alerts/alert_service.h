@@ -17,8 +17,9 @@ class AlertService {
  public:
   struct Settings {
     AlertPlanner::Settings planner;
-    Duration settling;  // a new leader knows the cluster's health after this long
-    SendAlert send;     // empty: there are only mutes
+    Duration settling;     // a new leader knows the cluster's health after this long
+    SendAlert send;        // empty: there are only mutes
+    bool to_chat = false;  // people read each alert, so an outage is reported only once
   };
 
   AlertService(Executor& executor, const MasterState& state, Journal& journal, HealthService& health,

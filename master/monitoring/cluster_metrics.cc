@@ -9,7 +9,6 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kServersMax = 60;  // with series of their own
-constexpr std::size_t kGroupsMax = 60;   // likewise
 
 }  // namespace
 
@@ -60,7 +59,7 @@ void add_groups(Sheet& sheet, std::span<const bus::ListGroups::Group> groups) {
   const auto each = [&](std::string_view name, std::string_view help, auto value) {
     std::size_t shown = 0;
     for (const Group& one : groups) {
-      if (one.path.empty() || ++shown > kGroupsMax) continue;
+      if (one.path.empty() || ++shown > kGroupsWithSeries) continue;
       if (const std::optional<double> number = value(one))
         sheet.gauge(name, help, *number, {{"path", one.path}, {"group", one.name}});
     }

@@ -10,6 +10,9 @@
 
 namespace gfs::master {
 
+// Only this many groups and cursors have series of their own. A metrics token sees no other names on the web page.
+inline constexpr std::size_t kGroupsWithSeries = 60, kCursorsWithSeries = 20;
+
 // All series are exported from the start, including those of lost servers.
 void add_status(Sheet& sheet, const bus::ClusterStatus::Reply& status);
 void add_groups(Sheet& sheet, std::span<const bus::ListGroups::Group> groups);

@@ -29,6 +29,7 @@
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/new_server.h"
 #include "bus/messages/cluster/shadow_master.h"
+#include "bus/messages/cluster/web_page.h"
 #include "bus/messages/cluster/written_chunks.h"
 #include "bus/messages/events.h"
 #include "bus/messages/given_up.h"
@@ -716,6 +717,8 @@ void each_example_message(Visit&& visit) {
   visit("mount.sessions", ListMounts{0xabcd});
   visit("mount.sessions.reply",
         ListMounts::Reply{{{holder.mount, "pi1", "/mnt/a", "/a", "bob", 1500, 1, counters}}, true});
+  visit("master.view_page", ViewPage{"browse", PublicKey{{1, 2, 3}}, "/a", "b"});
+  visit("master.view_page.reply", ViewPage::Reply{404, Bytes::of("/a does not exist")});
 }
 
 }  // namespace gfs::bus

@@ -2,6 +2,6 @@
 if(GFS_SANITIZE)
   return()
 endif()
-foreach(name http trace verbs webhook)
+foreach(name browse http trace verbs webhook)
   gfs_process_test(monitoring_${name} ${name}_test.py)
 endforeach()

@@ -15,7 +15,7 @@ from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.keys import Keys
 
-from watching import add_master, address_of, harness, url_of
+from watching import add_master, address_of, harness, kill_leading_machine, start_machines, url_of
 
 
 class Page(unittest.TestCase):
@@ -96,7 +96,7 @@ class Page(unittest.TestCase):
         self.browser.get(url_of(cluster.address))
         for number in range(9):
             cluster.cli("--timeout", "2s", "put", "-", f"/camera-{number}.mp4", stdin=bytes(20 << 20), check=False)
-        self.sees("#health", "trash purge")
+        self.sees("#advice", "Remove files")  # the trash is empty
         self.sees("#capacity", "Full")
         self.sees("#plots", "MiB/s")
         self.look("full")
@@ -120,6 +120,44 @@ class Page(unittest.TestCase):
         self.sees("#health", "GFS_FEW_SERVERS")
         cluster.cli(*admin, "revoke", "phone")
         self.sees("#login", "token")
+
+    def click(self, selector: str) -> None:
+        self.browser.execute_script("document.querySelector(arguments[0]).click()", selector)
+
+    def test_a_link_opens_the_files_and_survives_a_failover(self) -> None:
+        cluster = start_machines(self)
+        markup = "\"'><img src=x onerror=alert(1)> & 100% #+?"
+        cluster.cli("mkdir", "-p", f"/yard/{markup}", *(f"/yard/day-{number:03}" for number in range(120)))
+        cluster.cli("put", "-", f"/yard/{markup}/\udcff\u202e.mp4", stdin=bytes(2 << 20))
+        cluster.cli("snapshot", "schedule", f"/yard/{markup}", "--every", "90m", "--keep", "3")
+        self.browser.get(f"{url_of(cluster.leader().address)}/#token={cluster.invite('reader', 'phone')}")
+        self.sees("#schedules", markup)
+        self.sees("#schedules", "Every 90 min")
+        self.sees("#space", "Trash")
+        self.assertNotIn("token", self.browser.current_url)
+        for selector, then in (("#to-files", "yard/"), ("#largest a", "day-048"), ("#next", "day-049"),
+                               ("#next", "day-119"), ("#previous", "day-049"), ("#first", markup),
+                               ("#listing a", "\ufffd\\u202e.mp4"), ("#listing a", "pi1, pi2, pi3")):
+            self.click(selector)
+            self.sees("#listing", then)
+        self.assertEqual(self.browser.find_elements("css selector", "img"), [])
+        harness.wait_for("the other pages", lambda: len(self.browser.find_elements("css selector", "#servers a")) == 3)
+        _, server = kill_leading_machine(cluster)
+        self.sees("#trouble", "Try")
+        self.click("#trouble a")
+        self.sees("#listing", f"{server.name} (")
+        self.look("file")
+        cluster.cli("key", "revoke", "phone")
+        self.sees("#login", "token")
+        self.assertNotIn("yard", self.browser.page_source)
+
+        self.type(cluster.invite("reader", "guard", "--path", "/yard/day-001"), Keys.ENTER)
+        self.sees("#about", "only for what is in /yard/day-001")
+        self.click("#to-files")
+        self.sees("#listing", "No entries")
+        self.click("#to-cluster")
+        self.sees("#cursors", "None")
+        self.look("limited")
 
 
 if __name__ == "__main__":

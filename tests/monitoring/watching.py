@@ -70,6 +70,38 @@ def add_master(test: unittest.TestCase, cluster: harness.Cluster, how: str = "--
     return daemon
 
 
+def start_machines(test: unittest.TestCase, network: str = "", settings: str = "") -> harness.Cluster:
+    """Starts pi1 by hand, and pi2 and pi3 with a machine's token. Each has a master and a chunkserver, with keys.
+
+    With a `network` such as "10.0.0", they have the hosts 1 to 3 in it and the usual ports."""
+    cluster = harness.Cluster(0, master_settings=settings, keys=True)
+    test.addCleanup(cluster.close)
+    cluster.master, *cluster.other_masters = (
+        cluster.new_master(f"pi{number}-master", network and f"tcp://{network}.{number}:7500") for number in (1, 2, 3))
+    cluster.address = ",".join(master.address for master in cluster.masters)
+    cluster.master.start(["--format", "--keys"]).wait_ready()
+    cluster.keep_admin_key()
+    tokens = [cluster.invite("chunkserver", "pi1")]
+    tokens += [cluster.cli("machine", "invite", name, "--master").stdout.decode().strip() for name in ("pi2", "pi3")]
+    for number, (master, token) in enumerate(zip(cluster.masters, tokens), 1):
+        server = cluster.new_chunkserver(f"pi{number}", network and f"tcp://{network}.{number}:7510", f"pi{number}")
+        server.arguments += ["--name", server.name]
+        cluster.chunkservers.append(server.start(["--join", token]))
+        if not master.running():
+            master.start(["--join", token])
+    cluster.wait_whole()
+    return cluster
+
+
+def kill_leading_machine(cluster: harness.Cluster) -> tuple[harness.Daemon, harness.Daemon]:
+    """Returns its master and its chunkserver."""
+    master = cluster.leader()
+    server = cluster.chunkservers[cluster.masters.index(master)]
+    master.kill()
+    server.kill()
+    return master, server
+
+
 class Receiver:
     """A webhook or a collector of spans: keeps the JSON that it has accepted."""
 

@@ -7,7 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from watching import Receiver, add_master, address_of, get, harness, metric, start_cluster
+from watching import (Receiver, add_master, address_of, get, harness, kill_leading_machine, metric, start_cluster,
+                      start_machines)
 
 QUICK = 'heartbeat = "200ms"\nsuspect_after = "1s"\nlost_after = "2s"\nalert_after = "2s"\n'
 
@@ -51,6 +52,40 @@ class Webhook(unittest.TestCase):
         self.assertIn(address_of(others[0]).removeprefix("tcp://"),
                       next(one["text"] for one in reversed(hook.bodies) if one["code"] == "GFS_NO_LEADER"))
         self.assertNotIn("s3cret", others[1].log())
+
+    def lose_a_machine(self, hook: Receiver, alert_format: str) -> tuple[harness.Daemon, harness.Daemon]:
+        cluster = start_machines(self, settings=QUICK)
+        cluster.cli("put", "-", "/file", stdin=bytes(2 << 20))
+        # The alerts of a cluster that is being set up are of no interest here.
+        with open(f"{cluster.root}/master.toml", "a") as file:
+            file.write(f'alert = "{hook.address}"\nalert_format = "{alert_format}"\n')
+        cluster.make_leader(cluster.master)
+        for master in cluster.other_masters:
+            master.kill()
+            master.start().wait_ready()
+            cluster.wait_voters(3)
+        cluster.make_leader(cluster.master)
+        return kill_leading_machine(cluster)
+
+    def test_a_dead_machine_is_one_chat_message(self) -> None:
+        hook = Receiver(self)
+        daemons = self.lose_a_machine(hook, "slack")
+
+        def texts() -> list[str]:  # an election may take longer than this test's `alert_after`
+            return [one["text"] for one in hook.bodies if "GFS_NO_LEADER" not in one["text"]]
+
+        harness.wait_for("the message", texts)
+        for daemon in daemons:
+            daemon.start()
+        harness.wait_for("its end", lambda: "gfs resolved: GFS_SERVERS_LOST on pi1" in texts()[-1])
+        self.assertEqual(len(texts()), 2, texts())
+        self.assertRegex(texts()[0], "^gfs warning: pi1 has been unreachable .* one more failure stops the cluster")
+
+    def test_json_gets_every_code_of_a_dead_machine(self) -> None:
+        hook = Receiver(self)
+        self.lose_a_machine(hook, "json")
+        for code in ("SERVERS_LOST", "MASTERS_AWAY", "MASTERS_NO_SPARE", "FEW_SERVERS", "CHUNKS_UNDER_REPLICATED"):
+            harness.wait_for(code, lambda: states(hook, f"GFS_{code}"))
 
     def test_a_command_gets_variables_and_json(self) -> None:
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "told")

@@ -209,6 +209,7 @@ const Command kKeyInvite{
         "so send it as you would send a password. With --path, a client or reader key can\n"
         "see and access only the contents of DIR.\n"
         "A metrics token is different: it is a reusable bearer token for HTTP.\n"
+        "Until it is used or expires, a reader token also opens the web page.\n"
         "Example: key invite --role chunkserver --name pi3 --for 1h",
     .options = {{0, "role", "ROLE", "role of the new key (default client)"},
                 {0, "name", "NAME", "name of the key: letters, digits and . _ -"},

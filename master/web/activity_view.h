@@ -1,0 +1,22 @@
+// The web page's lists of mounts, mirrors, snapshot schedules, consumer groups and cursors.
+#pragma once
+
+#include "master/events/event_service.h"
+#include "master/mounts/session_service.h"
+#include "master/queues/group_monitor.h"
+#include "master/services/snapshot_scheduler.h"
+
+namespace gfs::master {
+
+struct ActivitySources {
+  SessionService& mounts;
+  SnapshotScheduler& schedules;
+  GroupMonitor& groups;
+  EventService& events;
+};
+
+// Returns JSON with at most 50 rows of each list, those with a problem first. Names that the viewer may not see are
+// empty, and lists that it may not see are missing. `now` is the wall clock's time.
+Task<std::string> activity_view(ActivitySources sources, bus::Caller viewer, WallMs now);
+
+}  // namespace gfs::master
