@@ -136,7 +136,7 @@ tests:
       - eval_time: 70m
         alertname: GfsRackViolation
         exp_alerts:
-          - exp_labels: {instance: a, severity: warning}
+          - exp_labels: {severity: warning}
             exp_annotations: {summary: "Some chunks have all their replicas in one rack"}
   - name: a daemon is away for longer than a restart
     interval: 10s
@@ -172,13 +172,27 @@ tests:
   - name: one cluster is full in two days, another in twenty
     interval: 5m
     input_series:
-      - {series: 'gfs_cluster_free_bytes{instance="a"}', values: "576-1x36"}
-      - {series: 'gfs_cluster_capacity_bytes{instance="a"}', values: "1000x36"}
-      - {series: 'gfs_cluster_free_bytes{instance="b"}', values: "5760-1x36"}
+      - {series: 'gfs_cluster_free_bytes{site="a"}', values: "576-1x36"}
+      - {series: 'gfs_cluster_capacity_bytes{site="a"}', values: "1000x36"}
+      - {series: 'gfs_cluster_free_bytes{site="b"}', values: "5760-1x36"}
     alert_rule_test:
       - {eval_time: 30m, alertname: GfsFullIn4Days, exp_alerts: []}
       - eval_time: 2h
         alertname: GfsFullIn4Days
         exp_alerts:
-          - exp_labels: {instance: a, severity: warning}
+          - exp_labels: {site: a, severity: warning}
             exp_annotations: {summary: "At this rate the cluster is full within four days"}
+  - name: a failover neither restarts nor doubles an alert about the cluster
+    interval: 1m
+    input_series:
+      - {series: 'gfs_cluster_free_bytes{instance="a"}', values: "2880-1x49 stale"}
+      - {series: 'gfs_cluster_free_bytes{instance="b"}', values: "_x50 2830-1x80"}
+      - {series: 'gfs_chunks_rack_violations{instance="a"}', values: "1x49 stale"}
+      - {series: 'gfs_chunks_rack_violations{instance="b"}', values: "_x50 1x80"}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="GfsRackViolation", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{value: 1}]
+      - expr: count(ALERTS{alertname="GfsFullIn4Days", alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{value: 1}]

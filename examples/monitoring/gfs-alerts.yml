@@ -248,9 +248,11 @@ groups:
         annotations: {summary: "More than two of a hundred requests to {{ $labels.instance }} fail"}
       - alert: GfsFullIn4Days
         # The free space of a server or disk that fails is a step, not a trend. The capacity shows such steps.
+        # The series of all leaders are joined, so that the trend continues after a failover.
         expr: >-
-          predict_linear(gfs_cluster_free_bytes[6h], 4 * 86400) < 0
-          unless min_over_time(gfs_cluster_capacity_bytes[6h]) < 0.999 * max_over_time(gfs_cluster_capacity_bytes[6h])
+          predict_linear(max without (instance) (gfs_cluster_free_bytes)[6h:1m], 4 * 86400) < 0
+          unless min_over_time(max without (instance) (gfs_cluster_capacity_bytes)[6h:1m])
+          < 0.999 * max_over_time(max without (instance) (gfs_cluster_capacity_bytes)[6h:1m])
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "At this rate the cluster is full within four days"}
@@ -282,7 +284,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has dropped events that a cursor needs (cursor ls)"}
       - alert: GfsRackViolation
-        expr: gfs_chunks_rack_violations > 0
+        expr: max without (instance) (gfs_chunks_rack_violations) > 0
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Some chunks have all their replicas in one rack"}
