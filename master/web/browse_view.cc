@@ -116,7 +116,7 @@ Task<BrowseJson> browsed_chunks(BrowseSources sources, InodeId file, std::string
   const auto [end, error] = std::from_chars(from.data(), from.data() + from.size(), first);
   if (!from.empty() && (error != std::errc() || end != from.data() + from.size()))
     co_await fail(Code::invalid_argument, "the page of a file starts at the index of a chunk");
-  // A log with retention has lost its first chunks, which must not become empty pages.
+  // Sparse files and logs with retention have gaps, which must not become empty pages.
   std::vector<std::uint32_t> indexes;
   std::string next;
   sources.state.chunks().walk_file(file, first, [&](std::uint32_t index, ChunkHandle) {

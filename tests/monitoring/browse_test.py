@@ -1,10 +1,16 @@
 """The web page's data, from every master: directories come in pages, and a token sees only what its role allows."""
 
 import json
+import os
+import sys
 import unittest
 from urllib.parse import quote, unquote
 
 from watching import get, harness, kill_leading_machine, start_cluster, start_machines
+
+os.environ["GFS_LIBRARY"] = f"{harness.BIN}/../lib/libgfs.so.0"
+sys.path.append(f"{harness.SOURCE}/client_cli/python")
+import gfs  # noqa: E402
 
 
 def browse(path: str, start: str = "") -> str:
@@ -93,9 +99,10 @@ class Browse(unittest.TestCase):
 
     def test_chunks_come_in_pages_and_bad_input_is_refused(self) -> None:
         cluster = start_cluster(self, chunkservers=1)
-        cluster.cli("touch", "/sparse")
-        cluster.cli("truncate", "/sparse", str(52 << 26))
-        cluster.cli("append", "/sparse", stdin=b"x")  # creates the chunks
+        with gfs.Client(cluster.address) as client, client.open("/sparse", "wb") as file:
+            for index in range(0, 208, 4):
+                file.seek(index << 26)
+                file.write(b"x")
         first = self.read(cluster.master, browse("/sparse"))
         rest = self.read(cluster.master, browse("/sparse", first["next"]))
         self.assertEqual((len(first["chunks"]), rest["next"]), (50, ""))
