@@ -206,6 +206,8 @@ Result<> ZmqBus::send_back(const std::string& route, const Frames& frames) {
     if (whose == routes_.end() || !sender_on(whose->second))
       return fail(Code::unreachable, "{}: its key is not authorized", Peer::on(route).text());
     if (whose->second.joins) form = Form::joined;
+  } else if (keys_ == nullptr && routes_.contains(route)) {
+    form = Form::joined;
   }
   if (frames.payload.size() > 0 && bytes_lent_to_zmq() > kUnreadRepliesMax) {
     return fail(Code::overloaded, "{}: peers have not read {} bytes yet", Peer::on(route).text(), bytes_lent_to_zmq());
@@ -307,7 +309,7 @@ void ZmqBus::on_link_up(ZmqLink& link) {
 void ZmqBus::on_link_message(ZmqLink& link, const Parts& parts) {
   Peer peer = Peer::at(link.address());
   Frames frames;
-  if (!take_frames(parts, 0, peer, frames, !link.peer().nil() || is_inproc(link.address()))) return;
+  if (!take_frames(parts, 0, peer, frames, !link.peer().nil() || !link.address().starts_with("tcp://"))) return;
   if (!link.peer().nil()) {
     if (parts.count() == 1) link.note_joined();
     frames.sender = keys_->find(link.peer());
@@ -417,6 +419,8 @@ void ZmqBus::on_routed(const Parts& parts) {
     }
     route.heard = loop_.now();
     route.joins = route.joins || parts.count() == 2 || (parts.count() == 4 && parts[3].empty());
+  } else if (parts.count() == 2 && keys_ == nullptr && !listening_too_.control.empty()) {
+    routes_[peer.route].heard = loop_.now();  // only the peers in this process take joined replies
   }
   if (receiver_ != nullptr) receiver_->on_message(peer, std::move(frames));
 }

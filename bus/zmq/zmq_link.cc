@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "bus/dial_errors.h"
+#include "bus/embedded_address.h"
 #include "bus/zmq/tcp/socket_ends.h"
 #include "bus/zmq/tcp/tcp_traffic.h"
 
@@ -93,7 +94,10 @@ Result<> ZmqLink::start(Instant not_before) {
 }
 
 Result<> ZmqLink::dial() {
-  if (address_.starts_with("inproc://")) {
+  const bool shortcut = keys_ == nullptr && address_.starts_with("ipc://") &&
+                        InprocRegistry::instance().is_bound(inproc_shortcut(address_));
+  if (shortcut || address_.starts_with("inproc://")) {
+    dialled_ = shortcut ? inproc_shortcut(address_) : address_;
     state_ = State::dialling;
     return dial_inproc();
   }
@@ -137,11 +141,11 @@ Result<> ZmqLink::open_socket() {
 Result<> ZmqLink::dial_inproc() {
   Result<> opened = open_socket();
   if (!opened) return opened;
-  observer_ = InprocRegistry::instance().observe(address_, poller_.loop(), [link = weak_from_this()] {
+  observer_ = InprocRegistry::instance().observe(dialled_, poller_.loop(), [link = weak_from_this()] {
     if (auto self = std::static_pointer_cast<ZmqLink>(link.lock())) self->lose(false, "the peer closed the connection");
   });
-  bool bound = InprocRegistry::instance().is_bound(address_);
-  Result<> dialled = bound ? socket_.connect(address_) : Result<>();
+  bool bound = InprocRegistry::instance().is_bound(dialled_);
+  Result<> dialled = bound ? socket_.connect(dialled_) : Result<>();
   if (!dialled) return dialled;
   // Neither outcome may call the owner from here: this runs inside send().
   set_timer(poller_.loop().now(), bound ? &ZmqLink::connected : &ZmqLink::on_not_bound);
@@ -203,8 +207,8 @@ Result<> ZmqLink::send(Frames frames) {
 Sent ZmqLink::pass_on(const Frames& frames) {
   Form form = Form::apart;
   if (kind_ == Kind::control && !peer_.nil()) form = joins_ ? Form::joined : Form::offers;
-  if (kind_ == Kind::control && address_.starts_with("inproc://")) form = Form::joined;
-  if (!LentBytes::counts(address_, frames.payload)) return send_frames(socket_, frames, nullptr, form);
+  if (kind_ == Kind::control && dialled_.starts_with("inproc://")) form = Form::joined;
+  if (!LentBytes::counts(dialled_, frames.payload)) return send_frames(socket_, frames, nullptr, form);
   return send_frames(socket_, {frames.envelope, frames.body, lent_->lend(frames.payload)});
 }
 

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/runtime/task_group.h"
 #include "base/units.h"
+#include "bus/embedded_address.h"
 #include "bus/zmq/zmq_bus.h"
 #include "chunkserver/chunkserver.h"
 #include "client_cli/embedded/node_thread.h"
@@ -34,6 +35,8 @@ class MasterNode final : public NodeThread::Node {
 
   Task<> start() override { return master_.start(); }
   Task<> stop() override { return master_.stop(); }
+  Result<> listen_too(const bus::ListenAt& at) { return bus_.listen_too(at); }
+  void stop_listening(const bus::ListenAt& at) { bus_.stop_listening(at); }
 
  private:
   std::unique_ptr<PosixDisk> disk_;
@@ -69,6 +72,7 @@ class ChunkserverNode final : public NodeThread::Node {
     }
   }
   Task<> stop() override { return server_.stop(); }
+  Result<> listen_too(const bus::ListenAt& at) { return bus_.listen_too(at); }
 
  private:
   EventLoop& loop_;
@@ -96,6 +100,13 @@ NodeThread::Make chunkserver_in(std::string directory, std::string name, chunkse
   };
 }
 
+template <class Node>
+Result<> listen_on_socket(NodeThread& thread, const bus::ListenAt& at) {
+  Result<> listening;
+  thread.call([&](NodeThread::Node& node) { listening = static_cast<Node&>(node).listen_too(at); });
+  return listening;
+}
+
 // inproc names are shared by the whole process, which may have several clusters. The process id is for forked
 // processes, which may open their own.
 std::string address(int instance, const std::string& node, const char* conversation) {
@@ -104,14 +115,23 @@ std::string address(int instance, const std::string& node, const char* conversat
 
 }  // namespace
 
+bus::Address master_socket(const std::string& sockets) { return "ipc://" + sockets + "/master"; }
+
 struct Cluster::Parts {
   bus::Address master_address;
+  bus::ListenAt master_socket;
   std::unique_ptr<NodeThread> master;
   std::vector<std::unique_ptr<NodeThread>> chunkservers;  // destroyed before the master
 };
 
 Cluster::Cluster(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
-Cluster::~Cluster() = default;
+
+// Other processes reach the master only while all chunkservers are up, so they never write with fewer replicas.
+Cluster::~Cluster() {
+  if (parts_->master_socket.control.empty()) return;
+  parts_->master->call(
+      [this](NodeThread::Node& node) { static_cast<MasterNode&>(node).stop_listening(parts_->master_socket); });
+}
 
 const bus::Address& Cluster::master() const { return parts_->master_address; }
 
@@ -132,6 +152,11 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Settings settings) {
   master::Settings for_master;
   for_master.listen = {address(instance, "master", "control"), {}, address(instance, "master", "events")};
   for_master.gossip = address(instance, "master", "gossip");
+  const bool shared = !settings.sockets.empty();
+  if (shared) {
+    for_master.advertise = master_socket(settings.sockets);
+    for_master.listen.events = for_master.advertise + ".events";
+  }
   for_master.log_reserve = 4 * MiB;
   for_master.collect_after = 5s;  // all servers start with the master, and most runs are short
   std::string master_directory = settings.directory + "/master";
@@ -144,12 +169,19 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Settings settings) {
   if (!parts->master->started()) return fail(Error(parts->master->started().error()));
   parts->master_address = for_master.listen.control;
 
+  std::vector<bus::ListenAt> server_sockets;
   for (std::uint32_t i = 1; i <= settings.chunkservers; ++i) {
     std::string name = fmt::format("chunkserver-{}", i);
     chunkserver::Settings for_server;
     for_server.masters = {parts->master_address};
     for_server.listen = {address(instance, name, "control"), address(instance, name, "data"),
                          address(instance, name, "events")};
+    if (shared) {
+      const bus::Address control = fmt::format("ipc://{}/{}{}", settings.sockets, name, bus::kEmbeddedSuffix);
+      for_server.advertise = server_sockets.emplace_back(bus::ListenAt{control, control + ".data", {}});
+      for_server.listen.control = bus::inproc_shortcut(for_server.advertise.control);
+      for_server.listen.data = bus::inproc_shortcut(for_server.advertise.data);
+    }
     for_server.gossip = address(instance, name, "gossip");
     for_server.staging_max = settings.staging_max;
     parts->chunkservers.push_back(std::make_unique<NodeThread>(
@@ -157,6 +189,14 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Settings settings) {
   }
   for (std::unique_ptr<NodeThread>& server : parts->chunkservers) {
     if (!server->started()) return fail(Error(server->started().error()));
+  }
+  if (shared) {
+    Result<> listening;
+    for (std::size_t i = 0; i < server_sockets.size() && listening; ++i)
+      listening = listen_on_socket<ChunkserverNode>(*parts->chunkservers[i], server_sockets[i]);
+    parts->master_socket.control = for_master.advertise;
+    if (listening) listening = listen_on_socket<MasterNode>(*parts->master, parts->master_socket);
+    if (!listening) return fail(std::move(listening));
   }
   return std::unique_ptr<Cluster>(new Cluster(std::move(parts)));
 }

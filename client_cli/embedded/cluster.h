@@ -2,7 +2,7 @@
 //
 // DIR/master, DIR/chunkserver-1, DIR/chunkserver-2, ... have the format that the daemons use. Each node has its own
 // thread. The first run formats the directory; later ones reopen it. Two processes cannot open the same directory
-// (in_use).
+// (in_use); SharedCluster lets them share it.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,11 @@ struct Settings {
   std::string directory;
   std::uint32_t chunkservers = 3;
   std::uint64_t staging_max = 64ull << 20;
+  std::string sockets = {};  // a directory in which the servers also listen for other processes; empty: they do not
 };
+
+// The address at which other processes reach the master, for this value of Settings::sockets.
+bus::Address master_socket(const std::string& sockets);
 
 class Cluster {
  public:

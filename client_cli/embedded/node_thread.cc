@@ -19,6 +19,16 @@ NodeThread::~NodeThread() {
   thread_.join();
 }
 
+void NodeThread::call(const std::function<void(Node&)>& work) {
+  const auto done = std::make_shared<std::promise<void>>();
+  const std::future<void> finished = done->get_future();
+  loop_.post_from_any_thread([this, &work, done] {
+    work(*node_);
+    done->set_value();
+  });
+  finished.wait();
+}
+
 void NodeThread::live(Make make, std::promise<Result<>> started) {
   Random random(Random::seed_from_machine());
   trace::Tracer tracer(loop_, random.next(), {"gfs-" + name_});
@@ -28,6 +38,7 @@ void NodeThread::live(Make make, std::promise<Result<>> started) {
   bool lives = serves.has_value();
   started.set_value(std::move(serves));
   if (!lives) return;
+  node_ = node->get();
   loop_.run();
   Task<> stopping = (*node)->stop();
   Result<> stopped = loop_.run(with_deadline(loop_, loop_.now() + kStopDeadline, "stopping", std::move(stopping)));

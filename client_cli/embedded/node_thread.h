@@ -32,6 +32,8 @@ class NodeThread {
 
   // Whether the node has started; an error names the node.
   const Result<>& started() { return started_.get(); }
+  // Runs `work` on the node's thread and waits for it. The node must have started.
+  void call(const std::function<void(Node&)>& work);
 
  private:
   static constexpr Duration kStopDeadline = 5s;
@@ -40,6 +42,7 @@ class NodeThread {
 
   const std::string name_;
   EventLoop loop_;
+  Node* node_ = nullptr;  // owned by the thread
   std::shared_future<Result<>> started_;
   std::thread thread_;
 };

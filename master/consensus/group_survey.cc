@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "bus/dial_errors.h"
+#include "bus/embedded_address.h"
 #include "bus/messages/cluster/log_seen.h"
 #include "master/consensus/machine_name.h"
 
@@ -83,7 +84,7 @@ void GroupSurvey::ask_around(bool soon) {
   std::erase_if(asked_, [&](const auto& one) { return !one.second.running && one.second.next <= now(); });
   for (const bus::Address& address : other_masters()) spawn_if_due(address, soon, ask_master(address));
   for (const auto& [id, known] : state_.servers()) {
-    const bool inside = known.control.starts_with("inproc://");  // only its own process can reach it
+    const bool inside = bus::is_embedded(known.control);
     if (!inside && !group_.witnesses().hears(id, now()))
       spawn_if_due(known.control, false, ask_server(id, known.control));
   }

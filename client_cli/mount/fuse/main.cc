@@ -21,7 +21,7 @@
 #include "bus/zmq/zmq_bus.h"
 #include "bus/zmq/zmq_context.h"
 #include "client_cli/client/cluster/idle_pace.h"
-#include "client_cli/embedded/cluster.h"
+#include "client_cli/embedded/shared_cluster.h"
 #include "client_cli/mount/fuse/background.h"
 #include "client_cli/mount/fuse/mountpoint.h"
 #include "client_cli/mount/fuse/session.h"
@@ -206,9 +206,9 @@ int start_mount(Options options) {
     if (!entered) return refuse_mount(options, entered.error());
     background = *entered;
   }
-  Result<std::unique_ptr<embedded::Cluster>> cluster;
+  Result<std::unique_ptr<embedded::SharedCluster>> cluster;
   if (!options.local.empty()) {
-    cluster = embedded::Cluster::open({.directory = options.local});
+    cluster = embedded::SharedCluster::open(options.local);
     if (!cluster) return refuse_mount(options, cluster.error());
     settings.client.master = (*cluster)->master();
   }

@@ -168,7 +168,7 @@ Options:
   -o xattr         support extended attributes (user.*); this slows down small writes
   -o metered       send less while idle, and notice failures later (default: $GFS_METERED)
   -o timeout=TIME  fail a call with EIO after it has waited this long for the cluster (default: no limit)
-  -o local=DIR     run an embedded cluster that is stored in DIR
+  -o local=DIR     run or join the embedded cluster that is stored in DIR
   -o nofail        mount even if no master answers; so does _netdev, and so does every mount from /etc/fstab
   -o suid,dev      honor set-user-ID bits and device files (root only; default: nosuid,nodev)
 

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "bus/embedded_address.h"
 
 namespace gfs::master {
 
@@ -27,8 +28,7 @@ void AddressLoop::start_due_checks() {
   for (const auto& [id, server] : servers_.all()) {
     const auto known = state_.servers().find(id);
     // Within one process there is no address that could be wrong.
-    if (!servers_.speaks(id, now) || known == state_.servers().end() ||
-        known->second.control.starts_with("inproc://")) {
+    if (!servers_.speaks(id, now) || known == state_.servers().end() || bus::is_embedded(known->second.control)) {
       watches_.erase(id);
       continue;
     }

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/dial_errors.h"
+#include "bus/embedded_address.h"
 #include "bus/messages/cluster/log_seen.h"
 
 namespace gfs::master {
@@ -22,8 +23,7 @@ bool LeadCheck::is_registered(ServerId id) const {
 std::vector<ServerId> LeadCheck::missing() const {
   std::vector<ServerId> out;
   for (const auto& [id, known] : state_.servers()) {
-    // Only this process can reach such an address.
-    const bool inside = known.control.starts_with("inproc://");
+    const bool inside = bus::is_embedded(known.control);
     const bool here = is_registered(id) && !servers_.gone(id, endpoint_.executor().now());
     if (!here && !inside) out.push_back(id);
   }

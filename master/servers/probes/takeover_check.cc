@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "bus/embedded_address.h"
 #include "bus/messages/cluster/log_seen.h"
 #include "master/state/epoch.h"
 
@@ -54,7 +55,7 @@ Task<TakeoverReplies> ask_all(bus::Endpoint& endpoint, std::vector<bus::Address>
 Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& state, std::uint64_t epoch) {
   std::vector<bus::Address> servers;
   for (const auto& [id, known] : state.servers()) {
-    if (!known.control.starts_with("inproc://")) servers.push_back(known.control);  // only their process reaches them
+    if (!bus::is_embedded(known.control)) servers.push_back(known.control);
   }
   const Instant end = endpoint.executor().now() + kNobodyTime;
   TakeoverReplies replies;
