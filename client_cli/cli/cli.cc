@@ -135,8 +135,10 @@ int run(std::vector<std::string> arguments, Streams streams) {
   }
   if (!words.empty()) {
     int code = execute(session, words);
-    session.leave();
-    return code;
+    if (code != kOk || session.demo() == nullptr) {
+      session.leave();
+      return code;
+    }
   }
   if (isatty(streams.input) == 1) return run_shell(session);
   return run_script(session);

@@ -44,7 +44,7 @@ lease revoke HANDLE | server maint SERVER | server replace SERVER OTHER | server
 OTHERS = {"cat", "head", "tail", "help", "completion", "cd", "pwd", "lcd", "lpwd", "clear", "history", "quit", "exit",
           "gc restore", "log repair", "server forget", "master add", "master remove", "master transfer",
           "health test", "master promote", "orphan ls", "orphan get", "orphan rm",
-          "machine invite", "machine remove", "machine replace", "mounts evict",
+          "machine invite", "machine remove", "machine replace", "mounts evict", "demo", "demo stop", "demo start",
           "key init", "key require", "key invite", "key ls", "key revoke", "key renew", "join", "setup", "restore"}
 # Which records they print depends on the moment: only the fields that all of them have count.
 VARIED = {"log dump", "events tail", "watch"}

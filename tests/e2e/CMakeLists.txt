@@ -6,7 +6,7 @@ add_executable(e2e_overwriter overwriter.cc)
 target_link_libraries(e2e_overwriter PRIVATE gfs_client)
 gfs_precompile(e2e_overwriter)
 gfs_inline_less(e2e_overwriter)
-add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli gfs-mount e2e_overwriter)
+add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli gfs-mount gfs e2e_overwriter)
 
 # gfs_e2e(NAME SCRIPT [ARGUMENT...]): a test whose arguments choose classes or methods of the script.
 function(gfs_e2e name script)
@@ -69,6 +69,9 @@ gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other sc
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 
+gfs_e2e(local_sharing local Sharing)
+gfs_e2e(local_load local Load)
+gfs_e2e(demo demo)
 gfs_e2e(readme readme)
 set_tests_properties(e2e_readme PROPERTIES RUN_SERIAL ON TIMEOUT 900)  # it builds in this folder
 

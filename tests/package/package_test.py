@@ -66,6 +66,7 @@ class Package(unittest.TestCase):
             machine.run("gfs-cli", "setup", "master", "--chunkserver")
             machine.run("gfs-cli", "put", "/etc/os-release", "/first")
             self.assertIn("trixie", machine.run("gfs-cli", "cat", "/first"))
+            self.assertIn("trixie", machine.run("sh", "-c", "echo 'put /etc/os-release /a; cat /a' | gfs-cli demo"))
             self.mount_finds_its_helper(machine)
             self.assertEqual(machine.warnings(*UNITS), "")
 

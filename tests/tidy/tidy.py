@@ -40,7 +40,7 @@ PARTS = {
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
     " < operations transfer < mirror",
     "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < . < fuse",
-    "client_cli/cli": "output < session < transfer commands/commands.h < commands < .",
+    "client_cli/cli": "output < demo < session < transfer commands/commands.h < commands < .",
 }
 
 # Decisions and formats without I/O: fed with values and asked for values.

@@ -29,6 +29,7 @@ extern const Command kWatch, kEventsTail, kCursorLs, kCursorSet, kCursorRm;
 extern const Command kMirror, kMirrorLs, kMirrorAllow;
 extern const Command kGcStatus, kGcLs, kGcAllow, kGcRestore, kGcPurge;
 extern const Command kBenchRead, kBenchWrite, kBenchAppend, kBenchMeta;
+extern const Command kDemo, kDemoStop, kDemoStart;
 extern const Command kHelp, kVersion, kCd, kPwd, kHistory, kQuit, kExit;
 
 // All commands. `help all` lists each subject where its first command is, and keeps this order within a subject.

@@ -62,6 +62,13 @@ Session::Session(GlobalOptions options, Streams streams)
 
 Session::~Session() = default;
 
+void Session::use_demo(std::shared_ptr<DemoCluster> demo, std::string key) {
+  demo_ = std::move(demo);
+  options_.key = std::move(key);
+  options_.master.clear();
+  options_.shadows.clear();
+}
+
 Result<> Session::connect() {
   if (blocking_) return {};
   Result<trace::Settings> traces = trace::settings_from_environment();
@@ -69,12 +76,10 @@ Result<> Session::connect() {
   InterruptsBlocked blocked;
   bus::Address address = options_.master;
   if (!options_.local.empty()) {
-    embedded::Settings settings;
-    settings.directory = options_.local;
     // The terminal is for answers. The program may change its directory later.
     std::error_code unknown;
     log::write_to(std::filesystem::absolute(options_.local, unknown) / "servers.log");
-    Result<std::unique_ptr<embedded::Cluster>> cluster = embedded::Cluster::open(std::move(settings));
+    Result<std::unique_ptr<embedded::SharedCluster>> cluster = embedded::SharedCluster::open(options_.local);
     if (!cluster) return fail(std::move(cluster));
     cluster_ = std::move(*cluster);
     address = cluster_->master();
@@ -190,6 +195,7 @@ std::string Session::master() const {
 
 std::string Session::label() const {
   if (!options_.local.empty()) return "local";
+  if (demo_) return "demo";
   const bool chosen = !options_.master.empty() && masters_.size() == 1;
   const std::string label = chosen ? bus::after_scheme(options_.master)
                                    : names_.of(leader_.empty() && !masters_.empty() ? masters_.front() : leader_);

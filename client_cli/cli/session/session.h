@@ -1,6 +1,6 @@
 // Session: what commands share: the connection (made when first needed), the current directory, and the output.
 //
-// With --local the whole cluster lives in this process; the first command that needs it starts it. run() does client
+// With --local the first command that needs the cluster joins it, or starts it in this process. run() does client
 // work on the client's thread and waits for it. Ctrl-C cancels the work (Code::cancelled), but not that of
 // run_to_end(), which is for cleaning up. If the master does not answer, people at a terminal hear of it after a second.
 //
@@ -22,7 +22,7 @@
 #include "client_cli/client/blocking.h"
 #include "client_cli/client/transfer/host.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/embedded/cluster.h"
+#include "client_cli/embedded/shared_cluster.h"
 
 namespace gfs::cli {
 
@@ -31,6 +31,8 @@ using namespace transfer;
 using client::FileInfo;
 using client::Filesystem;
 using client::FileType;
+
+class DemoCluster;
 
 struct GlobalOptions {
   std::string master;
@@ -62,6 +64,10 @@ class Session final : public Host {
   static std::string own_key_path();
   // Of the key that is used; empty: none. After connect().
   const std::string& key_path() const { return key_path_; }
+
+  // Makes the session use this cluster instead of the one in its options, and keeps it running. Before connect().
+  void use_demo(std::shared_ptr<DemoCluster> demo, std::string key);
+  DemoCluster* demo() const { return demo_.get(); }
 
   Result<> connect();
   Executor& executor() { return blocking_->executor(); }  // after connect()
@@ -129,7 +135,7 @@ class Session final : public Host {
   // Ends with the reason to stop: Ctrl-C, or nobody reads the output. Says meanwhile if the master does not answer.
   static Task<> interruption(Session& session, Filesystem& filesystem);
 
-  const GlobalOptions options_;
+  GlobalOptions options_;
   std::string key_path_;
   Output out_;
   std::string directory_ = "/";
@@ -154,7 +160,8 @@ class Session final : public Host {
   std::vector<std::string> history_;
   bool stale_ = false;  // the last command showed stale data
   std::optional<RequestId> request_before_;
-  std::unique_ptr<embedded::Cluster> cluster_;
+  std::unique_ptr<embedded::SharedCluster> cluster_;
+  std::shared_ptr<DemoCluster> demo_;
   std::unique_ptr<client::Blocking> blocking_;  // after cluster_: destroyed first
 };
 

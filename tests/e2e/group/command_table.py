@@ -183,6 +183,7 @@ EXCLUDED = {
     "master remove": "It changes the group permanently. readiness_test.py runs it while a master is off.",
     "master promote": "It is for a cluster without any master. See lost_master/.",
     "restore": "It is for a cluster without any master, and starts a system service. See tests/package.",
+    **dict.fromkeys(("demo", "demo stop", "demo start"), "It runs its own cluster. See tests/e2e/demo_test.py."),
     "setup": "It writes to /etc and starts a system service. See tests/package.",
     "key init": "It is for a cluster without keys. See keys_test.py.",
     "key require": "It is for a cluster that is being given keys. See keys_test.py.",

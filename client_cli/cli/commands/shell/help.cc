@@ -17,7 +17,7 @@ constexpr std::string_view kSynopsis =
 constexpr std::string_view kGlobalOptions =
     "Options (before the command)\n"
     "  --master HOST[:PORT]      connect to this master; separate several with commas\n"
-    "  --local DIR               run an embedded cluster in this directory\n"
+    "  --local DIR               run or join the embedded cluster in this directory\n"
     "  --key FILE                authenticate with this key\n"
     "  --json                    print JSON, one object per line\n"
     "  --timeout SECONDS         time limit for each operation\n"
