@@ -6,11 +6,16 @@ import shutil
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 
 import mounts
-from harness import SOURCE, main, program, wait_for
+from harness import SOURCE, main
+from terminal import Terminal
 
 DATA = os.path.join(SOURCE, "gfs-data")
+README = Path(SOURCE, "README.md").read_text()
+SESSIONS = re.findall(r"```console\n(.*?)```", README, re.S)
+PROMPT = r"(?:\$|gfs demo:/>) "
 
 
 class Readme(unittest.TestCase):
@@ -23,27 +28,46 @@ class Readme(unittest.TestCase):
             self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr.decode()}")
             self.assertEqual(done.stdout.decode(), output)
 
-    def follow_with_mount(self, session):
+    def terminal(self, home):
+        terminal = Terminal(SOURCE, dict(os.environ, HOME=home))
+        self.addCleanup(terminal.close)
+        return terminal
+
+    def type_session(self, terminal, session):
+        """The printed lines must appear in their order. "..." stands for omitted text."""
+        for command, output in re.findall(rf"^{PROMPT}(.*)\n((?:(?!{PROMPT}).*\n)*)", session, re.M):
+            terminal.type(command + "\n")
+            for line in output.splitlines():
+                pattern = " +".join(map(re.escape, line.removesuffix("...").split()))
+                pattern = re.sub("leader|follower", "(leader|follower)", pattern)  # either can win the election
+                terminal.expect("^" + pattern + ("" if line.endswith("...") else "$"), 800 if "/run" in command else 60)
+            if "consume" not in command:
+                terminal.expect(f"^{PROMPT}")
+            self.assertNotIn("  try: ", terminal.text)
+
+    def test_the_demo_works_in_two_terminals(self):
         if reason := mounts.why_not():
             self.skipTest(reason)
-        try:
-            self.follow(session)
-        finally:
-            mounts.unmount(os.path.join(SOURCE, "build/mnt"), lazy=True)
-            opening = [program("gfs-cli"), "--local", DATA, "ls"]
-            wait_for("the mount to end", lambda: subprocess.run(opening, capture_output=True).returncode == 0)
+        starting, working, failing, _ = SESSIONS
+        home = self.enterContext(tempfile.TemporaryDirectory(prefix="gfs-e2e-"))
+        self.addCleanup(mounts.unmount, f"{home}/gfs-mnt", lazy=True)
+        first, second = self.terminal(os.path.expanduser("~")), self.terminal(home)
+        self.type_session(first, starting)
+        self.type_session(second, working.replace("export GFS_KEY=...", re.search("export .*", first.text)[0]))
+        self.type_session(first, failing)
+        second.expect(re.search("then prints `(.*?)`", README)[1])
+        second.type("\x03")
+        second.expect(r"\$ ")
+        for terminal, command in ((second, re.search("`(fusermount3.*?)`", README)[1]), (first, "quit")):
+            self.type_session(terminal, f"$ {command}\n$ echo $?\n0\n")
 
-    def test_the_printed_commands_work(self):
-        with open(os.path.join(SOURCE, "README.md")) as file:
-            storing, mounting = re.findall(r"```console\n(.*?)```", file.read(), re.S)
+    def test_the_local_cluster_works(self):
         kept = None
         if os.path.exists(DATA):  # a developer's own cluster
             kept = tempfile.mkdtemp(dir=SOURCE, prefix="build/kept-")
             shutil.move(DATA, kept)
         try:
-            self.follow(storing)
-            with self.subTest("the mount"):
-                self.follow_with_mount(mounting)
+            self.follow(SESSIONS[-1])
         finally:
             shutil.rmtree(DATA, ignore_errors=True)
             if kept:
