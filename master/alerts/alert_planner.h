@@ -46,7 +46,7 @@ class AlertPlanner {
 
   explicit AlertPlanner(Settings settings) : settings_(settings) {}
 
-  // An earlier leader has reported this subject. It is taken to hold until `known`: a new leader needs time to find out.
+  // An earlier leader has reported this subject. It counts as active until `known`, when this leader has checked it.
   void inherit(const AlertSubject& subject, Instant told, Instant known);
   std::vector<Alert> plan(const Health& health, Instant now);
   // Whether the last alert about the subject said that it is active.
@@ -54,8 +54,8 @@ class AlertPlanner {
 
  private:
   struct Watched {
-    std::optional<Instant> told;     // last, that it holds
-    std::optional<Instant> differs;  // since when the truth is not what was told
+    std::optional<Instant> told;     // when it was last reported as active
+    std::optional<Instant> differs;  // since when its state has differed from the last report
     std::optional<Instant> known;
   };
   using Machines = std::map<std::string, Watched>;

@@ -1,6 +1,6 @@
-// AlertSender: gives an alert to a webhook or a command, on a thread of its own. docs/operations/alerts.md has the forms.
+// AlertSender: delivers an alert to a webhook or a command on its own thread. See docs/operations/alerts.md.
 //
-// Owned by main(); used on the loop's thread. Its destructor ends a delivery that is under way.
+// Owned by main(); used on the loop's thread. Its destructor cancels a delivery in progress.
 #pragma once
 
 #include <atomic>
@@ -21,7 +21,7 @@ class AlertSender {
   AlertSender(Executor& executor, Target target) : executor_(executor), target_(std::move(target)) {}
   ~AlertSender();
 
-  // Within 20 s.
+  // Returns within 20 s.
   Task<> send(AlertMessage message);
   // Whether the target is the webhook of a chat. A command is not, whatever its format.
   bool is_chat() const;
@@ -30,10 +30,10 @@ class AlertSender {
   Executor& executor_;
   const Target target_;
   std::atomic<bool> stop_ = false;
-  std::shared_ptr<DiskWorkers> worker_;  // from the first alert on
+  std::shared_ptr<DiskWorkers> worker_;  // started by the first alert
 };
 
-// invalid_argument: it looks like an address, and is none of HTTP.
+// invalid_argument: the target is a URL whose scheme is not HTTP or HTTPS.
 Result<> check_alert_target(std::string_view to);
 
 }  // namespace gfs::master

@@ -11,7 +11,7 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kHealthEvery = 1s;
-// For the servers' reports, and a whole census after them.
+// Long enough for the servers' reports and one census of the chunks.
 constexpr Duration kSettlingPerChunk = 250us;
 constexpr Duration kMuteMax = 365 * 24h;
 constexpr std::size_t kServersInAlert = 10;
@@ -37,7 +37,7 @@ void AlertService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&AlertService::test>(*this);
 }
 
-// After a restart the master's time goes on from the last op, which must not be before the end of a mute that is over.
+// After a restart, the master's time resumes at the last op. Without a later op, an expired mute would apply again.
 Task<> AlertService::end_mutes() {
   while (true) {
     co_await executor_.sleep(kHealthEvery);

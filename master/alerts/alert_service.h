@@ -1,7 +1,7 @@
-// AlertService: the leader tells an operator of each change of a health code, and takes the operator's mutes.
+// AlertService: notifies the operator of each change of a health code, and serves requests to mute codes.
 //
-// An alert is noted in the log after it has arrived. If the log takes nothing (a full disk, an update that is not
-// finalized), alerts go out all the same, and the next leader tells them again.
+// An alert is recorded in the log after its delivery. If the log rejects the entry (a full disk, an upgrade that is not
+// finalized), alerts are still sent, and the next leader repeats them.
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -18,7 +18,7 @@ class AlertService {
   struct Settings {
     AlertPlanner::Settings planner;
     Duration settling;     // a new leader knows the cluster's health after this long
-    SendAlert send;        // empty: there are only mutes
+    SendAlert send;        // empty: no alerts are sent, but mutes still work
     bool to_chat = false;  // people read each alert, so an outage is reported only once
   };
 
@@ -26,7 +26,7 @@ class AlertService {
                Settings settings);
 
   void serve(bus::Endpoint& endpoint);
-  // Both run for ever.
+  // Both run until they are cancelled.
   Task<> run();
   Task<> end_mutes();
 
@@ -55,8 +55,8 @@ class AlertService {
   TaskGroup noting_;
 };
 
-// For every master of a group: it calls by itself if it knows no leader for long. `look` gives the message of
-// kNoLeaderAlert as it would be now. Runs until it is cancelled.
+// Each master of a group sends an alert if it has had no leader for a long time. `look` returns the current
+// message for kNoLeaderAlert. Runs until it is cancelled.
 Task<> watch_for_leader(Executor& executor, AlertService::Settings settings, std::function<AlertMessage()> look);
 
 }  // namespace gfs::master

@@ -41,7 +41,7 @@ class Rules(unittest.TestCase):
         firing = 'count by (code) (ALERTS{alertstate="firing", code!=""})'
 
         def case(code: str) -> dict[str, object]:
-            """All codes stand for three minutes, and all others are muted."""
+            """All codes are active for three minutes, and all others are muted."""
             series = {f'gfs_health_check{{code="{one}"}}': "1x3 0" for one in codes}
             series |= {f'gfs_health_muted{{code="{one}"}}': f"{int(one != code)}x4" for one in codes}
             expected = {"3m": [{"labels": f'{{code="{code}"}}', "value": 1}], "4m": []}
@@ -77,7 +77,7 @@ class Alerts(unittest.TestCase):
             return json.load(found)["data"]["result"]
 
     def check_queries(self) -> None:
-        """Each panel of the boards has data, and so has each metric in the rules."""
+        """Each panel of the dashboards has data, and so has each metric in the rules."""
         queries = [target["expr"] for board in EXAMPLES.glob("grafana/*.json")
                    for panel in json.loads(board.read_text())["panels"] for target in panel["targets"]]
         print(f"{len(queries)} queries of the boards")

@@ -1,4 +1,4 @@
-"""The master's page in headless Chromium: a healthy, a degraded and a full cluster, on a phone and on a desk.
+"""The master's page in headless Chromium: a healthy, a degraded and a full cluster, on a phone and on a desktop.
 
 GFS_SCREENSHOTS names a folder for pictures of each. Needs Debian's chromium, chromium-driver and python3-selenium;
 scripts/campaign --only monitoring installs them. Its small disks are in a mount namespace of its own.

@@ -24,13 +24,13 @@ def address_of(daemon: harness.Daemon) -> str:
 
 
 def url_of(address: str) -> str:
-    """Of a node's HTTP, from its control address."""
+    """Returns a node's HTTP address, from its control address."""
     host, port = address.removeprefix("tcp://").rsplit(":", 1)
     return f"http://{host}:{int(port) + 4}"
 
 
 def get(address: str, path: str, token: str = "") -> tuple[int, str]:
-    """The status and the body. `address`: of the node's control port."""
+    """Returns the status and the body. `address` is the node's control address."""
     request = urllib.request.Request(url_of(address) + path)
     if token:
         request.add_header("Authorization", f"Bearer {token}")
@@ -58,7 +58,7 @@ def start_cluster(test: unittest.TestCase, **settings: Any) -> harness.Cluster:
 
 
 def add_master(test: unittest.TestCase, cluster: harness.Cluster, how: str = "--join") -> harness.Daemon:
-    """With the first one's settings; with --follow a shadow."""
+    """Starts another master with the first master's settings. With --follow, it is a shadow."""
     port = harness.free_ports(10)
     daemon = harness.Daemon(f"master-{port}", [
         harness.program("gfs-master"), "--data", f"{cluster.root}/master-{port}", "--listen", f"tcp://127.0.0.1:{port}",
