@@ -22,6 +22,8 @@ from content import file_of, line_of
 from ledger import Ledger
 from timeline import note
 
+SHORTEST_PAUSE = float(os.environ.get("GFS_SITE_PAUSE", 0))  # seconds between two items
+
 
 def stopping() -> bool:
     return signal.SIGTERM in signal.sigpending()
@@ -30,7 +32,7 @@ def stopping() -> bool:
 def items(ledger: Ledger, pause: float) -> Iterator[int]:
     while not stopping():
         yield ledger.begin()
-        time.sleep(pause)
+        time.sleep(max(pause, SHORTEST_PAUSE) if pause else 0)
 
 
 def old_files(ledger: Ledger) -> Iterator[str]:

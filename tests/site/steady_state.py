@@ -84,6 +84,7 @@ def is_healthy(site: Site) -> bool:
 
 
 def run(site: Site, turns: int, random: Random) -> None:
+    os.environ["GFS_SITE_PAUSE"] = "1"  # the footage needs the CPU time
     site.start_clients()
     site.wait_for_progress()
     files = set_expiry(site)
