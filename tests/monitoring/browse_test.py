@@ -2,6 +2,7 @@
 
 import json
 import os
+import subprocess
 import sys
 import unittest
 from urllib.parse import quote, unquote
@@ -11,6 +12,7 @@ from watching import get, harness, kill_leading_machine, start_cluster, start_ma
 os.environ["GFS_LIBRARY"] = f"{harness.BIN}/../lib/libgfs.so.0"
 sys.path.append(f"{harness.SOURCE}/client_cli/python")
 import gfs  # noqa: E402
+import mounts  # noqa: E402
 
 
 def browse(path: str, start: str = "") -> str:
@@ -96,6 +98,33 @@ class Browse(unittest.TestCase):
         cluster.cli("key", "revoke", "reader")
         self.assertEqual({get(master.address, url, token)[0] for master in cluster.masters
                           for token in (reader, limited) for url in ("/browse", "/activity", "/overview")}, {403})
+
+    def test_mounts_and_the_backlog_of_groups_are_listed(self) -> None:
+        if reason := mounts.why_not():
+            self.skipTest(reason)
+        cluster = start_cluster(self, chunkservers=1, keys=True)
+        reader, metrics = (cluster.invite(role, role) for role in ("reader", "metrics"))
+        cluster.cli("mkdir", "/inbox", "/secret")
+        os.mkdir(mountpoint := f"{cluster.root}/secret")
+        mount = subprocess.Popen([harness.program("gfs-mount"), "-f", "-o", f"key={cluster.key}", "/secret",
+                                  mountpoint], stderr=subprocess.DEVNULL)
+        self.addCleanup(mount.wait, 30)
+        self.addCleanup(mount.terminate)
+
+        def rows(kind: str, *fields: str) -> list[list]:
+            return [[one[field] for field in fields]
+                    for one in self.read(cluster.master, "/activity", reader)[kind]["rows"]]
+
+        with cluster.cli_start("consume", "/inbox", "--group", "thumbs") as worker:
+            try:
+                harness.wait_for("the worker", lambda: rows("groups", "name", "consumers") == [["thumbs", 1]])
+            finally:
+                worker.terminate()
+        for name in "abc":
+            cluster.cli("put", "-", f"/inbox/{name}", stdin=b"x")
+        harness.wait_for("three jobs", lambda: sum(rows("groups", "backlog", "under_way")[0]) == 3)
+        harness.wait_for("the mount", lambda: rows("mounts", "path", "mountpoint") == [["/secret", mountpoint]])
+        self.assertNotIn("secret", str(self.read(cluster.master, "/activity", metrics)))
 
     def test_chunks_come_in_pages_and_bad_input_is_refused(self) -> None:
         cluster = start_cluster(self, chunkservers=1)

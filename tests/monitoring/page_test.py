@@ -135,6 +135,11 @@ class Page(unittest.TestCase):
         self.sees("#schedules", "Every 90 min")
         self.sees("#space", "Trash")
         self.assertNotIn("token", self.browser.current_url)
+        self.browser.execute_script("location.hash = 'path=/yard'")
+        self.sees("#pager", "Next")
+        self.look("directory")
+        self.browser.find_element("id", "start").send_keys("day-11", Keys.ENTER)
+        self.sees("#listing a", "day-110")
         for selector, then in (("#to-files", "yard/"), ("#largest a", "day-048"), ("#next", "day-049"),
                                ("#next", "day-119"), ("#previous", "day-049"), ("#first", markup),
                                ("#listing a", "\ufffd\\u202e.mp4"), ("#listing a", "pi1, pi2, pi3")):
