@@ -203,7 +203,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   admin_.show_group(*replica.group);
   admin_.watch_memory(memory_);
   admin_.watch_packs(compactor_);
-  trash_.give_way([this] { return admin_.space(); }, memory_);
+  trash_.give_way([this](std::uint64_t expected) { return admin_.space(expected); }, memory_);
   repair_.on_redundancy([this](ChunkHandle handle, bool whole) {
     events_.notice_of_chunk(whole ? "chunk.whole" : "chunk.under_replicated", handle);
   });

@@ -7,7 +7,7 @@
 namespace gfs::master {
 
 ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::size_t replicas, std::uint64_t deleted,
-                           Instant now) {
+                           Instant now, std::uint64_t expected) {
   ClusterSpace all;
   std::size_t fits = 0, fits_well = 0;
   std::vector<std::pair<std::uint64_t, ServerId>> due;
@@ -22,8 +22,9 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
     fits += !space.space().full();
     fits_well += !space.space().full() && !space.nearly_full();
     // The quarantine is purged before the trash.
-    const std::uint64_t lacks = space.space().due_from_trash();
-    due.emplace_back(lacks - std::min(lacks, server.quarantined_bytes), id);
+    const FreeSpace disk = space.space();
+    const std::uint64_t wanted = disk.capacity == 0 ? 0 : disk.less(disk.free).due_from_trash() + expected;
+    due.emplace_back(wanted - std::min(wanted, disk.free + server.quarantined_bytes), id);
   }
   if (due.size() < needed || due.empty()) return all;  // too few servers are up, so free space would not help
   all.no_chunk_fits = fits < needed;

@@ -21,8 +21,8 @@ struct ClusterSpace {
 };
 
 // `needed` is the minimum number of servers for a new chunk, and `replicas` the desired number. `deleted` is the most
-// that a server could free, in bytes.
+// that a server could free, and `expected` what each will have received before a purge takes effect, in bytes.
 ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::size_t replicas, std::uint64_t deleted,
-                           Instant now);
+                           Instant now, std::uint64_t expected = 0);
 
 }  // namespace gfs::master

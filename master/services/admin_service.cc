@@ -77,9 +77,10 @@ std::size_t AdminService::needed_for_writing() const {
   return settings_.replicas >= 3 && state_.servers().size() >= 3 ? settings_.minimum_for_writing : 1;
 }
 
-ClusterSpace AdminService::space() const {
+ClusterSpace AdminService::space(std::uint64_t expected) const {
   const std::size_t needed = needed_for_writing();
-  ClusterSpace space = measure_space(servers_, needed, settings_.replicas, state_.names().trashed().bytes, now());
+  ClusterSpace space =
+      measure_space(servers_, needed, settings_.replicas, state_.names().trashed().bytes, now(), expected);
   // While servers refuse to put garbage away, more of it frees nothing there. The others may be enough.
   if (collector_.count_willing() < needed) space.due_from_trash = 0;
   std::erase_if(space.due_for_replicas, [this](const auto& one) { return !collector_.is_willing(one.first); });

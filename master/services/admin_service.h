@@ -63,7 +63,7 @@ class AdminService {
   // The number of servers that a new chunk needs.
   std::size_t needed_for_writing() const;
   // Of the servers that are up.
-  ClusterSpace space() const;
+  ClusterSpace space(std::uint64_t expected = 0) const;
 
   Task<bus::Hello::Reply> hello(bus::Hello ask, bus::Caller caller);
   Task<bus::ListServers::Reply> list_servers(bus::ListServers ask, bus::Caller caller);

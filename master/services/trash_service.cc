@@ -52,7 +52,9 @@ Task<bus::PurgeTrash::Reply> TrashService::purge(bus::PurgeTrash ask, bus::Calle
 
 Task<> TrashService::run() {
   while (true) {
+    const std::uint64_t before = stored_bytes();
     co_await endpoint_->executor().sleep(kTick);
+    written_.push_back({endpoint_->executor().now(), std::max(stored_bytes(), before) - before});
     Result<> room = co_await make_room().outcome();
     if (room) room = co_await free_memory().outcome();
     Result<> done = co_await delete_due().outcome();
@@ -86,14 +88,32 @@ Task<> TrashService::drop_unfinished() {
   (void)co_await journal_.commit(std::move(purge));
 }
 
+std::uint64_t TrashService::stored_bytes() const {
+  const Namespace& names = state_.names();
+  const InodeId snapshots = names.snapshots().directory();
+  return names.usage(Namespace::kRoot).bytes + names.trashed().bytes -
+         (snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
+}
+
+// Writers are expected to continue at their recent rate. Otherwise they would fill a small disk before a purge has freed
+// anything. The limit is for clones and sparse files, which only seem to take space.
+std::uint64_t TrashService::expected_bytes(Instant now) {
+  constexpr std::uint64_t kExpectedChunksMax = 6;
+  while (!written_.empty() && written_.front().when + kFreedAfter <= now) written_.pop_front();
+  std::uint64_t bytes = 0;
+  for (const Given& one : written_) bytes += one.bytes;
+  return std::min(bytes, kExpectedChunksMax * state_.chunk_size());
+}
+
 Task<> TrashService::make_room() {
   const Instant now = endpoint_->executor().now();
   while (!given_.empty() && given_.front().when + kFreedAfter <= now) given_.pop_front();
-  const ClusterSpace space = space_ && held_back_().empty() ? space_() : ClusterSpace();
+  const std::uint64_t expected = expected_bytes(now);
+  const ClusterSpace space = space_ && held_back_().empty() ? space_(expected) : ClusterSpace();
   std::uint64_t due = space.due_from_trash;
   std::function<bool(const Chunk&)> frees_room;
-  if (due == 0) {
-    for (const auto& [server, bytes] : space.due_for_replicas) due = std::max(due, bytes);
+  for (const auto& [server, bytes] : space.due_for_replicas) due = std::max(due, bytes);
+  if (space.due_from_trash == 0) {
     frees_room = [&space](const Chunk& chunk) {
       const auto is_short = [&space](ServerId member) { return space.due_for_replicas.contains(member); };
       return std::ranges::any_of(chunk.configuration.members, is_short);
@@ -105,7 +125,7 @@ Task<> TrashService::make_room() {
   RoomPlan plan = plan_room(state_, due, frees_room, after);
   if (plan.items.empty()) {
     searched_ = std::move(plan.last);
-    if (!searched_ && given_.empty() && space.due_from_trash > 0) co_await release_held_packs();
+    if (!searched_ && given_.empty() && space_(0).due_from_trash > 0) co_await release_held_packs();
     co_return;
   }
   log::write_limited(log::Level::warn, "trash_gives_way", {{"items", plan.items.size()}, {"bytes", plan.bytes}});

@@ -35,8 +35,8 @@ class TrashService {
       : state_(state), journal_(journal), held_back_(std::move(held_back)), settings_(settings) {}
 
   void serve(bus::Endpoint& endpoint);
-  // `space` says how much the disks need now. `memory` outlives this.
-  void give_way(std::function<ClusterSpace()> space, const MemoryGuard& memory) {
+  // `space` says how much the disks need, if they are about to receive so many bytes. `memory` outlives this.
+  void give_way(std::function<ClusterSpace(std::uint64_t expected)> space, const MemoryGuard& memory) {
     space_ = std::move(space);
     memory_ = &memory;
   }
@@ -53,6 +53,9 @@ class TrashService {
   Task<> drop_unfinished();
   // Makes the oldest items due, as far as the disks need their space.
   Task<> make_room();
+  // Of all files outside the snapshots, including the trash.
+  std::uint64_t stored_bytes() const;
+  std::uint64_t expected_bytes(Instant now);
   Task<> release_held_packs();
   Task<> free_memory();
 
@@ -60,14 +63,15 @@ class TrashService {
   Journal& journal_;
   const std::function<std::string()> held_back_;
   const Settings settings_;
-  std::function<ClusterSpace()> space_;
+  std::function<ClusterSpace(std::uint64_t expected)> space_;
   const MemoryGuard* memory_ = nullptr;
   std::optional<TrashItem> searched_;  // the items up to here free nothing
   struct Given {
     Instant when{};
     std::uint64_t bytes = 0;
   };
-  std::deque<Given> given_;  // a moment ago: the servers have not freed it yet
+  std::deque<Given> given_;    // a moment ago: the servers have not freed it yet
+  std::deque<Given> written_;  // during the same time
   bus::Endpoint* endpoint_ = nullptr;
 };
 

@@ -109,6 +109,25 @@ TEST_F(SpaceTest, TheOldestOfTheTrashGivesWayAsFarAsNeeded) {
   EXPECT_EQ(trash(), 4u);
 }
 
+TEST_F(SpaceTest, ThePurgeStaysAheadOfTheWriters) {
+  start_servers(3);
+  const auto store = [this](const std::string& path) {
+    const InodeId file = make_file(path);
+    EXPECT_TRUE(locate(file) && call(bus::SetSize{file, 60 * kMiB}));
+  };
+  for (const std::string path : {"/1", "/2"}) {
+    store(path);
+    ASSERT_TRUE(call(bus::Remove{path}));
+  }
+  world.clock.run_for(1min);
+  set_free(0, 80 * kGiB + 10 * kMiB);
+  world.clock.run_for(1min);
+  EXPECT_EQ(trash(), 2U);
+  store("/new");
+  world.clock.run_for(1min);
+  EXPECT_EQ(trash(), 1U);
+}
+
 TEST_F(SpaceTest, OnlyTrashThatGainsAReplicaGivesWayForOneFullServer) {
   start_servers(3);
   const auto make_trash = [&](const std::string& path) {
