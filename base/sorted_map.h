@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -49,12 +50,14 @@ class SortedMap {
     trim(page);
   }
 
-  // `gone` gets a Row.
-  void erase_if(const auto& gone) {
-    for (auto page = pages_.begin(); page != pages_.end();) {
+  // Erases each Row that is `gone`, among about `rows` rows from `from` on. Returns where to continue, unless it is done.
+  std::optional<Key> erase_some(Key from, std::size_t rows, const auto& gone) {
+    auto page = pages_.lower_bound(from);
+    for (std::size_t seen = 0; page != pages_.end() && seen < rows; trim(page++)) {
+      seen += page->second.size();
       size_ -= std::erase_if(page->second, gone);
-      trim(page++);
     }
+    return page == pages_.end() ? std::nullopt : std::optional(page->first);
   }
 
   void clear() {

@@ -223,7 +223,11 @@ Task<> HeartbeatLoop::register_here() {
 
 Task<> HeartbeatLoop::report_chunks() {
   ChunkHandle after;
-  while (true) {
+  for (Instant beat_at = endpoint_.executor().now() + interval_;;) {
+    if (endpoint_.executor().now() >= beat_at) {
+      beat_at = endpoint_.executor().now() + interval_;
+      co_await beat_during_report();
+    }
     std::vector<ChunkInfo> held = disks_.page(after, page_);
     bus::ReportChunks page;
     page.server = identity_.server;
@@ -239,6 +243,15 @@ Task<> HeartbeatLoop::report_chunks() {
       co_await fail(Code::unavailable, "the master at {} no longer knows this server", settings_.masters[at_]);
     if (last) co_return;
   }
+}
+
+// The report of a million chunks can take longer than the master waits for a heartbeat.
+Task<> HeartbeatLoop::beat_during_report() {
+  const Instant sent = endpoint_.executor().now();
+  const bus::Heartbeat::Reply reply = co_await call(heartbeat());
+  if (!reply.known) co_return;  // the next page gets the same answer, if it lasts
+  co_await follow(reply);
+  session_.answered(sent, lease_, endpoint_.executor().now());
 }
 
 void HeartbeatLoop::report_damage(ChunkHandle handle, std::uint32_t block, std::string reason) {

@@ -101,6 +101,7 @@ class HeartbeatLoop final : public MasterLink {
   Task<> register_here();
   bus::RegisterServer registration() const;
   Task<> report_chunks();
+  Task<> beat_during_report();
   Task<> report_damages();
   void queue(bus::ReportDamage damage);
   Task<bool> beat();

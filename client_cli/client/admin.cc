@@ -207,8 +207,9 @@ Task<bus::ListMembers::Reply> Admin::members(bus::Address of, bus::ListMembers a
 
 Task<bus::Checkpoint::Reply> Admin::checkpoint() {
   bus::Checkpoint ask;
+  const Duration patience = parts_->context.settings.deadline;  // each attempt would wait for a checkpoint of its own
   co_return co_await parts_->context.master.ask(std::move(ask), "checkpoint", parts_->context.deadline(),
-                                                MasterClient::AnswerFrom::master);
+                                                MasterClient::AnswerFrom::master, patience);
 }
 
 Task<bus::ViewLog::Reply> Admin::view_log(std::uint64_t after) {

@@ -72,10 +72,11 @@ class ActiveVersions {
   }
 
   std::size_t size() const { return active_.size() + unsettled_.size(); }
-  // Drops the records of chunks that no longer exist.
-  void forget_if(const std::function<bool(ChunkHandle)>& gone) {
-    active_.erase_if([&](const auto& one) { return gone(one.first); });
-    std::erase_if(unsettled_, gone);
+  // Drops the records of chunks that no longer exist, in steps as SortedMap::erase_some().
+  std::optional<ChunkHandle> forget_some(ChunkHandle from, std::size_t rows,
+                                         const std::function<bool(ChunkHandle)>& gone) {
+    if (from.value == 0) std::erase_if(unsettled_, gone);
+    return active_.erase_some(from, rows, [&](const auto& one) { return gone(one.first); });
   }
 
  private:

@@ -28,16 +28,26 @@ std::size_t Layout::records() const {
   return health.size() + active.size() + activator.size() + copies.size() + truncation.size() + servers_.holdings();
 }
 
+// The tables with a row for each chunk are swept in steps. A pause of a second would cost this master its leadership.
 void Layout::tick() {
-  if (records() <= sweep_above_ || restores.awaits_search()) return;
+  constexpr std::size_t kSweptPerTick = 30'000, kDeadRecordsMax = 100'000;
+  if ((sweeping_.empty() && records() <= sweep_above_) || restores.awaits_search()) return;
   auto gone = [this](ChunkHandle handle) { return !state_.chunks().has(handle) && !copies.has_reserved(handle); };
-  health.forget_if(gone);
-  active.forget_if(gone);
-  activator.forget_if(gone);
-  truncation.forget_if(gone);
-  copies.forget_unused();
-  servers_.forget(gone);
-  sweep_above_ = 2 * records() + 1024;
+  if (sweeping_.empty()) {
+    health.forget_if(gone);
+    activator.forget_if(gone);
+    truncation.forget_if(gone);
+    copies.forget_unused();
+    sweeping_[ServerId()] = {};
+    for (const auto& [id, server] : servers_.all()) sweeping_[id] = {};
+  }
+  const std::size_t rows = kSweptPerTick / sweeping_.size() + 1;
+  for (const auto& [id, from] : std::exchange(sweeping_, {})) {
+    const std::optional<ChunkHandle> next =
+        id.nil() ? active.forget_some(from, rows, gone) : servers_.forget(id, from, rows, gone);
+    if (next) sweeping_[id] = *next;
+  }
+  sweep_above_ = records() + std::min(records(), kDeadRecordsMax) + 1024;
 }
 
 }  // namespace gfs::master

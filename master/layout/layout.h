@@ -56,7 +56,8 @@ struct Layout {
 
   const MasterState& state_;
   ServerTable& servers_;
-  std::size_t sweep_above_ = 1024;  // records
+  std::size_t sweep_above_ = 1024;            // records
+  std::map<ServerId, ChunkHandle> sweeping_;  // where the sweep continues for each server, and under nil for `active`
 };
 
 }  // namespace gfs::master

@@ -309,10 +309,11 @@ void ServerTable::note_tick(Instant now) {
   for (auto& [id, server] : servers_) server.heard = std::min(now, server.heard + pause - kTickMax);
 }
 
-void ServerTable::forget(const std::function<bool(ChunkHandle)>& gone) {
-  for (auto& [id, server] : servers_) {
-    server.holdings.erase_if([&](const auto& one) { return gone(one.first); });
-  }
+std::optional<ChunkHandle> ServerTable::forget(ServerId server, ChunkHandle from, std::size_t rows,
+                                               const std::function<bool(ChunkHandle)>& gone) {
+  const auto found = servers_.find(server);
+  if (found == servers_.end()) return std::nullopt;
+  return found->second.holdings.erase_some(from, rows, [&](const auto& one) { return gone(one.first); });
 }
 
 std::size_t ServerTable::holdings() const {

@@ -170,8 +170,9 @@ class ServerTable {
   // It gets nothing new while others can be had: it comes and goes, or is slow.
   bool avoided(ServerId server, Instant now) const;
   static constexpr Duration kTickMax = 1s;
-  // Drops the records of chunks that no longer exist.
-  void forget(const std::function<bool(ChunkHandle)>& gone);
+  // Drops the records of chunks that no longer exist, in steps as SortedMap::erase_some().
+  std::optional<ChunkHandle> forget(ServerId server, ChunkHandle from, std::size_t rows,
+                                    const std::function<bool(ChunkHandle)>& gone);
   std::size_t holdings() const;
   // Whether the server has seen a log that goes further than this master's, or differs from it.
   // This holds for half a minute after `now`, as a refused server tries again every other second. For ever with

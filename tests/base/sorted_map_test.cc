@@ -35,12 +35,23 @@ TEST(SortedMap, AgreesWithAStandardMap) {
     ASSERT_EQ(map.contains(key), model.contains(key));
     if (step % 2500 != 0) continue;
     const auto is_in_a_range = [key](const auto& row) { return row.first / 500 == key / 500; };
-    map.erase_if(is_in_a_range);
+    EXPECT_FALSE(map.erase_some({}, SIZE_MAX, is_in_a_range));
     std::erase_if(model, is_in_a_range);
     ASSERT_EQ(map.size(), model.size());
     ASSERT_EQ(rows_after(map, 0), NumberRows(model.begin(), model.end()));
     ASSERT_EQ(rows_after(map, 1500), NumberRows(model.upper_bound(1500), model.end()));
   }
+}
+
+TEST(SortedMap, ErasesInBoundedSteps) {
+  SortedMap<int, int> map;
+  for (int key = 0; key < 10'000; ++key) map[key] = key;
+  for (std::optional<int> from = 0; from;) {
+    const std::size_t before = map.size();
+    from = map.erase_some(*from, 500, [](const auto& row) { return row.first % 1000 != 0; });
+    EXPECT_LT(before - map.size(), 700U);
+  }
+  EXPECT_EQ(map.size(), 10U);
 }
 
 }  // namespace
