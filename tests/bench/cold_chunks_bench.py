@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what stored chunks cost three machines with three masters and keys.
 
-Usage: cold_chunks_bench.py [CHUNKS...]    The default is 150000 and 1500000. Each chunk takes 5 KiB in $TMPDIR.
+Usage: cold_chunks_bench.py [CHUNKS...]    The default is 150000 and 1500000. It needs root, and 6 KiB of memory a chunk.
 
 The chunks are synthetic: fill_chunks writes files of one byte and one chunk each into the stopped daemons' directories.
 Memory is the resident size of the largest master plus that of the largest chunkserver.
@@ -13,6 +13,7 @@ import re
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -77,11 +78,10 @@ def wait_until_counted(cluster: Cluster, kind: str, chunks: int) -> None:
 def fill(cluster: Cluster, chunks: int) -> None:
     stop(cluster.format_and_start())
     subprocess.run([program("fill_chunks"), str(chunks), *(daemon.directory for daemon in cluster.daemons)], check=True)
-    with phase(cluster, "start without a checkpoint or a chunk index"):
+    with phase(cluster, "first start"):
         start(cluster.daemons)
         wait_until_usable(cluster)
     with phase(cluster, "two masters join"):
-        cluster.cli("checkpoint", "now")
         for name in ("master-2", "master-3"):
             cluster.other_masters.append(cluster.new_master(name).start(cluster.join_options("master", name)))
         wait_for("three voters", lambda: sum(row["role"] != "learner" for row in cluster.master_rows()) == 3, TIMEOUT)
@@ -126,12 +126,25 @@ def measure(cluster: Cluster, chunks: int) -> None:
     with phase(cluster, "then until `status` has counted all replicas"):
         wait_until_counted(cluster, "full", chunks)
     with phase(cluster, "checkpoint"):
-        cluster.cli("checkpoint", "now")
+        cluster.cli("--timeout", "5m", "checkpoint", "now")
     measure_idle(cluster)
     measure_absence(cluster, chunks)
+    logs = "".join(daemon.log() for daemon in cluster.daemons)
+    stalls = sorted((int(ms), cause) for ms, cause in re.findall(r"event=loop_stalled ms=(\d+) by=(\S+)", logs))
+    print(f"  the longest stalls of an event loop, in ms: {stalls[-5:]}")
+
+
+def run_isolated(chunks: str) -> int:
+    """The daemons, mounts and files end with the namespaces."""
+    setup = 'ip link set lo up && mount -t tmpfs -o nr_inodes=0 chunks "$TMPDIR" && "$@"; exit $?'
+    with tempfile.TemporaryDirectory() as work:
+        return subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child",
+                               "sh", "-c", setup, "init", sys.executable, __file__, "--inside", chunks],
+                              env=dict(os.environ, TMPDIR=work)).returncode
 
 
 if __name__ == "__main__":
-    for count in sys.argv[1:] or ["150000", "1500000"]:
-        with contextlib.closing(Cluster(keys=True, master_settings='repair_after = "30s"')) as site:
-            measure(site, int(count))
+    if sys.argv[1:2] == ["--inside"]:
+        measure(Cluster(keys=True, master_settings='repair_after = "30s"'), int(sys.argv[2]))
+    else:
+        sys.exit(any(run_isolated(count) for count in sys.argv[1:] or ["150000", "1500000"]))
