@@ -33,6 +33,7 @@ Task<bus::RegisterServer::Reply> FakeMaster::enroll(bus::RegisterServer ask, bus
   servers[ask.server] = ask;
   knows_nobody = false;
   bus::RegisterServer::Reply reply;
+  if (page_time > 0s) reply.report_page = 1;
   reply.cluster = cluster;
   reply.now_ms = now_ms;
   reply.epoch = position.epoch;
@@ -58,6 +59,7 @@ Task<bus::Heartbeat::Reply> FakeMaster::heartbeat(bus::Heartbeat ask, bus::Calle
 
 Task<bus::ReportChunks::Reply> FakeMaster::report(bus::ReportChunks ask, bus::Caller) {
   reports.push_back(std::move(ask));
+  if (page_time > 0s) co_await node_.sleep(page_time);
   co_return bus::ReportChunks::Reply{};
 }
 

@@ -56,6 +56,7 @@ class FakeMaster {
   int written_again = 0;                                         // so many reports it cannot record
   std::map<ChunkHandle, std::vector<ServerId>> members, former;  // answers of find_chunk()
   std::int64_t now_ms = 1'000'000'000;
+  Duration page_time{};  // if set, a page of the report has one chunk, and takes this long
   int heartbeats = 0;
   bus::Heartbeat last_beat;
   bool leaving_heard = false;

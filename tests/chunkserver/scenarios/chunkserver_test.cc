@@ -19,6 +19,15 @@ TEST_F(ServerTest, RegistersReportsAndSignsOff) {
   EXPECT_TRUE(master.leaving_heard);
 }
 
+TEST_F(ServerTest, HeartbeatsContinueDuringALongReport) {
+  start(1);
+  for (int i = 0; i < 10; ++i, chunk = chunk.next()) ASSERT_TRUE(configure(1, {0}, true));
+  master.page_time = 600ms;
+  master.heartbeats = 0;
+  restart(0);
+  EXPECT_GE(master.heartbeats, 4);
+}
+
 TEST_F(ServerTest, AnAddressInUseLeavesTheDirectoryUnformatted) {
   start(1);
   ServerNode rival(world, network, 0);
