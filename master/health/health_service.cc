@@ -1,6 +1,20 @@
 #include "master/health/health_service.h"
 
 namespace gfs::master {
+namespace {
+
+// A key that is limited to `directory` may list only its own cursors, and no consumer groups.
+void hide_outside(std::string_view directory, const Cursors& cursors, HealthFacts& facts) {
+  const auto hidden = [&](const std::string& name) {
+    const Cursor* cursor = cursors.find(name);
+    return cursor == nullptr || !in_scope(*cursor, directory);
+  };
+  std::erase_if(facts.overdue, [&](const HealthFacts::OverdueCursor& one) { return hidden(one.name); });
+  std::erase_if(facts.warning_cursors, hidden);
+  facts.groups.clear();
+}
+
+}  // namespace
 
 Task<HealthService::Report> HealthService::report() {
   Report report;
@@ -38,8 +52,10 @@ Task<HealthService::Report> HealthService::report() {
   co_return report;
 }
 
-Task<bus::Diagnose::Reply> HealthService::explain(bus::Diagnose, bus::Caller) {
-  Diagnosis found = (co_await report()).diagnosis;
+Task<bus::Diagnose::Reply> HealthService::explain(bus::Diagnose, bus::Caller caller) {
+  HealthFacts facts = (co_await report()).facts;
+  if (caller.sender && !caller.sender->path.empty()) hide_outside(caller.sender->path, from_.state.cursors(), facts);
+  Diagnosis found = diagnose(facts);
   co_return bus::Diagnose::Reply{std::move(found.summary), std::move(found.advice), std::move(found.findings),
                                  from_.page()};
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what stored chunks cost three machines with three masters and keys.
 
-Usage: cold_chunks_bench.py [CHUNKS...]    The default is 150000 and 1500000. It needs root, and 6 KiB of memory a chunk.
+Usage: cold_chunks_bench.py [CHUNKS...]    The default is 150000 and 1500000. Needs root, and 6 KiB of memory a chunk.
 
 The chunks are synthetic: fill_chunks writes files of one byte and one chunk each into the stopped daemons' directories.
 Memory is the resident size of the largest master plus that of the largest chunkserver.
