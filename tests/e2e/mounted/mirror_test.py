@@ -278,6 +278,10 @@ class SmallDisk(MountedMirror):
         for number in range(8):
             self.cluster.cli("truncate", f"/data/{number}", "0")
         wait_for("the warning", self.warning)
+        self.cluster.cli("mkdir", "/other")
+        other = self.cluster.new_key("client", "other", "--path", "/other")
+        self.assertNotIn(b"usb", self.cluster.cli("status", key=other).stdout)
+        self.assertIn(b"usb", self.cluster.cli("status", key=self.key).stdout)
         wait_for("the empty file", lambda: content(self.disk / "7") == b"")
         self.assertEqual([content(path) for path in self.disk.glob(".gfs-mirror.trash/*/7")], [b"text"])
         self.cluster.cli("mirror", "allow", "usb")
