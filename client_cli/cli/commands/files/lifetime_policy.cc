@@ -96,9 +96,10 @@ Task<bool> has_only_whole_files(Filesystem& filesystem, FileInfo top) {
 }
 
 std::string describe_expiry(const bus::SetExpiry::Reply& reply, bool dry_run) {
-  return fmt::format("{} of {} {} {} removed now ({} of {})", reply.due_files, reply.files,
+  return fmt::format("{} of {} {} {} removed ({} of {}){}", reply.due_files, reply.files,
                      reply.files == 1 ? "file" : "files", dry_run ? "would be" : "will be",
-                     format_size(reply.due_bytes), format_size(reply.bytes));
+                     format_size(reply.due_bytes), format_size(reply.bytes),
+                     reply.due_files > 0 ? ", each as soon as it is not in use" : "");
 }
 
 }  // namespace
