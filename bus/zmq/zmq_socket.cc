@@ -103,7 +103,9 @@ void set_options(zmq::socket_t& socket, zmq::socket_type type, const SocketOptio
     const Duration patience = options.slow_frames ? kFrameTime : kPongWait;
     socket.set(option::heartbeat_timeout, static_cast<int>(to_ms(patience)));
     // The peer counts from our last ping, which may be as old as the next one is far.
-    socket.set(option::heartbeat_ttl, static_cast<int>(to_ms(options.ping_every + patience)));
+    // libzmq truncates the milliseconds of a received TTL to 16 bits, so longer times are left to the peer's own pings.
+    const std::int64_t ttl = to_ms(options.ping_every + patience);
+    socket.set(option::heartbeat_ttl, ttl <= UINT16_MAX ? static_cast<int>(ttl) : 0);
     socket.set(option::tcp_maxrt, static_cast<int>(to_ms(kPingEvery + kSilenceMax)));
     // No message may wait for the next connection, so ZmqLink closes the socket when this one ends. ZeroMQ's options for
     // that (immediate, and no reconnecting) cut off a message that is being read, and end the process.
