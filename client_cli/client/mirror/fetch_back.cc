@@ -124,6 +124,28 @@ class FetchBack {
     co_return false;
   }
 
+  // Returns nothing if the file is not an SQLite database.
+  static Task<std::optional<std::uint32_t>> change_counter(Content& database) {
+    constexpr std::size_t kOffset = 24, kEnd = 28;
+    const Bytes header = co_await database.read(0, kEnd);
+    if (header.size() < kEnd || !header.view().starts_with("SQLite format 3")) co_return std::nullopt;
+    std::uint32_t counter = 0;
+    for (const char byte : header.view().substr(kOffset)) counter = counter << 8 | static_cast<unsigned char>(byte);
+    co_return counter;
+  }
+
+  // Whether a copy without a journal has committed the transaction that the source would roll back, for example after
+  // a fetch from another mirror. SQLite commits by removing the journal, which makes no file newer.
+  Task<bool> completes_transaction(Entry main) {
+    const std::optional<Entry> journal = co_await source_.find(main.name + "-journal");
+    const std::unique_ptr<ClusterFile> present = co_await source_.open(main.name);
+    if (!journal || !present) co_return false;
+    const std::unique_ptr<Content> copy = co_await from_.open(main.name, false);
+    const std::optional<std::uint32_t> ours = co_await change_counter(*present);
+    const std::optional<std::uint32_t> theirs = co_await change_counter(*copy);
+    co_return ours.has_value() && (theirs == ours || theirs == *ours + 1);
+  }
+
   // The main file is missing while its companions change, so an interrupted fetch leaves no mixture, and is repeated.
   Task<> fetch_database(Entry main) {
     std::vector<Entry> copies{main};
@@ -139,7 +161,9 @@ class FetchBack {
       if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
     }
     const auto is_later = [newest](const Entry& copy) { return copy.attributes.mtime_ms > newest; };
-    if (!outdated.empty() && outdated.front() == main.name && std::ranges::none_of(copies, is_later)) co_return;
+    if (!outdated.empty() && outdated.front() == main.name && std::ranges::none_of(copies, is_later)) {
+      if (copies.size() > 1 || (co_await completes_transaction(main).outcome()) != true) co_return;
+    }
     for (const std::string& name : outdated) co_await into_->remove(name);
     for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
   }

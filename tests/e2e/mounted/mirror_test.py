@@ -72,6 +72,26 @@ class Databases(MountedMirror):
                 self.assertEqual(rows[mode], last, mode)
         return rows
 
+    def test_a_fetch_completes_a_transaction_but_undoes_none(self):
+        def execute(statement):
+            with contextlib.closing(sqlite3.connect(self.data / "d", isolation_level=None)) as database:
+                return database.execute(statement).fetchall()
+
+        execute("create table t(a)")
+        with contextlib.closing(sqlite3.connect(self.data / "d")) as database:
+            database.execute("insert into t values(1)")
+            with open(self.data / "d-journal", "rb") as journal:
+                database.commit()
+                undo = journal.read()
+        self.once(*self.to_disk)
+        (self.data / "d-journal").write_bytes(undo)
+        self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
+        wait_for("the removal of the journal", lambda: not (self.data / "d-journal").exists(), 10)
+        execute("insert into t values(2)")
+        (self.data / "d-journal").write_bytes(b"")
+        self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
+        self.assertEqual(execute("select a from t"), [(1,), (2,)])
+
     def test_a_killed_mirror_leaves_databases_intact(self):
         stop = threading.Event()
         writers = [threading.Thread(target=self.commit_rows, args=(mode, stop)) for mode in ("delete", "wal")]
