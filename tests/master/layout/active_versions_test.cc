@@ -68,7 +68,7 @@ TEST_F(ActiveVersionsTest, RecordsOfOldVersionsAndRemovedChunksGo) {
   active.forget_up_to(handle, {2});
   EXPECT_EQ(active.size(), 0u);
   active.note(handle, {{2}, session()});
-  active.forget_if([](ChunkHandle) { return true; });
+  EXPECT_FALSE(active.forget_some({}, 1, [](ChunkHandle) { return true; }));
   EXPECT_EQ(active.size(), 0u);
 }
 
