@@ -33,6 +33,7 @@ class ExpiryTest : public testing::Test {
   void write(InodeId file) { run(SetSizeOp{.inode = file, .size = 100, .changed = true, .complete = true}); }
   ExpiryQueue scan(std::size_t capacity = 100) {
     ExpiryQueue queue(state, open, top, capacity, time);
+    std::erase_if(files, [this](InodeId file) { return state.names().inode(file) == nullptr; });
     for (const InodeId file : files) queue.add_file(file, time);
     return queue;
   }
