@@ -371,10 +371,7 @@ void ChunkWrites::settle(Chunk* chunk) {
     commit(chunk, *entry);
     entry->outcome.set(chunk->length);
   }
-  if (activity.failing) {
-    for (const std::shared_ptr<InFlight>& entry : activity.in_flight) {
-      if (!entry->finished) return;
-    }
+  if (activity.failing && std::ranges::all_of(activity.in_flight, &InFlight::finished)) {
     Error cause = *activity.in_flight.front()->failed;
     roll_back(chunk, cause);
   }
