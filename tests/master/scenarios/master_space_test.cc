@@ -158,12 +158,13 @@ TEST_F(SpaceTest, StatusSaysWhereTheSpaceIs) {
   ASSERT_TRUE(call(bus::CreateSnapshot{"/live", "/clone"}));
   ASSERT_TRUE(call(bus::CreateSnapshot{"/old", "/kept"}));
   for (const std::string path : {"/trashed", "/sparse", "/clone", "/old"}) ASSERT_TRUE(call(bus::Remove{path}));
-  for (const auto& one : servers) one->capacity = 101 * kMiB;
-  set_free(kMiB);
+  for (const auto& one : servers) one->capacity = 500 * kGiB + 100 * kMiB;
+  set_free(500 * kGiB);
   const bus::ClusterStatus::Space space = call(bus::ClusterStatus{}).value().space;
   EXPECT_EQ(space.files + space.trash + space.other, 300 * kMiB);
   EXPECT_EQ(space.files, 27 * kMiB);
   EXPECT_EQ(space.trash, 24 * kMiB) << "holes and shared chunks free nothing";
+  set_free(kMiB);
   EXPECT_THAT(call(bus::Diagnose{}).value().advice, HasSubstr("Other data"));
 }
 
