@@ -1,6 +1,7 @@
 // When disks fill up, health warns before writes fail, deleted data is purged early, and full members are dropped.
 #include <string>
 
+#include "bus/messages/monitoring.h"
 #include "tests/master/master_fixture.h"
 
 namespace gfs::master {
