@@ -27,6 +27,9 @@ void packing(Plan& plan) {
   plan.think = 50ms;
 }
 
+// No replica can move to another rack, so only the bug can make a member leave.
+void one_server_per_rack(Plan& plan) { plan.racks = plan.chunkservers; }
+
 void with_mirror(Plan& plan) { plan.mirror = true; }
 
 void mirror_with(Plan& plan, const char* condition) {
@@ -315,7 +318,8 @@ const std::vector<Mutant>& mutants() {
        kMaster,
        "members are dropped before they had time to report",
        "I03",
-       {"crash_master", "crash_client"}},
+       {"crash_master", "crash_client"},
+       one_server_per_rack},
       {"ages_by_wall_clock",
        kMaster,
        "the time in the trash is measured by the wall clock",

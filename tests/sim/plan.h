@@ -54,6 +54,7 @@ struct Plan {
   int masters = 1;
   bool one_address = false;  // clients and chunkservers are told the first master only
   int chunkservers = kChunkservers;
+  int racks = 3;
   std::uint64_t disk_capacity = 0;  // of each chunkserver; 0: the default of SimDisk
   Duration faulty{};                // virtual time with faults; a calm phase follows
   std::set<std::string> faults;

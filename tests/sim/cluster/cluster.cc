@@ -244,7 +244,7 @@ void Cluster::run_chunkserver(int number) {
   settings.listen.control = "tcp://" + host + ":7510";
   settings.listen.data = "tcp://" + host + ":7511";
   settings.gossip = *bus::gossip_at(settings.listen.control);
-  settings.rack = "r" + std::to_string(number % 3);
+  settings.rack = "r" + std::to_string(number % plan_.racks);
   settings.chunk_size = plan_.chunk_size;
   settings.journal_segment = plan_.journal_segment;
   settings.staging_max = plan_.staging_max;
