@@ -1,10 +1,12 @@
 #include "client_cli/client/mirror/fetch_back.h"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/mirror/database_copy.h"
+#include "client_cli/client/mirror/database_progress.h"
 #include "client_cli/client/mirror/log_layout.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
@@ -14,6 +16,8 @@ namespace gfs::mirror {
 namespace {
 
 constexpr std::uint64_t kFetchedAtOnce = 1 << 20;
+// The bytes of an open file are readable before its mtime changes, so times this close do not show which copy is newer.
+constexpr WallMs kMtimeLagMs = 5000;
 
 class FetchBack {
  public:
@@ -83,7 +87,8 @@ class FetchBack {
     }
     if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
-    if (!is_newer(copy, present)) co_return;
+    const std::optional<bool> longer = (co_await continues_source(copy, present).outcome()).value_or(std::nullopt);
+    if (!longer.value_or(is_newer(copy, present))) co_return;
     // A file that cannot be read now may have more than its copy.
     const Result<bool> contained = present ? co_await is_contained(copy).outcome() : false;
     if (!contained) {
@@ -96,6 +101,23 @@ class FetchBack {
 
   static bool is_newer(const Entry& copy, const std::optional<Entry>& present) {
     return !present || copy.attributes.mtime_ms > present->attributes.mtime_ms;
+  }
+
+  static bool has_similar_time(const Entry& copy, const std::optional<Entry>& present) {
+    return present && std::abs(copy.attributes.mtime_ms - present->attributes.mtime_ms) <= kMtimeLagMs;
+  }
+
+  // Compares a file that was growing with its copy. Returns whether the copy is the longer one, or nothing unless one is
+  // the beginning of the other.
+  Task<std::optional<bool>> continues_source(Entry copy, std::optional<Entry> present) {
+    if (!has_similar_time(copy, present) || copy.size == present->size) co_return std::nullopt;
+    if (!copy.log && !copy.incomplete && !present->log) co_return std::nullopt;
+    const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
+    const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+    if (!file || file->size() == content->size()) co_return std::nullopt;
+    const std::uint64_t common = std::min(file->size(), content->size());
+    if (common == 0 || !co_await same_bytes(*file, *content, common, file->chunk_size())) co_return std::nullopt;
+    co_return content->size() > common;
   }
 
   // A restored file has its old time, even if its servers have the newest bytes.
@@ -124,26 +146,43 @@ class FetchBack {
     co_return false;
   }
 
-  // Returns nothing if the file is not an SQLite database.
-  static Task<std::optional<std::uint32_t>> change_counter(Content& database) {
-    constexpr std::size_t kOffset = 24, kEnd = 28;
-    const Bytes header = co_await database.read(0, kEnd);
-    if (header.size() < kEnd || !header.view().starts_with("SQLite format 3")) co_return std::nullopt;
-    std::uint32_t counter = 0;
-    for (const char byte : header.view().substr(kOffset)) counter = counter << 8 | static_cast<unsigned char>(byte);
-    co_return counter;
+  Task<std::optional<DatabaseProgress>> progress_in_source(std::string name) {
+    const std::unique_ptr<Content> main = co_await source_.open(name);
+    const std::unique_ptr<Content> journal = co_await source_.open(name + "-journal");
+    const std::unique_ptr<Content> log = co_await source_.open(name + "-wal");
+    if (!main) co_return std::nullopt;
+    co_return co_await progress_of(*main, journal.get(), log.get());
   }
 
-  // Whether a copy without a journal has committed the transaction that the source would roll back, for example after
-  // a fetch from another mirror. SQLite commits by removing the journal, which makes no file newer.
-  Task<bool> completes_transaction(Entry main) {
-    const std::optional<Entry> journal = co_await source_.find(main.name + "-journal");
-    const std::unique_ptr<ClusterFile> present = co_await source_.open(main.name);
-    if (!journal || !present) co_return false;
-    const std::unique_ptr<Content> copy = co_await from_.open(main.name, false);
-    const std::optional<std::uint32_t> ours = co_await change_counter(*present);
-    const std::optional<std::uint32_t> theirs = co_await change_counter(*copy);
-    co_return ours.has_value() && (theirs == ours || theirs == *ours + 1);
+  Task<std::optional<DatabaseProgress>> progress_in_target(const std::vector<Entry>& copies) {
+    std::map<std::string, std::unique_ptr<Content>> by_suffix;
+    for (const Entry& copy : copies) {
+      std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+      by_suffix[copy.name.substr(copies.front().name.size())] = std::move(content);
+    }
+    co_return co_await progress_of(*by_suffix[""], by_suffix["-journal"].get(), by_suffix["-wal"].get());
+  }
+
+  // `copies` begins with the main file. `newest` is the latest mtime of the database's files in the source.
+  Task<bool> is_newer_database(const std::vector<Entry>& copies, WallMs newest) {
+    const Entry& main = copies.front();
+    WallMs copied = INT64_MIN;
+    for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
+    if (!has_similar_time(main, co_await source_.find(main.name))) co_return copied > newest;
+    const auto ours = (co_await progress_in_source(main.name).outcome()).value_or(std::nullopt);
+    const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
+    if (!ours || !theirs) co_return copied > newest;
+    // The program may have continued the restored database with other transactions.
+    const bool was_continued = ours->log && newest > copied + kMtimeLagMs;
+    if (theirs->is_ahead_of(*ours)) co_return !was_continued;
+    // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
+    if (ours->is_ahead_of(*theirs) && co_await has_changed_since(main.name, copied)) co_return false;
+    co_return copied > newest;
+  }
+
+  Task<bool> has_changed_since(std::string name, WallMs time) {
+    const Filesystem::Details details = co_await source_.filesystem().details(source_.path(name));
+    co_return to_ms(std::chrono::nanoseconds(details.ctime_ns)) > time;
   }
 
   // The main file is missing while its companions change, so an interrupted fetch leaves no mixture, and is repeated.
@@ -160,10 +199,7 @@ class FetchBack {
       if (present) newest = std::max(newest, present->attributes.mtime_ms);
       if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
     }
-    const auto is_later = [newest](const Entry& copy) { return copy.attributes.mtime_ms > newest; };
-    if (!outdated.empty() && outdated.front() == main.name && std::ranges::none_of(copies, is_later)) {
-      if (copies.size() > 1 || (co_await completes_transaction(main).outcome()) != true) co_return;
-    }
+    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest)) co_return;
     for (const std::string& name : outdated) co_await into_->remove(name);
     for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
   }

@@ -92,6 +92,39 @@ class Databases(MountedMirror):
         self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
         self.assertEqual(execute("select a from t"), [(1,), (2,)])
 
+    def test_a_fetch_keeps_the_most_commits_whatever_the_times_say(self):
+        def put(directory, files, mtime):
+            for name, content in files.items():
+                (directory / name).write_bytes(content)
+                os.utime(directory / name, (mtime, mtime))
+
+        self.once(*self.to_disk)
+        scratch, then = self.root / "scratch", int(time.time()) - 60
+        scratch.mkdir()
+        for mode in ("delete", "wal"):
+            states = []
+            with contextlib.closing(sqlite3.connect(scratch / mode, isolation_level=None)) as database:
+                database.execute(f"pragma journal_mode={mode}")
+                for statement in ("create table t(a)", "insert into t values(1)"):
+                    database.execute(statement)
+                    states.append({path.name: path.read_bytes() for path in scratch.glob(mode + "*")
+                                   if not path.name.endswith("-shm")})
+            older, newer = states
+            for copy, mtime, expected in ((older, then, older), (newer, then, newer), (older, then + 1, newer)):
+                put(self.disk, copy, mtime)
+                self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
+                self.assertEqual({name: (self.data / name).read_bytes() for name in expected}, expected, mode)
+
+    def test_a_fetch_continues_a_log_with_the_same_time(self):
+        with open(self.data / "log", "a") as log:
+            log.write("one\n")
+        self.once(*self.to_disk)
+        mtime = (self.data / "log").stat().st_mtime_ns
+        (self.disk / "log").write_text("one\ntwo\n")
+        os.utime(self.disk / "log", ns=(mtime, mtime))
+        self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
+        self.assertEqual((self.data / "log").read_text(), "one\ntwo\n")
+
     def test_a_killed_mirror_leaves_databases_intact(self):
         stop = threading.Event()
         writers = [threading.Thread(target=self.commit_rows, args=(mode, stop)) for mode in ("delete", "wal")]
