@@ -109,7 +109,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       compactor_(executor_, state_, journal_, servers_, layout_),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,
                  {settings_.heartbeat, settings_.lease * (MUTANT("lease_times_ten") ? 10 : 1)}),
-      collector_(state_, journal_, servers_, endpoint_, settings_.collect_after),
+      collector_(state_, journal_, servers_, endpoint_, settings_.collect_after, replica.group->led_since()),
       copies_(state_, servers_, layout_.health, decisions_, endpoint_,
               {settings_.repair_per_server, settings_.repair_per_cluster}),
       repair_(state_, servers_, layout_, copies_, decisions_, endpoint_, for_repair(settings_)),

@@ -143,6 +143,7 @@ void RaftDriver::update_leadership() {
   if (raft_.leader().value != 0 && raft_.leader() != last_leader_) {
     if (last_leader_.value != 0) ++counted.leader_changes;
     last_leader_ = raft_.leader();
+    led_since_ = led_since();
   }
   const bool leads = raft_.leads() && (phase_ != Phase::leading || raft_.term() == lead_term_);
   if (phase_ == Phase::leading && !leads) {

@@ -96,6 +96,8 @@ class RaftDriver final : public OpLog {
   // Returns the address of a master, or an empty address if it is unknown.
   bus::Address address_of(MasterId master) const;
   bus::Address leader() const { return address_of(raft_.leader()); }
+  // When this process first knew of a leader, which may be itself.
+  Instant led_since() const { return led_since_.value_or(now()); }
   void set_address(bus::Address address) { settings_.address = std::move(address); }
   // Call this before the first op that adds a member. New members start from this checkpoint.
   Task<> leave_alone(std::uint64_t checkpoint);
@@ -198,6 +200,7 @@ class RaftDriver final : public OpLog {
   Phase phase_ = Phase::following;
   std::uint64_t lead_term_ = 0;
   MasterId last_leader_;
+  std::optional<Instant> led_since_;
   std::optional<Appending> appending_;
   bool writing_ = false, applying_ = false, fetching_ = false, installing_ = false, stopped_ = false;
   bool disk_full_ = false;

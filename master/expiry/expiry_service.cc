@@ -104,6 +104,7 @@ bool ExpiryService::has_limit(InodeId holder) const {
 Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
   bool has_scanned = false;
   for (int turn = 0; turn < kOpsPerTurn && in_doubt_().empty(); ++turn) {
+    if (!open_.is_complete()) co_await fail(Code::overloaded, "mounts have more than {} files open", OpenInodes::kMax);
     take_attached();
     if (!tree->queue) {
       if (std::exchange(has_scanned, true) || executor_.now() < tree->next_scan) co_return;

@@ -20,11 +20,12 @@ class OpenInodes {
   explicit OpenInodes(Executor& executor) : executor_(executor) {}
 
   void hold(InodeId file, Duration time) {
-    if (until_.size() >= kMax && !until_.contains(file)) return;
-    Instant& until = until_[file];
+    Instant& until = until_.size() >= kMax && !until_.contains(file) ? overflowed_until_ : until_[file];
     until = std::max(until, executor_.now() + time);
   }
   bool contains(InodeId file) const { return until_.contains(file); }
+  // False while there are open files that did not fit. Nothing may expire then.
+  bool is_complete() const { return executor_.now() >= overflowed_until_; }
   void forget_lapsed() {
     std::erase_if(until_, [now = executor_.now()](const auto& one) { return one.second <= now; });
   }
@@ -32,6 +33,7 @@ class OpenInodes {
  private:
   Executor& executor_;
   std::map<InodeId, Instant> until_;
+  Instant overflowed_until_{};
 };
 
 }  // namespace gfs::master

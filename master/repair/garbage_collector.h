@@ -26,14 +26,15 @@ class GarbageCollector {
   static constexpr Duration kTick = 1s;
   static constexpr std::uint32_t kPage = 1024;
 
+  // `started`: since when servers could report to a leader of this group. A failover is no start.
   GarbageCollector(const MasterState& state, Journal& journal, ServerTable& servers, bus::Endpoint& endpoint,
-                   Duration after)
+                   Duration after, Instant started)
       : state_(state),
         journal_(journal),
         servers_(servers),
         endpoint_(endpoint),
         after_(after),
-        planner_(state, servers, after, endpoint.executor().now()),
+        planner_(state, servers, after, started),
         located_(endpoint.executor().now(), state.last_handle()) {
     planner_.spare_readers(
         [this](ChunkHandle handle) { return located_.contains(handle, endpoint_.executor().now()); });

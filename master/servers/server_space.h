@@ -2,7 +2,8 @@
 //
 // A server that was full gets no copies of existing chunks until a little more than one chunk is free, and for at least
 // a minute. That delay doubles each time it fills up again within an hour, up to half an hour. New chunks are placed
-// there as soon as one fits.
+// there as soon as one fits. The delay ends when deleted replicas have made room: on a disk that the trash keeps nearly
+// full, a long repair runs out of space again and again.
 //
 // Pure: `now` is an argument. Owned by ServerTable.
 #pragma once
@@ -26,6 +27,13 @@ class ServerSpace {
     disk_full_ = disk_full;
     space_ = space;
   }
+  // Records how many bytes its replicas take. Call it after note().
+  void note_used(std::uint64_t used, Instant now) {
+    most_used_ = now < until_ ? std::max(most_used_, used) : used;
+    if (used + space_.chunk / 2 > most_used_ || space_.less(space_.chunk).full() || disk_full_) return;
+    until_ = {};
+    times_ = 0;
+  }
   // Records that the server ran out of space.
   void run_out(Instant now) {
     if (now < until_) return;
@@ -46,6 +54,7 @@ class ServerSpace {
   FreeSpace space_;
   bool full_ = false, nearly_full_ = false, disk_full_ = false;
   int times_ = 0;
+  std::uint64_t most_used_ = 0;  // during the present delay
   Instant last_{}, until_{};
 };
 

@@ -127,6 +127,7 @@ bool ServerTable::heartbeat(const bus::Heartbeat& beat, std::string route, Insta
     const bool disk_full = std::ranges::any_of(
         beat.disks, [](const bus::DiskInfo& disk) { return disk.full && disk.state < bus::DiskState::read_only; });
     server->space.note(space_of(beat, chunk_size_), disk_full, now);
+    server->space.note_used(beat.used, now);
   }
   server->recent = 0;
   paces_.report(beat.server, beat.paces, now);
