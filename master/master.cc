@@ -211,6 +211,7 @@ Task<> Master::Parts::stop() {
   // Only a hint for the next start, which can then check the end of the log, too.
   Result<> marked;
   if (closed && alone) marked = co_await replica->log.mark().outcome();
+  if (closed && alone && marked) marked = co_await replica->log.remove_padding().outcome();
   if (!marked) log::warn("log_not_marked", {{"why", marked.error().text()}});
   replica->lock.reset();
   co_await std::move(closed);

@@ -97,7 +97,8 @@ class Disk {
   struct Space {
     std::uint64_t capacity = 0;
     std::uint64_t available = 0;
-    bool read_only = false;  // the file system takes no writes now
+    bool read_only = false;        // the file system takes no writes now
+    bool copies_on_write = false;  // it puts overwritten bytes into new blocks
   };
 
   virtual ~Disk() = default;

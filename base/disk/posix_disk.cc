@@ -2,9 +2,11 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -132,6 +134,14 @@ Result<fs::path> usable_root(const std::string& root, bool create) {
   return resolved;
 }
 
+bool copies_on_write(const std::string& path) {
+  constexpr std::uint32_t kZfs = 0x2fc12fc1, kBcachefs = 0xca451a4e;
+  struct statfs status{};
+  if (::statfs(path.c_str(), &status) != 0) return false;
+  const auto type = static_cast<std::uint32_t>(status.f_type);
+  return type == BTRFS_SUPER_MAGIC || type == NILFS_SUPER_MAGIC || type == kZfs || type == kBcachefs;
+}
+
 }  // namespace
 
 struct PosixDisk::Parts {
@@ -256,7 +266,8 @@ Future<Disk::Space> PosixDisk::space() {
     if (::statvfs(root.c_str(), &status) != 0) return errno_failure(errno, "look at", root);
     Space space{.capacity = std::uint64_t{status.f_blocks} * status.f_frsize,
                 .available = std::uint64_t{status.f_bavail} * status.f_frsize,
-                .read_only = (status.f_flag & ST_RDONLY) != 0};
+                .read_only = (status.f_flag & ST_RDONLY) != 0,
+                .copies_on_write = copies_on_write(root)};
     // Scarce inodes count as the same share of free space, so that the same guards act before they run out.
     if (status.f_favail < status.f_files / 8)
       space.available = std::min<std::uint64_t>(space.available, space.capacity / status.f_files * status.f_favail);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/disk/zero_padding.h"
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "chunkserver/format/block_checksums.h"
@@ -400,7 +401,9 @@ Result<SegmentContents> read_segment(const std::string& path, Lsn first, const B
   if (!last)
     return fail(Code::corrupt, "{}: offset {}, after lsn {}: damaged before the end of the journal", path, position,
                 before);
-  for (std::uint64_t at = position + 8; at + kRecordHeaderSize <= bytes.size(); at += 8) {
+  const std::uint64_t unpadded = unpadded_size(bytes.view());
+  contents.only_zeros = unpadded <= position;
+  for (std::uint64_t at = position + 8; at < unpadded && at + kRecordHeaderSize <= bytes.size(); at += 8) {
     std::optional<Framed> later = framed_at(bytes, at, first);
     if (later && later->place.lsn > before &&
         ((same_boot && later->place.written > position) || later->place.durable > position)) {

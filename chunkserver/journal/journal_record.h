@@ -162,6 +162,7 @@ struct SegmentContents {
   std::uint64_t end = 0;      // bytes after this offset are a torn end
   std::uint64_t durable = 0;  // this much was on the disk when the last record was written
   bool torn = false;
+  bool only_zeros = false;   // the torn end has only the zeros that the journal keeps ahead of its records
   bool marks_synced = true;  // false: an older program began it, which makes earlier SyncedRecords void
   bool this_boot = false;    // the machine has not restarted since this segment began, so no written bytes were lost
 };

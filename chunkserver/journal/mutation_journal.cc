@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
+
 namespace gfs::chunkserver {
 
 namespace {
@@ -151,6 +153,7 @@ Task<> MutationJournal::write_batch() {
     waiting_.pop_front();
   }
   const std::size_t size = bytes.size();
+  co_await padding_.prepare(*file_, {position_, size, position_ - durable_position_});
   Result<void> written;
   if (batch.size() == 1 && batch.front().sequel) {
     written = co_await write_with(Bytes::of(std::move(bytes)), batch.front().sequel).outcome();
@@ -184,13 +187,16 @@ Task<> MutationJournal::write_with(Bytes records, std::shared_ptr<Sequel> sequel
 
 // Syncs the old segment first: only the last segment may have a torn end.
 Task<> MutationJournal::switch_segment() {
-  co_await cut_tail();
+  if (tail_dirty_ || (padding_.extends_beyond(position_) && !MUTANT("journal_padding_stays"))) co_await cut_and_sync();
   co_await sync_file();
   co_await begin_segment(waiting_.empty() ? next_ : waiting_.front().lsn);
 }
 
 Task<> MutationJournal::cut_tail() {
-  if (!tail_dirty_) co_return;
+  if (tail_dirty_) co_await cut_and_sync();
+}
+
+Task<> MutationJournal::cut_and_sync() {
   const Lsn through = written_;
   co_await file_->truncate(position_);
   Result<void> synced = co_await file_->sync().outcome();
@@ -199,6 +205,7 @@ Task<> MutationJournal::cut_tail() {
     co_await fail(*broken_);
   }
   tail_dirty_ = false;
+  padding_.note_cut();
   durable_ = through;
   durable_position_ = position_;
   kept_on_disk_ = kept_;
@@ -228,6 +235,7 @@ Task<> MutationJournal::begin_segment(Lsn first) {
   }
   file_ = std::move(file);
   segment_ = first;
+  padding_.note_cut();
   position_ = durable_position_ = kSegmentHeaderSize;
   segments_[segment_] = position_;
 }

@@ -6,7 +6,7 @@
 // * Records reach the file in the order of their lsns. If a batch fails, its remains are cut off before anything else
 //   is written. The records that wait behind it fail too, because they may build on it.
 // * A new segment takes records only when the previous one is on the disk, so only the last segment can have a torn
-//   end.
+//   end, or zeros after its records (ZeroPadding).
 // * A failed sync is final: broken() is set, and every later operation fails.
 //
 // Owned by ChunkStore; lives on its executor's thread.
@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "base/disk/disk.h"
+#include "base/disk/zero_padding.h"
 #include "base/runtime/executor.h"
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
@@ -89,6 +90,7 @@ class MutationJournal {
   Task<> begin_segment(Lsn first);
   Task<> abandon_segment(std::string path);
   Task<> cut_tail();
+  Task<> cut_and_sync();
   Task<> sync_file();
 
   // Set once.
@@ -109,6 +111,7 @@ class MutationJournal {
   bool roll_asked_ = false;
   bool working_ = false;
   std::shared_ptr<File> file_;
+  ZeroPadding padding_{disk_, segment_max_};
   std::map<Lsn, std::uint64_t> segments_;  // by first lsn: size in bytes
   std::deque<Waiting> waiting_;
   std::vector<SyncWaiter> sync_waiters_;

@@ -72,7 +72,8 @@ Task<> Recovery::read_journal() {
     Bytes bytes = co_await file->read(0, size);
     SegmentContents contents =
         co_await read_segment(path, first, bytes, store_.core_.disk.boot_id(), i + 1 == segments_.size());
-    if (contents.torn) log::warn("journal_end_torn", {{"path", path}, {"offset", contents.end}});
+    if (contents.torn && !contents.only_zeros)
+      log::warn("journal_end_torn", {{"path", path}, {"offset", contents.end}});
     last_lsn_ = std::max(last_lsn_, first - 1);
     if (!contents.entries.empty()) last_lsn_ = std::max(last_lsn_, contents.entries.back().lsn);
     // Even without records it says that an older program has run. So it stays, and no new segment takes its name.

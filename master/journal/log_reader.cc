@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/disk/zero_padding.h"
+
 namespace gfs::master {
 
 namespace {
@@ -9,7 +11,8 @@ namespace {
 // True if a record after the bad one shows that the bad one had been durable. Tries every offset, because the bad
 // record's size cannot be trusted.
 bool proves_damage(const Bytes& bytes, std::size_t from, const SegmentHeader& segment, std::uint64_t bad_index) {
-  for (std::size_t at = from; at + kRecordHeaderSize <= bytes.size(); ++at) {
+  const std::size_t end = unpadded_size(bytes.view());
+  for (std::size_t at = from; at < end && at + kRecordHeaderSize <= bytes.size(); ++at) {
     Result<RecordHeader> later = decode_record(bytes, at, segment.salt);
     if (later && later->index > bad_index && later->synced >= bad_index) return true;
   }
@@ -66,7 +69,9 @@ Result<> continue_segment(const std::string& name, const Bytes& bytes, SegmentPi
     }
     if (!wrong.empty()) {
       if (piece == SegmentPiece::inner) break;
-      if (piece == SegmentPiece::rest || record || proves_damage(bytes, at + 1, content.header, content.next)) {
+      content.only_zeros = unpadded_size(bytes.view()) <= at;
+      if (piece == SegmentPiece::rest || (record && !content.only_zeros) ||
+          proves_damage(bytes, at + 1, content.header, content.next)) {
         if (bad != nullptr) *bad = content.next;
         return fail(Code::corrupt, "log segment {} is damaged at offset {}, index {}: {}", name, content.end,
                     content.next, wrong);

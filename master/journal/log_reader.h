@@ -17,8 +17,9 @@ struct LogRecord {
 struct SegmentContent {
   SegmentHeader header;
   std::vector<LogRecord> records;
-  std::uint64_t end = 0;  // of the last good record
-  bool torn = false;      // the bytes after `end` are an unfinished write, to be cut off
+  std::uint64_t end = 0;    // of the last good record
+  bool torn = false;        // the bytes after `end` are an unfinished write, to be cut off
+  bool only_zeros = false;  // they are all zeros, which the writer keeps ahead of its records
   std::string torn_reason;
   std::uint64_t next = 0;    // the index of the record at `end`
   std::uint32_t before = 0;  // the crc that it must follow

@@ -164,14 +164,15 @@ Task<> LogStore::read_segment_file(std::string name, bool last, std::uint64_t af
   co_await check_reach(path);
   file_ = std::move(file);
   end_ = content.end;
-  if (content.torn) {
+  padding_.note_cut();
+  if (content.torn && !content.only_zeros) {
     log::warn("log_tail_cut", {{"file", path},
                                {"offset", end_},
                                {"index", last_index_ + 1},
                                {"bytes", size - end_},
                                {"why", content.torn_reason}});
-    co_await file_->truncate(end_);
   }
+  if (content.torn) co_await file_->truncate(end_);
   // The end of the log may be in memory only, or marked as clean after a failed sync: it is written again, then synced.
   co_await stream.rewrite_end();
   co_await sync_file(file_, path);
@@ -207,7 +208,12 @@ Result<> LogStore::check_record(const LogRecord& record, std::uint64_t after, co
               record.end - record.op.size() - kRecordHeaderSize, index, good.error().message, cut_advice(index));
 }
 
+Task<> LogStore::remove_padding() {
+  if (file_ && padding_.extends_beyond(end_)) co_await settle(segment_name(header_.first), end_);
+}
+
 Task<> LogStore::create_segment(std::uint64_t first) {
+  if (!MUTANT("log_padding_stays")) co_await remove_padding();
   SegmentHeader header{cluster_, epoch_, first, random_.next(), 0};
   std::string text = encode_segment_header(header);
   std::size_t size = text.size();
@@ -220,6 +226,7 @@ Task<> LogStore::create_segment(std::uint64_t first) {
   header_ = header;
   before_ = header.crc;
   end_ = size;
+  padding_.note_cut();
   if (segments_.empty() || segments_.back() != first) segments_.push_back(first);
 }
 
@@ -278,6 +285,7 @@ Task<> LogStore::write(const std::vector<std::string>* ops) {
     crcs.push_back(header.crc);
   }
   std::uint64_t size = batch.size();
+  co_await padding_.prepare(*file_, {end_, size});
   Result<> written = MUTANT("skip_log_sync")
                          ? co_await file_->write(end_, Bytes::of(std::move(batch))).outcome()
                          : co_await file_->write_durably(end_, Bytes::of(std::move(batch))).outcome();
@@ -373,9 +381,9 @@ Task<> LogStore::settle(std::string name, std::uint64_t size) {
   Result<> cut = co_await file_->truncate(size).outcome();
   if (cut) cut = co_await file_->sync().outcome();
   if (!cut) {
-    co_await fail(Code::io_error, "{} cannot be cut back to {} bytes after the disk was full: {}", path_of(name), size,
-                  cut.error().message);
+    co_await fail(Code::io_error, "{} cannot be cut back to {} bytes: {}", path_of(name), size, cut.error().message);
   }
+  padding_.note_cut();
 }
 
 }  // namespace gfs::master

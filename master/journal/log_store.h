@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/disk/disk.h"
+#include "base/disk/zero_padding.h"
 #include "base/id.h"
 #include "base/random.h"
 #include "base/runtime/task.h"
@@ -61,6 +62,8 @@ class LogStore final : public OpLog {
   Task<std::uint64_t> append(const std::vector<std::string>* ops);
   // For a clean stop, too.
   Task<> mark() override;
+  // Cuts off the zeros after the last record, durably.
+  Task<> remove_padding();
   // Later entries are of this term. It never falls, except after cut_after().
   void set_term(std::uint64_t term) { term_ = term; }
   // In a group: entries up to here are committed. Later records say so.
@@ -142,6 +145,7 @@ class LogStore final : public OpLog {
   std::uint32_t before_ = 0;  // crc of its last record, or of its header
   std::uint64_t end_ = 0;
   RecordChecks checks_;
+  ZeroPadding padding_{disk_, settings_.segment_max};
 };
 
 }  // namespace gfs::master

@@ -33,7 +33,7 @@ Task<SegmentView> view_segment(Disk& disk, std::string path, bool last, VisitRec
   }
   view.epoch = content->header.epoch;
   if (!content->records.empty()) view.last = content->records.back().header.index;
-  if (content->torn) view.unfinished = bytes.size() - content->end;
+  if (content->torn && !content->only_zeros) view.unfinished = bytes.size() - content->end;
   for (const LogRecord& record : content->records) {
     if (*visit && !(*visit)(record)) *visit = {};
   }
