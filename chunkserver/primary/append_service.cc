@@ -167,6 +167,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     // Not before `asked_ms`: otherwise the record could expire while a repeat of the request is still allowed.
     mutation.time_ms = std::max(master_.master_now(), ask.asked_ms);
     mutation.checksums = placed_checksums(chunk->end, batch->bytes, batch->wire);
+    mutation.sync_follows = ask.sync;
     const bool with_bytes = !ask.payload.empty();
     mutation.bytes = std::move(batch->bytes);
     Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), std::move(batch->wire),
@@ -181,7 +182,9 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     co_await fail(Code::invalid_argument, "chunk {}: this request id was used for another append", ask.handle);
   }
   co_await order_.done(chunk, write);
-  co_return bus::AppendChunk::Reply{ordered.index, ordered.offset, write->length, false};
+  bus::AppendChunk::Reply reply{ordered.index, ordered.offset, write->length, false};
+  if (co_await order_.synced_with_order(chunk, write)) reply.synced = ordered.serial;
+  co_return reply;
 }
 
 Task<> AppendService::arrival(PrimaryOrder::Chunk chunk, Instant until) {

@@ -75,7 +75,7 @@ Task<> ApplyBatcher::send(Member to, std::vector<Order> orders) {
     } else if (reply->codes[i] != 0) {
       sent[i].reply.set(fail(Error{static_cast<Code>(reply->codes[i]), std::move(reply->texts[i]), {}}));
     } else {
-      sent[i].reply.set(bus::ApplyWrite::Reply{serials[i], reply->lengths[i]});
+      sent[i].reply.set(bus::ApplyWrite::Reply{serials[i], reply->lengths[i], (reply->synced >> i & 1) != 0});
     }
   }
 }

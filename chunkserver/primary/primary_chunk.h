@@ -26,7 +26,7 @@
 namespace gfs::chunkserver {
 
 // How the other members get the bytes of a mutation: from the client's push, or in the primary's order.
-enum class Delivery : std::uint8_t { pushed, attached, attached_and_synced };
+enum class Delivery : std::uint8_t { pushed, attached };
 
 struct OrderedWrite {
   Mutation mutation;
@@ -45,6 +45,7 @@ struct OrderedWrite {
   bool refused = false;   // a member has refused it and may not have applied it since
   bool answered = false;  // to the client; with ack=primary this may be before all members have it
   WaitList<> waiters;
+  std::optional<Future<bool>> synced_here;  // with Mutation::sync_follows, once it is applied here
 
   bool everywhere() const {
     for (const Confirmation& member : members) {
@@ -91,6 +92,7 @@ struct PrimaryChunk {
   std::map<ClientId, std::uint64_t> floors;
   std::multiset<std::pair<ClientId, std::uint64_t>> unordered;  // client and offset of writes that have no serial yet
   WaitList<> unordered_left;
+  WaitList<> gathered;  // writes that wait for the last one of their sync (WriteChunk::more)
 
   // Appends.
   struct Appending {

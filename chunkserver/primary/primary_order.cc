@@ -2,6 +2,7 @@
 #include "chunkserver/primary/primary_order.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/log.h"
 #include "base/mutant.h"
@@ -135,6 +136,16 @@ Task<> PrimaryOrder::done(Chunk chunk, std::shared_ptr<OrderedWrite> write) {
   co_await std::move(through);
 }
 
+Task<bool> PrimaryOrder::synced_with_order(Chunk chunk, std::shared_ptr<OrderedWrite> write) {
+  const auto others = std::span(write->members).first(chunk->others.size());
+  if (!write->synced_here || !std::ranges::all_of(others, &OrderedWrite::Confirmation::synced)) co_return false;
+  Future<bool> here = std::move(*write->synced_here);
+  write->synced_here.reset();
+  if (!co_await std::move(here)) co_return false;
+  note_synced(*chunk, write->mutation.serial);
+  co_return true;
+}
+
 Task<> PrimaryOrder::settled(Chunk chunk) {
   const Serial through = chunk->last;
   while (!chunk->ended && chunk->committed < through) {
@@ -178,6 +189,12 @@ Task<> PrimaryOrder::apply_here(Chunk chunk, std::shared_ptr<OrderedWrite> write
   if (length) {
     note_latency(timer);
     write->length = *length;
+    if (write->mutation.sync_follows) {
+      Promise<bool> synced;
+      write->synced_here.emplace(synced.future());
+      tasks_.spawn(disks_.store_of(chunk->handle).syncs().sync_if_quick(chunk->handle),
+                   [synced = std::move(synced)](Result<bool> result) mutable { synced.set(std::move(result)); });
+    }
     confirmed(chunk, write, member);
   } else {
     refused(chunk, *write, member, std::move(length).error());
@@ -200,7 +217,7 @@ bus::ApplyWrite PrimaryOrder::order_for(const PrimaryChunk& chunk, const Ordered
   ask.count = mutation.count;
   ask.index = mutation.index;
   ask.time_ms = mutation.time_ms;
-  ask.sync = write.delivery == Delivery::attached_and_synced;
+  ask.sync = mutation.sync_follows;
   if (with_bytes) {
     ask.crcs = write.wire;
     ask.payload = mutation.bytes;

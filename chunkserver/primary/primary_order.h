@@ -115,6 +115,8 @@ class PrimaryOrder {
                                               Delivery delivery = Delivery::pushed);
   // Waits until the mutation may be acknowledged. Retries earlier mutations that are stuck. replica_failed.
   Task<> done(Chunk chunk, std::shared_ptr<OrderedWrite> write);
+  // After done(): whether every member has synced the mutation together with applying it.
+  Task<bool> synced_with_order(Chunk chunk, std::shared_ptr<OrderedWrite> write);
   // Waits until everything ordered so far is on all members. replica_failed, stale_version.
   Task<> settled(Chunk chunk);
 

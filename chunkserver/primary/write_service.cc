@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/scoped_timer.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -13,8 +14,7 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr Duration kSettleAgain = 100ms;
-// An order has a short deadline. The journal carries this many bytes, so their sync adds little to it.
-constexpr std::uint64_t kSyncedWithOrderMax = 64 << 10;
+constexpr Duration kGatherTime = 50ms;  // for the last write of a sync, which its client has already sent
 
 Result<> same(ChunkHandle handle, const bus::WriteChunk& ask, std::uint64_t offset, std::uint64_t size,
               std::uint32_t digest) {
@@ -106,11 +106,8 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
     Executor& executor = endpoint_.executor();
     const Instant until = std::min(executor.now() + order_.settings().data_wait, caller.deadline);
     const Unordered unordered(executor, chunk, id.client, ask.offset);
-    StagedBytes staged = co_await staged_bytes(staging_, id, ask.handle, ask.offset, ask.size, until);
-    if (digest_of(staged.checksums) != ask.digest) {
-      co_await fail(Code::invalid_argument, "chunk {}: the bytes pushed under request {} are not those of the write",
-                    ask.handle, id);
-    }
+    StagedBytes staged = co_await bytes_of(ask, id, until);
+    if (ask.more || ask.sync) co_await gather(chunk, ask.more);
     while (unordered.overtakes() && executor.now() < until) {
       PROBE("a write waited for an earlier part");
       co_await chunk->unordered_left.wait();
@@ -132,15 +129,46 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
       mutation.digest = ask.digest;
       mutation.bytes = std::move(staged.bytes);
       mutation.checksums = staged.checksums;
+      mutation.sync_follows = ask.sync;
+      const Delivery delivery = ask.payload.empty() ? Delivery::pushed : Delivery::attached;
       Result<std::shared_ptr<OrderedWrite>> ordered =
-          order_.order(chunk, std::move(mutation), std::move(staged.checksums));
+          order_.order(chunk, std::move(mutation), std::move(staged.checksums), delivery);
       co_await std::move(ordered);
     }
   }
   std::shared_ptr<OrderedWrite> write = chunk->pending.at(chunk->pending_ids.at(id));
   co_await same(ask.handle, ask, write->mutation.offset, write->mutation.bytes.size(), write->mutation.digest);
   co_await order_.done(chunk, write);
-  co_return bus::WriteChunk::Reply{write->mutation.serial, write->length};
+  const bool synced = co_await order_.synced_with_order(chunk, write);
+  co_return bus::WriteChunk::Reply{write->mutation.serial, write->length, synced, true};
+}
+
+Task<StagedBytes> WriteService::bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until) {
+  StagedBytes staged;
+  if (ask.payload.empty()) {
+    staged = co_await staged_bytes(staging_, id, ask.handle, ask.offset, ask.size, until);
+  } else {
+    co_await verify_wire(ask.offset, ask.payload, ask.crcs);
+    staged.bytes = ask.payload;
+    staged.checksums = ask.crcs;
+  }
+  if (staged.bytes.size() != ask.size || digest_of(staged.checksums) != ask.digest) {
+    co_await fail(Code::invalid_argument, "chunk {}: the bytes pushed under request {} are not those of the write",
+                  ask.handle, id);
+  }
+  co_return staged;
+}
+
+// The last write waits too, so that all continue in one turn of the loop, in the order of their arrival.
+Task<> WriteService::gather(PrimaryOrder::Chunk chunk, bool more) {
+  if (!more && chunk->gathered.empty()) co_return;
+  Executor& executor = endpoint_.executor();
+  Future<void> complete = chunk->gathered.wait();
+  const ScopedTimer timer(executor, executor.now() + (more ? kGatherTime : Duration::zero()),
+                          [weak = std::weak_ptr(chunk)] {
+                            if (const PrimaryOrder::Chunk alive = weak.lock()) alive->gathered.tell();
+                          });
+  co_await std::move(complete);
 }
 
 Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller caller) {
@@ -203,15 +231,11 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
   std::vector<std::uint32_t> wire = wire_checksums(offset, mutation.bytes);
   mutation.checksums = wire;
   mutation.digest = digest_of(wire);
-  const Delivery delivery =
-      size <= kSyncedWithOrderMax && chunk->pending.empty() ? Delivery::attached_and_synced : Delivery::attached;
+  mutation.sync_follows = size <= kCarriedForSyncMax && chunk->pending.empty();
   const std::shared_ptr<OrderedWrite> write =
-      co_await order_.order(chunk, std::move(mutation), std::move(wire), delivery);
+      co_await order_.order(chunk, std::move(mutation), std::move(wire), Delivery::attached);
   co_await order_.done(chunk, write);
-  if (std::ranges::all_of(write->members.begin(), write->members.end() - 1, &OrderedWrite::Confirmation::synced)) {
-    (void)co_await disks_.store_of(ask.handle).syncs().sync(ask.handle);
-    order_.note_synced(*chunk, write->mutation.serial);
-  } else {
+  if (!co_await order_.synced_with_order(chunk, write)) {
     const bus::SyncChunk all{ask.handle, chunk->version};
     (void)co_await sync(all, std::move(caller));
   }

@@ -3,6 +3,7 @@
 //   request id known?   a repeat joins the running write, or gets the recorded answer
 //   given up?           a write below the client's floor is never begun (expired)
 //   bytes staged?       waits for all of them before a serial is taken
+//   more follow?        waits for the last write of the same sync
 //   leaves a gap?       waits for the same client's writes at lower offsets whose bytes are still arriving
 //   then                ordered (PrimaryOrder), and answered when all members have it
 //
@@ -34,6 +35,8 @@ class WriteService {
  private:
   Result<> may_begin(const bus::WriteChunk& ask, const PrimaryChunk& chunk, const RequestId& id) const;
   void raise_floor(PrimaryChunk& chunk, ClientId client, std::uint64_t floor) const;
+  Task<StagedBytes> bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until);
+  Task<> gather(PrimaryOrder::Chunk chunk, bool more);
   Task<> sync_there(bus::Member member, bus::SyncReplica ask, Instant deadline);
 
   bus::Endpoint& endpoint_;

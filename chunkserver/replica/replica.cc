@@ -146,13 +146,14 @@ Task<bus::ApplyWrite::Reply> Replica::apply_write(bus::ApplyWrite ask, bus::Call
   mutation.index = ask.index;
   mutation.time_ms = MUTANT("expire_by_own_clock") ? executor_.wall_now() : ask.time_ms;
   mutation.in_order = in_order;
+  mutation.sync_follows = ask.sync;
   const Duration left = caller.deadline - executor_.now();
   co_await gather(&mutation, &ask, executor_.now() + std::min(settings_.data_wait, left * 3 / 4));
   // Answered in time, the primary knows which order is missing here, and does not take this server for dead.
   const Instant until = executor_.now() + std::min(settings_.order_wait, (caller.deadline - executor_.now()) * 3 / 4);
   reply.length = co_await apply(std::move(mutation), until, StagedFor::secondary);
-  // After a failure the primary sends SyncReplica, which reports it.
-  if (ask.sync) reply.synced = (co_await disks_.store_of(ask.handle).syncs().sync(ask.handle).outcome()).has_value();
+  // If this does not sync, a SyncReplica follows, which has more time and reports a failure.
+  if (ask.sync) reply.synced = co_await disks_.store_of(ask.handle).syncs().sync_if_quick(ask.handle);
   co_return reply;
 }
 
@@ -175,6 +176,7 @@ Task<bus::ApplyBatch::Reply> Replica::apply_batch(bus::ApplyBatch ask, bus::Call
   std::vector<Result<bus::ApplyWrite::Reply>> applied = co_await all_of(std::move(applying));
   bus::ApplyBatch::Reply reply;
   for (Result<bus::ApplyWrite::Reply>& one : applied) {
+    if (one && one->synced) reply.synced |= std::uint64_t{1} << reply.lengths.size();
     reply.lengths.push_back(one ? one->length : 0);
     reply.codes.push_back(one ? 0 : static_cast<std::uint16_t>(one.error().code));
     reply.texts.push_back(one ? "" : one.error().message);

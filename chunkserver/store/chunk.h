@@ -53,7 +53,7 @@ struct Activity {
   Semaphore gate{1};                                // held while a mutation takes its place in the order
   std::deque<std::shared_ptr<InFlight>> in_flight;  // ascending serials; they complete in this order
   WaitList<> drained;
-  WaitList<> advanced;  // a mutation has finished
+  WaitList<> advanced;  // a mutation has finished, or has read an old block
   Serial plan_serial;
   std::uint64_t plan_length = 0;
   std::uint32_t plan_tail = 0;  // checksum of the last block, if that is partial
@@ -62,6 +62,7 @@ struct Activity {
   std::uint64_t failures = 0;  // how many times that has happened
   bool tail_garbage = false;   // the data file may be longer than the chunk
   bool overwriting = false;
+  bool reading_old = false;      // the gate's holder reads the blocks that it overwrites in part
   std::uint64_t overwrites = 0;  // begun so far, so that readers can detect one
   bool syncing = false;
   WaitList<> next_sync;         // wait for the next sync of the data file

@@ -10,6 +10,13 @@ namespace gfs::chunkserver {
 
 Task<std::uint64_t> ChunkSyncs::sync(ChunkHandle handle) { return detached(core_.tasks, sync_now(handle)); }
 
+Task<bool> ChunkSyncs::sync_if_quick(ChunkHandle handle) {
+  if (MUTANT("carried_sync_skipped")) co_return true;
+  const Chunk* chunk = chunks_.look_up(handle);
+  if (chunk == nullptr || chunk->bulk_unsynced()) co_return false;
+  co_return (co_await sync(handle).outcome()).has_value();
+}
+
 Task<> ChunkSyncs::settle_rested() {
   if (settling_) co_return;
   settling_ = true;

@@ -15,6 +15,8 @@ class ChunkSyncs {
 
   // Returns when everything written before the call is on the disk.
   Task<std::uint64_t> sync(ChunkHandle handle);
+  // The same, but only if the journal has all unsynced bytes. Returns whether it has synced, and never fails.
+  Task<bool> sync_if_quick(ChunkHandle handle);
   // Call from time to time. Syncs chunks that have not changed since the call before, and records that they are synced.
   Task<> settle_rested();
 

@@ -23,6 +23,7 @@ constexpr std::uint64_t kStreamAfter = 256u << 10;  // bytes of a chunk since it
 // Carried bytes are written twice to save the next sync one fdatasync. That does not pay for a writer that appends much
 // between two syncs. Tiny appends are carried anyway, because recovery would read a whole block to check each of them.
 bool worth_carrying(const Chunk& chunk, const Mutation& mutation) {
+  if (mutation.sync_follows) return mutation.bytes.size() <= kCarriedForSyncMax;
   const bool streams = mutation.what == MutationKind::append && mutation.offset > chunk.durable_length + kStreamAfter;
   return mutation.bytes.size() <= (streams ? kAlwaysCarriedMax : kCarriedMax);
 }
@@ -290,8 +291,12 @@ Task<std::map<std::uint32_t, Bytes>> ChunkWrites::old_blocks(Chunk* chunk, std::
       old[block] = *planned;
       continue;
     }
-    ChunkReads::Verified verified = co_await reads_.verified_blocks(chunk, block, block, length);
-    old[block] = std::move(verified.bytes);
+    chunk->activity->reading_old = true;
+    Result<ChunkReads::Verified> verified = co_await reads_.verified_blocks(chunk, block, block, length).outcome();
+    chunk->activity->reading_old = false;
+    chunk->activity->advanced.tell();
+    if (!verified) co_await fail(std::move(verified));
+    old[block] = std::move(verified->bytes);
   }
   co_return old;
 }
@@ -302,6 +307,11 @@ Task<> ChunkWrites::wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offse
   Activity& activity = *chunk->activity;
   for (bool is_synced = MUTANT("overwrite_rides_earlier_sync") && activity.in_flight.size() > 1; !activity.failing;) {
     if (!is_synced && (offset < std::max(chunk->durable_length, chunk->hole_end) || !chunk->marked())) {
+      // The overwrites that are being planned can share the sync. The overlay's size limits their number.
+      while (activity.reading_old) {
+        co_await activity.advanced.wait();
+        co_await core_.executor.sleep(Duration::zero());  // the next one takes the gate
+      }
       co_await syncs_.sync_journal(chunk, lsn);
       is_synced = true;
     } else if (activity.in_flight.front()->lsn != lsn) {

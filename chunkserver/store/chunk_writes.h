@@ -16,6 +16,9 @@ namespace gfs::chunkserver {
 
 using bus::MutationKind;
 
+// The journal carries a mutation of up to this size if a sync follows, so that the data file need not be synced.
+inline constexpr std::uint64_t kCarriedForSyncMax = 256u << 10;
+
 struct Mutation {
   ChunkHandle handle;
   Version version;
@@ -30,6 +33,7 @@ struct Mutation {
   Bytes bytes;                           // import: AppendRecords::encode()
   std::vector<std::uint32_t> checksums;  // one per piece; the caller has verified them
   bool in_order = true;                  // the serial must follow the last one; false only for a deliberate bug
+  bool sync_follows = false;             // every member syncs it right after applying it
 };
 
 class ChunkWrites {

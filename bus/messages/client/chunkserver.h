@@ -32,14 +32,19 @@ struct PushFragment {
 //   not_primary, stale_version, lease_lost: ask the master for the new primary
 //   replica_failed: some member did not confirm; the write may have happened
 //   invalid_argument: this id had other content before
+//
+// A client that is about to sync sets `more` in all its writes but the last, and `sync` in the last one. The primary
+// orders them together, so that they share one sync. Both are hints: without `synced`, a SyncChunk must follow.
 struct WriteChunk {
   static constexpr std::string_view kind = "chunk.write";
   static constexpr Roles senders = kWriters;
   Places places() const { return {.part = Places::Part{handle, offset, offset + size, true}}; }
   struct Reply {
     Serial serial;
-    std::uint64_t length = 0;  // of the chunk, after this write
-    GFS_FIELDS(serial, length);
+    std::uint64_t length = 0;    // of the chunk, after this write
+    bool synced = false;         // this write and all with lower serials are on every member's disk
+    bool takes_payload = false;  // this server accepts the bytes in the request, instead of a push
+    GFS_FIELDS(serial, length, synced, takes_payload);
   };
   ChunkHandle handle;
   Version version;
@@ -47,7 +52,10 @@ struct WriteChunk {
   std::uint64_t size = 0;
   std::uint32_t digest = 0;  // CRC32C over the fragment's checksums (as little-endian words): identifies the content
   std::uint64_t floor = 0;   // this client gave up all its writes here with a lower sequence: expired
-  GFS_FIELDS(handle, version, offset, size, digest, floor);
+  bool more = false, sync = false;
+  std::vector<std::uint32_t> crcs = {};  // only with payload
+  Bytes payload = {};
+  GFS_FIELDS(handle, version, offset, size, digest, floor, more, sync, crcs);
 };
 
 // To the primary: append records, atomically and each exactly once. The primary chooses the offset, which is the same
@@ -78,7 +86,8 @@ struct AppendChunk {
     std::uint64_t length = 0;  // of the chunk, after it
     bool repeat = false;       // the batch had been applied before
     std::uint32_t other_size = 0;  // of a file job's first result, if this repeat has other content
-    GFS_FIELDS(index, offset, length, repeat, other_size);
+    Serial synced = {};            // with `sync`: the serial of this append, if it is on every member's disk; else 0
+    GFS_FIELDS(index, offset, length, repeat, other_size, synced);
   };
   ChunkHandle handle;
   Version version;
@@ -90,7 +99,8 @@ struct AppendChunk {
   Bytes payload;
   std::uint32_t size = 0;  // of the one record of a conditional append; 0: the append is unconditional
   std::uint64_t at = 0;    // with `size`: the offset in the file that the record must get
-  GFS_FIELDS(handle, version, sizes, digest, previous, asked_ms, crcs, size, at);
+  bool sync = false;       // as in WriteChunk
+  GFS_FIELDS(handle, version, sizes, digest, previous, asked_ms, crcs, size, at, sync);
 };
 
 // Asks what a replica holds: version, serial and the checksums of its blocks. For `chunk info|verify` and for resyncs.

@@ -194,6 +194,7 @@ struct MountStep {
   // flag, and below log level 7, only a rename with kNoReplace has no such event.
   // set, store with kUnfinished: the file is no job until a step with kComplete follows.
   static constexpr std::uint32_t kUnfinished = 512, kFinished = 1024;
+  static constexpr std::uint64_t kAppended = UINT64_MAX - 1;  // as the offset of kWritten: no old byte has changed
   static constexpr std::uint32_t kLinksMax = 1000;
   static constexpr std::size_t kLocksMax = 1024;
   static constexpr std::int64_t kKeepMs = 600'000;

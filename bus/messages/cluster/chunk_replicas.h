@@ -156,7 +156,8 @@ struct ApplyBatch {
     std::vector<std::uint64_t> lengths;  // as in ApplyWrite::Reply, by order
     std::vector<std::uint16_t> codes;    // 0: applied
     std::vector<std::string> texts;      // of the errors
-    GFS_FIELDS(lengths, codes, texts);
+    std::uint64_t synced = 0;            // bit i: ApplyWrite::Reply::synced of order i
+    GFS_FIELDS(lengths, codes, texts, synced);
   };
   std::vector<ApplyWrite> orders;    // at most 64
   std::vector<std::uint32_t> sizes;  // bytes of each order in the payload; 0: they are staged, or there are none

@@ -162,8 +162,11 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
                       index * context_.master.chunk_size() + result->reply.offset, 0, flight.id, result->reply.repeat};
     const std::uint32_t other_size = result->reply.other_size;
     if (index == result->index && other_size == 0) {
-      unsynced_->note_append(index, Acknowledged::by(flight.at->layout), result->reply.offset,
-                             {batch.bytes.size(), crc32c(batch.bytes.span())}, appended.repeat);
+      Acknowledged by = Acknowledged::by(flight.at->layout);
+      by.serial = result->reply.synced;
+      if (by.serial.value != 0) by.synced_length = result->reply.length;
+      unsynced_->note_append(index, by, result->reply.offset, {batch.bytes.size(), crc32c(batch.bytes.span())},
+                             appended.repeat);
     } else {
       unsynced_->note_chunk(index);
     }

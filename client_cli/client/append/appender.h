@@ -61,6 +61,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
     repeats_to_ = to;
     asked_ms_ = asked_ms;
   }
+  // Says that a sync will follow the record with this sequence, so that its request can carry the sync.
+  void expect_sync_after(std::uint64_t sequence) { sync_after_ = sequence; }
   Task<> sync();
   UnsyncedWrites& unsynced() const { return *unsynced_; }
 
@@ -119,6 +121,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   std::uint64_t repeats_to_;
   std::int64_t asked_ms_;
   std::uint64_t next_sequence_;
+  std::uint64_t sync_after_ = 0;
   AppendQueue queue_;
   std::deque<std::uint64_t> offsets_;             // append_at(): of the records in the queue
   std::uint64_t given_ = 0;                       // records put into the queue so far

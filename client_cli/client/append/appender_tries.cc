@@ -46,6 +46,7 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
     }
     const Flight* earlier = before(*flight);
     question.previous = flight->previous = earlier == nullptr ? 0 : earlier->id.sequence;
+    question.sync = batch.first == sync_after_ && batch.bytes.size() <= kHintedWriteMax;
     question.asked_ms = *flight->asked_ms;
     Result<bus::AppendChunk::Reply> reply = co_await ask(flight, *primary, std::move(question)).outcome();
     if (reply) {

@@ -15,6 +15,13 @@ Task<> until_cleared(WriteFloors::Wanted& wanted) {
   while (wanted.must_wait()) co_await wanted.cleared();
 }
 
+Acknowledged acknowledged_by(const bus::ChunkLayout& layout, const bus::WriteChunk::Reply& reply) {
+  Acknowledged by = Acknowledged::by(layout);
+  by.serial = reply.serial;
+  if (reply.synced) by.synced_length = reply.length;
+  return by;
+}
+
 }  // namespace
 
 // The state of one operation from one try to the next.
@@ -41,7 +48,7 @@ Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
 }
 
 Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
-                                         Acknowledged* version) {
+                                         Acknowledged* version, SyncHint hint) {
   RequestId id = context_.master.next_request();
   WriteFloors::Wanted wanted(context_.floors, {at.inode, at.index}, id.sequence);
   if (wanted.must_wait()) {
@@ -53,7 +60,7 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
     }
   }
   Result<Acknowledged> written =
-      co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline).outcome();
+      co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline, hint).outcome();
   if (written || written.error().outcome() == Outcome::did_not_happen) wanted.decided();
   const Acknowledged applied = co_await std::move(written);
   if (version != nullptr) *version = applied;
@@ -61,7 +68,7 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
 }
 
 Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
-                                         Bytes bytes, Instant deadline) {
+                                         Bytes bytes, Instant deadline, SyncHint hint) {
   bus::PushFragment fragment;
   fragment.id = id;
   fragment.offset = offset;
@@ -75,7 +82,8 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
     std::ranges::rotate(chain, chain.begin() + operation.first_hop % static_cast<unsigned>(chain.size()));
     fragment.handle = operation.layout.handle;
-    Result<> pushed = push(context_.endpoint, chain, fragment);
+    const bool carries = hint != SyncHint::none && taking_payloads_.contains(primary.server);
+    Result<> pushed = carries ? Result<>() : push(context_.endpoint, chain, fragment);
     if (!pushed) {
       operation.attempts.failed(server_text(chain.front()), pushed.error());
       ++operation.first_hop;
@@ -84,13 +92,20 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       continue;
     }
     std::optional<bus::Departure> departure;
-    if (bytes.size() >= kBlockSize) departure.emplace(context_.endpoint.bus(), chain.front().data);
+    if (bytes.size() >= kBlockSize && !carries) departure.emplace(context_.endpoint.bus(), chain.front().data);
     Result<bus::WriteChunk::Reply> written;
     for (bool again = true; again;) {
       const std::uint64_t floor = MUTANT("floor_never_raised") ? 0 : wanted.floor();
       bus::WriteChunk order{operation.layout.handle, operation.layout.version, offset, bytes.size(), digest, floor};
+      order.more = hint == SyncHint::after_more_writes;
+      order.sync = hint == SyncHint::after_this_write;
+      if (carries) {
+        order.crcs = fragment.crcs;
+        order.payload = bytes;
+      }
       bus::Peer to = bus::Peer::at(primary.control);
-      bus::CallOptions options = context_.one_try(operation.deadline, id);
+      bus::CallOptions options =
+          carries ? context_.data_try(operation.deadline, id) : context_.one_try(operation.deadline, id);
       options.ticket = operation.layout.ticket;
       wanted.sent();
       written = co_await context_.endpoint.call(std::move(to), std::move(order), options).outcome();
@@ -99,7 +114,9 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       if (again) again = co_await departure->over(context_.executor, context_.settings.call_deadline);
       if (again) operation.deadline = context_.after_progress(operation.deadline);
     }
-    if (written) co_return Acknowledged::by(operation.layout);
+    if (written && written->takes_payload) taking_payloads_.insert(primary.server);
+    if (written) co_return acknowledged_by(operation.layout, *written);
+    taking_payloads_.erase(primary.server);  // its upgrade may have been rolled back
     operation.attempts.failed_with_effect(server_text(primary), written.error());
     Error refused = std::move(written).error();
     co_await recover(operation, std::move(refused), primary.server);

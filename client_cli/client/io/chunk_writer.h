@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "base/bytes.h"
 #include "client_cli/client/cluster/context.h"
@@ -35,8 +36,14 @@ struct Unsynced {
 // The version of a chunk that has acknowledged a mutation or a sync, and the loss stamp that its file had then.
 struct Acknowledged : ChunkVersion {
   bus::Stamp loss_stamp = 0;
+  Serial serial = {};                               // of the mutation; 0: unknown
+  std::optional<std::uint64_t> synced_length = {};  // of the chunk, if it was synced together with the mutation
   static Acknowledged by(const bus::ChunkLayout& layout) { return {version_of(layout), layout.loss_stamp}; }
 };
+
+// What a writer knows about its next sync. A write that precedes one carries its bytes, and the last one also the sync.
+enum class SyncHint : std::uint8_t { none, after_more_writes, after_this_write };
+inline constexpr std::uint64_t kHintedWriteMax = 64 << 10;  // larger writes take the chain, and are synced separately
 
 class ChunkWriter {
  public:
@@ -45,9 +52,9 @@ class ChunkWriter {
   // At most 1 MiB that ends within the chunk. Done when every member has applied it. Gives the chunk's handle.
   // `version`, if not null, receives the version that acknowledged the write.
   Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
-                          Acknowledged* version = nullptr) {
+                          Acknowledged* version = nullptr, SyncHint hint = SyncHint::none) {
     return context_.meter.measure(Meter::Op::write,
-                                  try_write(std::move(at), offset, std::move(bytes), deadline, version));
+                                  try_write(std::move(at), offset, std::move(bytes), deadline, version, hint));
   }
   // Done when everything acknowledged so far is on every member's disk: of chunk `written` or, if a copy has replaced
   // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away. `version`, if not null,
@@ -69,10 +76,11 @@ class ChunkWriter {
  private:
   struct Operation;
 
-  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, Acknowledged* version);
+  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, Acknowledged* version,
+                              SyncHint hint);
   Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline, Acknowledged* version);
   Task<Acknowledged> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
-                              Instant deadline);
+                              Instant deadline, SyncHint hint);
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.
   Task<bus::Member> next_primary(Operation& operation);
   Task<bus::ChunkLayout> ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline);
@@ -81,6 +89,7 @@ class ChunkWriter {
 
   Context& context_;
   ChunkReader reader_{context_};
+  std::set<ServerId> taking_payloads_;  // the primaries that have said so
 };
 
 // The layout's primary, or an error that says what the layout lacks.

@@ -184,11 +184,11 @@ Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps 
   co_return std::move(got.bytes);
 }
 
-Task<> OpenFile::write(std::uint64_t offset, Bytes bytes) {
+Task<> OpenFile::write(std::uint64_t offset, Bytes bytes, SyncHint hint) {
   co_await check_writable(offset, bytes.size());
   if (bytes.empty()) co_return;
   written_from_ = std::min(written_from_, offset);
-  if (!co_await hold(offset, bytes)) co_await write_to_chunks(offset, std::move(bytes));
+  if (!co_await hold(offset, bytes)) co_await write_to_chunks(offset, std::move(bytes), hint);
 }
 
 Task<bool> OpenFile::hold(std::uint64_t offset, Bytes bytes) {
@@ -211,11 +211,11 @@ Task<> OpenFile::write_held() {
   held_.clear();
 }
 
-Task<> OpenFile::write_to_chunks(std::uint64_t offset, Bytes bytes) {
+Task<> OpenFile::write_to_chunks(std::uint64_t offset, Bytes bytes, SyncHint hint) {
   Instant deadline = context_.deadline();
   std::vector<Task<>> writes;
   for (const Fragment& fragment : cut(offset, bytes.size(), context_.master.chunk_size(), context_.settings.fragment)) {
-    writes.push_back(write_when_room(fragment, offset, bytes.slice(fragment.from, fragment.size), deadline));
+    writes.push_back(write_when_room(fragment, offset, bytes.slice(fragment.from, fragment.size), deadline, hint));
   }
   std::vector<Result<>> results = co_await all_of(std::move(writes));
   std::size_t parts = results.size();
@@ -293,23 +293,24 @@ Task<Semaphore::Held> OpenFile::take_from(Semaphore& from, std::uint64_t amount,
   co_return co_await with_deadline(context_.executor, deadline, std::move(what), std::move(taking));
 }
 
-Task<> OpenFile::write_when_room(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline) {
+Task<> OpenFile::write_when_room(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline,
+                                 SyncHint hint) {
   InFlight::Ticket ticket = in_flight_.begin();
   Result<Semaphore::Held> room = co_await take_window(bytes.size(), deadline).outcome();
   if (!room) co_await fail(Code::overloaded, "{}", room.error().message);  // nothing was sent
   deadline = moved_on(deadline);
-  co_await write_fragment(fragment, offset, std::move(bytes), deadline, std::move(*room), std::move(ticket));
+  co_await write_fragment(fragment, offset, std::move(bytes), deadline, std::move(*room), std::move(ticket), hint);
 }
 
 Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline,
-                                Semaphore::Held room, InFlight::Ticket ticket) {
+                                Semaphore::Held room, InFlight::Ticket ticket, SyncHint hint) {
   Semaphore::Held held = std::move(room);
   InFlight::Ticket running = std::move(ticket);
   std::uint64_t end = offset + fragment.from + bytes.size();
   Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
   const std::uint32_t crc = crc32c(bytes.span());  // now, while the bytes are in the CPU's cache
   Acknowledged by;
-  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &by);
+  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &by, hint);
   unsynced_.note_write(fragment.chunk, by, fragment.offset, {bytes.size(), crc});
   wrote_ = context_.executor.now();
   leg.arrived(wrote_, kWriteRoundTrips * context_.endpoint.bus().round_trip());

@@ -51,7 +51,8 @@ class OpenFile final : public File {
   void seek(std::uint64_t offset) override { ahead_.seek(offset); }
   Task<Bytes> read_gapless(std::uint64_t offset, std::uint64_t size) override;
   Task<Written> read_written(std::uint64_t offset) override;
-  Task<> write(std::uint64_t offset, Bytes bytes) override;
+  Task<> write(std::uint64_t offset, Bytes bytes) override { return write(offset, std::move(bytes), SyncHint::none); }
+  Task<> write(std::uint64_t offset, Bytes bytes, SyncHint hint);
   Task<> append(Bytes bytes) override;
   Task<> sync() override;
   Task<> close() override;
@@ -100,7 +101,7 @@ class OpenFile final : public File {
   // Returns true if the bytes stay in memory. Otherwise the bytes that were held are in the file's chunk afterwards.
   Task<bool> hold(std::uint64_t offset, Bytes bytes);
   Task<> write_held();
-  Task<> write_to_chunks(std::uint64_t offset, Bytes bytes);
+  Task<> write_to_chunks(std::uint64_t offset, Bytes bytes, SyncHint hint = SyncHint::none);
   Result<> check_open() const;
   Result<> check_writable(std::uint64_t offset, std::uint64_t size) const;
 
@@ -117,9 +118,9 @@ class OpenFile final : public File {
   Instant moved_on(Instant deadline) const;
   Task<Semaphore::Held> take_window(std::uint64_t size, Instant deadline);
   Task<Semaphore::Held> take_from(Semaphore& from, std::uint64_t amount, std::string what, Instant deadline);
-  Task<> write_when_room(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline);
+  Task<> write_when_room(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline, SyncHint hint);
   Task<> write_fragment(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline, Semaphore::Held room,
-                        InFlight::Ticket ticket);
+                        InFlight::Ticket ticket, SyncHint hint = SyncHint::none);
 
   static constexpr std::uint64_t kReadsMax = 4;  // pieces of one file being read at a time
 

@@ -17,6 +17,9 @@ void UnsyncedWrites::note_write(std::uint32_t index, Acknowledged by, std::uint6
   Chunk& chunk = chunks_[index];
   chunk.writes.note(++writes_, by.handle);
   chunk.ranges.note(by, offset, range);
+  const auto position = [](const Acknowledged& one) { return std::tuple(one.handle, one.version, one.serial); };
+  if (position(by) > position(chunk.last)) chunk.last = by;
+  if (by.serial.value == 0) chunk.is_ordered = false;
   if (chunk.loss_stamp == 0 || (by.loss_stamp != 0 && by.loss_stamp < chunk.loss_stamp))
     chunk.loss_stamp = by.loss_stamp;
   const std::uint64_t epoch = bus::epoch_of(by.loss_stamp);
@@ -27,6 +30,12 @@ void UnsyncedWrites::note_write(std::uint32_t index, Acknowledged by, std::uint6
   ChunkHandle& handle = handles_[index];
   if (handle.value == 0 || epoch == epoch_) handle = std::max(handle, by.handle);
   if (handles_.size() > kHandlesMax) handles_.erase(handles_.begin());
+}
+
+void UnsyncedWrites::note_chunk(std::uint32_t index, ChunkHandle handle) {
+  Chunk& chunk = chunks_[index];
+  chunk.writes.note(++writes_, handle);
+  chunk.is_ordered = false;
 }
 
 void UnsyncedWrites::note_append(std::uint32_t index, Acknowledged by, std::uint64_t offset, WrittenRanges::Range range,
@@ -46,9 +55,10 @@ Task<UnsyncedWrites::Synced> UnsyncedWrites::sync(Instant deadline) {
   const std::uint64_t losses = losses_;
   Synced synced{.deadline = deadline};
   std::vector<Task<std::uint64_t>> syncs;
-  for (const auto& [index, chunk] : chunks_) {
+  for (auto& [index, chunk] : chunks_) {
     synced.chunks[index] = chunk.writes;
     syncs.push_back(sync_chunk(index, chunk, deadline));
+    chunk.last.synced_length.reset();  // a later attempt needs the length of its own time
   }
   const std::vector<Result<std::uint64_t>> lengths = co_await all_of(std::move(syncs));
   co_await check(losses);
@@ -67,8 +77,9 @@ Task<UnsyncedWrites::Synced> UnsyncedWrites::sync(Instant deadline) {
 Task<std::uint64_t> UnsyncedWrites::sync_chunk(std::uint32_t index, Chunk chunk, Instant deadline) {
   const std::uint64_t losses = losses_;
   const ChunkAt at{inode_, index, path_};
-  Acknowledged by;
-  const std::optional<std::uint64_t> length = co_await writer_.sync(at, chunk.writes.handle, deadline, &by);
+  std::optional<std::uint64_t> length = chunk.is_ordered ? chunk.last.synced_length : std::nullopt;
+  Acknowledged by = length ? chunk.last : Acknowledged();
+  if (!length) length = co_await writer_.sync(at, chunk.writes.handle, deadline, &by);
   latest_epoch_ = std::max(latest_epoch_, bus::epoch_of(by.loss_stamp));
   const bool at_risk = chunk.loss_stamp != 0 && by.loss_stamp > chunk.loss_stamp && !MUTANT("sync_ignores_loss");
   if (length ? chunk.ranges.all_in(by) || !(at_risk || only_writer_) : !at_risk) co_return length.value_or(0);

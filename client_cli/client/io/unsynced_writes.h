@@ -27,7 +27,7 @@ class UnsyncedWrites {
   void note_write(std::uint32_t index, Acknowledged by, std::uint64_t offset, WrittenRanges::Range range);
   void note_append(std::uint32_t index, Acknowledged by, std::uint64_t offset, WrittenRanges::Range range, bool repeat);
   // The next sync also covers this chunk, although its content cannot be checked.
-  void note_chunk(std::uint32_t index, ChunkHandle handle = {}) { chunks_[index].writes.note(++writes_, handle); }
+  void note_chunk(std::uint32_t index, ChunkHandle handle = {});
 
   struct Synced {
     std::map<std::uint32_t, Unsynced> chunks;
@@ -64,6 +64,8 @@ class UnsyncedWrites {
     Unsynced writes;
     WrittenRanges ranges;
     bus::Stamp loss_stamp = 0;  // the lowest of its writes; 0: unknown
+    Acknowledged last;          // the write with the highest version and serial
+    bool is_ordered = true;     // the serials of all writes are known
   };
   // Returns the length of the chunk, or 0 if it was truncated away.
   Task<std::uint64_t> sync_chunk(std::uint32_t index, Chunk chunk, Instant deadline);

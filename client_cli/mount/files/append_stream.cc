@@ -79,6 +79,10 @@ Task<> AppendStream::send(Bytes record) {
   const auto locate = [this] { return appender_->now_ms(); };
   const std::int64_t asked_ms = co_await connection.persist<std::int64_t>(locate);
   const std::uint64_t sequence = ++services_.last_sequence;
+  if (done_ + record.size() == sync_at_) appender_->expect_sync_after(sequence);
+  // Each sync outdates the map of gaps. Asking for it now saves a round trip after the append.
+  TaskGroup ahead;
+  ahead.spawn(view_.update(), [](const Result<>&) {});
   bool repeat = false;
   const auto attempt = [&] {
     if (std::exchange(repeat, true)) {
@@ -88,6 +92,7 @@ Task<> AppendStream::send(Bytes record) {
     return appender_->append_as(sequence, record);
   };
   const client::Appended landed = co_await connection.persist<client::Appended>(attempt);
+  co_await ahead.idle();
   view_.note_landed(landed.offset);
   // The record may have sealed a chunk, or moved the file out of its pack.
   const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
@@ -105,12 +110,20 @@ Task<> AppendStream::drain() {
   while (done_ < last) co_await progress_.wait();
 }
 
-Task<> AppendStream::sync() {
-  const std::uint64_t last = added_;
+Task<> AppendStream::force(Report report) {
+  using Synced = client::UnsyncedWrites::Synced;
+  const std::shared_ptr<client::FileAppender> appender = appender_;
+  const auto attempt = [&] { return appender->unsynced().sync(services_.connection.context.deadline()); };
+  Synced synced;
+  if (appender) synced = co_await services_.connection.persist<Synced>(attempt);
+  co_await report(synced.size);
+  if (appender) appender->unsynced().reported(synced);
+}
+
+Task<> AppendStream::sync(Report report) {
+  const std::uint64_t last = sync_at_ = added_;
   co_await drain();
-  const auto attempt = [this] { return appender_->sync(); };
-  Result<> synced = appender_ ? co_await services_.connection.persist<void>(attempt).outcome() : Result<>();
-  if (synced) synced = co_await view_.refresh().outcome();
+  Result<> synced = co_await force(std::move(report)).outcome();
   synced_ = last;
   if (!unsynced()) end_ = 0;
   co_await std::move(synced);

@@ -30,8 +30,10 @@ class AppendStream {
   void end_write(std::optional<ThreadId> thread = {});
   // Waits until the writes that were added before have landed or failed.
   Task<> drain();
-  // The same, and forces them to disk.
-  Task<> sync();
+  // The same, and forces them to disk. `report` must then tell the master the file's size, which counts the gaps. It
+  // gets 0 if they were all truncated away.
+  using Report = std::function<Task<>(std::uint64_t size)>;
+  Task<> sync(Report report);
   // Cancels and forgets everything.
   void abandon();
   // io_error: the master of this log epoch lacks a chunk that was written to.
@@ -48,6 +50,7 @@ class AppendStream {
   // Starts the next record if it is due.
   void pump();
   Task<> send(Bytes record);
+  Task<> force(Report report);
 
   // Set once.
   Services& services_;
@@ -59,6 +62,7 @@ class AppendStream {
   std::deque<std::string> records_;
   std::uint64_t added_ = 0, due_ = 0, done_ = 0, synced_ = 0;  // in bytes since the beginning
   std::uint64_t end_ = 0;
+  std::uint64_t sync_at_ = 0;  // the bytes that the latest sync waits for
   bool sending_ = false, lingering_ = false;
   std::optional<ThreadId> split_by_;  // of the last record
   std::optional<ScopedTimer> linger_, split_wait_;

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kWritesMax = 64;
 constexpr std::uint64_t kBytesInFlightMax = 16 << 20;
+constexpr std::uint64_t kBytesWithSyncMax = 256 << 10;
 
 bool overlaps(const Patch& patch, DirtyRanges::Range range) {
   return patch.offset < range.offset + range.size && range.offset < patch.end();
@@ -24,7 +25,17 @@ bool ChunkWrites::has_room(DirtyRanges::Range range) const {
   return std::ranges::none_of(flying_, [range](const Patch& one) { return overlaps(one, range); });
 }
 
-void ChunkWrites::start(Patch patch) {
+bool ChunkWrites::can_carry_sync(const DirtyRanges& dirty) const {
+  if (!idle() || view_.record().appends) return false;
+  std::uint64_t writes = 0, bytes = 0;
+  for (auto range = dirty.next(0); range; range = dirty.next(range->offset + range->size)) {
+    bytes += range->size;
+    if (++writes > kWritesMax || range->size > client::kHintedWriteMax || bytes > kBytesWithSyncMax) return false;
+  }
+  return true;
+}
+
+void ChunkWrites::start(Patch patch, client::SyncHint hint) {
   Connection& connection = services_.connection;
   if (!file_) {
     file_ = std::make_unique<client::OpenFile>(connection.context, connection.reader, connection.writer, view_.info(),
@@ -33,7 +44,7 @@ void ChunkWrites::start(Patch patch) {
   bytes_ += patch.bytes.size();
   ++unsynced_;
   const auto place = flying_.insert(flying_.end(), patch);
-  group_.spawn(write(std::move(patch)), [this, place](Result<> written) {
+  group_.spawn(write(std::move(patch), hint), [this, place](Result<> written) {
     bytes_ -= place->bytes.size();
     flying_.erase(place);
     ended_(std::move(written));
@@ -41,13 +52,13 @@ void ChunkWrites::start(Patch patch) {
   });
 }
 
-Task<> ChunkWrites::write(Patch patch) {
+Task<> ChunkWrites::write(Patch patch, client::SyncHint hint) {
   const std::uint64_t chunk_size = services_.connection.chunk_size();
   for (std::uint64_t done = 0; done < patch.bytes.size();) {
     const FileMap::Run run = view_.map().locate(patch.offset + done);
     const Bytes part = patch.bytes.slice(done, std::min(run.size, chunk_size - run.offset % chunk_size));
     if (view_.record().appends) co_await fill_last_chunk(run.offset);
-    co_await write_stored(run.offset, part);
+    co_await write_stored(run.offset, part, hint);
     done += part.size();
   }
 }
@@ -60,9 +71,9 @@ Task<> ChunkWrites::fill_last_chunk(std::uint64_t offset) {
   if (offset >= full && end < full && !view_.map().gap_ends_at(full)) co_await write_stored(full - 1, client::zeros(1));
 }
 
-Task<> ChunkWrites::write_stored(std::uint64_t offset, Bytes bytes) {
+Task<> ChunkWrites::write_stored(std::uint64_t offset, Bytes bytes, client::SyncHint hint) {
   written_.from = std::min(written_.from, offset);
-  const auto attempt = [&] { return file_->write(offset, bytes); };
+  const auto attempt = [&] { return file_->write(offset, bytes, hint); };
   co_await services_.connection.persist<void>(attempt);
   view_.note_landed(offset);
   written_.size = std::max(written_.size, offset + bytes.size());

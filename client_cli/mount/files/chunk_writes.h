@@ -27,7 +27,9 @@ class ChunkWrites {
   // Becomes ready when a write has ended.
   Future<void> progress() { return progress_.wait(); }
   // The view must be up to date, and has_room() true.
-  void start(Patch patch);
+  void start(Patch patch, client::SyncHint hint = client::SyncHint::none);
+  // Whether these ranges can all start now, and are small enough to carry their sync.
+  bool can_carry_sync(const DirtyRanges& dirty) const;
 
   // In the cluster's offsets: the first byte that was written, and the end of the last chunk that was written to.
   struct Synced {
@@ -48,8 +50,8 @@ class ChunkWrites {
   std::uint64_t bytes() const { return bytes_; }        // in flight
 
  private:
-  Task<> write(Patch patch);
-  Task<> write_stored(std::uint64_t offset, Bytes bytes);
+  Task<> write(Patch patch, client::SyncHint hint);
+  Task<> write_stored(std::uint64_t offset, Bytes bytes, client::SyncHint hint = client::SyncHint::none);
   // Extends the last chunk to its full size, if `offset` lies in a later one.
   Task<> fill_last_chunk(std::uint64_t offset);
 

@@ -194,7 +194,7 @@ Task<> File::flush(bool partial_blocks) {
     }
     flush_within(growth_due_ - now);
   }
-  Result<> sent = co_await send_dirty(partial_blocks).outcome();
+  Result<> sent = co_await send_dirty(partial_blocks ? Send::everything : Send::whole_blocks).outcome();
   if (sent && partial_blocks && unreported_) sent = co_await report(false).outcome();
   note_result(sent);
   if (chunks_.unsynced() >= kUnsyncedMax) co_await save(Commit::all);
@@ -227,14 +227,10 @@ Task<> File::check_epoch() {
 
 Task<> File::try_save(Commit what) {
   co_await wait_for_lease();
-  if (appends_.unsynced()) co_await appends_.sync();
+  if (appends_.unsynced()) co_await save_appends(what);
   if (!dirty_.empty() && co_await store_in_pack(what == Commit::closing)) co_return;
-  co_await send_dirty(true);
-  if (chunks_.unsynced() > 0) {
-    const ChunkWrites::Synced synced = co_await chunks_.sync();
-    const ChunkWrites::Synced before = unreported_.value_or(ChunkWrites::Synced());
-    unreported_ = {std::min(before.from, synced.from), std::max(before.size, synced.size)};
-  }
+  co_await send_dirty(Send::for_sync);
+  if (chunks_.unsynced() > 0) note_unreported(co_await chunks_.sync());
   const bool grown = unreported_ && unreported_->size > view_.map().stored_size(view_.record().size);
   if (what == Commit::data && !grown && services_.nodes.is_fresh(node_)) {
     if (unreported_) flush_within(kReportTime);
@@ -243,16 +239,28 @@ Task<> File::try_save(Commit what) {
   }
 }
 
+// One step gives the master the size and the mtime, and its reply shows the new size here.
+Task<> File::save_appends(Commit what) {
+  const auto report_size = [this, what](std::uint64_t size) -> Task<> {
+    if (size > 0) note_unreported({MountStep::kAppended, size});
+    co_await report(what == Commit::closing && dirty_.empty() && chunks_.unsynced() == 0);
+  };
+  const std::int64_t time_ns = pending_.time_ns;
+  co_await appends_.sync(report_size);
+  note_reported(time_ns, what == Commit::closing);
+}
+
 // Writes that arrive meanwhile behind the cursor, or after the former end, wait for the next call.
-Task<> File::send_dirty(bool partial_blocks) {
+Task<> File::send_dirty(Send what) {
   if (dirty_.empty()) co_return;
   co_await view_.update();
   co_await wait_for_lease();
   const std::uint64_t end = dirty_.end();
+  const bool carries_sync = what == Send::for_sync && chunks_.can_carry_sync(dirty_);
   for (std::uint64_t at = 0; at < end;) {
     const std::optional<DirtyRanges::Range> range = dirty_.next(at);
     if (!range) break;
-    const bool due = partial_blocks || (range->offset + range->size) % DirtyRanges::kBlock == 0;
+    const bool due = what != Send::whole_blocks || (range->offset + range->size) % DirtyRanges::kBlock == 0;
     if (due && !chunks_.has_room(*range)) {
       co_await chunks_.progress();
       continue;
@@ -261,8 +269,21 @@ Task<> File::send_dirty(bool partial_blocks) {
     if (!due) continue;
     has_chunks_ = true;
     sent_end_ = std::max(sent_end_, at);
-    chunks_.start(dirty_.take(range->offset));
+    const client::SyncHint hint = carries_sync ? hint_for(*range) : client::SyncHint::none;
+    chunks_.start(dirty_.take(range->offset), hint);
   }
+}
+
+client::SyncHint File::hint_for(DirtyRanges::Range range) const {
+  const std::uint64_t chunk_size = services_.connection.chunk_size();
+  const std::optional<DirtyRanges::Range> next = dirty_.next(range.offset + range.size);
+  const bool is_last = !next || next->offset / chunk_size != range.offset / chunk_size;
+  return is_last ? client::SyncHint::after_this_write : client::SyncHint::after_more_writes;
+}
+
+void File::note_unreported(ChunkWrites::Synced synced) {
+  const ChunkWrites::Synced before = unreported_.value_or(ChunkWrites::Synced());
+  unreported_ = {std::min(before.from, synced.from), std::max(before.size, synced.size)};
 }
 
 bool File::has_grown() const { return appends_.unsynced() || std::max(dirty_.end(), sent_end_) > view_.record().size; }

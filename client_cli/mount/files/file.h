@@ -2,7 +2,7 @@
 //
 //   write ──► DirtyRanges ──┬──► small file: all of it goes to an open pack ──► `store` step
 //                           └──► ChunkWrites ──► sync ──► `set` step
-//   append ──► AppendStream ──► sync
+//   append ──► AppendStream ──► sync ──► `set` step
 //
 // Writes are accepted immediately, and are sent within a second. A file that grows is also committed once a second, so
 // that others see its size. commit() makes writes durable: a step is sent only after its data is synced. Sending,
@@ -85,10 +85,15 @@ class File {
   Task<> flush(bool partial_blocks);
   Task<> save(Commit what);
   Task<> try_save(Commit what);
+  Task<> save_appends(Commit what);
   Task<> check_epoch();
   // Fails once if a restore may have undone the last store. Later writes would leave zeros in its place.
   Result<> check_last_store();
-  Task<> send_dirty(bool partial_blocks);
+  enum class Send : std::uint8_t { whole_blocks, everything, for_sync };
+  Task<> send_dirty(Send what);
+  // For a range that is sent together with all later ones, right before a sync.
+  client::SyncHint hint_for(DirtyRanges::Range range) const;
+  void note_unreported(ChunkWrites::Synced synced);
   // Returns false if the file needs chunks of its own. `new_size` truncates or extends it.
   Task<bool> store_in_pack(bool closing, std::optional<std::uint64_t> new_size = {});
   Task<std::string> packed_content(InodeRecord base);
