@@ -46,6 +46,7 @@ class CopyOnWrite {
   Task<> repack(ChunkHandle pack, std::vector<RepackOp::Part> parts);
   // Until none of these chunks is between fence and replace.
   Task<> wait_until_readable(InodeId file, std::uint32_t first, std::uint32_t count);
+  bool delays_readers(InodeId file, std::uint32_t index) const { return moving_.contains({file, index}); }
   // Servers are copying a chunk to this handle, which no chunk has yet.
   bool is_copying(ChunkHandle handle) const;
   // Whether any copy is in progress.

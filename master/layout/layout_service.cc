@@ -8,6 +8,7 @@
 #include "base/probe.h"
 #include "master/keys/path_limit.h"
 #include "master/monitoring/counters.h"
+#include "master/packs/pack_ranges.h"
 
 namespace gfs::master {
 
@@ -22,6 +23,7 @@ constexpr Duration kPadAgain = 100ms;
 
 void LayoutService::serve() {
   endpoint_.serve<&LayoutService::locate_for_read>(*this);
+  endpoint_.serve<&LayoutService::locate_packed>(*this);
   endpoint_.serve<&LayoutService::locate_for_write>(*this);
   endpoint_.serve<&LayoutService::locate_for_append>(*this);
   endpoint_.serve<&LayoutService::chunk_sealed>(*this);
@@ -68,6 +70,24 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
     settled = std::move(readable);
   }
   if (!some) co_await std::move(settled);
+  co_return reply;
+}
+
+Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked ask, bus::Caller caller) {
+  if (ask.paths.size() > bus::LocatePacked::kPathsMax)
+    co_await fail(Code::too_large, "{} paths: at most {} are possible", ask.paths.size(), bus::LocatePacked::kPathsMax);
+  const bool is_limited = caller.sender && !caller.sender->path.empty();
+  bus::LocatePacked::Reply reply;
+  for (PackRange& range : pack_ranges(state_, ask.paths, is_limited ? PackGaps::excluded : PackGaps::bridged)) {
+    const Chunk chunk = *state_.chunks().find(range.pack);
+    std::erase_if(range.files, [this](const auto& one) { return layout_.copies.delays_readers(one.info.inode, 0); });
+    if (range.files.empty() || !check_readable(range.pack, chunk)) continue;
+    bus::ChunkLayout layout = describe(chunk, range.pack, true);
+    layout.set_part(range.begin, range.end - range.begin);
+    add_ticket(layout, caller, false);
+    if (located_) located_(range.pack);
+    reply.ranges.push_back({std::move(layout), std::move(range.files)});
+  }
   co_return reply;
 }
 

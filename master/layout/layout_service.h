@@ -14,6 +14,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/client/inode.h"
 #include "bus/messages/client/master.h"
+#include "bus/messages/client/pack.h"
 #include "bus/messages/client/snapshot.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "bus/security/keyring.h"
@@ -32,6 +33,7 @@ class LayoutService {
   void on_located(std::function<void(ChunkHandle)> located) { located_ = std::move(located); }
 
   Task<bus::LocateForRead::Reply> locate_for_read(bus::LocateForRead ask, bus::Caller caller);
+  Task<bus::LocatePacked::Reply> locate_packed(bus::LocatePacked ask, bus::Caller caller);
   Task<bus::ChunkLayout> locate_for_write(bus::LocateForWrite ask, bus::Caller caller);
   Task<bus::LocateForAppend::Reply> locate_for_append(bus::LocateForAppend ask, bus::Caller caller);
   Task<bus::Done> chunk_sealed(bus::ChunkSealed ask, bus::Caller caller);

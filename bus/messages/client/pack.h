@@ -40,4 +40,31 @@ struct FinishPack {
   GFS_FIELDS(inode, files);
 };
 
+// Asks where many packed files are, so that neighbors can be read with one request. Symbolic links are not followed.
+// The reply leaves out paths that name no packed file, files that cannot be read now, and those beyond kBytesMax.
+struct LocatePacked {
+  static constexpr std::string_view kind = "master.locate_packed";
+  static constexpr Roles senders = kAnyClient;
+  static constexpr std::size_t kPathsMax = 256;
+  static constexpr std::uint64_t kBytesMax = 8 << 20, kRangeMax = 1 << 20;
+  struct File {
+    std::uint32_t path = 0;    // the position in `paths`
+    std::uint64_t offset = 0;  // in the range
+    FileInfo info;             // without its path
+    GFS_FIELDS(path, offset, info);
+  };
+  struct Range {
+    ChunkLayout layout;  // as if the range were one packed file
+    std::vector<File> files;
+    GFS_FIELDS(layout, files);
+  };
+  struct Reply {
+    std::vector<Range> ranges;
+    GFS_FIELDS(ranges);
+  };
+  Places places() const { return {.at = {paths.begin(), paths.end()}}; }
+  std::vector<std::string> paths;
+  GFS_FIELDS(paths);
+};
+
 }  // namespace gfs::bus

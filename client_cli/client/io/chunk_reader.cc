@@ -270,14 +270,19 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
 Task<Bytes> ChunkReader::read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size) {
   std::optional<bus::ChunkLayout> layout =
       context_.layouts.find(file.inode, 0, LayoutCache::Use::read, context_.executor.now());
-  if (!layout || layout->handle != pack || !layout->ticket.empty() || layout->members.empty()) co_return Bytes();
-  const std::vector<bus::Member> members = context_.members_for(file.inode, *layout);
+  if (!layout || layout->handle != pack || !layout->ticket.empty()) co_return Bytes();
+  layout->packed = false;
+  co_return co_await read_once(std::move(file), std::move(*layout), offset, size);
+}
+
+Task<Bytes> ChunkReader::read_once(ChunkAt file, bus::ChunkLayout layout, std::uint64_t offset, std::uint64_t size) {
+  if (layout.members.empty()) co_return Bytes();
+  const std::vector<bus::Member> members = context_.members_for(file.inode, layout);
   std::optional<bus::Member> second;
   if (members.size() > 1) second = members[1];
-  layout->packed = false;
   const Instant deadline = context_.executor.now() + context_.settings.call_deadline;
-  for (Tried& one : co_await read_hedged(members.front(), std::move(second), file, *layout, offset, size, deadline)) {
-    if (one.got && one.got->version == layout->version) co_return std::move(one.got->bytes);
+  for (Tried& one : co_await read_hedged(members.front(), std::move(second), file, layout, offset, size, deadline)) {
+    if (one.got && one.got->version == layout.version) co_return std::move(one.got->bytes);
   }
   co_return Bytes();
 }

@@ -61,6 +61,8 @@ class ChunkReader {
   // Reads any range of the pack that holds a file, in a single attempt. Returns fewer bytes where the pack ends, and none
   // if the attempt fails, the file has left the pack, or the key may read only the file's part.
   Task<Bytes> read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size);
+  // Reads with this layout, in a single attempt. Returns no bytes if that fails or the layout is outdated.
+  Task<Bytes> read_once(ChunkAt file, bus::ChunkLayout layout, std::uint64_t offset, std::uint64_t size);
   // Waits until more than `known` bytes of the chunk are committed, or it is sealed, or its version has changed: then
   // true. False after `wait`. Asks the primary or, if it is down, another member, which learns of commits a moment
   // later.

@@ -9,28 +9,38 @@ namespace gfs::mirror {
 
 namespace {
 
-constexpr std::size_t kBatchFiles = 256;
+constexpr std::size_t kBatchFiles = transfer::kPackedAtOnce;
 constexpr std::uint64_t kBatchSize = 2 << 20;
 constexpr std::size_t kConcurrentReads = 16;
+
+bool is_small_and_closed(const bus::FileInfo& info) {
+  return !info.appends && info.size <= Filesystem::kSmallFile && !info.incomplete && !info.xattrs;
+}
 
 }  // namespace
 
 // Returns nothing if the file needs FileCopy.
-Task<std::optional<Filesystem::SmallFile>> SmallCopy::read(Work work) {
-  const std::unique_ptr<ClusterFile> file = co_await context_.source.open(work.name);
-  if (!file || file->info().appends || file->size() > Filesystem::kSmallFile) co_return std::nullopt;
-  if (file->info().incomplete || file->info().xattrs) co_return std::nullopt;
+Task<std::optional<Filesystem::SmallFile>> SmallCopy::read(Work work, const transfer::PackedFiles* packed) {
+  std::optional<transfer::PackedFile> file;
+  if (const auto found = packed->find(context_.source.path(work.name)); found != packed->end()) file = found->second;
+  if (!file) file = co_await read_alone(work.name);
+  if (!file || !is_small_and_closed(file->info) || has_database_header(file->bytes.view())) co_return std::nullopt;
+  const bus::Attributes attributes = context_.target.storable(entry_of(work.name, file->info));
+  co_return Filesystem::SmallFile{work.name, std::move(file->bytes), {true, attributes}};
+}
+
+Task<std::optional<transfer::PackedFile>> SmallCopy::read_alone(std::string name) {
+  const std::unique_ptr<ClusterFile> file = co_await context_.source.open(name);
+  if (!file || !is_small_and_closed(file->info())) co_return std::nullopt;
   Bytes bytes = co_await file->read(0, file->size());
-  if (has_database_header(bytes.view())) co_return std::nullopt;
   if (!file->info().packed) {
     // The size and the bytes must be of the same moment.
-    const std::unique_ptr<ClusterFile> again = co_await context_.source.open(work.name);
+    const std::unique_ptr<ClusterFile> again = co_await context_.source.open(name);
     const bool same = again && !again->info().incomplete && again->size() == file->size() &&
                       transfer::same_content(entry_of("", again->info()), entry_of("", file->info()));
     if (!same) co_return std::nullopt;
   }
-  const bus::Attributes attributes = context_.target.storable(entry_of(work.name, file->info()));
-  co_return Filesystem::SmallFile{work.name, std::move(bytes), {true, attributes}};
+  co_return transfer::PackedFile{file->info(), std::move(bytes)};
 }
 
 Task<> SmallCopy::copy_batch(std::function<void(const std::string&)> claim) {
@@ -48,10 +58,14 @@ Task<> SmallCopy::copy_batch(std::function<void(const std::string&)> claim) {
 }
 
 Task<> SmallCopy::read_and_store(std::vector<Work> batch) {
+  std::vector<std::string> paths;
+  paths.reserve(batch.size());
+  for (const Work& work : batch) paths.push_back(context_.source.path(work.name));
+  const transfer::PackedFiles packed = co_await transfer::read_packed(context_.source.filesystem(), std::move(paths));
   Semaphore slots(kConcurrentReads);
   std::vector<Task<std::optional<Filesystem::SmallFile>>> reads;
   reads.reserve(batch.size());
-  for (const Work& work : batch) reads.push_back(with_slot(slots, read(work)));
+  for (const Work& work : batch) reads.push_back(with_slot(slots, read(work, &packed)));
   std::vector<Result<std::optional<Filesystem::SmallFile>>> contents = co_await all_of(std::move(reads));
 
   std::vector<Filesystem::SmallFile> files;

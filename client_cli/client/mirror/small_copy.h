@@ -5,6 +5,7 @@
 
 #include "client_cli/client/mirror/kept_versions.h"
 #include "client_cli/client/mirror/open_copies.h"
+#include "client_cli/client/transfer/packed_reads.h"
 
 namespace gfs::mirror {
 
@@ -20,7 +21,8 @@ class SmallCopy {
 
  private:
   Task<> read_and_store(std::vector<Work> batch);
-  Task<std::optional<Filesystem::SmallFile>> read(Work work);
+  Task<std::optional<Filesystem::SmallFile>> read(Work work, const transfer::PackedFiles* packed);
+  Task<std::optional<transfer::PackedFile>> read_alone(std::string name);
   Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files, std::vector<std::string> replaced);
 
   Context& context_;

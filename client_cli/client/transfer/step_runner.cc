@@ -123,6 +123,7 @@ Result<> StepRunner::send_files(const Batch& files) {
   if (files.empty()) return {};
   if (!progress_) progress_ = host_.begin_progress(label_);
   ProgressSink& progress = *progress_;
+  if (steps_.expect) steps_.expect(files);
   std::vector<FileJob> jobs;
   Batch small;
   std::uint64_t bytes = 0;  // of the small files

@@ -24,7 +24,8 @@ struct Steps {
   std::function<void(const std::string&)> open_directory;
   // Sends at most Filesystem::kStoredAtOnce files of at most Filesystem::kSmallFile bytes each.
   std::function<Task<Moved>(Filesystem&, ProgressSink&, std::vector<Step>)> send_small;
-  Settle settle;  // after each group of files
+  std::function<void(const std::vector<const Step*>&)> expect;  // gets the files that are sent next, in their order
+  Settle settle;                                                // after each group of files
   std::function<Result<>(const std::vector<std::string>&)> sync_directories;
   std::function<Result<Alias>(const Step&)> find_alias;  // see TreePlanner::Hooks
 };
