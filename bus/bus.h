@@ -34,6 +34,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "bus/messages/client/local_sockets.h"
 #include "bus/messages/types.h"
 
 namespace gfs::bus {
@@ -155,6 +156,15 @@ class Bus {
 
   // Whether the host in this address is one of this machine's network interfaces, as far as is known without waiting.
   virtual bool is_own_host(const Address&) { return false; }
+
+  // Lets the owner of this key connect without encryption, from this machine. Errors: as for GetLocalSockets.
+  virtual Result<GetLocalSockets::Reply> offer_local_sockets(const Identity&) {
+    return fail(Code::refused, "this node has no local sockets");
+  }
+  // Dials the sockets that the node at these addresses has offered. Messages take them once they are connected, and may
+  // overtake earlier ones then. A failure is not reported.
+  virtual void use_local_sockets(const ListenAt&, const GetLocalSockets::Reply&) {}
+  virtual bool uses_local_sockets(const ListenAt&) const { return false; }
 
   // Topics are matched by prefix.
   virtual Result<> publish(std::string topic, Frames frames) = 0;

@@ -33,6 +33,7 @@
 #include "chunkserver/replica/fork_service.h"
 #include "chunkserver/replica/growth_notifier.h"
 #include "chunkserver/replica/inspect_service.h"
+#include "chunkserver/replica/local_socket_service.h"
 #include "chunkserver/replica/push_service.h"
 #include "chunkserver/replica/read_service.h"
 #include "chunkserver/replica/replica.h"
@@ -70,6 +71,7 @@ struct ChunkServer::Parts {
     ForkService forks;
     PushService pushes;
     ProbeService probes;
+    LocalSocketService local_sockets;
     QuarantineService quarantine;
     Scrubber scrubber;
     BlockRepairer repairer;
@@ -175,6 +177,7 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       forks(parts.store),
       pushes(parts.endpoint, parts.staging),
       probes(parts.endpoint, identity.server, parts.settings.chunk_size),
+      local_sockets(parts.bus, parts.bound.control, parts.settings.advertise.control),
       quarantine(parts.executor, parts.disk, parts.store, heartbeats, parts.quarantine_settings()),
       scrubber(parts.endpoint, parts.disk, parts.store, heartbeats, pace, identity.server,
                {parts.settings.scrub_pass, parts.settings.scrub_rate}),
@@ -342,6 +345,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   endpoint.serve<&HeartbeatLoop::leader_changed>(to.heartbeats);
   endpoint.serve<&ProbeService::hello>(to.probes);
   endpoint.serve<&ProbeService::probe>(to.probes);
+  endpoint.serve<&LocalSocketService::offer>(to.local_sockets);
   endpoint.serve_data<&PushService::push>(to.pushes);
 }
 

@@ -55,6 +55,7 @@ ZmqBus::~ZmqBus() {
   // Closed explicitly: the poller's list may still refer to them.
   for (auto& [address, link] : controls_) link->close();
   for (auto& [address, link] : pushes_) link->close();
+  for (auto& [address, link] : spares_) link->close();
   for (auto& listener : {router_, pull_, xpub_}) {
     if (listener) listener->close();
   }
@@ -276,6 +277,7 @@ Result<ZmqLink*> ZmqBus::link_to(ZmqLink::Kind kind, const Address& to) {
 }
 
 void ZmqBus::hang_up(const Peer& peer) {
+  if (const auto spare = spares_.extract(peer.address)) spare.mapped()->close();
   auto found = controls_.find(peer.address);
   if (found == controls_.end()) return;
   std::shared_ptr<ZmqLink> link = std::move(found->second);
@@ -300,6 +302,7 @@ ConnectionPool ZmqBus::pool() const {
 }
 
 void ZmqBus::on_link_up(ZmqLink& link) {
+  if (link.is_local()) switch_to_local(link);
   resting_.erase(link.address());
   refusals_.connected(link.address());
   ++counters_.connections;
@@ -322,7 +325,8 @@ void ZmqBus::on_link_down(ZmqLink& link, const LinkLoss& loss) {
   Address address = link.address();
   auto found = links(link.kind()).find(address);
   if (found != links(link.kind()).end() && found->second.get() == &link) links(link.kind()).erase(found);
-  if (loss.never_connected) resting_[address] = loop_.now() + random_.jitter(kRest);
+  std::erase_if(spares_, [&link](const auto& one) { return one.second.get() == &link; });
+  if (loss.never_connected && !link.is_local()) resting_[address] = loop_.now() + random_.jitter(kRest);
   log::write_limited(log::Level::debug, "link_lost", {{"peer", address}, {"reason", loss.reason}});
   if (receiver_ != nullptr && link.used())
     receiver_->on_link_lost(Peer::at(address), refusals_.judge(address, loss, keys_, loop_.now()));
@@ -346,6 +350,11 @@ void ZmqBus::sweep() {
     }
   }
   unused_.end_sweep(now);
+  std::erase_if(spares_, [this](const auto& one) {
+    const bool unused = one.second->is_connected() && !is_busy(*one.second);
+    if (unused) one.second->close();
+    return unused;
+  });
   for (const auto& [publisher, subscription] : subscriptions_) (void)number_of(publisher);  // asks for old names again
   for (std::map<Address, Instant>* times : {&resting_, &tried_})
     std::erase_if(*times, [now](const auto& one) { return one.second < now; });

@@ -12,7 +12,8 @@
 // is the id that our ROUTER gave to a connection; messages of peers that choose their own id are refused.
 //
 // With keys all connections are CURVE: encrypted, and each end proves its key. A message then says who sent it, and a key
-// that is revoked gets nothing any more, also on its open connections.
+// that is revoked gets nothing any more, also on its open connections. A client on the same machine can exchange its key
+// for a token, and then gets the same rights on a Unix socket without encryption.
 //
 // Names of hosts are looked up here (HostCache), and ZeroMQ gets numbers. A subscription follows its publisher's name
 // to another address, and takes the one that control connections to the same host use.
@@ -34,6 +35,7 @@
 #include "bus/names/own_hosts.h"
 #include "bus/security/keyring.h"
 #include "bus/security/refusals.h"
+#include "bus/zmq/keys/socket_files.h"
 #include "bus/zmq/keys/zap_door.h"
 #include "bus/zmq/unused_links.h"
 #include "bus/zmq/zmq_link.h"
@@ -62,6 +64,9 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Duration round_trip() const override { return round_trip_; }
   std::optional<Duration> round_trip_to(const Address& to) const override;
   bool is_own_host(const Address& address) override;
+  Result<GetLocalSockets::Reply> offer_local_sockets(const Identity& client) override;
+  void use_local_sockets(const ListenAt& node, const GetLocalSockets::Reply& offer) override;
+  bool uses_local_sockets(const ListenAt& node) const override;
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;
@@ -120,6 +125,8 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   void follow_publishers();
   Result<> watch_handshakes(const Address& publisher, Subscription& subscription, ZmqSocket& socket);
   void close_revoked();
+  Result<ListenAt> bind_local_sockets();
+  void switch_to_local(ZmqLink& link);
   Result<> open_events();
   Address event_address(const Address& publisher);
   void publish_again();
@@ -169,6 +176,10 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   std::shared_ptr<ZmqReceiver> xpub_;
   Links controls_;
   Links pushes_;
+  // A local link until it is connected, and then the link that it has replaced, on which replies may still arrive.
+  Links spares_;
+  SocketFiles socket_files_;
+  std::optional<Result<ListenAt>> local_sockets_;  // bound for the first client that asks
   UnusedLinks unused_{limits_};
   Duration round_trip_{};                                             // the longest of the links
   std::unordered_map<std::string, std::shared_ptr<LentBytes>> lent_;  // large answers on their way, by route

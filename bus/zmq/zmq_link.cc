@@ -69,17 +69,19 @@ bool split_frame(const Bytes& joined, Frames& frames) {
 }
 
 ZmqLink::ZmqLink(ZmqPoller& poller, HostCache& hosts, Owner& owner, Kind kind, Address address, const BusLimits& limits,
-                 Keyring* keys)
+                 Keyring* keys, LocalSocket local, PublicKey peer)
     : poller_(poller),
       owner_(owner),
       kind_(kind),
       address_(std::move(address)),
       limits_(limits),
+      local_(std::move(local)),
       keys_(keys),
+      peer_(peer),
       last_used_(poller.loop().now()),
       number_(++last_number),
       lent_(std::make_shared<LentBytes>(poller.loop())),
-      dialler_(poller.loop(), hosts, *this, address_),
+      dialler_(poller.loop(), hosts, *this, is_local() ? local_.address : address_),
       socket_(poller.loop()),
       monitor_(poller.loop()) {}
 
@@ -127,10 +129,11 @@ void ZmqLink::on_not_dialled(LinkLoss why) {
 
 Result<> ZmqLink::open_socket() {
   SocketOptions options{
-      .frame_max = limits_.frame_max, .messages_max = queue_max(), .slow_frames = address_.starts_with("tcp://")};
+      .frame_max = limits_.frame_max, .messages_max = queue_max(), .slow_frames = dialled_.starts_with("tcp://")};
   options.handshake = limits_.handshake;
   options.ping_every = limits_.ping_dialled;
-  if (!peer_.nil()) {
+  options.token = local_.token;
+  if (!peer_.nil() && !is_local()) {
     options.own = &keys_->own();
     options.peer = peer_;
   }
@@ -221,6 +224,7 @@ Bus::Traffic ZmqLink::traffic() const {
     traffic.quiet = tcp->quiet;
   } else {
     traffic.left = given_ - std::min(given_, traffic.waiting);
+    if (is_local()) traffic.quiet = poller_.loop().now() - last_heard_;
   }
   return traffic;
 }
@@ -257,6 +261,7 @@ bool ZmqLink::handle(std::size_t budget) {
     if (!socket_.is_open() || !socket_.receive(parts)) return more_to_do();
     last_used_ = poller_.loop().now();
     come_ += parts.size();
+    last_heard_ = last_used_;
     owner_.on_link_message(*this, parts);
   }
   return true;
@@ -321,7 +326,7 @@ void ZmqLink::read_events() {
     std::uint16_t event = 0;
     if (parts.count() > 0 && parts[0].size() >= sizeof event) std::memcpy(&event, parts[0].data(), sizeof event);
     if (event == ZMQ_EVENT_CONNECTED) ends_ = ends_of(parts[0]);
-    if (event == ZMQ_EVENT_CONNECTED && address_.starts_with("tcp://") && parts[0].size() >= sizeof event + 4) {
+    if (event == ZMQ_EVENT_CONNECTED && dialled_.starts_with("tcp://") && parts[0].size() >= sizeof event + 4) {
       std::memcpy(&descriptor_, parts[0].data() + sizeof event, 4);  // the event's value
     }
     int value = 0;

@@ -42,9 +42,9 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
     ~Owner() = default;
   };
 
-  // `keys`: null: the cluster has none.
+  // `keys`: null: the cluster has none. `local`: dials this socket instead of `address`; the owner of `peer` offered it.
   ZmqLink(ZmqPoller& poller, HostCache& hosts, Owner& owner, Kind kind, Address address, const BusLimits& limits,
-          Keyring* keys = nullptr);
+          Keyring* keys = nullptr, LocalSocket local = {}, PublicKey peer = {});
   ~ZmqLink() override { close(); }
 
   // Dials, now or at `not_before`. overloaded: this process is out of sockets.
@@ -56,6 +56,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
 
   Kind kind() const { return kind_; }
   const Address& address() const { return address_; }
+  bool is_local() const { return !local_.address.empty(); }
   bool waiting() const { return !queue_.empty(); }
   std::size_t queued() const { return queue_.size(); }
   bool is_connected() const { return state_ == State::connected; }
@@ -109,6 +110,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   const Kind kind_;
   const Address address_;
   const BusLimits limits_;
+  const LocalSocket local_;
 
   State state_ = State::resting;
   bool events_waiting_ = false;  // the monitor's descriptor had an edge
@@ -123,6 +125,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Instant reached_at_;                // when the transport was connected
   std::uint64_t handshake_come_ = 0;  // bytes, at the last call of handshake_moves()
   Instant last_used_;
+  Instant last_heard_{};
   const std::uint64_t number_;      // of all connections of the process
   int descriptor_ = -1;             // of the tcp connection; ZeroMQ's
   std::uint64_t given_ = 0;         // bytes that send() took

@@ -69,6 +69,8 @@ Result<> check_ipc_path(const Address& address) {
 
 }  // namespace
 
+bool is_dead_socket(const std::string& path) { return look_at(path) == IpcFile::dead; }
+
 Result<> ZmqReceiver::open(zmq::socket_type type, const SocketOptions& options) {
   Result<> opened = socket_.open(type, options, [this] { touched(); });
   if (opened) touched();

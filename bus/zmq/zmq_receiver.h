@@ -37,4 +37,7 @@ class ZmqReceiver final : public ZmqPoller::Source {
   Address inproc_;  // the inproc name that is bound, if any
 };
 
+// Whether the file is a Unix socket on which no process listens.
+bool is_dead_socket(const std::string& path);
+
 }  // namespace gfs::bus

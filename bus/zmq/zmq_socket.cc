@@ -118,6 +118,10 @@ void set_options(zmq::socket_t& socket, zmq::socket_type type, const SocketOptio
     socket.set(option::maxmsgsize, static_cast<std::int64_t>(options.frame_max));
   }
   if (options.own != nullptr) set_keys(socket, options);
+  if (!options.token.empty()) {
+    socket.set(option::plain_username, "token");
+    socket.set(option::plain_password, options.token);
+  }
   // Without it a ROUTER drops messages for unknown peers silently.
   if (type == socket_type::router) socket.set(option::router_mandatory, true);
   if (type == socket_type::xpub) socket.set(option::xpub_verbose, true);
@@ -201,6 +205,14 @@ Result<Address> ZmqSocket::bind(const Address& address) {
   } catch (const zmq::error_t& error) {
     return fail(error_of(error, "listen on " + address));
   }
+}
+
+// Each address keeps the options that the socket had when it was bound.
+Result<Address> ZmqSocket::bind_for_tokens(const Address& address) {
+  socket_.set(zmq::sockopt::plain_server, true);
+  Result<Address> bound = bind(address);
+  socket_.set(zmq::sockopt::curve_server, true);
+  return bound;
 }
 
 void ZmqSocket::unbind(const Address& address) {

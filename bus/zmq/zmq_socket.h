@@ -70,6 +70,7 @@ struct SocketOptions {
   std::string domain = {};
   Duration handshake = BusLimits().handshake;  // a peer that says nothing holds a descriptor for so long
   Duration ping_every = kPingEvery;
+  std::string token = {};  // a dialler presents it instead of a key
 };
 
 // Bytes of this process that ZeroMQ holds uncopied, on their way out. ZeroMQ's own limits count messages, not bytes.
@@ -91,6 +92,8 @@ class ZmqSocket {
 
   // Gives the address really bound. invalid_argument, in_use, read_only (no permission), overloaded.
   Result<Address> bind(const Address& address);
+  // For a listener with keys: connections at this further address present a token, and are not encrypted.
+  Result<Address> bind_for_tokens(const Address& address);
   void unbind(const Address& address);
   Result<> connect(const Address& address);
   // Opens `events` as a PAIR that receives this socket's connection events, one message each.

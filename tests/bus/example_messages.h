@@ -530,6 +530,11 @@ void each_example_message(Visit&& visit) {
   const FinishPack::File packed{"/a/b", 4096, 100, true, attributes};
   visit("master.finish_pack", FinishPack{inode, {packed}});
   visit("master.finish_pack.reply", FinishPack::Reply{1, 3, "/a/c exists already"});
+  visit("master.locate_packed", LocatePacked{{"/a/b", "/a/c"}});
+  visit("master.locate_packed.reply", LocatePacked::Reply{{{ChunkLayout(), {{1, 4096, FileInfo()}}}}});
+  visit("chunk.local_sockets", GetLocalSockets{});
+  visit("chunk.local_sockets.reply",
+        GetLocalSockets::Reply{{"ipc:///run/gfs-chunkserver/1", "one"}, {"ipc:///run/gfs-chunkserver/2", "two"}});
   visit("master.make_link", MakeLink{"/a/l", "../b", true, attributes});
   visit("master.set_attributes", SetAttributes{"/a/b", attributes});
   visit("master.list_tree", ListTree{"/a", "b/c", 10});

@@ -32,6 +32,9 @@ class NodeBus final : public Bus {
   void connect_ahead(const Address& to, Port port) override;
   Duration round_trip() const override;
   std::optional<Duration> round_trip_to(const Address& to) const override;
+  Result<GetLocalSockets::Reply> offer_local_sockets(const Identity& client) override {
+    return keyed().offer_local_sockets(client);
+  }
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;

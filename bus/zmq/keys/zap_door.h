@@ -24,6 +24,10 @@ class ZapDoor {
   // The ZAP domain to set in SocketOptions.
   const std::string& domain() const { return domain_; }
 
+  // Returns a password that admits one PLAIN connection as the owner of this key, if the key is still authorized then.
+  // overloaded: the key has too many unused tokens.
+  Result<std::string> issue_token(const PublicKey& key, Duration valid);
+
   // How many connections this process has refused for their key.
   static std::uint64_t refused();
 

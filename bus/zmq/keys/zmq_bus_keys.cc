@@ -55,7 +55,7 @@ void ZmqBus::follow_keys(bool revoked) {
   follow_publishers();
   if (!revoked) return;
   close_revoked();
-  for (Links* all : {&controls_, &pushes_}) {
+  for (Links* all : {&controls_, &pushes_, &spares_}) {
     const Links before = *all;
     for (const auto& [address, link] : before) {
       if (!link->peer().nil() && keys_->find(link->peer()) == nullptr) link->revoked();

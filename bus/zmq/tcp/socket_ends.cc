@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <array>
 #include <cstring>
@@ -52,6 +53,9 @@ std::string peer_of(int descriptor) {
   sockaddr_storage name{};
   socklen_t size = sizeof name;
   if (descriptor < 0 || ::getpeername(descriptor, reinterpret_cast<sockaddr*>(&name), &size) != 0) return {};
+  // The peer of a Unix socket has no name, but the socket has an inode.
+  if (struct stat status{}; name.ss_family == AF_UNIX && ::fstat(descriptor, &status) == 0)
+    return std::to_string(status.st_ino);
   if (name.ss_family != AF_INET && name.ss_family != AF_INET6) return {};
   return {reinterpret_cast<const char*>(&name), size};
 }

@@ -44,8 +44,11 @@ std::vector<bus::Member> Context::members_for(InodeId file, const bus::ChunkLayo
   const auto is_near = [&](const bus::Member& one) {
     return bus.round_trip_to(one.control).value_or(bus.round_trip()) < kLongLink;
   };
-  if (layout.packed || std::ranges::any_of(layout.members, is_near)) return replicas.order(layout, executor.now());
-  return replicas.order_for_file(layout, file, executor.now());
+  std::vector<bus::Member> members = layout.packed || std::ranges::any_of(layout.members, is_near)
+                                         ? replicas.order(layout, executor.now())
+                                         : replicas.order_for_file(layout, file, executor.now());
+  if (settings.keys && !members.empty()) local_servers.note_use(members.front());
+  return members;
 }
 
 Duration Context::network_time(const bus::Member& member) {

@@ -13,6 +13,7 @@
 #include "client_cli/client/cluster/hedge_clock.h"
 #include "client_cli/client/cluster/job_attempts.h"
 #include "client_cli/client/cluster/layout_cache.h"
+#include "client_cli/client/cluster/local_servers.h"
 #include "client_cli/client/cluster/master_client.h"
 #include "client_cli/client/cluster/replica_choice.h"
 #include "client_cli/client/cluster/write_floors.h"
@@ -77,6 +78,7 @@ struct Context {
   Meter& meter = master.meter();
   LayoutCache layouts;
   ReplicaChoice replicas;
+  LocalServers local_servers{endpoint};
   HedgeClock hedges;
   WriteFloors floors;
   JobAttempts jobs;
