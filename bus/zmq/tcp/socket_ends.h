@@ -9,7 +9,7 @@ namespace gfs::bus {
 // `connected`: the first frame of a ZMQ_EVENT_CONNECTED. Empty if the connection has gone since, or is not over IP.
 Bus::Ends ends_of(const Bytes& connected);
 
-// Returns the peer address of a TCP socket, or an empty string. Callers use it to detect a reused descriptor.
+// Identifies the peer of a socket, or returns an empty string. Callers use it to detect a reused descriptor.
 std::string peer_of(int descriptor);
 
 }  // namespace gfs::bus

@@ -227,7 +227,7 @@ Task<> File::check_epoch() {
 
 Task<> File::try_save(Commit what) {
   co_await wait_for_lease();
-  if (appends_.unsynced()) co_await save_appends(what);
+  if (appends_.unsynced()) co_await save_appends();
   if (!dirty_.empty() && co_await store_in_pack(what == Commit::closing)) co_return;
   co_await send_dirty(Send::for_sync);
   if (chunks_.unsynced() > 0) note_unreported(co_await chunks_.sync());
@@ -240,14 +240,16 @@ Task<> File::try_save(Commit what) {
 }
 
 // One step gives the master the size and the mtime, and its reply shows the new size here.
-Task<> File::save_appends(Commit what) {
-  const auto report_size = [this, what](std::uint64_t size) -> Task<> {
-    if (size > 0) note_unreported({MountStep::kAppended, size});
-    co_await report(what == Commit::closing && dirty_.empty() && chunks_.unsynced() == 0);
+Task<> File::save_appends() {
+  std::optional<std::int64_t> reported_ns;
+  const auto report_size = [&](std::uint64_t size) -> Task<> {
+    if (size == 0) co_return co_await view_.refresh();
+    note_unreported({MountStep::kAppended, size});
+    if (!incomplete()) reported_ns = pending_.time_ns;  // else a second step may have to complete the file
+    co_await report(false);
   };
-  const std::int64_t time_ns = pending_.time_ns;
   co_await appends_.sync(report_size);
-  note_reported(time_ns, what == Commit::closing);
+  if (reported_ns) note_reported(*reported_ns, false);
 }
 
 // Writes that arrive meanwhile behind the cursor, or after the former end, wait for the next call.

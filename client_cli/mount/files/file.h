@@ -85,7 +85,7 @@ class File {
   Task<> flush(bool partial_blocks);
   Task<> save(Commit what);
   Task<> try_save(Commit what);
-  Task<> save_appends(Commit what);
+  Task<> save_appends();
   Task<> check_epoch();
   // Fails once if a restore may have undone the last store. Later writes would leave zeros in its place.
   Result<> check_last_store();
