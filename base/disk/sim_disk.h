@@ -35,10 +35,11 @@ class SimDisk {
     Duration sync_max = {};        // a sync takes between half of this and all of it longer than other operations
     Duration direct_per_mib = {};  // a direct write waits for the device: this much longer for each MiB
     double read_error = 0;
-    double write_error = 0;  // the bytes may be written all the same
-    double sync_error = 0;   // later syncs then skip some of the unwritten bytes, as with real kernels
-    bool fail_all = false;   // the disk is gone: io_error for everything
-    bool read_only = false;  // every change fails with read_only
+    double write_error = 0;    // the bytes may be written all the same
+    double sync_error = 0;     // later syncs then skip some of the unwritten bytes, as with real kernels
+    bool fail_all = false;     // the disk is gone: io_error for everything
+    bool read_only = false;    // every change fails with read_only
+    Duration sync_fixed = {};  // added to each sync, so that the time of an operation counts its syncs in sequence
   };
 
   SimDisk(SimExecutor& world, std::uint64_t seed);

@@ -30,6 +30,7 @@ void SimMount::start(std::unique_ptr<Operation> operation, std::uint64_t direct)
     latency += Duration(static_cast<Duration::rep>(random().below(span + 1)));
   }
   if (operation->kind == Kind::sync && faults.sync_max > Duration::zero()) latency += random().jitter(faults.sync_max);
+  if (operation->kind == Kind::sync) latency += faults.sync_fixed;
   latency += faults.direct_per_mib * static_cast<Duration::rep>(direct) / (1 << 20);
   std::uint64_t number = ++last_number_;
   in_flight_.emplace(number, std::move(operation));

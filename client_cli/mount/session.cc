@@ -77,11 +77,11 @@ Task<> Session::close() {
   if (!done && done.error().code != Code::not_found) co_await fail(Error(done.error()));
 }
 
-Task<Session::Applied> Session::submit(MountStep step, Duration delay) {
+Task<Session::Applied> Session::submit(MountStep step, Duration delay, std::uint64_t epoch) {
   note_activity();
   if (step.time_ns == 0) step.time_ns = connection_.time_ns();
   std::erase_if(waiting_, [](const Waiting& one) { return one.promise.abandoned(); });
-  waiting_.push_back({std::move(step), {}});
+  waiting_.push_back({std::move(step), {}, epoch});
   Future<Applied> applied = waiting_.back().promise.future();
   std::optional<ScopedTimer> due;
   if (delay > Duration::zero()) {
@@ -123,7 +123,10 @@ std::vector<Session::Waiting> Session::take_batch() {
 
 Task<> Session::send(std::vector<Waiting>* batch) {
   bus::MountApply ask{description_.mount, term_, ++last_batch_, {}};
-  for (const Waiting& one : *batch) ask.steps.push_back(one.step);
+  for (const Waiting& one : *batch) {
+    ask.steps.push_back(one.step);
+    ask.epochs.push_back(one.epoch);
+  }
   const auto is_same_term = [this, &ask] { return ask.mount == description_.mount && ask.term == term_; };
   const Instant asked = connection_.now();  // not of a repeat, which is answered even after the locks are lost
   Result<bus::MountApply::Reply> reply = co_await connection_.ask_once(ask).outcome();

@@ -51,8 +51,8 @@ class Session {
   // Cancels its tasks, which may refer to the observer.
   void stop() { group_.cancel(); }
   // A step whose caller goes away is dropped, unless it has been sent.
-  // For up to `delay`, it waits for another step to share a batch with.
-  Task<Applied> submit(MountStep step, Duration delay = {});
+  // For up to `delay`, it waits for another step to share a batch with. `epoch`: as in MountApply::epochs.
+  Task<Applied> submit(MountStep step, Duration delay = {}, std::uint64_t epoch = 0);
   // Sends the delayed steps, and waits for all steps that have been submitted.
   Task<> barrier();
 
@@ -72,6 +72,7 @@ class Session {
   struct Waiting {
     MountStep step;
     Promise<Applied> promise;
+    std::uint64_t epoch = 0;
   };
 
   Task<> begin();

@@ -102,6 +102,9 @@ Task<bus::MountApply::Reply> SessionService::apply(bus::MountApply ask, bus::Cal
     // The refusal goes through the log, because another copy of this batch may be on its way there.
     if (step.kind == bus::MountStep::Kind::store && !packs_.may_store(step, caller)) step.pack = {};
   }
+  for (std::size_t i = 0; i < std::min(ask.steps.size(), ask.epochs.size()); ++i) {
+    if (ask.steps[i].kind == bus::MountStep::Kind::set && !state_.check_epoch(ask.epochs[i])) ask.steps[i].flags = 0;
+  }
   op.steps = ask.steps;
   const Decision decision = co_await journal_.commit(std::move(op), {}, 0, caller.index);
   bus::MountApply::Reply reply;

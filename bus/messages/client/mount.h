@@ -249,7 +249,10 @@ struct MountApply {
   std::uint64_t mount = 0, term = 0;  // the first term is 1
   std::uint64_t number = 0;
   std::vector<MountStep> steps;
-  GFS_FIELDS(mount, term, number, steps);
+  // By step, or empty: the log epoch in which the mount found the chunks that it has written to; 0: any. In another epoch
+  // a restore may have lost them, so the step's flags are ignored. The mount sees that from the stamp.
+  std::vector<std::uint64_t> epochs = {};
+  GFS_FIELDS(mount, term, number, steps, epochs);
 };
 
 // What a mount reports about itself.

@@ -365,6 +365,7 @@ Task<std::string> File::packed_content(InodeRecord base) {
 }
 
 Task<> File::report(bool closing) {
+  const std::uint64_t epoch = unreported_ ? bus::epoch_of(node_.stamp) : 0;
   co_await check_epoch();  // the size must not cover chunks that a restore has lost
   MountStep step = pending_.step(view_.inode());
   if (closing && incomplete()) step.flags |= MountStep::kComplete;
@@ -375,7 +376,11 @@ Task<> File::report(bool closing) {
     step.size = unreported_->size;
   }
   const std::int64_t time_ns = step.time_ns;
-  (void)co_await services_.session.submit(std::move(step));
+  const Session::Applied applied = co_await services_.session.submit(std::move(step), {}, epoch);
+  if (epoch != 0 && bus::epoch_of(applied.stamp) > epoch) {
+    co_await view_.refresh();
+    co_return co_await report(closing);
+  }
   unreported_.reset();
   if (chunks_.unsynced() == 0) sent_end_ = 0;
   note_reported(time_ns, closing);

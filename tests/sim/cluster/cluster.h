@@ -98,6 +98,7 @@ class Cluster {
   const ClientKey& admin_key() const { return admin_key_; }
 
   SimDisk& disk(int chunkserver) { return *servers_[chunkserver].disk; }
+  SimDisk& master_disk(int number) { return *masters_[number].disk; }
   MasterLogs master_logs() const;
   // The chunkserver must run.
   bus::BusCounters gossip_counters(int chunkserver) const;
