@@ -21,7 +21,8 @@ static long delay_ms(void) {
 }
 
 static int delayed(long call, int file) {
-  for (long waited = 0; waited < delay_ms(); waited += kStepMs) usleep(kStepMs * 1000);
+  for (long waited = 0, left = 0; (left = delay_ms() - waited) > 0; waited += kStepMs)
+    usleep((useconds_t)(left < kStepMs ? left : kStepMs) * 1000);
   return (int)syscall(call, file);
 }
 

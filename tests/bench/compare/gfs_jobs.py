@@ -1,6 +1,7 @@
 """The jobs of gfs. Each function starts a new cluster in `directory`."""
 
 import json
+import os
 import statistics
 from pathlib import Path
 
@@ -13,10 +14,11 @@ from workload import FAR_ROUND_TRIP, MIB, SMALL, SMALL_FILES, Workload
 APPENDS = ((measure.APPEND_ONE, 1, 1, 3000), (measure.APPEND_MANY, 16, 1, 20000),
            (measure.APPEND_PIPELINED, 1, 512, 60000))  # the metric, writers, records in flight, records in all
 COUNTING_ROUND_TRIP = 0.050
+TREE_FILES = 2000
 
 
 def on_loopback(programs: Path, keys: bool, work: Workload, directory: Path) -> Samples:
-    if not work.jobs & {"large", "small", "append"}:
+    if not work.jobs & {"large", "small", "append", "tree"}:
         return
     with Daemons(directory) as daemons:
         cluster = GfsCluster(daemons, programs, keys)
@@ -29,12 +31,33 @@ def on_loopback(programs: Path, keys: bool, work: Workload, directory: Path) -> 
                 result = cluster.json("bench", "append", "--size", SMALL, "--count", count, "--writers", writers,
                                       "--in-flight", in_flight)
                 yield metric, result[0]["per_second"]
+        if "tree" in work.jobs:
+            store_tree(cluster, directory)
+            yield from read_tree(cluster, directory / "copies")
         if "large" in work.jobs:
             yield from per_gib(lambda: cluster.cli("put", work.large, "/large"), work.size, measure.WRITE_CPU,
                                measure.WRITE_TIME)
             measure.evict(directory)
             yield from per_gib(lambda: cluster.cli("cat", "/large", keep_output=False), work.size, measure.READ_CPU,
                                measure.READ_TIME)
+
+
+def store_tree(cluster: GfsCluster, directory: Path) -> None:
+    for number in range(TREE_FILES):
+        path = directory / f"tree/{number // 100}/{number}"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(os.urandom(SMALL))
+    cluster.cli("put", "-r", directory / "tree", "/tree")
+
+
+def read_tree(cluster: GfsCluster, copies: Path) -> Samples:
+    """Copies the tree of store_tree() into a new directory beside the original."""
+    (copies / "mirror").mkdir(parents=True)
+    mirror = ["--to", "local", "--once", "--name", copies.name]
+    for metric, verb, options in ((measure.TREE_GET, "get", ["-r"]), (measure.TREE_MIRROR, "mirror", mirror)):
+        os.sync()
+        yield metric, TREE_FILES / seconds_of(lambda: cluster.cli(verb, *options, "/tree", copies / verb))
+        measure.run(["diff", "-r", "--exclude", ".gfs-*", copies.parent / "tree", copies / verb])
 
 
 def embedded(programs: Path, work: Workload, directory: Path) -> Samples:

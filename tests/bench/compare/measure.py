@@ -4,7 +4,7 @@ import os
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 STEP_SECONDS = 600  # the most that one command may take
@@ -59,9 +59,23 @@ MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("random-4k cold", "random 4 KiB reads", "reads/s"),
     ("sqlite-delete", "SQLite, rollback journal", "commits/s"),
     ("sqlite-wal", "SQLite, WAL", "commits/s"),
-    ("append-lines", "appended lines", "lines/s"))}
+    ("append-lines", "appended lines", "lines/s"),
+    ("fsync-pages", "fsync of 32 pages", "syncs/s"),
+    ("fsync-append", "append with fsync", "syncs/s"),
+    ("fsync-100k", "files of 100 KiB with fsync", "files/s"))}
+TREE_GET = Metric("get -r of 4 KiB files", "files/s", True)
+TREE_MIRROR = Metric("mirror of 4 KiB files", "files/s", True)
+READ_TRAFFIC = Metric("network bytes of a large read", "% of the data", False)
+# By operation: what one machine writes to its device, and how often it flushes.
+WEAR = {job: (Metric(f"wear: {job}", "KiB", False), Metric(f"flushes: {job}", "count", False))
+        for job in ("unlink", "append with fsync", "SQLite commit", "echo >> once a second")}
+# In the edge profile, by where the client runs and by the plain metric.
+PLACES = ("local", "remote")
+AT_PLACE = {(place, metric): replace(metric, name=f"{place} {metric.name}")
+            for place in PLACES for metric in (*MOUNT_JOBS.values(), TREE_GET, TREE_MIRROR, READ_TRAFFIC)}
 METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
            LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT,
+           TREE_GET, TREE_MIRROR, *AT_PLACE.values(), *(metric for pair in WEAR.values() for metric in pair),
            JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000])
 
 Samples = Iterator[tuple[Metric, float]]
@@ -99,10 +113,11 @@ def wait_for(what: str, attempt: Callable[[], object], seconds: float = 90) -> N
 
 
 class Daemons:
-    """Background processes, each with a log file. They are killed at the end of the `with` block."""
+    """Background processes, each with a log file. They are killed at the end of the `with` block. Each command
+    begins with `prefix`."""
 
-    def __init__(self, directory: Path) -> None:
-        self.directory = directory
+    def __init__(self, directory: Path, prefix: Sequence[str] = ()) -> None:
+        self.directory, self.prefix = directory, prefix
         self.processes: list[subprocess.Popen[bytes]] = []
 
     def __enter__(self) -> "Daemons":
@@ -117,8 +132,8 @@ class Daemons:
         """Returns when the log contains `ready`."""
         log = self.directory / f"{name}.log"
         with log.open("wb") as file:
-            self.processes.append(subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, stdout=file,
-                                                   stderr=file, cwd=self.directory))
+            self.processes.append(subprocess.Popen([*self.prefix, *map(str, command)], stdin=subprocess.DEVNULL,
+                                                   stdout=file, stderr=file, cwd=self.directory))
         process = self.processes[-1]
         wait_for(f"{name} to start", lambda: ready in log.read_text(errors="replace") or process.poll() is not None)
         if process.poll():

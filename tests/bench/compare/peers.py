@@ -4,42 +4,50 @@ import http.client
 import os
 import threading
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 import measure
+from far_network import Machine
 from measure import Daemons, Failed, Samples, per_gib, run, wait_for
 from workload import Workload, small_files
 
 ADDRESS = "10.9.9.1"  # main.py adds it to the loopback device; MooseFS accepts no chunkserver on 127.0.0.1
 
 
-def start_moosefs(daemons: Daemons, mounts: list[Path]) -> None:
+def start_moosefs(daemons: Daemons, mounts: list[Path], syncs: bool = True,
+                  servers: Sequence[Machine] = (Machine(ADDRESS),) * 3) -> None:
+    """With `syncs`, the master syncs its log, and chunkservers sync before they close a chunk. By default they do
+    neither. The master and the mounts run on the first server."""
     root = daemons.directory
 
-    def serve(program: str, name: str, ready: str, **settings: object) -> None:
+    def serve(machine: Machine, program: str, name: str, ready: str, **settings: object) -> None:
         settings |= {"WORKING_USER": "root", "WORKING_GROUP": "root", "NICE_LEVEL": 0, "DATA_PATH": root / name}
         (root / f"{name}.cfg").write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
-        daemons.start(name, [program, "-f", "-c", root / f"{name}.cfg", "start"], ready)
+        daemons.start(name, [*machine.enter, program, "-f", "-c", root / f"{name}.cfg", "start"], ready)
 
     (root / "master").mkdir()
     (root / "master/metadata.mfs").write_text("MFSM NEW")
     (root / "exports").write_text("* / rw,alldirs,admin,maproot=0:0\n")
-    serve("mfsmaster", "master", "initialized properly", EXPORTS_FILENAME=root / "exports", CHANGELOG_SAVE_MODE=2)
-    for number in range(3):
+    first = servers[0]
+    serve(first, "mfsmaster", "master", "initialized properly", EXPORTS_FILENAME=root / "exports",
+          CHANGELOG_SAVE_MODE=2 if syncs else 0)
+    for number, machine in enumerate(servers):
         name = f"chunkserver-{number}"
         (root / name / "disk").mkdir(parents=True)
         (root / f"{name}.disks").write_text(f"{root}/{name}/disk\n")
-        serve("mfschunkserver", name, "connected to Master", HDD_CONF_FILENAME=root / f"{name}.disks",
-              HDD_FSYNC_BEFORE_CLOSE=1, MASTER_HOST=ADDRESS, CSSERV_LISTEN_PORT=9422 + number)
+        serve(machine, "mfschunkserver", name, "connected to Master", HDD_CONF_FILENAME=root / f"{name}.disks",
+              HDD_FSYNC_BEFORE_CLOSE=int(syncs), MASTER_HOST=first.address, CSSERV_LISTEN_PORT=9422 + number)
     for mount in mounts:
         mount.mkdir()
-        daemons.start(mount.name, ["mfsmount", "-f", "-H", ADDRESS, "-o", "mfsnice=0", mount], "my st_dev")
-    run(["mfssetgoal", "-r", "3", mounts[0]])
+        daemons.start(mount.name, [*first.enter, "mfsmount", "-f", "-H", first.address, "-o", "mfsnice=0", mount],
+                      "my st_dev")
+    run([*first.enter, "mfssetgoal", "-r", "3", mounts[0]])
 
     def has_three_replicas() -> bool:
         probe = mounts[0] / f"probe-{time.monotonic_ns()}"
         probe.write_text("x")
-        return "3 copies" in run(["mfscheckfile", probe])
+        return "3 copies" in run([*first.enter, "mfscheckfile", probe])
 
     wait_for("three replicas in MooseFS", has_three_replicas)
 

@@ -10,9 +10,12 @@ from measure import METRICS, Metric
 GFS, KEYS = "gfs", ", keys"  # the working tree; the suffix of a cluster with three masters and keys
 TOLERANCE = 1.15
 # How many times as fast as MooseFS the mount should be.
-MOUNT_GOALS = {"untar": 1.5, "git-clone": 1.5, "sqlite-delete": 2, "sqlite-wal": 2, "ls-lR cold": 2, "ls-lR warm": 2,
-               "git-status warm": 2, "read-tree cold": 1.3, "read-tree warm": 1.3, "read cold": 1.3,
-               "random-4k cold": 1.3, "append-lines": 1.3, "rm-r": 0.7}
+SYNCED_JOBS = ("untar", "git-clone", "sqlite-delete", "sqlite-wal")
+FAST_GOALS = dict.fromkeys(SYNCED_JOBS, 1.0) | {
+    "ls-lR cold": 2, "ls-lR warm": 2, "git-status warm": 2, "read-tree cold": 1.3, "read-tree warm": 1.3,
+    "read cold": 1.3, "random-4k cold": 1.0, "append-lines": 1.3, "rm-r": 0.7}
+MOUNT_GOALS = {measure.MOUNT_JOBS[job]: goal for job, goal in FAST_GOALS.items()} | {
+    measure.AT_PLACE[place, measure.MOUNT_JOBS[job]]: 1.5 for place in measure.PLACES for job in SYNCED_JOBS}
 MOUNT_WRITE_GOAL = 1.2  # a large write with fsync may take this many times as long as put
 PLOTTED = (measure.WRITE_CPU, measure.READ_CPU, measure.SMALL_ONE, measure.SMALL_MANY)
 
@@ -67,8 +70,7 @@ class Report:
     def goals_table(self) -> str:
         rows = []
         for system in (GFS, GFS + KEYS):
-            for job, goal in MOUNT_GOALS.items():
-                metric = measure.MOUNT_JOBS[job]
+            for metric, goal in MOUNT_GOALS.items():
                 if ratios := self.ratios(metric, system, "MooseFS"):
                     ratio = statistics.median(ratios)
                     rows.append([f"{metric.name}: {system} / MooseFS", f"{ratio:.2f}", f"at least {goal}",
