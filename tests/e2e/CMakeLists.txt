@@ -40,6 +40,7 @@ gfs_e2e(network_changes network Boards.test_a_server_whose_packets_to_the_master
 gfs_e2e(group_commands group/commands Coverage MachineOff)
 gfs_e2e(group_limited_key group/commands LimitedKey)
 gfs_e2e(group_key_files group/key_files)
+gfs_e2e(group_local_socket group/local_socket)
 gfs_e2e(group_joining group/joining)
 gfs_e2e(group_recovery group/recovery)
 gfs_e2e(group_timing group/timing)

@@ -60,5 +60,14 @@ TEST_F(MasterGroupTest, AReplacedMasterKnowsPastEvents) {
   EXPECT_EQ(events->front().index, 1u);
 }
 
+TEST_F(MasterGroupTest, CollectionContinuesWhenTheLeadersMachineFails) {
+  start_group();
+  world.run_for(60s);
+  cluster->kill_master(cluster->leader());
+  cluster->kill_chunkserver(0);
+  world.run_for(8s);
+  EXPECT_EQ(world.run(filesystem->collection_status(), 60s).value().held_back, "");
+}
+
 }  // namespace
 }  // namespace gfs::sim

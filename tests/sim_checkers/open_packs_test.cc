@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "bus/messages/client/open_pack.h"
+#include "client_cli/client/transfer/packed_reads.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -65,7 +66,7 @@ TEST_F(OpenPacksTest, AFileCostsTwoRequestsAndOneLogEntry) {
   expect_intact({"/a", "/b"});
 }
 
-TEST_F(OpenPacksTest, OnlyALargeWriteNeedsASecondRoundToBeSynced) {
+TEST_F(OpenPacksTest, NoFileNeedsASecondRoundToBeSynced) {
   start(3);
   ASSERT_TRUE(store("/a"));
   watch_requests();
@@ -73,7 +74,7 @@ TEST_F(OpenPacksTest, OnlyALargeWriteNeedsASecondRoundToBeSynced) {
   EXPECT_EQ(servers_requests["replica.apply"], 2);
   EXPECT_EQ(servers_requests["replica.sync"], 0);
   ASSERT_TRUE(run(store_in(*filesystem, "/c", std::string(100'000, 'c'))));
-  EXPECT_EQ(servers_requests["replica.sync"], 2);
+  EXPECT_EQ(servers_requests["replica.sync"], 0);
 }
 
 TEST_F(OpenPacksTest, ConcurrentFilesShareAWrite) {
@@ -313,6 +314,19 @@ TEST_F(OpenPacksTest, WithoutAPackTheFileGetsAChunkAndEmptyPacksAreDropped) {
   EXPECT_GE(requests["master.open_pack"], 2);
   world.run_for(30s);
   EXPECT_EQ(run(filesystem->status()).value().chunks_total, 3U) << "two files, and the pack that is still open";
+}
+
+TEST_F(OpenPacksTest, NeighborsAreReadWithOneRequest) {
+  start(3);
+  ASSERT_TRUE(store("/a") && store("/b") && store("/c") && store("/d") && put("/b", "no longer packed"));
+  watch_requests();
+  const transfer::PackedFiles files =
+      run(transfer::read_packed(*filesystem, {"/d", "/b", "/", "/none", "/a", "/c"})).value();
+  EXPECT_EQ(requests, (Requests{{"chunk.read", 1}, {"master.locate_packed", 1}}));
+  EXPECT_EQ(files.size(), 3U);
+  for (const auto& [path, one] : files) EXPECT_EQ(one.bytes.view(), path);
+  lost = "chunk.read";
+  EXPECT_TRUE(run(transfer::read_packed(*filesystem, {"/a", "/c"})).value().empty());
 }
 
 }  // namespace

@@ -48,6 +48,7 @@ class LogStoreTest : public testing::Test {
     ASSERT_TRUE(world.run(log.format(cluster, 1)));
     ASSERT_TRUE(open(log));
     append(log, batches, size);
+    ASSERT_TRUE(world.run(log.remove_padding()));
   }
   void append(LogStore& log, int batches, int size = 1) {
     for (int i = 0; i < batches; ++i) {
@@ -600,6 +601,29 @@ TEST_F(LogStoreTest, AnIdentityIsReadBackAndDamageIsFound) {
     EXPECT_FALSE(decode_identity(Bytes::of(flipped))) << at;
     EXPECT_FALSE(decode_identity(Bytes::of(text.substr(0, at)))) << at;
   }
+}
+
+TEST_F(LogStoreTest, ZerosAheadAreTheEndButZerosInTheMiddleAreDamage) {
+  fill(0);
+  LogStore log(*disk, random, settings);
+  ASSERT_TRUE(open(log));
+  append(log, 20);
+  const std::size_t size = file(kFirst).size();
+  append(log, 20);
+  const std::string padded = file(kFirst);
+  EXPECT_EQ(padded.size(), size);
+  put_file(kFirst, std::string(padded).replace(1024, 512, 512, '\0'));
+  expect_refused("a zeroed sector", {"is damaged at offset"});
+  put_file(kFirst, padded);
+  expect_ops(reopen().value(), 40);
+}
+
+TEST_F(LogStoreTest, OnlyTheLastSegmentHasZeros) {
+  settings.segment_max = 4096;
+  fill(100);
+  const auto ops = reopen();
+  ASSERT_TRUE(ops) << ops.error().text();
+  expect_ops(*ops, 100);
 }
 
 }  // namespace

@@ -288,5 +288,19 @@ TEST_F(ServerTableTest, I32_ASessionOutlivesWhatTheMasterThinksOfTheServer) {
   EXPECT_EQ(table.answered_last(ask.server), kStart + 5s);
 }
 
+TEST(SpaceOfAServer, TheDelayEndsWhenDeletedReplicasMakeRoom) {
+  ServerSpace space;
+  const Instant now = Instant() + 2h;
+  const auto takes_replicas_with = [&](std::uint64_t free, std::uint64_t used) {
+    space.note({.capacity = 1000, .free = free, .chunk = 10}, false, now);
+    space.note_used(used, now);
+    return space.takes_replicas(now);
+  };
+  EXPECT_FALSE(takes_replicas_with(5, 900));
+  EXPECT_FALSE(takes_replicas_with(50, 900)) << "another program has freed the space, and may take it again";
+  EXPECT_FALSE(takes_replicas_with(15, 890));
+  EXPECT_TRUE(takes_replicas_with(30, 875));
+}
+
 }  // namespace
 }  // namespace gfs::master

@@ -1,0 +1,167 @@
+// The syncs and round trips that small operations on a mount need in sequence, with three masters and keys.
+#include <gtest/gtest.h>
+
+#include <cmath>
+
+#include "base/log.h"
+#include "tests/sim/mount/mount_process.h"
+#include "tests/sim/scenarios/liveness.h"
+
+namespace gfs::sim::mounts {
+namespace {
+
+struct MountCosts : testing::Test {
+  static constexpr Duration kUnit = 4ms;
+  static constexpr int kRepeats = 8;
+  using Operation = std::function<Task<>(int round)>;
+
+  static Plan site_plan() {
+    log::set_level(log::Level::off);
+    Plan plan = plan_liveness(7, 5);
+    plan.masters = plan.chunkservers = 3;
+    plan.keys = true;
+    return plan;
+  }
+  void SetUp() override {
+    ASSERT_TRUE(world.run(scene.start(), 120s));
+    process.emplace(scene, 0, 1);
+    scene.stopping = true;  // the kernel keeps its caches
+    world.run_for(15s);
+  }
+  void TearDown() override { ASSERT_TRUE(world.run(unmount(), 120s)); }
+  Task<> unmount() {
+    file.reset();
+    co_await process->unmount();
+    process.reset();
+  }
+  SystemCalls& calls() { return process->calls; }
+
+  Task<> store(std::string path, std::size_t size) {
+    const OpenFile made = co_await calls().open(std::move(path), Access::create_new);
+    if (size > 0) co_await made->write(0, std::string(size, 'x'));
+    co_await made->close();
+  }
+  void open_file(std::size_t size) {
+    ASSERT_TRUE(world.run(store("file", size), 60s));
+    file = world.run(calls().open("file", Access::write), 60s).value();
+  }
+  Task<> overwrite(std::uint64_t pages) {
+    for (std::uint64_t page = 0; page < pages; ++page)
+      co_await file->write(page * 3 * kPageSize, std::string(kPageSize, 'y'));
+    co_await file->sync();
+  }
+
+  // Takes the shortest of several runs, because the first ones locate chunks and others meet background work.
+  long units_of(const Operation& operation, Duration sync, Duration round_trip) {
+    const SimDisk::Faults disk{.latency_min = 1us, .latency_max = 1us, .sync_fixed = sync};
+    for (int i = 0; i < 3; ++i) {
+      scene.cluster.disk(i).set_faults(disk);
+      scene.cluster.master_disk(i).set_faults(disk);
+    }
+    scene.network.set_faults({.delay_min = round_trip / 2 + 1us, .delay_max = round_trip / 2 + 2us, .slow = 0});
+    Duration shortest = Duration::max();
+    for (int i = 0; i < kRepeats; ++i) {
+      const Instant began = world.now();
+      const Result<> done = world.run(operation(rounds++), 60s);
+      EXPECT_TRUE(done) << done.error().text();
+      shortest = std::min(shortest, world.now() - began);
+    }
+    return std::lround(to_seconds(shortest) / to_seconds(kUnit));
+  }
+  std::string costs_of(const Operation& operation) {
+    const long syncs = units_of(operation, kUnit, {});
+    return fmt::format("syncs {}, round trips {}", syncs, units_of(operation, {}, kUnit));
+  }
+
+  SimExecutor world;
+  Scene scene{world, site_plan()};
+  std::optional<MountProcess> process;
+  OpenFile file;
+  int rounds = 0;
+};
+
+TEST_F(MountCosts, ACall) {
+  const auto call = [this](int) -> Task<> { (void)co_await scene.client().exists(kTop); };
+  EXPECT_EQ(costs_of(call), "syncs 0, round trips 1");
+}
+
+TEST_F(MountCosts, ReadingAPage) {
+  open_file(512 << 10);
+  const auto read = [this](int round) -> Task<> {
+    file->inode()->drop_pages();
+    (void)co_await file->read(round * 37 % 100 * kPageSize, kPageSize);
+  };
+  EXPECT_EQ(costs_of(read), "syncs 0, round trips 1");
+}
+
+TEST_F(MountCosts, CreatingAndRemovingAFile) {
+  EXPECT_EQ(costs_of([this](int round) { return store(std::to_string(round), 4 << 10); }), "syncs 3, round trips 7");
+  EXPECT_EQ(costs_of([this](int round) { return store(std::to_string(round), 100 << 10); }), "syncs 3, round trips 7");
+  rounds = 0;
+  EXPECT_EQ(costs_of([this](int round) { return calls().remove(std::to_string(round), false); }),
+            "syncs 1, round trips 2");
+}
+
+TEST_F(MountCosts, OverwritingPages) {
+  open_file(512 << 10);
+  EXPECT_EQ(costs_of([this](int) { return overwrite(1); }), "syncs 2, round trips 4");
+  EXPECT_EQ(costs_of([this](int) { return overwrite(32); }), "syncs 2, round trips 4");
+}
+
+TEST_F(MountCosts, Appending) {
+  open_file(0);
+  const auto append = [this](int) -> Task<> {
+    co_await file->append("a line\n");
+    co_await file->sync();
+  };
+  EXPECT_EQ(costs_of(append), "syncs 2, round trips 4");
+}
+
+TEST_F(MountCosts, ACommitToAWriteAheadLog) {
+  open_file(512 << 10);
+  const auto commit = [this](int round) -> Task<> {
+    const std::uint64_t end = (512 << 10) + round * (24 + kPageSize);
+    co_await file->write(end, std::string(24, 'h'));
+    co_await file->write(end + 24, std::string(kPageSize, 'p'));
+    co_await file->sync();
+  };
+  EXPECT_EQ(costs_of(commit), "syncs 2, round trips 4");
+}
+
+// The calls of SQLite, without its locks and its checks for other journals.
+TEST_F(MountCosts, ACommitWithARollbackJournal) {
+  open_file(512 << 10);
+  const auto commit = [this](int) -> Task<> {
+    const OpenFile journal = co_await calls().open("file-journal", Access::create);
+    co_await journal->write(0, std::string(512 + 2 * (kPageSize + 8), 'j'));
+    co_await journal->sync();
+    co_await calls().sync_directory("");
+    co_await journal->write(0, std::string(12, 'h'));
+    co_await journal->sync();
+    for (const std::uint64_t page : {0, 5}) co_await file->write(page * kPageSize, std::string(kPageSize, 'p'));
+    co_await process->volume.sync(file->handle(), true);
+    co_await journal->close();
+    co_await calls().remove("file-journal", false);
+  };
+  EXPECT_EQ(costs_of(commit), "syncs 7, round trips 16");
+}
+
+// Only the first write after a sync reaches the disk by itself.
+TEST_F(MountCosts, ACarriedSyncSurvivesAPowerCut) {
+  open_file(0);
+  std::string expected;
+  for (int round = 0; round < 8; ++round) {
+    ASSERT_TRUE(world.run(file->append("first\n"), 60s));
+    world.run_for(100ms);
+    const Result<> appended = world.run(file->append(std::string(20'000, 'x')), 60s);
+    ASSERT_TRUE(appended && world.run(file->sync(), 60s));
+    expected += "first\n" + std::string(20'000, 'x');
+    for (int i = 0; i < 3; ++i) scene.cluster.power_cut_chunkserver(i);
+    for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
+    world.run_for(20s);
+    ASSERT_TRUE(world.run(scene.read_file("file"), 60s) == expected) << round;
+  }
+}
+
+}  // namespace
+}  // namespace gfs::sim::mounts
