@@ -55,6 +55,7 @@ class Recovery(ClusterTest):
         for name, number in errnos.items():
             stored = cluster.cli("cat", f"/{name}").stdout.endswith(b"u" * MIB)
             self.assertIn(number, (0, errno.EIO) if stored else (errno.EIO,), name)
+        self.assertNotIn(b"\0", cluster.cli("cat", "/log").stdout, "the size covers a chunk that was lost")
 
         # The recovered master has adopted the copy, so this file has lost nothing.
         append(copied, b"end\n")
