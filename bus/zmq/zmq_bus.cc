@@ -1,5 +1,7 @@
 #include "bus/zmq/zmq_bus.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 
 #include "base/log.h"
@@ -28,6 +30,15 @@ constexpr Duration kRouteKept = 1h;
 constexpr std::size_t kCopyPayloadBelow = 8192;
 
 bool is_inproc(const Address& address) { return address.starts_with("inproc://"); }
+
+// ZeroMQ leaves a Unix socket its default buffer, which wakes both ends five times for each MiB. Ignores other sockets.
+void enlarge_local_buffer(int descriptor) {
+  constexpr int kBytes = 1 << 20;  // the kernel limits it to net.core.wmem_max
+  int domain = 0;
+  socklen_t size = sizeof domain;
+  if (::getsockopt(descriptor, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX)
+    (void)::setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &kBytes, sizeof kBytes);
+}
 
 }  // namespace
 
@@ -418,6 +429,7 @@ void ZmqBus::on_routed(const Parts& parts) {
     if (fresh) {
       const std::shared_ptr<const Identity> sender = sender_of(parts);
       if (sender) route = {sender->key, parts.user(), {}, 0, {}, parts.descriptor(), peer_of(parts.descriptor())};
+      if (local_sockets_) enlarge_local_buffer(parts.descriptor());
     } else if (parts.user() != route.user) {
       return refuse(parts, peer, "the peer chose its own routing id");
     }
