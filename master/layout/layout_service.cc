@@ -8,7 +8,7 @@
 #include "base/probe.h"
 #include "master/keys/path_limit.h"
 #include "master/monitoring/counters.h"
-#include "master/packs/pack_ranges.h"
+#include "master/packs/state/pack_ranges.h"
 
 namespace gfs::master {
 

@@ -28,6 +28,7 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       co_await recover(flight, std::move(no_primary), {});
       continue;
     }
+    if (context_.settings.keys) context_.local_servers.note_use(*primary);
     bus::AppendChunk question{flight->at->layout.handle, flight->at->layout.version, batch.sizes, batch.digest};
     if (flight->offset) {
       question.size = std::exchange(question.sizes, {}).front();
@@ -211,6 +212,7 @@ Task<> FileAppender::push_parts(std::shared_ptr<Flight> flight) {
   const AppendBatch& batch = flight->batch;
   std::vector<bus::Member> chain = context_.replicas.order(flight->at->layout, context_.executor.now());
   std::ranges::rotate(chain, chain.begin() + flight->first_hop % static_cast<unsigned>(chain.size()));
+  if (context_.settings.keys) context_.local_servers.note_use(chain.front());
   Backoff backoff;
   for (std::uint64_t offset = 0; offset < batch.bytes.size();) {
     bus::PushFragment part;

@@ -117,7 +117,7 @@ class FetchBack {
     if (!file || file->size() == content->size()) co_return std::nullopt;
     const std::uint64_t common = std::min(file->size(), content->size());
     if (common == 0 || !co_await same_bytes(*file, *content, common, file->chunk_size())) co_return std::nullopt;
-    co_return content->size() > common;
+    co_return content->size() > common && !co_await was_written_after(copy.name, copy.attributes.mtime_ms);
   }
 
   // A restored file has its old time, even if its servers have the newest bytes.
@@ -172,12 +172,20 @@ class FetchBack {
     const auto ours = (co_await progress_in_source(main.name).outcome()).value_or(std::nullopt);
     const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
     if (!ours || !theirs) co_return copied > newest;
-    // The program may have continued the restored database with other transactions.
-    const bool was_continued = ours->log && newest > copied + kMtimeLagMs;
-    if (theirs->is_ahead_of(*ours)) co_return !was_continued;
+    if (theirs->is_ahead_of(*ours))
+      co_return !co_await was_written_after(main.name, copied) &&
+          !co_await was_written_after(main.name + "-wal", copied);
     // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
     if (ours->is_ahead_of(*theirs) && co_await has_changed_since(main.name, copied)) co_return false;
     co_return copied > newest;
+  }
+
+  // Whether a program has written the file in the source after this time. A fetch sets an mtime that is long past.
+  Task<bool> was_written_after(std::string name, WallMs time) {
+    constexpr WallMs kLongPastMs = 1000;
+    const std::optional<Entry> present = co_await source_.find(name);
+    if (!present || present->attributes.mtime_ms <= time) co_return false;
+    co_return !co_await has_changed_since(std::move(name), present->attributes.mtime_ms + kLongPastMs);
   }
 
   Task<bool> has_changed_since(std::string name, WallMs time) {

@@ -124,6 +124,9 @@ class Databases(MountedMirror):
         os.utime(self.disk / "log", ns=(mtime, mtime))
         self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
         self.assertEqual((self.data / "log").read_text(), "one\ntwo\n")
+        os.truncate(self.data / "log", 4)
+        self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
+        self.assertEqual((self.data / "log").read_text(), "one\n")
 
     def test_a_killed_mirror_leaves_databases_intact(self):
         stop = threading.Event()

@@ -1,4 +1,4 @@
-#include "master/packs/pack_ranges.h"
+#include "master/packs/state/pack_ranges.h"
 
 #include <algorithm>
 #include <map>
