@@ -177,8 +177,8 @@ class Daemons(unittest.TestCase):
                 cluster.cli("mkdir", f"/d{i}")
             cluster.kill_all()
             segment = sorted(glob.glob(f"{cluster.root}/master/log/*"))[0]
-            size = os.path.getsize(segment)
             with open(segment, "r+b") as file:
+                size = len(file.read().rstrip(b"\0"))
                 file.seek(size // 2)
                 byte = file.read(1)
                 file.seek(size // 2)

@@ -76,9 +76,8 @@ class Events(ClusterTest):
             records = b"".join(b"record %d\n" % i for i in range(begin, min(begin + 500, count)))
             self.cluster.cli("rappend", "/queue", stdin=records)
             if begin == 0:
-                wait_for("the first consumer to have something",
-                         lambda: lines(consumers[0][1]) or lines(consumers[1][1]))
-                victim = 0 if lines(consumers[0][1]) else 1
+                wait_for("a consumer to have something", lambda: any(lines(path) for _, path in consumers))
+                victim = next(number for number, (_, path) in enumerate(consumers) if lines(path))
                 consumers[victim][0].kill()
                 consumers[victim][0].wait()
         expected = {"first"} | {f"record {i}" for i in range(count)}

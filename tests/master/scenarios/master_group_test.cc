@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/disk/zero_padding.h"
 #include "tests/master/master_group_fixture.h"
 
 namespace gfs::master {
@@ -87,7 +88,7 @@ TEST_F(MasterGroupTest, AFollowersLogDoesNotGrowWithoutEnd) {
   for (int i = 0; i < 3; ++i) {
     std::uint64_t bytes = 0;
     for (const std::string& path : nodes[static_cast<std::size_t>(i)]->platter.files()) {
-      if (path.starts_with("log/")) bytes += nodes[static_cast<std::size_t>(i)]->platter.read_now(path)->size();
+      if (path.starts_with("log/")) bytes += unpadded_size(*nodes[static_cast<std::size_t>(i)]->platter.read_now(path));
     }
     EXPECT_LT(bytes, 60000u) << i;
   }
@@ -206,7 +207,7 @@ TEST_F(MasterGroupTest, TwoMastersAtOneAddressAreToldApart) {
 // In the middle of the log, which a power cut cannot explain.
 void damage_log(SimDisk& platter) {
   for (const std::string& path : platter.files()) {
-    if (path.starts_with("log/")) platter.flip_bit(path, platter.read_now(path)->size() / 2, 3);
+    if (path.starts_with("log/")) platter.flip_bit(path, unpadded_size(*platter.read_now(path)) / 2, 3);
   }
 }
 

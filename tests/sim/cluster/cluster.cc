@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/disk/zero_padding.h"
 #include "base/encoding/crc32c.h"
 #include "bus/listen_address.h"
 #include "gossip/gossip_service.h"
@@ -311,7 +312,7 @@ void Cluster::damage_master(int number) {
   std::string longest;
   std::size_t size = 0;
   for (const std::string& path : machine.disk->files()) {
-    const std::size_t has = path.starts_with("log/") ? machine.disk->read_now(path)->size() : 0;
+    const std::size_t has = path.starts_with("log/") ? unpadded_size(*machine.disk->read_now(path)) : 0;
     if (has > size) longest = path;
     size = std::max(size, has);
   }
