@@ -378,14 +378,15 @@ TEST_F(CheckpointTest, ALogThatEndsBeforeADamagedOneIsNotCut) {
   ASSERT_TRUE(platter->flip_bit("checkpoint/" + checkpoint_name(newest), 300, 1));
   const std::string segment = files("log").back();
   const std::uint64_t size = platter->read_now(segment)->size();
+  const std::uint64_t end = unpadded_size(*platter->read_now(segment));
   // In the last record: no record after it shows that it was durable.
-  ASSERT_TRUE(platter->flip_bit(segment, size - 2, 1));
+  ASSERT_TRUE(platter->flip_bit(segment, end - 2, 1));
   Result<> refused = begin();
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().message.find("records are missing"), std::string::npos) << refused.error().message;
   EXPECT_EQ(platter->read_now(segment)->size(), size);
   kill(false);
-  ASSERT_TRUE(platter->flip_bit(segment, size - 2, 1));
+  ASSERT_TRUE(platter->flip_bit(segment, end - 2, 1));
   ASSERT_TRUE(begin());
 }
 
