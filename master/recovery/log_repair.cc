@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/disk/zero_padding.h"
 #include "master/journal/log_reader.h"
 #include "master/journal/log_store.h"
 #include "master/recovery/directory_files.h"
@@ -100,7 +101,9 @@ Task<LogCut> plan_log_cut(Disk& disk, std::uint64_t at) {
   if (next <= at)
     co_await fail(Code::corrupt, "the log cannot be read up to index {}: it has no entry from {} on", at, next);
   cut.begins = cut.segments.size() == segments.size();
-  if (cut.segments.empty() && cut.shortened.empty() && cut.checkpoints.empty() && !cut.begins)
+  bool shortens = !cut.shortened.empty();
+  if (shortens) shortens = unpadded_size((co_await whole_file(disk, cut.shortened)).view()) > cut.shortened_to;
+  if (cut.segments.empty() && !shortens && cut.checkpoints.empty() && !cut.begins)
     co_await fail(Code::invalid_argument, "the log ends with index {}: there is nothing after it", at);
   Identity now = cut.identity;
   // An epoch whose begin is cut off counts as used.

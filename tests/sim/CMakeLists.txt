@@ -58,7 +58,7 @@ endforeach()
 foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secondaries direct_counts_as_synced)
   add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 200 --minutes 1 --mutant ${mutant})
   set_tests_properties(sim_mutant_${mutant} PROPERTIES TIMEOUT 600
-    PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries): ")
+    PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries|events): ")
 endforeach()
 
 # The same for each checker of the site simulation, and for three of the mount simulation.

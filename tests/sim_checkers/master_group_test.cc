@@ -62,6 +62,7 @@ TEST_F(MasterGroupTest, AReplacedMasterKnowsPastEvents) {
 
 TEST_F(MasterGroupTest, CollectionContinuesWhenTheLeadersMachineFails) {
   start_group();
+  ASSERT_TRUE(put("/before", "a"));
   world.run_for(60s);
   cluster->kill_master(cluster->leader());
   cluster->kill_chunkserver(0);

@@ -43,6 +43,7 @@ struct MountCosts : testing::Test {
   }
   void open_file(std::size_t size) {
     ASSERT_TRUE(world.run(store("file", size), 60s));
+    world.run_for(2s);  // the file is announced as complete
     file = world.run(calls().open("file", Access::write), 60s).value();
   }
   Task<> overwrite(std::uint64_t pages) {
@@ -143,19 +144,22 @@ TEST_F(MountCosts, ACommitWithARollbackJournal) {
     co_await journal->close();
     co_await calls().remove("file-journal", false);
   };
-  EXPECT_EQ(costs_of(commit), "syncs 7, round trips 16");
+  EXPECT_EQ(costs_of(commit), "syncs 8, round trips 17");
 }
 
-// Only the first write after a sync reaches the disk by itself.
+// The first write after a sync reaches the disk by itself, so another client makes that one.
 TEST_F(MountCosts, ACarriedSyncSurvivesAPowerCut) {
-  open_file(0);
-  std::string expected;
+  std::string expected(512 << 10, 'x');
+  open_file(expected.size());
+  const auto write_both = [&]() -> Task<> {
+    const auto other = co_await scene.client().open(in_cluster("file"), client::Filesystem::Open::create);
+    co_await other->write(0, Bytes::of("x"));
+    co_await file->write(expected.size(), std::string(20'000, 'y'));
+    co_await file->sync();
+  };
   for (int round = 0; round < 8; ++round) {
-    ASSERT_TRUE(world.run(file->append("first\n"), 60s));
-    world.run_for(100ms);
-    const Result<> appended = world.run(file->append(std::string(20'000, 'x')), 60s);
-    ASSERT_TRUE(appended && world.run(file->sync(), 60s));
-    expected += "first\n" + std::string(20'000, 'x');
+    ASSERT_TRUE(world.run(write_both(), 60s));
+    expected += std::string(20'000, 'y');
     for (int i = 0; i < 3; ++i) scene.cluster.power_cut_chunkserver(i);
     for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
     world.run_for(20s);

@@ -486,7 +486,7 @@ TEST_F(StoreTest, C18_ManyChunksNeedFewOpenFiles) {
   for (const std::string& file : platter->files()) {
     if (!file.starts_with("journal/")) continue;
     ++journals;
-    bytes += platter->read_now(file)->size();
+    bytes += unpadded_size(*platter->read_now(file));
   }
   EXPECT_EQ(journals, 1u);
   EXPECT_LT(bytes, 4096u);

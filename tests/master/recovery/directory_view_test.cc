@@ -122,7 +122,9 @@ TEST_F(DirectoryViewTest, AnUnfinishedWriteAtTheEndIsNoDamage) {
   const std::string last = look().segments.back().name;
   ASSERT_TRUE(world.run([](Disk& at, std::string name) -> Task<> {
     std::shared_ptr<File> file = co_await at.open(name, Disk::Mode::write);
-    const std::uint64_t size = co_await file->size();
+    const Bytes padded = co_await file->read(0, co_await file->size());
+    const std::uint64_t size = read_segment(name.substr(4), padded, true).value().end;
+    co_await file->truncate(size);
     co_await file->write(size, Bytes::of(std::string(30, 'x')));
   }(*disk, last)));
   before[last] = *platter.read_now(last);

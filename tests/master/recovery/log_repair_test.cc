@@ -75,7 +75,7 @@ class LogRepairTest : public testing::Test {
     for (const SegmentView& one : world.run(view_directory(*disk)).value().segments) {
       if (one.first > index || one.last < index) continue;
       const Bytes bytes = Bytes::of(platter.read_now(one.name).value());
-      for (const LogRecord& record : read_segment(one.name.substr(4), bytes, false)->records) {
+      for (const LogRecord& record : read_segment(one.name.substr(4), bytes, true)->records) {
         if (record.header.index == index) EXPECT_TRUE(platter.flip_bit(one.name, record.end - 3, 2));
       }
       return one.name;

@@ -193,7 +193,9 @@ TEST_F(MasterTest, M15OnAFullDiskClientsCanStillRemoveAndRead) {
   for (int i = 0; i < 20; ++i) make_file("/d/" + std::to_string(i));
   world.platter.set_capacity(world.platter.used());
   Result<bus::FileInfo> made;
-  for (int i = 0; i < 50 && made; ++i) made = call(bus::CreateFile{"/e" + std::to_string(i)});
+  // The zeros ahead of the log are used up first.
+  for (int i = 0; i < 1500 && made; ++i) made = call(bus::CreateFile{fmt::format("/{:0200}", i)});
+  ASSERT_FALSE(made);
   EXPECT_EQ(made.error().code, Code::no_space);
   EXPECT_THAT(call(bus::ClusterStatus{}).value().codes, testing::Contains("GFS_MASTER_DISK_FULL"));
   EXPECT_TRUE(call(bus::Stat{"/d/3"}));
