@@ -54,10 +54,10 @@ def read_tree(cluster: GfsCluster, copies: Path) -> Samples:
     """Copies the tree of store_tree() into a new directory beside the original."""
     (copies / "mirror").mkdir(parents=True)
     mirror = ["--to", "local", "--once", "--name", copies.name]
-    for metric, verb, options in ((measure.TREE_GET, "get", ["-r"]), (measure.TREE_MIRROR, "mirror", mirror)):
+    for metric, command, options in ((measure.TREE_GET, "get", ["-r"]), (measure.TREE_MIRROR, "mirror", mirror)):
         os.sync()
-        yield metric, TREE_FILES / seconds_of(lambda: cluster.cli(verb, *options, "/tree", copies / verb))
-        measure.run(["diff", "-r", "--exclude", ".gfs-*", copies.parent / "tree", copies / verb])
+        yield metric, TREE_FILES / seconds_of(lambda: cluster.cli(command, *options, "/tree", copies / command))
+        measure.run(["diff", "-r", "--exclude", ".gfs-*", copies.parent / "tree", copies / command])
 
 
 def embedded(programs: Path, work: Workload, directory: Path) -> Samples:
