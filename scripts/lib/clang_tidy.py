@@ -1,7 +1,7 @@
 """Runs clang-tidy on the sources and headers that differ from a commit. scripts/lint runs this in the top directory.
 
-Most of clang-tidy's time goes into the headers that all files share, so files are checked in batches. A file that was
-clean is not checked again until it, a header that it includes, the checks or clang-tidy change.
+Most of clang-tidy's time goes into the headers that all files share, so files are checked in batches. A batch that was
+clean is not checked again until one of its files or headers, the checks or clang-tidy change.
 """
 
 import argparse
@@ -130,11 +130,12 @@ def main() -> int:
     new = differing_from(options.exempt, "--find-renames", "-l0", "--diff-filter=A")
     files = sorted(differing_from(options.since) & new)
     cache = CleanFiles()
-    unchecked = [file for file in files if not cache.entry(file).exists()]
+    # A file's result can depend on the rest of its batch, so the batches must not depend on the cache.
+    batches = [batch for batch in make_batches(files) if not all(cache.entry(file).exists() for file in batch)]
+    checked = sum(map(len, batches))
     with ThreadPoolExecutor(options.jobs) as pool:
-        results = list(pool.map(lambda batch: check(batch, new, cache), make_batches(unchecked)))
-    print(f"{len(files)} files: {len(unchecked)} checked in {len(results)} batches, "
-          f"{len(files) - len(unchecked)} cached")
+        results = list(pool.map(lambda batch: check(batch, new, cache), batches))
+    print(f"{len(files)} files: {checked} checked in {len(batches)} batches, {len(files) - checked} cached")
     return 0 if all(results) else 1
 
 

@@ -9,6 +9,7 @@
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/client/group.h"
 #include "bus/messages/client/inode.h"
+#include "bus/messages/client/local_sockets.h"
 #include "bus/messages/client/log.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/masters.h"

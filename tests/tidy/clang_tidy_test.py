@@ -64,6 +64,12 @@ class ClangTidy(unittest.TestCase):
         self.write("base/released.h", "using Number = double;\n")
         self.assertRegex(self.lint(1), "new.cc:2:.*bugprone-integer-division")
 
+    def test_the_batches_do_not_depend_on_the_cache(self):
+        self.write("base/one.h", "int one();\n")
+        self.lint(0)
+        self.write("base/two.h", "int two();\n")
+        self.assertIn("2 checked in 1 batches", self.lint(0))
+
     def test_files_that_clash_are_checked_apart(self):
         for name in ("base/one.cc", "base/two.cc"):
             self.write(name, "static int counter = 0;\n")
