@@ -79,13 +79,12 @@ Task<> Descriptor::fill_pages(std::uint64_t offset, std::uint64_t size) {
   const std::uint64_t asked = calls_.kernel_.version(), drops = inode_->page_drops;
   const std::uint64_t invalidations = inode_->invalidations;
   const Bytes bytes = co_await volume().read(handle_, offset, size, thread_);
-  if (inode_->page_drops != drops) co_return;
-  for (std::uint64_t done = 0; done < size; done += kPageSize) {
+  for (std::uint64_t done = 0; done < size && inode_->page_drops == drops; done += kPageSize) {
     std::string& page = inode_->pages[offset + done];
     page = bytes.view().substr(std::min(done, bytes.size()), kPageSize);
     page.resize(kPageSize);
   }
-  // A short read shows where the file ends.
+  // A short read shows where the file ends. Linux applies it while the pages are locked, before anything can drop them.
   const std::uint64_t end = offset + bytes.size();
   const bool overtaken = inode_->version > asked || inode_->invalidations != invalidations;
   if (bytes.size() < size && end < inode_->status.size && !overtaken) calls_.kernel_.set_size(*inode_, end);
