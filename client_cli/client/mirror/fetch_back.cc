@@ -87,16 +87,24 @@ class FetchBack {
     }
     if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
-    const std::optional<bool> longer = (co_await continues_source(copy, present).outcome()).value_or(std::nullopt);
+    const std::optional<bool> longer = co_await compared(continues_source(copy, present));
     if (!longer.value_or(is_newer(copy, present))) co_return;
-    // A file that cannot be read now may have more than its copy.
-    const Result<bool> contained = present ? co_await is_contained(copy).outcome() : false;
-    if (!contained) {
-      co_await fail(contained.error().code,
-                    "it cannot be compared ({}); if its data is lost, remove it and fetch again",
-                    contained.error().message);
-    }
-    if (!*contained) co_await fetch_file(std::move(copy));
+    if (present && co_await compared(is_contained(copy))) co_return;
+    if (!is_newer(copy, present)) warn_of_replacement(copy.name);
+    co_await fetch_file(std::move(copy));
+  }
+
+  // A file that cannot be read now may have more than its copy, or less.
+  template <class T>
+  static Task<T> compared(Task<T> comparison) {
+    Result<T> result = co_await std::move(comparison).outcome();
+    if (result) co_return *std::move(result);
+    co_return fail(result.error().code, "it cannot be compared ({}); if its data is lost, remove it and fetch again",
+                   result.error().message);
+  }
+
+  void warn_of_replacement(const std::string& name) const {
+    options_.warn(fmt::format("replacing {}: its copy is not newer by mtime, but continues it", source_.path(name)));
   }
 
   static bool is_newer(const Entry& copy, const std::optional<Entry>& present) {
@@ -169,12 +177,15 @@ class FetchBack {
     WallMs copied = INT64_MIN;
     for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
     if (!has_similar_time(main, co_await source_.find(main.name))) co_return copied > newest;
-    const auto ours = (co_await progress_in_source(main.name).outcome()).value_or(std::nullopt);
+    const auto ours = co_await compared(progress_in_source(main.name));
     const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
     if (!ours || !theirs) co_return copied > newest;
-    if (theirs->is_ahead_of(*ours))
-      co_return !co_await was_written_after(main.name, copied) &&
-          !co_await was_written_after(main.name + "-wal", copied);
+    if (theirs->is_ahead_of(*ours)) {
+      if (co_await was_written_after(main.name, copied) || co_await was_written_after(main.name + "-wal", copied))
+        co_return false;
+      if (copied <= newest) warn_of_replacement(main.name);
+      co_return true;
+    }
     // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
     if (ours->is_ahead_of(*theirs) && co_await has_changed_since(main.name, copied)) co_return false;
     co_return copied > newest;

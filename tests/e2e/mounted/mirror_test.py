@@ -122,7 +122,7 @@ class Databases(MountedMirror):
         mtime = (self.data / "log").stat().st_mtime_ns
         (self.disk / "log").write_text("one\ntwo\n")
         os.utime(self.disk / "log", ns=(mtime, mtime))
-        self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
+        self.assertIn("continues it", str(self.cluster.cli(*self.to_disk, "--fetch", key=self.key).stderr))
         self.assertEqual((self.data / "log").read_text(), "one\ntwo\n")
         os.truncate(self.data / "log", 4)
         self.cluster.cli(*self.to_disk, "--fetch", key=self.key)
@@ -287,12 +287,14 @@ class Files(MountedMirror):
     def test_a_fetch_does_not_replace_a_file_that_it_cannot_read(self):
         with open(self.data / "log", "ab") as log:
             log.write(b"line\n")
+        with contextlib.closing(sqlite3.connect(self.data / "d", isolation_level=None)) as database:
+            database.execute("create table t(a)")
         self.once(*self.to_disk)
         os.utime(self.disk / "log", (time.time() + 60,) * 2)
         for server in self.cluster.chunkservers:
             server.kill()
         done = self.cluster.cli("--timeout", "2s", *self.to_disk, "--fetch", check=False, key=self.key)
-        self.assertIn("cannot be compared", str(done.stderr))
+        self.assertEqual(str(done.stderr).count("cannot be compared"), 2, done.stderr)
 
 
 class SmallDisk(MountedMirror):
