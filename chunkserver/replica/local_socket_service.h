@@ -7,11 +7,16 @@
 
 namespace gfs::chunkserver {
 
+// A server that advertises another port than its own is reached through a proxy, which clients must not bypass.
+inline bool is_behind_proxy(std::string_view bound, std::string_view advertised) {
+  const auto port_of = [](std::string_view address) { return address.substr(address.rfind(':') + 1); };
+  return !advertised.empty() && port_of(advertised) != port_of(bound);
+}
+
 class LocalSocketService {
  public:
-  // A server that advertises another port than its own is reached through a proxy, which clients must not bypass.
   LocalSocketService(bus::Bus& bus, const bus::Address& bound, const bus::Address& advertised)
-      : bus_(bus), is_proxied_(!advertised.empty() && !advertised.ends_with(bound.substr(bound.rfind(':') + 1))) {}
+      : bus_(bus), is_proxied_(is_behind_proxy(bound, advertised)) {}
 
   Task<bus::GetLocalSockets::Reply> offer(bus::GetLocalSockets, bus::Caller caller) {
     if (!caller.sender) co_await fail(Code::refused, "a connection without a key needs no local socket");
