@@ -65,7 +65,7 @@ void AppendRecords::add(ClientId client, const AppendRecord& record, const Evict
   ++size_;
   oldest_ms_ = std::min(oldest_ms_, record.time_ms);
   if (batches.size() > kPerClientMax) {
-    batches.pop_front();
+    batches.erase(batches.begin());
     --size_;
   }
   trim(evicted);
@@ -84,7 +84,7 @@ void AppendRecords::expire(std::int64_t now_ms, const Evicted& evicted) {
       continue;
     }
     while (batches.front().time_ms < kept_from) {
-      batches.pop_front();
+      batches.erase(batches.begin());
       --size_;
     }
     for (const AppendRecord& record : batches) oldest_ms_ = std::min(oldest_ms_, record.time_ms);
@@ -104,7 +104,7 @@ void AppendRecords::import(const AppendRecords& earlier, const Evicted& evicted)
       both.push_back(own);
     }
     both.insert(both.end(), next, theirs.end());
-    while (both.size() > kPerClientMax) both.pop_front();
+    while (both.size() > kPerClientMax) both.erase(both.begin());
     size_ += both.size() - ours.size();
     ours = std::move(both);
   }
@@ -125,7 +125,7 @@ void AppendRecords::trim(const Evicted& evicted) {
   const std::size_t cap = std::max<std::size_t>(1, kRecordsMax / clients_.size());
   for (auto& [client, batches] : clients_) {
     while (batches.size() > cap) {
-      batches.pop_front();
+      batches.erase(batches.begin());
       --size_;
     }
   }

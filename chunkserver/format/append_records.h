@@ -20,12 +20,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/id.h"
 #include "base/result.h"
@@ -100,7 +100,8 @@ class AppendRecords {
   }
 
  private:
-  using Batches = std::deque<AppendRecord>;  // ascending, without overlaps, never empty
+  // Ascending, without overlaps, never empty. Each job of a queue has one batch, for which a deque would take 600 bytes.
+  using Batches = std::vector<AppendRecord>;
   using Clients = std::map<ClientId, Batches>;
 
   std::string encode_batches() const;

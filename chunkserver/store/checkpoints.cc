@@ -105,6 +105,7 @@ Task<> Checkpoints::checkpoint() {
   co_await core_.journal.remove_through(through);
   checkpointed_ = through;
   chunks_.make_room_for_checksums(SIZE_MAX);
+  chunks_.shed_records();
   chunks_.cool_down(SIZE_MAX);
 }
 

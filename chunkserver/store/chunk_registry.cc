@@ -1,6 +1,7 @@
 #include "chunkserver/store/chunk_registry.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/mutant.h"
 
@@ -17,6 +18,8 @@ ChunkInfo info_of_cold(const IndexedChunk& chunk) {
 }
 
 bool is_at_rest(const Chunk& chunk) { return chunk.meta_lsn != 0 && !chunk.dirty() && !chunk.leaving; }
+
+bool may_unload(const Chunk& chunk) { return chunk.loaded && !chunk.dirty() && !chunk.activity && !chunk.copy; }
 
 // A restart would give it the same state.
 bool may_cool(const Chunk& chunk) {
@@ -148,8 +151,32 @@ Task<> ChunkRegistry::read_meta(Chunk* chunk) {
     co_await fail(Code::corrupt, "its metadata file does not match the state in memory");
   chunk->checksums = std::move(meta.checksums);
   if (!MUTANT("records_not_persisted")) chunk->records = std::move(meta.records);
+  note_loaded(chunk);
+}
+
+void ChunkRegistry::note_loaded(Chunk* chunk) {
   chunk->loaded = true;
   ++loaded_;
+  new_records_ += chunk->records.size();
+  if (new_records_ > core_.settings.loaded_records) shed_records(chunk);
+}
+
+void ChunkRegistry::unload(Chunk& chunk) {
+  chunk.checksums = {};
+  chunk.records = {};
+  chunk.loaded = false;
+  --loaded_;
+}
+
+void ChunkRegistry::shed_records(const Chunk* spared) {
+  new_records_ = 0;
+  std::size_t seen = 0;
+  for (const auto& [handle, chunk] : chunks_ | std::views::reverse) {
+    const std::size_t records = chunk->records.size();
+    if (chunk.get() == spared || records == 0 || !may_unload(*chunk)) continue;
+    seen += records;
+    if (seen > core_.settings.loaded_records) unload(*chunk);
+  }
 }
 
 // Frees the checksums and records of chunks at rest that have a metadata file. Each call looks at some chunks and the
@@ -160,12 +187,7 @@ void ChunkRegistry::make_room_for_checksums(std::size_t most) {
   while (loaded_ >= core_.settings.loaded_chunks && looked++ < std::min(chunks_.size(), most)) {
     if (it == chunks_.end()) it = chunks_.begin();
     Chunk& chunk = *it->second;
-    if (chunk.loaded && !chunk.dirty() && !chunk.activity && !chunk.copy) {
-      chunk.checksums = {};
-      chunk.records = {};
-      chunk.loaded = false;
-      --loaded_;
-    }
+    if (may_unload(chunk)) unload(chunk);
     evict_from_ = chunk.handle;
     ++it;
   }

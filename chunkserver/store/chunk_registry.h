@@ -61,6 +61,8 @@ class ChunkRegistry {
   Task<> load(Chunk* chunk);
   Task<> read_meta(Chunk* chunk);
   void make_room_for_checksums(std::size_t most = 1024);
+  // Unloads the oldest chunks at rest, except `spared`, until their append records are within the limit.
+  void shed_records(const Chunk* spared = nullptr);
   // Makes unused chunks cold, except `spared`. It looks at up to `most` chunks, and the next call goes on from there.
   void cool_down(std::size_t most, const Chunk* spared = nullptr);
   void damage(Chunk* chunk, std::uint32_t block, std::string reason);
@@ -77,9 +79,11 @@ class ChunkRegistry {
   std::set<ChunkHandle>& dirty() { return dirty_; }
   // For Recovery, which keeps the checksums that it has read while there is room for them.
   bool has_room_for_checksums() const { return loaded_ < core_.settings.loaded_chunks; }
-  void note_loaded() { ++loaded_; }
+  void note_loaded(Chunk* chunk);
 
  private:
+  void unload(Chunk& chunk);
+
   StoreCore& core_;
   const OnDamage on_damage_;
 
@@ -87,6 +91,7 @@ class ChunkRegistry {
   ColdChunks cold_;
   std::set<ChunkHandle> dirty_;
   std::size_t loaded_ = 0;
+  std::size_t new_records_ = 0;  // loaded since shed_records()
   ChunkHandle evict_from_, cool_from_;
 };
 

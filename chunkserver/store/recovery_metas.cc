@@ -145,8 +145,7 @@ Task<> Recovery::read_meta(MetaFile named) {
     Chunk* chunk = store_.chunks_.look_up(handle);
     chunk->checksums = std::move(meta->checksums);
     chunk->records = std::move(meta->records);
-    chunk->loaded = true;
-    store_.chunks_.note_loaded();
+    store_.chunks_.note_loaded(chunk);
   }
   // The previous process may have ended between the file's rename and the sync of its folder.
   store_.checkpoints_.note_unsynced(chunk_folder(handle));

@@ -27,7 +27,8 @@ struct StoreSettings {
   // A start without an index that finds this many chunks writes an index at once, not only when the journal is trimmed.
   std::size_t index_at_once = 10'000;
   std::size_t open_files = 512;
-  std::size_t loaded_chunks = 2048;          // chunks with their checksums in memory
+  std::size_t loaded_chunks = 2048;    // chunks with their checksums in memory
+  std::size_t loaded_records = 16384;  // append records of those that are at rest; up to twice as many for a while
   std::uint64_t direct_io_min = 256u << 10;  // smaller reads and writes use the page cache; 0: all do
 };
 

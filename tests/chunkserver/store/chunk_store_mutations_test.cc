@@ -229,6 +229,29 @@ TEST_F(StoreTest, SealChangesTheDigestAndVersionDoesNot) {
   EXPECT_EQ(state().digest, sealed_digest);
 }
 
+TEST_F(StoreTest, ChunksAtRestKeepALimitedNumberOfRecordsInMemory) {
+  settings.loaded_records = 3;
+  open();
+  const auto in_memory = [this] {
+    std::size_t records = 0;
+    for (const auto& [handle, chunk] : store().chunks().warm()) records += chunk->records.size();
+    return records;
+  };
+  for (std::uint64_t i = 1; i <= 20; ++i) {
+    Mutation append = append_of(1, 1, 0, "text", 1);
+    append.handle = ChunkHandle{i};
+    ASSERT_TRUE(adopt(append.handle, 1));
+    ASSERT_TRUE(put(append));
+  }
+  ASSERT_TRUE(world.run(store().close()));
+  EXPECT_EQ(in_memory(), 3U);
+  open();
+  for (std::uint64_t i = 1; i <= 20; ++i) {
+    EXPECT_EQ(world.run(store().reads().records(ChunkHandle{i}))->size(), 1U);
+    EXPECT_LE(in_memory(), 7U);
+  }
+}
+
 TEST_F(StoreTest, ImportedRecordsBelongToTheChunk) {
   open();
   ASSERT_TRUE(adopt(kChunk, 1));

@@ -62,6 +62,7 @@ class RandomTest : public StoreTest {
     random = Random(seed);
     settings.journal_segment = random.chance(0.5) ? 200 << 10 : 64 << 20;
     settings.loaded_chunks = random.chance(0.3) ? 0 : 2048;
+    settings.loaded_records = 2;
     fresh(seed);
     history.assign(1, Model{});
     synced = 0;
