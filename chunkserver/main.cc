@@ -230,6 +230,7 @@ int parse_and_run(int argc, char** argv) {
 }
 
 const Program program(kProgram, [](int argc, char** argv) {
+  limit_thread_caches();
   release_zero_pages();
   reopen_log_on_hangup();
   bus::tune_memory();

@@ -511,6 +511,7 @@ int parse_and_run(int argc, char** argv) {
 
 const Program program("gfs-master", [](int argc, char** argv) {
   given_arguments = argv;
+  limit_thread_caches();
   release_zero_pages();
   reopen_log_on_hangup();
   bus::tune_memory();

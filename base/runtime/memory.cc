@@ -99,6 +99,13 @@ void release_free_memory() {
   ::malloc_trim(0);
 }
 
+void limit_thread_caches() {
+  constexpr std::size_t kThreadCachesMax = std::size_t{8} << 20;
+  const auto set =
+      reinterpret_cast<int (*)(const char*, std::size_t)>(::dlsym(RTLD_DEFAULT, "MallocExtension_SetNumericProperty"));
+  if (set != nullptr) (void)set("tcmalloc.max_total_thread_cache_bytes", kThreadCachesMax);
+}
+
 void release_zero_pages() {
   constexpr std::size_t kScannedMappingMax = std::size_t{16} << 20;  // larger mappings are not tcmalloc's tables
   if (::dlsym(RTLD_DEFAULT, "MallocExtension_ReleaseToSystem") == nullptr) return;

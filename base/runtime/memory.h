@@ -11,6 +11,9 @@ std::uint64_t memory_limit();
 // Makes the allocator return its cached free memory to the kernel.
 void release_free_memory();
 
+// The caches of tcmalloc's threads grow for hours, up to 32 MiB. This lowers that limit. Does nothing with another allocator.
+void limit_thread_caches();
+
 // tcmalloc fills 3 MiB of tables with zeros, but uses only a few of their pages. This returns the other pages to the
 // kernel; they still read as zeros. Call it in main() before any thread starts. Does nothing with another allocator.
 void release_zero_pages();
