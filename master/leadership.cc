@@ -104,6 +104,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),
       open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
                   {settings_.replicas, to_ms(settings_.trash)}),
+      objects_(state_, journal_, layout_, open_packs_, executor_, {settings_.replicas, to_ms(settings_.trash)}),
       mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, open_inodes_, executor_,
               {settings_.replicas, to_ms(settings_.trash)}),
       compactor_(executor_, state_, journal_, servers_, layout_),
@@ -138,7 +139,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
                 {settings_.heartbeat, settings_.replicas}),
       page_(executor_, state_,
             {overview_,
-             {mounts_.sessions, scheduler_, groups_.monitor(), events_},
+             {mounts_.sessions, scheduler_, groups_.monitor(), events_, gateways_},
              {state_, admin_, policies_},
              [this]() -> Result<> {
                if (replica_.group->current()) return check_serving();
@@ -264,6 +265,8 @@ void Leadership::serve() {
   written_.serve(endpoint_);
   packs_.serve(endpoint_);
   open_packs_.serve();
+  objects_.serve(endpoint_);
+  gateways_.serve(endpoint_);
   mounts_.serve(endpoint_);
   registrar_.serve(endpoint_);
   admin_.serve(endpoint_);
@@ -382,6 +385,7 @@ void Leadership::join_gossip(Addresses addresses) {
 Task<> Leadership::observe(Sheet& sheet) {
   gossip::add_gossip(sheet, members_ ? members_->swim() : nullptr);
   mounts_.sessions.observe(sheet);
+  gateways_.observe(sheet);
   return overview_.observe(sheet);
 }
 

@@ -22,6 +22,8 @@
 #include "master/layout/layout.h"
 #include "master/layout/layout_service.h"
 #include "master/mounts/mounts.h"
+#include "master/objects/gateway_reports.h"
+#include "master/objects/object_service.h"
 #include "master/packs/open_packs.h"
 #include "master/packs/pack_compactor.h"
 #include "master/packs/pack_service.h"
@@ -122,6 +124,8 @@ class Leadership {
   WrittenService written_;
   PackService packs_;
   OpenPacks open_packs_;
+  ObjectService objects_;
+  GatewayReports gateways_{executor_};
   Mounts mounts_;
   PackCompactor compactor_;
   ServerService registrar_;

@@ -118,7 +118,7 @@ Result<> write_all(int file, std::string_view text, const std::string& path) {
 
 }  // namespace
 
-Result<KeyFile> KeyFile::load(const std::string& path) {
+Result<std::string> read_private_file(const std::string& path) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (file.get() < 0) return fail(open_error(path, errno));
   Result<> checked = check_private(file.get(), path);
@@ -133,13 +133,26 @@ Result<KeyFile> KeyFile::load(const std::string& path) {
     size += static_cast<std::size_t>(got);
   }
   if (size > kFileMax) return fail(Code::malformed, "{} is too large for a key", path);
-  Result<KeyFile> parsed = parse(std::string_view(text).substr(0, size), path);
-  sodium_memzero(text.data(), text.size());
+  text.resize(size);
+  return text;
+}
+
+Result<KeyFile> KeyFile::load(const std::string& path) {
+  Result<std::string> text = read_private_file(path);
+  if (!text) return fail(std::move(text));
+  Result<KeyFile> parsed = parse(*text, path);
+  sodium_memzero(text->data(), text->size());
   return parsed;
 }
 
 Result<> KeyFile::save(const std::string& given) const {
-  const std::string path = resolve_key_link(given);
+  std::string content = text();
+  Result<> written = write_private_file(resolve_key_link(given), content, true);
+  sodium_memzero(content.data(), content.size());
+  return written;
+}
+
+Result<> write_private_file(const std::string& path, std::string_view content, bool replace) {
   const std::filesystem::path folder = std::filesystem::path(path).parent_path();
   std::error_code error;
   if (!folder.empty() && !std::filesystem::exists(folder, error)) {
@@ -147,23 +160,20 @@ Result<> KeyFile::save(const std::string& given) const {
     if (!error) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
     if (error) return fail(Code::read_only, "cannot create {}: {}", folder.string(), error.message());
   }
-  const std::string temporary = path + ".tmp";
+  const std::string temporary = replace ? path + ".tmp" : fmt::format("{}.{}.tmp", path, ::getpid());
   ::unlink(temporary.c_str());
   Result<> written;
   {
     const Descriptor file(
         ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (file.get() < 0) return fail(Code::read_only, "cannot write {}: {}", temporary, std::strerror(errno));
-    std::string content = text();
     written = write_all(file.get(), content, temporary);
-    sodium_memzero(content.data(), content.size());
   }
-  if (written && ::rename(temporary.c_str(), path.c_str()) != 0)
-    written = fail(Code::io_error, "cannot write {}: {}", path, std::strerror(errno));
-  if (!written) {
-    ::unlink(temporary.c_str());
-    return written;
-  }
+  if (written && (replace ? ::rename : ::link)(temporary.c_str(), path.c_str()) != 0)
+    written = fail(errno == EEXIST ? Code::already_exists : Code::io_error, "cannot write {}: {}", path,
+                   std::strerror(errno));
+  if (!written || !replace) ::unlink(temporary.c_str());
+  if (!written) return written;
   const Descriptor names(::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (names.get() < 0 || ::fsync(names.get()) != 0)
     return fail(Code::io_error, "cannot write {}: {}", path, std::strerror(errno));

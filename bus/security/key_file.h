@@ -35,6 +35,10 @@ struct KeyFile {
   static Result<KeyFile> parse(std::string_view text, std::string name = "key file");
 };
 
+// These read and write any secret as KeyFile::load() and save() do. already_exists: without `replace`.
+Result<std::string> read_private_file(const std::string& path);
+Result<> write_private_file(const std::string& path, std::string_view content, bool replace);
+
 // Saves a daemon's key file with the current masters. `beside` is true while the cluster migrates to keys.
 using KeepKey = std::function<Result<>(ClusterId cluster, std::vector<KnownMaster> masters, bool beside)>;
 

@@ -28,7 +28,7 @@ bool frees_space(const OpBody& body) {
   }
   if (const auto* holds = std::get_if<HoldPacksOp>(&body)) return !holds->backup;
   return is_one_of<RemoveOp, ExpireOp, PurgeOp, TruncateOp, CloseClientOp, RemoveSnapshotOp, TrimHeadOp, CloseMountOp,
-                   SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp>(body);
+                   SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp>(body);
 }
 
 std::uint64_t memory_growth(const MasterState& state, const OpBody& body) {
@@ -38,8 +38,9 @@ std::uint64_t memory_growth(const MasterState& state, const OpBody& body) {
   if (const auto* copy = std::get_if<BeginCopyOp>(&body);
       copy != nullptr && state.names().inode(copy->inode) != nullptr)
     return kBytesPerName * state.names().whole(copy->inode).names();
-  const bool grows =
-      is_one_of<CreateFileOp, MakeDirectoryOp, MakeLinkOp, BeginFileOp, StoreFileOp, AllocateChunkOp, SnapshotOp>(body);
+  if (const auto* commit = std::get_if<CommitFileOp>(&body)) return kBytesPerName + commit->request.description.size();
+  const bool grows = is_one_of<CreateFileOp, MakeDirectoryOp, MakeLinkOp, BeginFileOp, StoreFileOp, AllocateChunkOp,
+                               SnapshotOp, BeginObjectOp>(body);
   return grows ? kBytesPerName : 0;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "bus/messages/client/object.h"
 #include "master/keys/path_limit.h"
 #include "master/mounts/mount_caller.h"
 #include "master/mounts/mount_space.h"
@@ -126,7 +127,10 @@ Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t 
   if ((wants & bus::MountLook::kXattrs) != 0) {
     Result<Xattrs> xattrs = read_xattrs(names, id);
     if (!xattrs) return fail(std::move(xattrs));
-    for (auto& [name, value] : *xattrs) reply.xattrs.push_back({name, std::move(value)});
+    for (auto& [name, value] : *xattrs) {
+      if ((wants & bus::MountLook::kOwnXattrs) != 0 || !name.starts_with(bus::kOwnXattrPrefix))
+        reply.xattrs.push_back({name, std::move(value)});
+    }
   }
   if ((wants & bus::MountLook::kGaps) != 0) {
     Result<std::vector<std::uint64_t>> gaps = list_gaps(state_, id);

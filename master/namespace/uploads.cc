@@ -3,10 +3,18 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "master/namespace/path.h"
 #include "master/namespace/removal.h"
 #include "master/namespace/rules.h"
 
 namespace gfs::master {
+
+std::string_view stand_in_path(const Namespace& names, std::string_view path) {
+  const Result<std::vector<std::string_view>> components = split_path(path);
+  const std::uint64_t missing = components ? names.nearest(*components).missing : 0;
+  if (missing == 0) return path;
+  return {path.begin(), (*components)[components->size() - missing].end()};
+}
 
 Result<InodeId> begin_file(Namespace& names, std::string_view path, Inode inode, TrashPeriod kept, WallMs now) {
   Result<Namespace::Place> at = names.place(path);

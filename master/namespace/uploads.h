@@ -10,6 +10,9 @@
 
 namespace gfs::master {
 
+// The path up to its first missing component. A file there has the rules that one at `path` will have.
+std::string_view stand_in_path(const Namespace& names, std::string_view path);
+
 // Begins a file for a path that it may get later. The errors are those of create_inode(), except already_exists.
 Result<InodeId> begin_file(Namespace& names, std::string_view path, Inode inode, TrashPeriod kept, WallMs now);
 Result<NamedInode> finish_file(Namespace& names, InodeId file, std::string_view path, std::uint64_t size,

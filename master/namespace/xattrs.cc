@@ -40,4 +40,20 @@ Result<> write_xattrs(Namespace& names, InodeId id, const Xattrs& xattrs) {
   return {};
 }
 
+std::string find_xattr(const Namespace& names, InodeId id, std::string_view name) {
+  if (names.xattrs().size() == 0) return {};
+  Xattrs xattrs = read_xattrs(names, id).value_or(Xattrs());
+  const auto found = xattrs.find(name);
+  return found == xattrs.end() ? std::string() : std::move(found->second);
+}
+
+Result<> change_xattr(Namespace& names, InodeId id, std::string_view name, std::string_view value) {
+  if (find_xattr(names, id, name) == value) return {};
+  Result<Xattrs> xattrs = read_xattrs(names, id);
+  if (!xattrs) return fail(std::move(xattrs));
+  xattrs->erase(std::string(name));
+  if (!value.empty()) xattrs->emplace(name, value);
+  return write_xattrs(names, id, *xattrs);
+}
+
 }  // namespace gfs::master

@@ -9,6 +9,7 @@
 #include "master/keys/path_limit.h"
 #include "master/namespace/path.h"
 #include "master/namespace/rules.h"
+#include "master/namespace/uploads.h"
 
 namespace gfs::master {
 
@@ -58,6 +59,7 @@ Task<bus::OpenPack::Reply> OpenPacks::open(bus::OpenPack ask, bus::Caller caller
     close(ask.failed);
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, {});
   }
+  if (ask.parents) ask.path.resize(stand_in_path(state_.names(), ask.path).size());
   Lane lane{co_await scope_of(ask.path, ask.replicas, caller)};
   if (lane.scope.owner.empty()) {
     const std::size_t lanes = std::clamp<std::size_t>(servers_.count_up(now()) / lane.scope.replicas, 1, kLanesMax);

@@ -38,6 +38,8 @@ class OpenPacks {
   Task<bus::OpenPack::Reply> open(bus::OpenPack ask, bus::Caller caller);
   Task<bus::FileInfo> store(bus::StoreFile ask, bus::Caller caller);
 
+  // Whether the caller may refer to bytes of the pack, and the file's policies are those of the pack.
+  bool may_store(const bus::StoreFile& ask, const bus::Caller& caller) const;
   // Whether the caller may give an existing file this part of a pack.
   bool may_store(const bus::MountStep& step, const bus::Caller& caller) const;
   // Counts a file whose part ends at `end`, and closes the pack if it is full.
@@ -75,8 +77,6 @@ class OpenPacks {
   bool accepts_files(InodeId pack, const Entry& entry) const;
   // nullptr: the caller may not refer to bytes of the pack.
   const Entry* find_usable(InodeId pack, const bus::Caller& caller) const;
-  // Whether the caller may refer to bytes of the pack, and the file's policies are those of the pack.
-  bool may_store(const bus::StoreFile& ask, const bus::Caller& caller) const;
   Task<> begin(Lane lane, std::string path);
   Task<ChunkHandle> give_chunk(InodeId pack);
   void close(InodeId pack);

@@ -70,6 +70,11 @@ Task<bus::FileInfo> FileService::create(bus::CreateFile ask, bus::Caller caller)
 
 Task<bus::FileInfo> FileService::begin_file(bus::BeginFile ask, bus::Caller caller) {
   co_await check_replicas(ask.replicas);
+  if (ask.keep_ms > 0) {
+    BeginObjectOp op{{ask.path, ask.replicas}, ask.keep_ms};
+    auto fill_in = [this](BeginObjectOp& one) { fill_in_replicas(one.file); };
+    co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);
+  }
   BeginFileOp op{ask.path, ask.replicas};
   auto fill_in = [this](BeginFileOp& one) { fill_in_replicas(one); };
   co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);

@@ -10,6 +10,7 @@
 #include "master/expiry/state/expiry_ops.h"
 #include "master/keys/state/key_ops.h"
 #include "master/mounts/state/mount_ops.h"
+#include "master/objects/state/object_ops.h"
 #include "master/packs/state/pack_ops.h"
 #include "master/queues/state/queue_ops.h"
 #include "master/state/ops/alert_ops.h"
@@ -51,17 +52,16 @@ struct OpHeader {
 };
 
 // The position in the variant is the kind byte in the log: append, never reorder.
-using OpBody =
-    std::variant<CreateFileOp, MakeDirectoryOp, RenameOp, RemoveOp, SetSizeOp, AllocateChunkOp, ReconfigureOp,
-                 ActivateOp, AddServerOp, SealChunkOp, SetPolicyOp, TruncateOp, CloseClientOp, MarkAppendOp, RestoreOp,
-                 ExpireOp, PurgeOp, SetDirectoryPolicyOp, SetReplicasOp, BeginEpochOp, RestoreChunkOp, SnapshotOp,
-                 RemoveSnapshotOp, ReserveHandleOp, ReplaceChunkOp, ClaimChunkOp, MarkServerOp, ForgetServerOp,
-                 SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
-                 BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
-                 TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
-                 SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
-                 OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp,
-                 TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp>;
+using OpBody = std::variant<
+    CreateFileOp, MakeDirectoryOp, RenameOp, RemoveOp, SetSizeOp, AllocateChunkOp, ReconfigureOp, ActivateOp,
+    AddServerOp, SealChunkOp, SetPolicyOp, TruncateOp, CloseClientOp, MarkAppendOp, RestoreOp, ExpireOp, PurgeOp,
+    SetDirectoryPolicyOp, SetReplicasOp, BeginEpochOp, RestoreChunkOp, SnapshotOp, RemoveSnapshotOp, ReserveHandleOp,
+    ReplaceChunkOp, ClaimChunkOp, MarkServerOp, ForgetServerOp, SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp,
+    TakeRecordsOp, RemoveGroupOp, NoteDisksOp, BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp,
+    FinishPackOp, SetRetentionOp, TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp,
+    MovePackedOp, SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
+    OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp, TakeFilesOp,
+    AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp>;
 
 struct Op {
   OpHeader header;

@@ -44,6 +44,8 @@ inline constexpr std::uint32_t kLevelOfOrigins = 7;
 inline constexpr std::uint32_t kLevelOfExpiry = 7;
 // The log level in which files move from one pack to another.
 inline constexpr std::uint32_t kLevelOfRepacking = 7;
+// The log level that has objects.
+inline constexpr std::uint32_t kLevelOfObjects = 7;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "bus/messages/client/object.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/tree_copy.h"
 #include "master/namespace/uploads.h"
+#include "master/namespace/xattrs.h"
 #include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
@@ -60,8 +62,14 @@ void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwrit
   names.resize(file, size);
   note_written(file);
   if (names.is_unfinished(file)) return;
+  if (overwritten || size != before) drop_description(file);
   if (overwritten) events.changed(file, "changed");
   if (size > before) events.changed(file, "grown");
+}
+
+void StateUpdate::drop_description(InodeId file) {
+  if (tables.level >= kLevelOfObjects && !MUTANT("etag_survives_write"))
+    (void)change_xattr(names, file, bus::kObjectXattr, {});
 }
 
 void StateUpdate::note_written(InodeId inode) {

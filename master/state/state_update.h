@@ -56,6 +56,8 @@ class StateUpdate : private NamespaceObserver {
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
   // Sets the size of a file that has been written to. `overwritten`: some of its existing bytes have changed.
   void resize_written(InodeId file, std::uint64_t size, bool overwritten);
+  // The content has changed, so the file's ETag and checksum no longer hold.
+  void drop_description(InodeId file);
   // Restarts the age of a file, or of a tree.
   void note_written(InodeId inode);
   // A writer has begun to change the file, and will call complete_file() when it closes it.

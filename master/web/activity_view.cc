@@ -58,6 +58,19 @@ Task<ActivityList> mount_rows(ActivitySources sources, bool reads) {
   }
 }
 
+ActivityList gateway_rows(const GatewayReports& gateways, bool reads) {
+  ActivityList list;
+  for (const GatewayReports::Gateway& one : gateways.list()) {
+    list.add(to_ms(one.silent) > 2 * bus::ReportGateway::kEveryMs, [&]() -> ActivityJson {
+      return {{"address", one.report.address},      {"root", text_if(reads, one.report.root)},
+              {"silent_ms", to_ms(one.silent)},     {"requests", one.report.requests},
+              {"errors", one.report.server_errors}, {"received_bytes", one.report.bytes_received},
+              {"sent_bytes", one.report.bytes_sent}};
+    });
+  }
+  return list;
+}
+
 ActivityList schedule_rows(const bus::ListSnapshotSchedules::Reply& all, bool reads) {
   ActivityList list;
   for (const bus::ListSnapshotSchedules::Schedule& one : all.schedules) {
@@ -138,6 +151,7 @@ Task<std::string> activity_view(ActivitySources sources, bus::Caller viewer, Wal
   ActivityJson json = cursor_lists(co_await sources.events.list_cursors({}, viewer), reads, now);
   if (viewer.sender->path.empty()) {
     json["mounts"] = (co_await mount_rows(sources, reads)).json();
+    json["gateways"] = gateway_rows(sources.gateways, reads).json();
     json["schedules"] = schedule_rows(co_await sources.schedules.list({}, {}), reads).json();
     json["groups"] = group_rows(sources.groups.list(), reads).json();
   }

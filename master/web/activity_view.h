@@ -1,8 +1,9 @@
-// The web page's lists of mounts, mirrors, snapshot schedules, consumer groups and cursors.
+// The web page's lists of mounts, gateways, mirrors, snapshot schedules, consumer groups and cursors.
 #pragma once
 
 #include "master/events/event_service.h"
 #include "master/mounts/session_service.h"
+#include "master/objects/gateway_reports.h"
 #include "master/queues/group_monitor.h"
 #include "master/services/snapshot_scheduler.h"
 
@@ -13,6 +14,7 @@ struct ActivitySources {
   SnapshotScheduler& schedules;
   GroupMonitor& groups;
   EventService& events;
+  GatewayReports& gateways;
 };
 
 // Returns JSON with at most 50 rows of each list, those with a problem first. Names that the viewer may not see are

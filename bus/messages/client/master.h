@@ -65,7 +65,9 @@ struct BeginFile {
   using Reply = FileInfo;
   std::string path;            // where it will be: the rules of that directory apply
   std::uint32_t replicas = 0;  // as in CreateFile
-  GFS_FIELDS(path, replicas);
+  // For a file that CommitFile will name: it is kept at least this long (at most a week), and its parent may be missing.
+  std::int64_t keep_ms = 0;
+  GFS_FIELDS(path, replicas, keep_ms);
 };
 
 // Gives a begun file its name, size and attributes in one step. With `replace` it takes the place of a file or link,

@@ -62,6 +62,7 @@ struct MountLook {
   Places places() const { return Places::none(); }
   // Bits of `wants`.
   static constexpr std::uint32_t kPath = 1, kTarget = 2, kXattrs = 4, kGaps = 8, kLayout = 16, kSpace = 32;
+  static constexpr std::uint32_t kOwnXattrs = 64;  // kXattrs also returns those of object.h
   struct Space {
     // In bytes of files, within the quotas. What the trash and the quarantine hold counts as free.
     std::uint64_t total = 0, free = 0;

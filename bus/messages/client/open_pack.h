@@ -31,7 +31,8 @@ struct OpenPack {
   InodeId failed;              // AddToPack has failed in this pack (0: none): the master closes it
   ServerId unreachable;        // as in LocateForWrite
   InodeId file = {};           // an existing file, instead of `path` and `replicas`
-  GFS_FIELDS(path, replicas, client, failed, unreachable, file);
+  bool parents = false;        // the parent of `path` may be missing, as in CommitFile
+  GFS_FIELDS(path, replicas, client, failed, unreachable, file, parents);
 };
 
 // Writes at most 1 MiB at the end of the chunk, and replies when the bytes are on the disks of all members. A repeat

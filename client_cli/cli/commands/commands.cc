@@ -136,6 +136,7 @@ const std::vector<const Command*>& commands() {
                                                &kKeyLs,
                                                &kKeyRevoke,
                                                &kKeyRenew,
+                                               &kS3KeyAdd,
                                                &kJoin,
                                                &kSetup,
                                                &kServerOkToStop,

@@ -42,30 +42,49 @@ struct PackWriter::Pack {
 };
 
 Task<std::optional<bus::FileInfo>> PackWriter::store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes) {
-  const std::string what = "create " + ask.path;
+  ask.size = bytes.size();
+  bus::OpenPack open{.path = ask.path, .replicas = replicas};
+  Naming name = [this, ask = std::move(ask)](Added added, std::string what, Instant deadline) mutable {
+    ask.pack = added.pack;
+    ask.offset = added.offset;
+    return change_path(context_.master, ask, std::move(what), deadline);
+  };
+  return add_and_name(std::move(open), std::move(bytes), std::move(name));
+}
+
+Task<std::optional<bus::FileInfo>> PackWriter::store(bus::CommitFile ask, Bytes bytes) {
+  ask.content = bus::CommitFile::Content::packed;
+  ask.size = bytes.size();
+  bus::OpenPack open{.path = ask.top + "/" + ask.key, .parents = true};
+  Naming name = [this, ask = std::move(ask)](Added added, std::string what, Instant deadline) mutable {
+    ask.inode = added.pack;
+    ask.offset = added.offset;
+    return context_.master.change(ask, std::move(what), deadline);
+  };
+  return add_and_name(std::move(open), std::move(bytes), std::move(name));
+}
+
+Task<std::optional<bus::FileInfo>> PackWriter::add_and_name(bus::OpenPack open, Bytes bytes, Naming name) {
+  const std::string what = "create " + open.path;
   const Instant deadline = context_.deadline();
   const Instant last_attempt = context_.executor.now() + context_.settings.deadline / 4;
   co_await context_.master.connect(what, deadline);
   if (bytes.empty() || bytes.size() > std::min(kFileMax, context_.master.chunk_size() / 2)) co_return std::nullopt;
-  const Directory directory{ask.path.substr(0, ask.path.rfind('/')), replicas};
+  const Directory directory{open.path.substr(0, open.path.rfind('/')), open.replicas};
   for (int attempt = 0; attempt < kAttemptsMax && context_.executor.now() <= last_attempt; ++attempt) {
-    bus::OpenPack open{.path = ask.path, .replicas = replicas};
-    const std::shared_ptr<Pack> pack = co_await find(directory, std::move(open), deadline);
+    const std::shared_ptr<Pack> pack = co_await find(directory, open, deadline);
     if (!pack) break;
     const Result<std::uint64_t> offset = co_await add(pack, bytes).outcome();
     if (!offset) {
       context_.meter.note_retry(Meter::Op::write, offset.error().code);
       continue;
     }
-    ask.pack = pack->open.pack;
-    ask.offset = *offset;
-    ask.size = bytes.size();
     const InFlight::Ticket naming = pack->naming.begin();
     Result<bus::FileInfo> stored =
-        co_await change_path(context_.master, ask, what, context_.after_progress(deadline)).outcome();
+        co_await name({pack->open.pack, *offset}, what, context_.after_progress(deadline)).outcome();
     if (stored) co_return std::move(*stored);
     if (stored.error().code != Code::sealed) co_await fail(std::move(stored));
-    forget(ask.pack);
+    forget(pack->open.pack);
   }
   PROBE("no open pack took a small file");
   co_return std::nullopt;

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/runtime/single_flight.h"
+#include "bus/messages/client/object.h"
 #include "bus/messages/client/open_pack.h"
 #include "client_cli/client/cluster/context.h"
 
@@ -30,6 +31,8 @@ class PackWriter {
   // Stores the file durably and gives it its name; this fills in the request's pack, offset and size. Returns nullopt if
   // no pack takes the file, and then nothing has happened. `replicas`: 0 for those of the directory.
   Task<std::optional<bus::FileInfo>> store(bus::StoreFile ask, std::uint32_t replicas, Bytes bytes);
+  // The same for an object.
+  Task<std::optional<bus::FileInfo>> store(bus::CommitFile ask, Bytes bytes);
   // Adds new content for an existing file to a pack; the caller then refers to it. nullopt: no pack takes it.
   struct Owner {
     InodeId file, directory;
@@ -49,6 +52,10 @@ class PackWriter {
   struct Pack;
   using Directory = std::pair<std::string, std::uint32_t>;  // path or inode number, and replicas
 
+  // Gives a name to bytes that are in a pack.
+  using Naming = std::function<Task<bus::FileInfo>(Added added, std::string what, Instant deadline)>;
+
+  Task<std::optional<bus::FileInfo>> add_and_name(bus::OpenPack open, Bytes bytes, Naming name);
   // Returns null if there is no pack for the file.
   Task<std::shared_ptr<Pack>> find(Directory directory, bus::OpenPack ask, Instant deadline);
   Task<std::shared_ptr<Pack>> ask_master(Directory directory, bus::OpenPack ask, Instant deadline);

@@ -4,6 +4,9 @@
 #include <ranges>
 
 #include "base/mutant.h"
+#include "bus/messages/client/object.h"
+#include "master/namespace/path.h"
+#include "master/namespace/xattrs.h"
 
 namespace gfs::master {
 
@@ -79,14 +82,22 @@ bool is_referenced(const MasterState& state, InodeId directory) {
   if (state.expiry().find(directory) != nullptr || names.policies().find(directory) != nullptr ||
       names.retention().rule(directory) != nullptr || has_group(state.directory_groups(), directory))
     return true;
+  for (const InodeId root : {directory, names.inode(directory)->parent}) {
+    if (!find_xattr(names, root, bus::kBucketsXattr).empty()) return true;
+  }
   const std::string path = names.path_of(directory), below = path + "/";
   const auto names_it = [&](const auto& one) { return one.path == path || one.path.starts_with(below); };
-  bool awaits_upload = false;
-  names.unfinished().walk(0, {}, [&](const UnfinishedFile& upload) { return !(awaits_upload = names_it(upload)); });
-  return awaits_upload || std::ranges::any_of(std::views::values(state.keys().all()), names_it) ||
+  return std::ranges::any_of(std::views::values(state.keys().all()), names_it) ||
          std::ranges::any_of(std::views::values(state.mounts().all()), names_it) ||
          std::ranges::any_of(std::views::values(state.cursors().all()), names_it) ||
          std::ranges::any_of(std::views::keys(state.schedules().all()), names_it);
+}
+
+bool awaits_upload(const Namespace& names, InodeId directory) {
+  const std::string path = names.path_of(directory);
+  bool found = false;
+  names.unfinished().walk(0, {}, [&](const UnfinishedFile& upload) { return !(found = is_in(path, upload.path)); });
+  return found;
 }
 
 }  // namespace gfs::master

@@ -70,7 +70,8 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
     update.arrivals().note_expiring(name);
     InodeId parent = names.inode(name)->parent;
     path_bytes += discard(update, name, update.trash_period(parent, op.keep), decision);
-    while (names.inode(parent)->size == 0 && path_bytes < kPathBytesMax && !is_referenced(update.state, parent))
+    while (names.inode(parent)->size == 0 && path_bytes < kPathBytesMax && !is_referenced(update.state, parent) &&
+           !awaits_upload(names, parent))
       path_bytes += discard(update, std::exchange(parent, names.inode(parent)->parent), {update.now, 0}, decision);
     if (path_bytes >= kPathBytesMax) break;
   }

@@ -115,7 +115,10 @@ Decision apply_op(StateUpdate& update, const ReleaseLocksOp& op) {
   if (session == nullptr) return no_session(op.mount);
   if (!session->revoked || session->term != op.term)
     return refusal(Code::conflict, fmt::format("mount {:016x} has no revoked locks in term {}", op.mount, op.term));
-  for (const InodeId file : fenced_files(update.state, op)) (void)update.names.change(file);
+  for (const InodeId file : fenced_files(update.state, op)) {
+    (void)update.names.change(file);
+    update.drop_description(file);
+  }
   update.tables.mounts.release(op.mount, op.remaining);
   if (op.close && op.remaining.empty()) update.tables.mounts.close(op.mount);
   return {};

@@ -76,6 +76,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   inode->chunks = update.chunks.end(op.inode);
   inode->touch(update.shown);
   update.note_written(op.inode);
+  update.drop_description(op.inode);
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
   update.names.retention().cut(op.inode, inode->chunks);
   update.names.resize(op.inode, length);
@@ -99,6 +100,7 @@ Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
   update.names.change(op.inode)->appends = true;
+  update.drop_description(op.inode);
   const bool empty = update.chunks.end(op.inode) == 0 &&
                      update.names.inode(op.inode)->size == update.names.retention().begin(op.inode);
   const std::uint64_t begin = op.first * update.state.chunk_size();

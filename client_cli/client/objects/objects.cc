@@ -1,0 +1,134 @@
+#include "client_cli/client/objects/objects.h"
+
+#include "bus/messages/client/inode.h"
+#include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/io/open_file.h"
+
+namespace gfs::client {
+
+namespace {
+
+template <class M>
+Task<typename M::Reply> ask_leader(Context& context, M ask, std::string what) {
+  return context.master.ask(std::move(ask), std::move(what), context.deadline(), MasterClient::AnswerFrom::master);
+}
+
+template <class M>
+Task<typename M::Reply> send_change(Context& context, M ask, std::string what) {
+  return context.master.change_aside(std::move(ask), std::move(what), context.deadline());
+}
+
+Object::Kind object_kind(const bus::InodeRecord& record) {
+  if (record.type == FileType::directory) return Object::Kind::directory;
+  return record.type == FileType::file && record.special == bus::SpecialFile::none ? Object::Kind::file
+                                                                                   : Object::Kind::other;
+}
+
+}  // namespace
+
+Task<Object> Objects::look(std::string path) { return describe({.path = path}, path); }
+
+Task<bus::ListObjects::Reply> Objects::list(bus::ListObjects ask) {
+  return ask_leader(parts_.context, ask, "list " + ask.top);
+}
+
+std::shared_ptr<File> Objects::open(InodeId inode, std::string path, std::uint64_t size) {
+  parts_.context.layouts.drop_file(inode);
+  FileInfo info{.path = std::move(path), .size = size, .inode = inode};
+  return std::make_shared<OpenFile>(parts_.context, parts_.reader, parts_.writer, std::move(info),
+                                    OpenFile::For::reading);
+}
+
+// The ctime would not do, because it also changes when the file is replaced and moves to the trash.
+Task<> Objects::confirm(Object object) {
+  const Object now = co_await describe({.inode = object.version.inode}, object.key);
+  const bool unchanged =
+      now.size == object.size &&
+      (object.description.empty() ? now.mtime_ms == object.mtime_ms : now.description == object.description);
+  const bool has_grown = object.appends && now.size >= object.size;
+  if (now.epoch != object.epoch || !(unchanged || has_grown))
+    co_await fail(Code::conflict, "{} changed while it was being read", object.key);
+}
+
+Task<std::shared_ptr<File>> Objects::begin(std::string path, Duration keep) {
+  const bus::BeginFile ask{path, 0, to_ms(keep)};
+  const FileInfo info = co_await send_change(parts_.context, ask, "create " + path);
+  co_return resume(info.inode, std::move(path));
+}
+
+std::shared_ptr<File> Objects::resume(InodeId inode, std::string path) {
+  FileInfo info{.path = std::move(path), .inode = inode};
+  auto file = std::make_shared<OpenFile>(parts_.context, parts_.reader, parts_.writer, std::move(info),
+                                         OpenFile::For::writing_unfinished);
+  file->hold_nothing();
+  return file;
+}
+
+Task<std::uint64_t> Objects::size_of(InodeId inode) {
+  co_return (co_await ask_leader(parts_.context, bus::StatInode{inode}, "stat an upload")).size;
+}
+
+Task<> Objects::drop(InodeId inode) {
+  Result<bus::Done> dropped = co_await send_change(parts_.context, bus::DropFile{inode}, "drop an upload").outcome();
+  if (!dropped && dropped.error().code != Code::not_found) co_await fail(std::move(dropped));
+}
+
+Task<FileInfo> Objects::commit(bus::CommitFile ask) {
+  return send_change(parts_.context, ask, "create " + ask.top + "/" + ask.key);
+}
+
+Task<FileInfo> Objects::commit(bus::CommitFile ask, std::shared_ptr<File> file) {
+  (void)co_await static_cast<OpenFile&>(*file).force();
+  ask.content = bus::CommitFile::Content::unfinished;
+  ask.inode = file->info().inode;
+  ask.size = file->size();
+  co_return co_await commit(std::move(ask));
+}
+
+Task<FileInfo> Objects::commit(bus::CommitFile ask, Bytes bytes) {
+  if (bytes.empty()) co_return co_await commit(std::move(ask));
+  if (std::optional<FileInfo> packed = co_await parts_.packs.store(ask, bytes)) co_return *std::move(packed);
+  const std::shared_ptr<File> file = co_await begin(ask.top + "/" + ask.key, 1h);
+  Result<> written = co_await file->write(0, std::move(bytes)).outcome();
+  Result<FileInfo> made = written ? Result<FileInfo>() : fail(std::move(written));
+  if (made) made = co_await commit(std::move(ask), file).outcome();
+  if (!made) (void)co_await drop(file->info().inode).outcome();
+  co_return std::move(made);
+}
+
+Task<> Objects::remove(bus::RemoveFile ask) {
+  (void)co_await send_change(parts_.context, ask, "remove " + ask.top + "/" + ask.key);
+}
+
+Task<> Objects::prepare_root(std::string root) {
+  bus::CommitFile ask{.top = std::move(root), .content = bus::CommitFile::Content::buckets};
+  (void)co_await commit(std::move(ask));
+}
+
+Task<> Objects::report(bus::ReportGateway ask) {
+  (void)co_await ask_leader(parts_.context, std::move(ask), "report to the leader");
+}
+
+Task<Object> Objects::describe(bus::MountLook ask, std::string path) {
+  ask.wants = bus::MountLook::kXattrs | bus::MountLook::kOwnXattrs | bus::MountLook::kGaps;
+  Result<bus::MountLook::Reply> found = co_await ask_leader(parts_.context, std::move(ask), "stat " + path).outcome();
+  Object object;
+  object.key = std::move(path);
+  if (!found && (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
+    co_return object;
+  bus::MountLook::Reply reply = co_await std::move(found);
+  object.kind = object_kind(reply.record);
+  object.version = {reply.record.inode, reply.record.ctime_ns};
+  object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
+  object.mtime_ms = reply.record.attributes.mtime_ms;
+  object.appends = reply.record.appends;
+  object.writable = reply.writable;
+  object.epoch = bus::epoch_of(reply.stamp);
+  object.map = FileMap(parts_.context.master.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+  for (bus::ExtendedAttribute& one : reply.xattrs) {
+    if (one.name == bus::kObjectXattr) object.description = std::move(one.value);
+  }
+  co_return object;
+}
+
+}  // namespace gfs::client
