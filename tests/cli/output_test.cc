@@ -7,9 +7,9 @@
 
 #include <filesystem>
 
+#include "bus/codec/base64.h"
 #include "client_cli/cli/completion.h"
 #include "client_cli/cli/history_file.h"
-#include "client_cli/cli/output/base64.h"
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/output/wrap.h"

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <utility>
 
-#include "client_cli/cli/output/base64.h"
+#include "bus/codec/base64.h"
 #include "client_cli/cli/output/interrupt.h"
 #include "client_cli/client/transfer/local/local_files.h"
 

@@ -1,6 +1,6 @@
 #include "client_cli/cli/commands/records/record_output.h"
 
-#include "client_cli/cli/output/base64.h"
+#include "bus/codec/base64.h"
 #include "client_cli/client/transfer/transfer.h"
 
 namespace gfs::cli {

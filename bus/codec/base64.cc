@@ -1,8 +1,8 @@
-#include "client_cli/cli/output/base64.h"
+#include "bus/codec/base64.h"
 
 #include <sodium.h>
 
-namespace gfs::cli {
+namespace gfs {
 
 bool is_utf8(std::string_view bytes) {
   for (std::size_t i = 0; i < bytes.size();) {
@@ -35,4 +35,4 @@ std::string base64(std::string_view bytes) {
   return text;
 }
 
-}  // namespace gfs::cli
+}  // namespace gfs
