@@ -14,6 +14,7 @@
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/masters.h"
 #include "bus/messages/client/mount.h"
+#include "bus/messages/client/object.h"
 #include "bus/messages/client/open_pack.h"
 #include "bus/messages/client/pack.h"
 #include "bus/messages/client/policy.h"
@@ -525,7 +526,7 @@ void each_example_message(Visit&& visit) {
         ReportWritten{server, session, {ReportWritten::Written{handle, 5000, 1767225600123, true}}});
   visit("server.report_written.reply", ReportWritten::Reply{{handle}});
   visit("bus.given_up", GivenUp{{7, 300}});
-  visit("master.begin_file", BeginFile{"/a/b", 3});
+  visit("master.begin_file", BeginFile{"/a/b", 3, 60000});
   visit("master.finish_file", FinishFile{inode, "/a/b", 70000, true, attributes});
   visit("master.drop_file", DropFile{inode});
   const FinishPack::File packed{"/a/b", 4096, 100, true, attributes};
@@ -649,7 +650,7 @@ void each_example_message(Visit&& visit) {
   visit("master.list_snapshot_schedules.reply",
         ListSnapshotSchedules::Reply{{{"/a", 3600000, 24, 2, "a-1h-20260101T000000Z", 5000, "/a does not exist"}}});
 
-  visit("master.open_pack", OpenPack{"/a/b", 3, request.client, InodeId{7}, server, inode});
+  visit("master.open_pack", OpenPack{"/a/b", 3, request.client, InodeId{7}, server, inode, true});
   visit("master.open_pack.reply", OpenPack::Reply{InodeId{7}, layout});
   visit("chunk.add_to_pack", AddToPack{handle, version, {0x1234}, Bytes::of("bytes")});
   visit("chunk.add_to_pack.reply", AddToPack::Reply{4096});
@@ -725,6 +726,23 @@ void each_example_message(Visit&& visit) {
         ListMounts::Reply{{{holder.mount, "pi1", "/mnt/a", "/a", "bob", 1500, 1, counters}}, true});
   visit("master.view_page", ViewPage{"browse", PublicKey{{1, 2, 3}}, "/a", "b"});
   visit("master.view_page.reply", ViewPage::Reply{404, Bytes::of("/a does not exist")});
+
+  const FileVersion expected{inode, 1767225600123456789};
+  visit("master.commit_file", CommitFile{"/a",
+                                         "b/c",
+                                         "etag",
+                                         false,
+                                         expected,
+                                         CommitFile::Content::packed,
+                                         InodeId{7},
+                                         4096,
+                                         100,
+                                         "/a/d",
+                                         {InodeId{8}, 5000}});
+  visit("master.remove_file", RemoveFile{"/a", "b/c", RemoveFile::Target::directory, expected});
+  visit("master.list_objects", ListObjects{"/a", "b/", "b/c", true, 100});
+  visit("master.list_objects.reply", ListObjects::Reply{{{"b/c", expected, 70000, 1767225600123, "etag"}}, "b/d"});
+  visit("master.report_gateway", ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000});
 }
 
 }  // namespace gfs::bus

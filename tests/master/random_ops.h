@@ -190,10 +190,37 @@ class RandomOps {
     return op;
   }
 
+  bus::FileVersion version(const MasterState& state, const std::string& of) {
+    const InodeId id = state.names().find(of).value_or(file(state));
+    return {id, state.names().inode(id)->ctime_ns};
+  }
+  OpBody on_objects(const MasterState& state) {
+    const auto keep = static_cast<WallMs>(random_.below(2) * 5000);
+    if (random_.chance(0.15)) return BeginObjectOp{{path(), 3}, keep};
+    const std::string whole = path();
+    const std::size_t cut = random_.chance(0.7) ? 0 : whole.rfind('/');
+    bus::CommitFile ask{cut == 0 ? "/" : whole.substr(0, cut), whole.substr(cut + 1)};
+    if (random_.chance(0.2)) ask.expect = version(state, whole);
+    if (random_.chance(0.3))
+      return RemoveFileOp{{ask.top, ask.key, static_cast<bus::RemoveFile::Target>(random_.below(5)), ask.expect}, keep};
+    ask.description = std::string(random_.below(600), 'd');
+    ask.replace = random_.chance(0.8);
+    ask.content = static_cast<bus::CommitFile::Content>(random_.below(7));
+    ask.inode = unfinished(state);
+    if (const std::optional<Pack> pack = state.names().packs().first(); pack && random_.chance(0.4))
+      ask.inode = pack->inode;
+    ask.offset = random_.below(1 << 20);
+    ask.size = random_.below(1 << 10);
+    ask.source = random_.chance(0.2) ? whole : state.names().path_of(file(state));
+    ask.source_version = version(state, ask.source);
+    return CommitFileOp{ask, keep, 3, tree_chunks(state, ask.source_version.inode).value_or(TreeChunks()).digest};
+  }
+
   OpBody body(const MasterState& state) {
     if (mounts_ && random_.chance(0.3)) return mounting(state);
     if (random_.chance(0.08)) return copying(state);
     if (!released_ && random_.chance(0.04)) return expiring(state);
+    if (!released_ && random_.chance(0.06)) return on_objects(state);
     switch (random_.below(53)) {
       case 0:
       case 1:

@@ -92,6 +92,15 @@ TEST_F(ExpiryTest, ExemptFilesAndDirectoriesWithAPolicyStay) {
   EXPECT_TRUE(exists("/top/kept"));
 }
 
+TEST_F(ExpiryTest, AnEmptyBucketStays) {
+  ASSERT_TRUE(run(CommitFileOp{{.top = "/top/s3", .content = bus::CommitFile::Content::buckets}}).ok());
+  store("/top/s3/bucket/day/f");
+  run(SetExpiryOp{"/top", 1, 0});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_FALSE(exists("/top/s3/bucket/day"));
+  EXPECT_TRUE(exists("/top/s3/bucket"));
+}
+
 TEST_F(ExpiryTest, AFileFromTheTrashAgesAnew) {
   const InodeId file = store("/top/f");
   run(SetExpiryOp{"/top", kMinute, 0});

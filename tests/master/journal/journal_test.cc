@@ -72,6 +72,15 @@ TEST_F(JournalTest, KeepsToTheLevelOfTheLog) {
   EXPECT_TRUE(commit(MakeLinkOp{"/link", "/there"}));
 }
 
+TEST_F(JournalTest, ObjectsWaitUntilTheUpgradeIsFinalized) {
+  state.apply({{}, AddServerOp{ServerId{{1}}, "tcp://c", "tcp://d", "r"}});
+  for (const std::uint32_t level : {kLevelOfMounts, kLevelOfObjects}) {
+    state.apply({{}, SetLevelOp{level}});
+    for (const OpBody& op : std::vector<OpBody>{BeginObjectOp{}, CommitFileOp{}, RemoveFileOp{}})
+      EXPECT_EQ(journal.may_write(op).has_value(), level == kLevelOfObjects) << op.index();
+  }
+}
+
 TEST_F(JournalTest, AllOpsOfATurnShareOneBatch) {
   for (int i = 0; i < 100; ++i) create("/" + std::to_string(i));
   ASSERT_TRUE(settle());
