@@ -111,6 +111,9 @@ target_include_directories(gfs_lib_fuse SYSTEM INTERFACE ${FUSE_INCLUDE})
 add_library(gfs_lib_http INTERFACE)
 target_link_libraries(gfs_lib_http INTERFACE ${MICROHTTPD} ${GNUTLS})
 
+add_library(gfs_lib_s3 INTERFACE)
+target_link_libraries(gfs_lib_s3 INTERFACE ${GNUTLS} ${PUGIXML})
+
 # The allocator of the daemons and of the simulator. Messages are made in one thread and freed in another, where glibc's
 # waits for locks: a master does a fifth more with this one.
 add_library(gfs_lib_malloc INTERFACE)

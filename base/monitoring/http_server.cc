@@ -2,8 +2,6 @@
 
 #include <gnutls/gnutls.h>
 #include <microhttpd.h>
-#include <netdb.h>
-#include <netinet/in.h>
 #include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -16,6 +14,7 @@
 #include <set>
 #include <string_view>
 
+#include "base/monitoring/http_socket.h"
 #include "base/monitoring/https_redirect.h"
 #include "base/runtime/task_group.h"
 
@@ -27,31 +26,6 @@ constexpr unsigned kConnections = 64, kConnectionsOfOne = 16;
 constexpr std::size_t kMemory = 64 << 10;  // per connection; a browser also sends the cookies of other ports
 constexpr unsigned kSilenceSeconds = 5;
 constexpr std::string_view kBearer = "Bearer ";
-constexpr const char* kTlsVersions = "NORMAL:-VERS-TLS1.1:-VERS-TLS1.0";  // RFC 8996
-
-struct FreeAddresses {
-  void operator()(addrinfo* all) const { ::freeaddrinfo(all); }
-};
-
-// Creates the listening socket here, because libmicrohttpd does not report why it cannot listen.
-Result<int> listen_on(const std::string& host, int port) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  wanted.ai_flags = AI_NUMERICSERV;
-  addrinfo* found = nullptr;
-  const int unknown = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
-  if (unknown != 0) return fail(Code::invalid_argument, "cannot listen on {}: {}", host, ::gai_strerror(unknown));
-  const std::unique_ptr<addrinfo, FreeAddresses> address(found);
-  const int one = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  const int yes = 1;
-  if (one >= 0 && ::setsockopt(one, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
-      ::bind(one, found->ai_addr, found->ai_addrlen) == 0 && ::listen(one, static_cast<int>(kConnections)) == 0)
-    return one;
-  const int why = errno;
-  if (one >= 0) ::close(one);
-  return fail(why == EADDRINUSE ? Code::in_use : Code::invalid_argument, "cannot listen on {}:{}: {}", host, port,
-              std::strerror(why));
-}
 
 // The name of the scheme is case-insensitive, and several spaces may follow it (RFC 9110, section 11).
 std::string bearer_token(const char* authorization) {
@@ -206,15 +180,11 @@ void HttpServer::Parts::ask(MHD_Connection* connection, Request request, std::sh
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(Executor& loop, const std::string& host, int port,
                                                       const std::string& certificate, Serve serve) {
-  const Result<int> listening = listen_on(host, port);
+  const Result<int> listening = listen_on(host, port, kConnections);
   if (!listening) return fail(Error(listening.error()));
   auto parts = std::make_unique<Parts>(loop, std::move(serve));
   parts->certificate = certificate;
-  sockaddr_storage bound{};
-  socklen_t size = sizeof bound;
-  (void)::getsockname(*listening, reinterpret_cast<sockaddr*>(&bound), &size);
-  parts->port = ntohs(bound.ss_family == AF_INET6 ? reinterpret_cast<sockaddr_in6&>(bound).sin6_port
-                                                  : reinterpret_cast<sockaddr_in&>(bound).sin_port);
+  parts->port = bound_port(*listening);
   unsigned flags = MHD_USE_EPOLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME;
   std::vector<MHD_OptionItem> options{
       {MHD_OPTION_LISTEN_SOCKET, *listening, nullptr},

@@ -1,0 +1,97 @@
+#include "client_cli/s3/handlers/reads.h"
+
+#include "client_cli/s3/data/object_reader.h"
+#include "client_cli/s3/protocol/description.h"
+#include "client_cli/s3/protocol/text.h"
+
+namespace gfs::s3 {
+
+namespace {
+
+Result<Extent> extent_of_part(const Description& description, std::uint64_t size, std::uint64_t number) {
+  if (number == 0 || number > std::max<std::uint64_t>(description.parts, 1))
+    return reject(kInvalidPart, "the object has no part {}", number);
+  if (description.parts == 0) return Extent{0, size};
+  std::uint64_t offset = 0;
+  for (const Description::Run& run : description.runs) {
+    if (number <= run.count) return Extent{offset + (number - 1) * run.size, run.size};
+    number -= run.count;
+    offset += run.count * run.size;
+  }
+  return reject(kNotImplemented,
+                "the parts of this object have too many different sizes: use Range instead of partNumber");
+}
+
+// nullopt: the whole object.
+Result<std::optional<Extent>> choose_extent(const Call& call, const Object& object, const Description& description) {
+  if (call.target.query.contains("partNumber")) {
+    if (!call.header("range").empty()) return reject(kInvalidRequest, "Range and partNumber cannot be combined");
+    Result<Extent> part = extent_of_part(description, object.size, call.number("partNumber", 0).value_or(0));
+    if (!part) return fail(std::move(part));
+    return *part;
+  }
+  const std::string_view known = call.header("if-range");
+  if (!known.empty() && known != etag_of(object) && known != http_date(object.mtime_ms)) return std::nullopt;
+  return parse_range(call.header("range"), object.size);
+}
+
+Result<Fields> object_headers(const Call& call, const Object& object, const Description& description) {
+  Fields headers = description.headers;
+  headers.emplace("content-type", kDefaultContentType);
+  for (const std::string_view name : kContentHeaders) {
+    const std::string value = call.parameter(fmt::format("response-{}", name));
+    if (!is_header_value(value)) return reject(kInvalidArgument, "response-{} has an invalid character", name);
+    if (!value.empty()) headers[std::string(name)] = value;
+  }
+  headers["etag"] = etag_of(object);
+  headers["last-modified"] = http_date(object.mtime_ms);
+  headers["accept-ranges"] = "bytes";
+  if (description.parts > 0 && call.target.query.contains("partNumber"))
+    headers["x-amz-mp-parts-count"] = std::to_string(description.parts);
+  return headers;
+}
+
+Task<Bytes> next_piece(Shared& shared, std::shared_ptr<ObjectReader> reader, Bytes first) {
+  Result<Bytes> piece = std::move(first);
+  if (piece->empty()) piece = co_await reader->next().outcome();
+  if (piece) shared.counters.bytes_sent += piece->size();
+  if (!piece) ++shared.counters.server_errors;
+  co_return std::move(piece);
+}
+
+Task<HttpResponse> respond_with_object(Call& call) {
+  const Object object = co_await call.require_object(call.target.bucket, call.target.key);
+  const Description description = Description::decode(object.description).value_or(Description());
+  HttpResponse response{.length = object.size};
+  response.headers = co_await object_headers(call, object, description);
+  const Precondition condition = evaluate(call.http.headers, response.headers["etag"], object.mtime_ms);
+  if (condition == Precondition::failed)
+    co_await reject(kPreconditionFailed, "a condition of the request does not hold");
+  if (condition == Precondition::not_modified) {
+    response.status = 304;
+    co_return response;
+  }
+  const std::optional<Extent> chosen = co_await choose_extent(call, object, description);
+  const Extent range = chosen.value_or(Extent{0, object.size});
+  response.length = range.size;
+  if (chosen && range.size > 0) {
+    response.status = 206;
+    response.headers["content-range"] = fmt::format("bytes {}-{}/{}", range.offset, range.end() - 1, object.size);
+  }
+  if (!chosen && lowercase(call.header("x-amz-checksum-mode")) == "enabled")
+    description.add_checksum_headers(response.headers);
+  if (call.http.method == "HEAD" || range.size == 0) co_return response;
+  // The first piece is read before the status is sent, so that most failures can still be reported.
+  const auto reader = std::make_shared<ObjectReader>(call, object, range);
+  Bytes first = co_await reader->next();
+  response.stream = [&shared = call.shared, reader, first = std::move(first)]() mutable {
+    return next_piece(shared, reader, std::exchange(first, {}));
+  };
+  co_return response;
+}
+
+}  // namespace
+
+Task<HttpResponse> get_object(Call& call) { return repeat_after_races(call, &respond_with_object); }
+
+}  // namespace gfs::s3

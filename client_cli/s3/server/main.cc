@@ -1,0 +1,145 @@
+// gfs-s3: serves a directory of a cluster over the S3 protocol.
+#include <malloc.h>
+#include <unistd.h>
+
+#include <array>
+#include <climits>
+
+#include "base/log.h"
+#include "base/runtime/daemon.h"
+#include "base/runtime/memory.h"
+#include "base/runtime/program.h"
+#include "bus/monitoring/certificate.h"
+#include "bus/zmq/zmq_context.h"
+#include "client_cli/embedded/shared_cluster.h"
+#include "client_cli/s3/protocol/errors.h"
+#include "client_cli/s3/server/client_pool.h"
+#include "client_cli/s3/server/listener.h"
+#include "client_cli/s3/server/options.h"
+
+namespace gfs::s3 {
+
+namespace {
+
+constexpr unsigned kHashThreads = 2;
+constexpr Duration kIdleTime = 10s, kStopWait = 5s;
+
+// The file may be created after the gateway has started.
+class SecretFile {
+ public:
+  explicit SecretFile(std::string path) : path_(std::move(path)), keys_(client::AccessKeys::load(path_)) {}
+
+  Result<> check() const { return keys_ || keys_.error().code == Code::not_found ? Result<>() : fail(keys_.error()); }
+
+  Result<client::AccessKeys> keys() {
+    if (!keys_) keys_ = client::AccessKeys::load(path_);
+    if (keys_) return keys_;
+    log::write_limited(log::Level::warn, "s3_secret_missing", {{"why", keys_.error().message}});
+    return reject(kInvalidAccessKeyId, "this gateway cannot read its secret file: see its log");
+  }
+
+ private:
+  const std::string path_;
+  Result<client::AccessKeys> keys_;
+};
+
+std::string machine_name() {
+  std::array<char, HOST_NAME_MAX + 1> name{};
+  ::gethostname(name.data(), name.size() - 1);
+  return name.data();
+}
+
+Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Objects objects, std::string address) {
+  for (bool has_root = false;; co_await executor.sleep(std::chrono::milliseconds(bus::ReportGateway::kEveryMs))) {
+    bus::ReportGateway report = gateway.report();
+    report.address = address;
+    if (!has_root) {
+      // With a reader's key, this is left to `s3 key add`.
+      const Result<> prepared = co_await objects.prepare_root(report.root).outcome();
+      has_root = prepared || prepared.error().code == Code::not_allowed;
+      if (!has_root) log::write_limited(log::Level::warn, "s3_root_unusable", {{"why", prepared.error().text()}});
+    }
+    const Result<> sent = co_await objects.report(std::move(report)).outcome();
+    if (!sent) log::write_limited(log::Level::warn, "s3_report_failed", {{"why", sent.error().text()}});
+  }
+}
+
+Task<> shrink_when_idle(Executor& executor, const Gateway& gateway, const Listener& listener, ClientPool& clients) {
+  release_start_pages();
+  for (std::uint64_t released_at = 0;;) {
+    const std::uint64_t requests = gateway.report().requests;
+    co_await executor.sleep(kIdleTime);
+    clients.close_unused();
+    if (listener.is_idle() && gateway.report().requests == requests && std::exchange(released_at, requests) != requests)
+      release_free_memory();
+  }
+}
+
+Task<> finish_requests(Executor& executor, const Listener& listener) {
+  for (const Instant end = executor.now() + kStopWait; !listener.is_idle() && executor.now() < end;)
+    co_await executor.sleep(20ms);
+}
+
+Result<> serve(Options options) {
+  SecretFile secret(options.secret);
+  if (Result<> usable = secret.check(); !usable) return usable;
+  const auto& [host, port] = options.listen;
+  Result<std::string> certificate =
+      options.certificate.empty() ? std::string() : bus::certificate_in(options.certificate, host);
+  if (!certificate) return fail(std::move(certificate));
+  Result<std::unique_ptr<embedded::SharedCluster>> cluster;
+  if (!options.local.empty()) {
+    cluster = embedded::SharedCluster::open(options.local);
+    if (!cluster) return fail(std::move(cluster));
+    options.client.master = (*cluster)->master();
+  }
+
+  EventLoop& loop = *new EventLoop;  // never destroyed: a signal may stop it until the process ends
+  stop_on_signals(loop);
+  Random random(Random::seed_from_machine());
+  ClientPool clients(loop, random, options.client);
+  auto hashers = DiskWorkers::start(loop, "hashing", kHashThreads, 2 * Listener::kConnectionsMax);
+  if (!hashers) return fail(std::move(hashers));
+  options.gateway.hashers = *hashers;
+  if (!options.secret.empty()) options.gateway.access_keys = [&secret] { return secret.keys(); };
+  options.gateway.connect = [&](const std::string& id) {
+    return clients.connect(id, [&] { return secret.keys()->key_pair(id); });
+  };
+  Gateway gateway(loop, random, options.gateway);
+  Listener listener(loop, [&gateway](HttpRequest request) { return gateway.handle(std::move(request)); });
+  const Result<int> bound = listener.listen(host, port, *certificate);
+  if (bound) {
+    fmt::print("{}://{}:{}\n", certificate->empty() ? "http" : "https", host.contains(':') ? "[" + host + "]" : host,
+               *bound);
+    std::fflush(stdout);
+    if (options.secret.empty())
+      fmt::print(stderr, "{}: there is no secret file, so any credentials are accepted\n", kProgram);
+    notify_service_manager("READY=1");
+    TaskGroup chores;
+    chores.spawn(
+        report_regularly(loop, gateway, client::Objects(*clients.own()), fmt::format("{}:{}", machine_name(), *bound)));
+    chores.spawn(shrink_when_idle(loop, gateway, listener, clients));
+    loop.run();
+    (void)loop.run(finish_requests(loop, listener));
+  }
+  (*hashers)->stop();
+  return bound ? Result<>() : fail(bound.error());
+}
+
+int s3_main(int count, char** arguments) {
+  bus::tune_memory();
+  bus::raise_descriptor_limit();
+  log::set_level(log::Level::warn);
+  std::expected<Options, int> options = parse_options(count, arguments);
+  if (!options) return options.error();
+  // ZeroMQ's thread allocates what is read, and glibc can return all free memory only from its first arena.
+  if (options->local.empty()) ::mallopt(M_ARENA_MAX, 1);
+  const Result<> served = serve(*std::move(options));
+  return served ? 0 : complain(kProgram, "cannot start", served.error());
+}
+
+const Program s3_program(kProgram, s3_main);
+
+}  // namespace
+
+}  // namespace gfs::s3
