@@ -42,6 +42,7 @@ struct OrderedWrite {
   std::uint64_t before = 0;           // length of the chunk when everything ordered before is applied
   std::uint64_t length = 0;           // and after this mutation
   Instant since;
+  bool unnamed = false;   // as in bus::WriteChunk
   bool refused = false;   // a member has refused it and may not have applied it since
   bool answered = false;  // to the client; with ack=primary this may be before all members have it
   WaitList<> waiters;

@@ -330,7 +330,7 @@ void PrimaryOrder::commit(Chunk chunk, const OrderedWrite& write) {
   chunk->pending.erase(mutation.serial);
   chunk->committed = chunk->pending.empty() ? chunk->last : Serial{chunk->pending.begin()->first.value - 1};
   replica_.marks().committed(chunk->handle, chunk->version, chunk->committed);
-  if (bytes && on_written) on_written(chunk->handle, mutation.offset < write.before);
+  if (bytes && on_written) on_written(chunk->handle, mutation.offset < write.before && !write.unnamed);
   announce(std::move(chunk));
 }
 

@@ -133,7 +133,7 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
       const Delivery delivery = ask.payload.empty() ? Delivery::pushed : Delivery::attached;
       Result<std::shared_ptr<OrderedWrite>> ordered =
           order_.order(chunk, std::move(mutation), std::move(staged.checksums), delivery);
-      co_await std::move(ordered);
+      (co_await std::move(ordered))->unnamed = ask.unnamed;
     }
   }
   std::shared_ptr<OrderedWrite> write = chunk->pending.at(chunk->pending_ids.at(id));

@@ -5,8 +5,6 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/messages/client/chunkserver.h"
-#include "bus/messages/client/object.h"
-#include "master/namespace/xattrs.h"
 
 namespace gfs::master {
 
@@ -51,11 +49,7 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
   // A writer reports right after a sync, so an mtime before the overwrite means that its report is missing. An mtime
   // that a user has set is newer than the last report, and is kept.
   const bool reported = written.synced && (file->timed || written.overwritten_ms + journal_.ahead() <= file->mtime);
-  // The parts of an upload arrive in any order. A late report of that must not drop the object's description.
-  const bool of_upload =
-      state_.names().is_unfinished(chunk->inode) ||
-      (written.overwritten_ms <= file->written && !find_xattr(state_.names(), chunk->inode, bus::kObjectXattr).empty());
-  const bool changed = written.overwritten_ms != 0 && !reported && !of_upload;
+  const bool changed = written.overwritten_ms != 0 && !reported;
   if (!longer && !changed) return;
   FileChange& change = files[chunk->inode];
   change.chunks.push_back(written.handle);

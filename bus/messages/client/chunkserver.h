@@ -55,7 +55,10 @@ struct WriteChunk {
   bool more = false, sync = false;
   std::vector<std::uint32_t> crcs = {};  // only with payload
   Bytes payload = {};
-  GFS_FIELDS(handle, version, offset, size, digest, floor, more, sync, crcs);
+  // The file has no name yet, so this is never reported as an overwrite. Such a report could arrive after the file is
+  // complete, and would drop its ETag.
+  bool unnamed = false;
+  GFS_FIELDS(handle, version, offset, size, digest, floor, more, sync, crcs, unnamed);
 };
 
 // To the primary: append records, atomically and each exactly once. The primary chooses the offset, which is the same

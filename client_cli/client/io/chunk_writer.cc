@@ -82,7 +82,8 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
     std::ranges::rotate(chain, chain.begin() + operation.first_hop % static_cast<unsigned>(chain.size()));
     fragment.handle = operation.layout.handle;
-    const bool carries = hint != SyncHint::none && taking_payloads_.contains(primary.server);
+    const bool carries =
+        hint != SyncHint::none && hint != SyncHint::before_naming && taking_payloads_.contains(primary.server);
     Result<> pushed = carries ? Result<>() : push(context_.endpoint, chain, fragment);
     if (!pushed) {
       operation.attempts.failed(server_text(chain.front()), pushed.error());
@@ -99,6 +100,7 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       bus::WriteChunk order{operation.layout.handle, operation.layout.version, offset, bytes.size(), digest, floor};
       order.more = hint == SyncHint::after_more_writes;
       order.sync = hint == SyncHint::after_this_write;
+      order.unnamed = hint == SyncHint::before_naming;
       if (carries) {
         order.crcs = fragment.crcs;
         order.payload = bytes;

@@ -42,7 +42,7 @@ struct Acknowledged : ChunkVersion {
 };
 
 // What a writer knows about its next sync. A write that precedes one carries its bytes, and the last one also the sync.
-enum class SyncHint : std::uint8_t { none, after_more_writes, after_this_write };
+enum class SyncHint : std::uint8_t { none, after_more_writes, after_this_write, before_naming };
 inline constexpr std::uint64_t kHintedWriteMax = 64 << 10;  // larger writes take the chain, and are synced separately
 
 class ChunkWriter {

@@ -309,6 +309,7 @@ Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes b
   std::uint64_t end = offset + fragment.from + bytes.size();
   Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
   const std::uint32_t crc = crc32c(bytes.span());  // now, while the bytes are in the CPU's cache
+  if (purpose_ == For::writing_unfinished) hint = SyncHint::before_naming;
   Acknowledged by;
   (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &by, hint);
   unsynced_.note_write(fragment.chunk, by, fragment.offset, {bytes.size(), crc});

@@ -136,7 +136,7 @@ Task<HttpResponse> list_uploads(Call& call) {
   for (const Upload& upload : uploads) {
     const std::string group = query.group_of(upload.key), key = group.empty() ? upload.key : group;
     const bool is_later = key > last_key || (key == last_key && !last_id.empty() && upload.id > last_id);
-    if (!upload.key.starts_with(query.prefix) || !is_later) continue;
+    if (!upload.key.starts_with(query.prefix) || !is_later || !upload.check_alive()) continue;
     if (++count > query.limit) break;
     last_key = key;
     last_id = group.empty() ? upload.id : "";
