@@ -43,15 +43,13 @@ Offer fitting(std::string kept, std::string_view typed, std::vector<std::string>
 }
 
 std::vector<std::string> next_words_of_verbs(const Words& before) {
+  std::string typed;
+  for (const std::string& word : before) typed += word + " ";
   std::vector<std::string> words;
   for (const Command* command : commands()) {
-    std::string name(command->name);
-    std::size_t space = name.find(' ');
-    if (before.empty()) {
-      words.push_back(name.substr(0, space));
-    } else if (space != std::string::npos && name.substr(0, space) == before[0]) {
-      words.push_back(name.substr(space + 1));
-    }
+    if (!command->name.starts_with(typed)) continue;
+    const std::string_view rest = command->name.substr(typed.size());
+    words.emplace_back(rest.substr(0, rest.find(' ')));
   }
   return words;
 }
@@ -154,8 +152,7 @@ Offer offer(const Typing& typing, const Directories& directories) {
   if (typing.local) return offer_path(typing.word, directories.local);
   Found found = find_command(typing.before);
   // `health` is a verb, and the first word of others.
-  const bool family =
-      typing.before.size() == 1 && !typing.word.starts_with('-') && !next_words_of_verbs(typing.before).empty();
+  const bool family = !typing.word.starts_with('-') && !next_words_of_verbs(typing.before).empty();
   if (typing.before.empty() || family) {
     return fitting("", typing.word, next_words_of_verbs(typing.before));
   }
@@ -171,6 +168,8 @@ Offer offer(const Typing& typing, const Directories& directories) {
   if (waiting != nullptr) return offer_value(typing.word, *waiting, directories);
   if (typing.word.starts_with('-')) return offer_option(typing.word, command, directories);
   if (position >= command.arguments_max) return {};
+  if (&command == &kHelp && position > 0)
+    return fitting("", typing.word, next_words_of_verbs({typing.before.begin() + 1, typing.before.end()}));
   const Takes last = takes_at(command, position, position + 1);
   Offer found_names = offer_argument(typing.word, last, directories);
   // `put a b` may go on with another file, or with the target.

@@ -6,6 +6,7 @@
 
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/meant_verb.h"
+#include "client_cli/cli/completion.h"
 #include "client_cli/cli/output/table.h"
 #include "tests/cli/cli_fixture.h"
 
@@ -51,6 +52,18 @@ TEST_F(CliHelp, AllListsEveryCommandUnderItsSubject) {
                 testing::HasSubstr(fmt::format("\n  {} ", command->name)));
     EXPECT_LT(++sizes[command->group], 24) << command->group << " no longer fits on a screen";
   }
+}
+
+TEST_F(CliHelp, ACommandMayHaveThreeWords) {
+  EXPECT_EQ(ok({"help", "s3", "key", "add"}), help_of(kS3KeyAdd));
+  EXPECT_EQ(ok({"s3", "key", "add", "-h"}), help_of(kS3KeyAdd));
+  EXPECT_EQ(find_command({"s3", "key", "add", "backup"}).words, 3u);
+  EXPECT_THAT(gfs({"s3"}).err, testing::HasSubstr("choose one of: s3 key add"));
+  EXPECT_THAT(gfs({"s3", "key", "new", "backup"}).err, testing::HasSubstr("\"s3 key new\"; choose one of: s3 key add"));
+  EXPECT_EQ(complete("s3 ", {}).insert, "key ");
+  EXPECT_EQ(complete("s3 key ", {}).insert, "add ");
+  EXPECT_EQ(complete("s3 key add --b", {}).insert, "ucket ");
+  EXPECT_EQ(complete("help s3 key a", {}).insert, "dd ");
 }
 
 TEST(MeantVerb, IsTheOneThatDoesIt) {

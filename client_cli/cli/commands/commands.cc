@@ -1,6 +1,7 @@
 #include "client_cli/cli/commands/commands.h"
 
 #include <algorithm>
+#include <span>
 
 #include "client_cli/cli/commands/meant_verb.h"
 #include "client_cli/cli/commands/monitoring/traced.h"
@@ -11,6 +12,12 @@
 namespace gfs::cli {
 
 namespace {
+
+constexpr std::size_t kNameWordsMax = 3;
+
+std::string first_words(const Words& words, std::size_t count) {
+  return fmt::format("{}", fmt::join(std::span(words).first(std::min(count, words.size())), " "));
+}
 
 // The command's own options, and those that every command has.
 std::vector<Option> with_common_options(const Command& command) {
@@ -202,12 +209,10 @@ const std::vector<const Command*>& commands() {
 }
 
 Found find_command(const Words& words) {
-  if (words.empty()) return {};
-  std::string two = words.size() > 1 ? words[0] + " " + words[1] : words[0];
   Found found;
-  for (const Command* command : commands()) {
-    if (command->name == words[0]) found = {command, 1};
-    if (words.size() > 1 && command->name == two) return {command, 2};
+  for (std::size_t count = 1; count <= std::min(words.size(), kNameWordsMax); ++count) {
+    const auto named = std::ranges::find(commands(), first_words(words, count), &Command::name);
+    if (named != commands().end()) found = {*named, count};
   }
   return found;
 }
@@ -218,7 +223,8 @@ Error unknown_verb(const Words& words) {
     if (command->name.starts_with(words[0] + " ")) family.emplace_back(command->name);
   }
   if (!family.empty()) {
-    std::string given = words.size() > 1 ? words[0] + " " + words[1] : words[0];
+    const auto spaces = static_cast<std::size_t>(std::ranges::count(family.front(), ' '));
+    const std::string given = first_words(words, spaces + 1);
     return {
         Code::invalid_argument,
         fmt::format("unknown command \"{}\"; choose one of: {}", escape_for_terminal(given), fmt::join(family, ", ")),

@@ -88,7 +88,7 @@ const Command kHelp{
         "by subject.\n"
         "Example: help put",
     .options = {},
-    .arguments_max = 2,
+    .arguments_max = 3,
     .run = run_help,
     .takes = {Takes::verb},
 };
