@@ -2,8 +2,11 @@
 
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/transfer/comparison.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::mirror {
+
+using transfer::kDescription;
 
 Task<> Context::check_source_unchanged() const {
   ClusterTree live(source.filesystem(), options.source);
@@ -21,17 +24,23 @@ Task<bool> Context::make_directories(std::string name) const {
   co_return true;
 }
 
-Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there) {
+Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std::string description) {
   const bool was_closed = there && there->incomplete && !wanted.incomplete && !wanted.log;
-  if (wanted.has_xattrs || (there && there->has_xattrs))
-    co_await copy_xattrs(wanted.has_xattrs ? co_await source.xattrs(wanted.name) : transfer::Xattrs(), wanted.name);
+  transfer::Xattrs xattrs;
+  if (wanted.has_xattrs) xattrs = co_await source.xattrs(wanted.name);
+  if (wanted.is_directory() && xattrs.contains(kDescription)) description = xattrs.at(kDescription);
+  if (wanted.has_xattrs || (there && there->has_xattrs)) co_await copy_xattrs(xattrs, wanted.name, description);
   if (was_closed) co_await target.complete(wanted.name);
+  // A cluster counts that as a change, and drops the description.
+  if (was_closed && !description.empty()) co_await copy_xattrs(xattrs, wanted.name, description);
   if (was_closed || !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
     co_await target.set_attributes(std::move(wanted));
 }
 
-Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name) const {
+Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description) const {
   const transfer::Xattrs present = co_await target.xattrs(name);
+  if (!present.contains(kDescription) || present.at(kDescription) != wanted[kDescription]) wanted.erase(kDescription);
+  if (!description.empty()) wanted[kDescription] = std::move(description);
   std::vector<std::pair<std::string, std::optional<std::string>>> changes;
   for (const auto& [key, value] : present) {
     if (!wanted.contains(key)) changes.emplace_back(key, std::nullopt);
@@ -44,6 +53,15 @@ Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name) const {
     if (!set && set.error().code != Code::refused) co_await fail(Error(set.error()));
     if (!set && !std::exchange(totals.lacks_xattrs, true)) options.warn(set.error().message);
   }
+}
+
+Task<bool> Context::lacks_description(Entry wanted, Entry there) const {
+  if (totals.lacks_xattrs && !there.has_xattrs) co_return false;
+  const std::string description =
+      co_await transfer::description_of(source.filesystem(), source.path(wanted.name), wanted);
+  if (description.empty()) co_return false;
+  transfer::Xattrs present = co_await target.xattrs(there.name);
+  co_return present[kDescription] != description;
 }
 
 client::IdlePace Context::idle_pace() { return client::IdlePace::of(source.filesystem().parts().context.settings); }

@@ -48,8 +48,12 @@ struct Context {
   // Creates a directory of the target with its parents. Returns false if something else is in the way.
   Task<bool> make_directories(std::string name) const;
   // Gives the copy `there`, whose content is right, the attributes of `wanted`, and completes it if its source was closed.
-  Task<> update_attributes(Entry wanted, std::optional<Entry> there);
-  Task<> copy_xattrs(transfer::Xattrs wanted, std::string name) const;
+  Task<> update_attributes(Entry wanted, std::optional<Entry> there, std::string description = {});
+  // An object's description is added only from `description`, which is Staged::description. The description in `wanted`
+  // may be of newer content, so it can only confirm the one that the copy has.
+  Task<> copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description = {}) const;
+  // Whether the source is an object, and its copy has no description or a different one.
+  Task<bool> lacks_description(Entry wanted, Entry there) const;
 
   const Options& options;
   Executor& executor;

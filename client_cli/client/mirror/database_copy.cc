@@ -188,7 +188,7 @@ Task<> DatabaseCopy::install(const Files& files) {
   // A new database gets its name last.
   for (const File& file : files | std::views::reverse) {
     if (!file.staged) continue;
-    if (!file.changes()) co_await context_.update_attributes(file.staged->entry, file.there);
+    if (!file.changes()) co_await context_.update_attributes(file.staged->entry, file.there, file.staged->description);
     if (file.changes() && !switches) co_await install_one(file);
   }
   if (!main.there) context_.totals.turnover.note_created();

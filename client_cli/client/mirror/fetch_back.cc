@@ -10,6 +10,7 @@
 #include "client_cli/client/mirror/log_layout.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::mirror {
 
@@ -262,8 +263,10 @@ class FetchBack {
 
   // Gives an entry of the source the attributes of a copy.
   Task<> describe(std::string name, Entry copy) {
-    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(copy.name) : transfer::Xattrs())
-      co_await into_->set_xattr(name, key, value);
+    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(copy.name) : transfer::Xattrs()) {
+      const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_stamp(copy));
+      if (!is_outdated) co_await into_->set_xattr(name, key, value);
+    }
     copy.name = std::move(name);
     co_await into_->set_attributes(std::move(copy));
   }

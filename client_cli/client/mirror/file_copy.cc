@@ -74,7 +74,7 @@ Task<Copied> FileCopy::copy_ordinary(const Work& work, ClusterFile& source, std:
       ++context_.totals.files;
       *rewritten += staged->rewritten;
     } else if (staged->copy == work.name) {
-      co_await context_.update_attributes(staged->entry, base);
+      co_await context_.update_attributes(staged->entry, base, staged->description);
     } else {
       co_await staging_.finish(*staged);
     }
@@ -103,6 +103,7 @@ Task<bool> FileCopy::update_in_place(const Work& work, ClusterFile& source, cons
   wanted.attributes = context_.target.storable(wanted);
   const bool is_equal =
       work.doubt == Doubt::none && transfer::same_content(wanted, there) && (wanted.incomplete || !there.incomplete);
+  if (wanted.has_xattrs && co_await context_.lacks_description(wanted, there)) co_return false;
   if (!is_equal) {
     const bool may_extend = there.incomplete && !there.log;
     if (!may_extend || !co_await staging_.extend(source, there, work.doubt != Doubt::none || !wanted.incomplete))

@@ -12,7 +12,8 @@ bool is_reserved(std::string_view name) {
   if (top == kMarkerName || top == kKeptName || top == kOpenName || top == kNextName || top == ".snapshots")
     return true;
   return std::ranges::any_of(std::views::split(name, '/'), [](const auto& part) {
-    return std::string_view(part) == kPartsName || std::string_view(part) == kTrashName;
+    const std::string_view component(part);
+    return component == kPartsName || component == kTrashName || component == kUploadsName;
   });
 }
 

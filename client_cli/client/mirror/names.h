@@ -23,11 +23,13 @@ inline const std::string kTrashName = ".gfs-mirror.trash";  // only on a local d
 inline const std::string kKeptName = ".gfs-mirror.kept";    // versions that the source may no longer have
 inline const std::string kOpenName = ".gfs-mirror.open";    // copies of open files whose names have a whole version
 inline const std::string kNextName = ".gfs-mirror.next";    // the files of a database that is being switched
+// The records of a bucket's multipart uploads refer to unfinished files, which only their own cluster has.
+inline const std::string kUploadsName = ".gfs-uploads";
 // The top of an ext4 file system has this directory. It is copied like any other, but never removed.
 inline const std::string kLostAndFound = "lost+found";
 
-// Whether the name is one of the mirror's own or a cluster's directory of snapshots, or is below one. A marker deeper in
-// the tree is an ordinary file.
+// Whether the name is one of the mirror's own or a cluster's directory of snapshots or uploads, or is below one. A
+// marker deeper in the tree is an ordinary file.
 bool is_reserved(std::string_view name);
 std::string parent_name(std::string_view name);
 // Returns the name under which the next copy of a file is built.

@@ -180,6 +180,7 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
     if (now) source.size = now->size;
   }
   const bool looks_equal = there && transfer::same_content(source, *there);
+  if (looks_equal && source.has_xattrs && co_await context_.lacks_description(source, *there)) work.doubt = Doubt::all;
   const bool was_closed =
       !source.log && !source.incomplete && ((there && there->incomplete) || copiers_.open_copies.has(work.name));
   // The size does not show whether the copy on a disk has the gaps of a log.

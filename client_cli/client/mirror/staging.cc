@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "client_cli/client/snapshots.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::mirror {
 
@@ -27,13 +28,13 @@ Task<std::optional<Staged>> Staging::fill(std::string path, std::string name, st
     const std::unique_ptr<Content> old = co_await target.open(base->name, false);
     if (old->size() == source->size() && co_await same_bytes(*source, *old, source->size(), context_.chunk_size())) {
       staged.copy = base->name;
-      co_return staged;
+      co_return co_await with_description(std::move(staged));
     }
   }
   co_await prepare_parts();
   if (source->size() <= Filesystem::kSmallFile && !may_grow) {
     co_await store_small(*source, staged.copy);
-    co_return staged;
+    co_return co_await with_description(std::move(staged));
   }
   // The clone only saves traffic. A log is of no use, because its gaps cannot be written to.
   staged.similar = base && !base->log && base->size > Filesystem::kSmallFile && co_await shares_blocks(*source, *base);
@@ -49,6 +50,11 @@ Task<std::optional<Staged>> Staging::fill(std::string path, std::string name, st
   // A write copies a shared chunk: in the target that of a clone, and in the source that of a snapshot.
   const bool from_snapshot = staged.path != context_.source.path(name);
   if (staged.similar && (target.has_chunks() || from_snapshot)) staged.rewritten += touched;
+  co_return co_await with_description(std::move(staged));
+}
+
+Task<Staged> Staging::with_description(Staged staged) {
+  staged.description = co_await transfer::description_of(context_.source.filesystem(), staged.path, staged.entry);
   co_return staged;
 }
 
@@ -89,7 +95,9 @@ Task<bool> Staging::verify(Staged staged, bool exact) {
 Task<> Staging::finish(Staged staged) {
   if (staged.entry.has_xattrs || staged.has_xattrs) {
     ClusterTree file(context_.source.filesystem(), staged.path);
-    co_await context_.copy_xattrs(co_await file.xattrs(""), staged.copy);
+    transfer::Xattrs wanted = co_await file.xattrs("");
+    wanted.erase(transfer::kDescription);  // a clone may have it, but no longer its bytes
+    co_await context_.copy_xattrs(std::move(wanted), staged.copy, staged.description);
   }
   staged.entry.name = staged.copy;
   co_await context_.target.set_attributes(std::move(staged.entry));

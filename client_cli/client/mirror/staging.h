@@ -11,12 +11,13 @@ namespace gfs::mirror {
 
 // A version of a source file that the target has.
 struct Staged {
-  std::string path;             // in the source
-  Entry entry;                  // of the source, with its name and with the attributes that the target can store
-  std::string copy;             // the name that has the bytes: a part, or the older copy if that is equal
-  bool similar = false;         // to the older copy
-  std::uint64_t rewritten = 0;  // as in Pacer::Cost
-  bool has_xattrs = false;      // the part may have some already
+  std::string path;              // in the source
+  Entry entry;                   // of the source, with its name and with the attributes that the target can store
+  std::string copy;              // the name that has the bytes: a part, or the older copy if that is equal
+  bool similar = false;          // to the older copy
+  std::uint64_t rewritten = 0;   // as in Pacer::Cost
+  bool has_xattrs = false;       // the part may have some already
+  std::string description = {};  // of these bytes, if they are an S3 object
 
   bool is_new() const { return transfer::is_below(copy, kPartsName); }
 };
@@ -56,6 +57,7 @@ class Staging {
   Task<> clean_up();
 
  private:
+  Task<Staged> with_description(Staged staged);
   Task<bool> shares_blocks(ClusterFile& source, const Entry& base);
   // Makes the part equal to the source. Returns the size of the existing chunks that it has written to.
   Task<std::uint64_t> patch(ClusterFile& source, Content& part);

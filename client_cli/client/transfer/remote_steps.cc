@@ -2,6 +2,7 @@
 
 #include "client_cli/client/transfer/small_files.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 #include "client_cli/client/transfer/transfer.h"
 
 namespace gfs::transfer {
@@ -34,6 +35,7 @@ Steps upload_steps(bool replace, std::uint32_t replicas) {
 
 Steps copy_steps(bool replace) {
   Steps steps = remote_steps(replace);
+  steps.directory_made = copy_directory_marks;
   steps.send = [replace](Filesystem& filesystem, ProgressSink& progress, const Step& step) {
     return copy(filesystem, progress, step.from, {step.to, replace, step.node.replicas, {}});
   };

@@ -181,6 +181,7 @@ Task<Moved> StepRunner::perform(Filesystem& filesystem, const Step& step) {
       co_return co_await change_case(*target, step);
     case Action::make_directory:
       co_await make_directory(*target, step);
+      if (steps_.directory_made) co_await steps_.directory_made(filesystem, step.from, step.to);
       break;
     case Action::make_link:
       co_await target->make_link(entry_at_target(step), steps_.replaces_links || step.exists);

@@ -22,6 +22,7 @@ struct Steps {
 
   // The following are optional.
   std::function<void(const std::string&)> open_directory;
+  std::function<Task<>(Filesystem&, std::string from, std::string to)> directory_made;
   // Sends at most Filesystem::kStoredAtOnce files of at most Filesystem::kSmallFile bytes each.
   std::function<Task<Moved>(Filesystem&, ProgressSink&, std::vector<Step>)> send_small;
   std::function<void(const std::vector<const Step*>&)> expect;  // gets the files that are sent next, in their order

@@ -6,6 +6,7 @@
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/sparse_reader.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::transfer {
 
@@ -38,7 +39,6 @@ Task<Moved> send(StartedSource& source, ProgressSink& progress, RemoteTarget& ta
     progress.add(size);
   }
   if (source.file.changed()) moved.doubt = kChanged;
-  co_await target.finish();
   co_return moved;
 }
 
@@ -53,7 +53,6 @@ Task<Moved> send(client::File& source, ProgressSink& progress, RemoteTarget& tar
     co_await std::move(stored);
   }
   moved.only_synced = source.in_doubt();
-  co_await target.finish();
   co_return moved;
 }
 
@@ -66,12 +65,17 @@ Result<> check_may_replace(const client::File& source, std::uint64_t copy_size) 
 }
 
 template <class Source>
-Task<Moved> send_all(Filesystem& filesystem, Source& source, ProgressSink& progress, RemoteTarget::Settings settings) {
+Task<Moved> send_all(Filesystem& filesystem, Source& source, ProgressSink& progress, RemoteTarget::Settings settings,
+                     bus::FileInfo original = {}) {
   std::shared_ptr<RemoteTarget> target = co_await RemoteTarget::begin(filesystem, std::move(settings));
   Result<Moved> moved = co_await send(source, progress, *target).outcome();
+  Result<bus::FileInfo> made = moved ? Result<bus::FileInfo>() : fail(moved.error());
+  if (made) made = co_await target->finish().outcome();
   // If it may have got its name, it stays.
-  if (!moved && moved.error().outcome() == Outcome::did_not_happen) (void)co_await target->drop().outcome();
-  co_return co_await std::move(moved);
+  if (!made && made.error().outcome() == Outcome::did_not_happen) (void)co_await target->drop().outcome();
+  bus::FileInfo copy = co_await std::move(made);
+  if (original.xattrs) co_await copy_description(filesystem, std::move(original), std::move(copy));
+  co_return *std::move(moved);
 }
 
 }  // namespace
@@ -83,9 +87,9 @@ Task<std::shared_ptr<RemoteTarget>> RemoteTarget::begin(Filesystem& filesystem, 
   co_return target;
 }
 
-Task<> RemoteTarget::finish() {
+Task<bus::FileInfo> RemoteTarget::finish() {
   Filesystem::Finish how{settings_.replace, settings_.attributes};
-  co_await filesystem_.finish_file(file_, settings_.path, how);
+  co_return co_await filesystem_.finish_file(file_, settings_.path, how);
 }
 
 Task<> RemoteTarget::skip(std::uint64_t size) { return static_cast<client::OpenFile&>(*file_).skip(size); }
@@ -180,7 +184,7 @@ Task<Moved> copy(Filesystem& filesystem, ProgressSink& progress, std::string sou
     const Result<bus::GetPolicy::Reply> policy = co_await filesystem.policy(parent_of(settings.path)).outcome();
     if (policy && std::cmp_equal(policy->effective.replicas, settings.replicas)) settings.replicas = 0;
   }
-  co_return co_await send_all(filesystem, *file, progress, std::move(settings));
+  co_return co_await send_all(filesystem, *file, progress, std::move(settings), file->info());
 }
 
 }  // namespace gfs::transfer

@@ -33,7 +33,7 @@ class RemoteTarget {
   // Leaves a hole after the bytes that were appended.
   Task<> skip(std::uint64_t size);
   // Done when the file is on every member's disk and has its name.
-  Task<> finish();
+  Task<bus::FileInfo> finish();
   // After a failure: gives back its place at once.
   Task<> drop();
 

@@ -1,9 +1,11 @@
 #include "client_cli/client/transfer/target/cluster_target.h"
 
 #include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/inode_xattrs.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::transfer {
 
@@ -86,7 +88,9 @@ class ClusterTarget final : public Target {
     if (!set && set.error().code != Code::unknown_kind) co_await fail(std::move(set));
   }
   Task<> set_xattr(std::string name, std::string key, std::optional<std::string> value) override {
-    return filesystem_.set_xattr(tree_.path(name), std::move(key), std::move(value));
+    if (value && key == kDescription) value = without_stamp(*value);
+    bus::FileInfo file = co_await filesystem_.stat_at_master(tree_.path(name));
+    (void)co_await client::set_inode_xattr(filesystem_, std::move(file), std::move(key), std::move(value));
   }
   Task<> complete(std::string name) override {
     const bus::FileInfo file = co_await filesystem_.stat_at_master(tree_.path(name));

@@ -7,10 +7,12 @@
 #include "client_cli/client/block_sums.h"
 #include "client_cli/client/escape.h"
 #include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/inode_xattrs.h"
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::transfer {
 
@@ -138,11 +140,7 @@ Task<std::uint64_t> ClusterTree::count_files(std::string directory) {
 }
 
 Task<Xattrs> ClusterTree::xattrs(std::string name) {
-  Xattrs found;
-  for (bus::ExtendedAttribute& one : (co_await filesystem_.details(path(name))).xattrs) {
-    if (one.name.starts_with("user.")) found.emplace(std::move(one.name), std::move(one.value));
-  }
-  co_return found;
+  co_return copied_xattrs(co_await client::look_at_xattrs(filesystem_, path(name)));
 }
 
 Task<std::string> ClusterTree::path_of_file(InodeId inode) {

@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <ranges>
 
+#include "bus/messages/client/object.h"
 #include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/local/local_files.h"
@@ -22,6 +23,14 @@ namespace {
 
 constexpr std::size_t kDiskPage = 1000;
 constexpr std::size_t kXattrBytesMax = 64 << 10;  // the kernel's limit for a value, and for the list of names
+
+// Linux has no namespace "gfs.". A user's attribute that looks like a wrapped name is wrapped too, to keep them apart.
+constexpr std::string_view kXattrWrapper = "user.mirror.";
+
+bool needs_wrapper(std::string_view key) {
+  while (key.starts_with(kXattrWrapper)) key.remove_prefix(kXattrWrapper.size());
+  return key.starts_with(bus::kOwnXattrPrefix);
+}
 
 std::string name_in(const std::string& directory, const std::string& name) {
   return directory.empty() ? name : join(directory, name);
@@ -121,7 +130,8 @@ Result<Xattrs> DiskTree::xattrs(const std::string& name) const {
     if (!key.starts_with("user.")) continue;
     const ssize_t size = ::lgetxattr(at->c_str(), key.c_str(), value.data(), value.size());
     if (size < 0) return fail(local_error(*at, errno));
-    found[key] = value.substr(0, static_cast<std::size_t>(size));
+    found[needs_wrapper(key) ? key.substr(kXattrWrapper.size()) : key] =
+        value.substr(0, static_cast<std::size_t>(size));
   }
   return found;
 }
@@ -220,8 +230,9 @@ Result<> DiskTree::set_xattr(const std::string& name, const std::string& key, co
   if (::lstat(at->c_str(), &found) != 0) return fail(local_error(*at, errno));
   const bool read_only = S_ISREG(found.st_mode) && (found.st_mode & S_IWUSR) == 0;
   if (read_only) (void)::chmod(at->c_str(), found.st_mode | S_IWUSR);
-  const int result = value ? ::lsetxattr(at->c_str(), key.c_str(), value->data(), value->size(), 0)
-                           : ::lremovexattr(at->c_str(), key.c_str());
+  const std::string stored = needs_wrapper(key) ? std::string(kXattrWrapper) + key : key;
+  const int result = value ? ::lsetxattr(at->c_str(), stored.c_str(), value->data(), value->size(), 0)
+                           : ::lremovexattr(at->c_str(), stored.c_str());
   const int number = result == 0 ? 0 : errno;
   if (read_only) (void)::chmod(at->c_str(), found.st_mode);
   // ext4 reports a value that does not fit into one block as ENOSPC.

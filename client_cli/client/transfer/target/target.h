@@ -19,7 +19,7 @@ namespace gfs::transfer {
 using bus::FileType;
 using client::Filesystem;
 
-using Xattrs = std::map<std::string, std::string>;  // those whose names begin with "user."
+using Xattrs = std::map<std::string, std::string>;  // those whose names begin with "user." or "gfs."
 
 // Unlike in a plain Node, `size` is the offset of the file's end even if its start has expired.
 struct Entry : Node {

@@ -1,0 +1,67 @@
+#include "client_cli/client/transfer/target/descriptions.h"
+
+#include "client_cli/client/inode_xattrs.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
+
+namespace gfs::transfer {
+
+namespace {
+
+std::string stamp_of_record(const bus::InodeRecord& record) {
+  return description_stamp({.type = record.type, .size = record.size, .attributes = record.attributes});
+}
+
+}  // namespace
+
+Xattrs copied_xattrs(const bus::MountLook::Reply& reply) {
+  Xattrs found;
+  for (const auto& [name, value] : reply.xattrs) {
+    if (name.starts_with("user.") || name.starts_with(bus::kOwnXattrPrefix))
+      found[name] = name == kDescription ? stamp_of_record(reply.record) + value : value;
+  }
+  return found;
+}
+
+std::string description_stamp(const Node& node) {
+  return node.is_directory() ? ":" : fmt::format("{} {}:", node.size, node.attributes.mtime_ms);
+}
+
+std::string without_stamp(std::string_view description) {
+  return std::string(description.substr(description.find(':') + 1));
+}
+
+Task<std::string> description_of(Filesystem& filesystem, std::string path, Entry version) {
+  if (!version.has_xattrs || version.incomplete || version.log) co_return std::string();
+  Result<bus::MountLook::Reply> found = co_await client::look_at_xattrs(filesystem, std::move(path)).outcome();
+  if (!found && (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
+    co_return std::string();
+  const bus::MountLook::Reply now = co_await std::move(found);
+  if (now.record.inode != version.inode || stamp_of_record(now.record) != description_stamp(version))
+    co_return std::string();
+  co_return copied_xattrs(now)[kDescription];
+}
+
+Task<> copy_description(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo copy) {
+  if (copy.size != source.size) co_return;
+  const std::string description = co_await description_of(filesystem, source.path, entry_of("", source));
+  if (description.empty()) co_return;
+  const bus::InodeRecord now =
+      co_await client::set_inode_xattr(filesystem, copy, kDescription, without_stamp(description));
+  // The copy already had its name, so another client may have written to it.
+  if (now.xattrs && !description.starts_with(stamp_of_record(now)))
+    (void)co_await client::set_inode_xattr(filesystem, copy, kDescription, std::nullopt);
+}
+
+Task<> copy_directory_marks(Filesystem& filesystem, std::string from, std::string to) {
+  ClusterTree tree(filesystem, from);
+  const std::optional<Entry> source = co_await tree.find("");
+  if (!source || !source->is_directory() || !source->has_xattrs) co_return;
+  const bus::MountLook::Reply found = co_await client::look_at_xattrs(filesystem, std::move(from));
+  const bus::FileInfo copy = co_await filesystem.stat_at_master(std::move(to));
+  if (found.record.type != FileType::directory || copy.type != FileType::directory) co_return;
+  for (const auto& [name, value] : found.xattrs) {
+    if (name.starts_with(bus::kOwnXattrPrefix)) (void)co_await client::set_inode_xattr(filesystem, copy, name, value);
+  }
+}
+
+}  // namespace gfs::transfer

@@ -1,0 +1,27 @@
+// How a copy carries the attributes of S3 objects (bus/messages/client/object.h).
+//
+// A description has the ETag of one content, and must never label another. A cluster drops it when the file changes, but
+// a local disk does not. In Xattrs, and thus on a disk, its value is therefore stamped: "SIZE MTIME_MS:DESCRIPTION".
+#pragma once
+
+#include "bus/messages/client/object.h"
+#include "client_cli/client/transfer/target/target.h"
+
+namespace gfs::transfer {
+
+inline const std::string kDescription(bus::kObjectXattr);
+
+// Returns the attributes that a mirror copies.
+Xattrs copied_xattrs(const bus::MountLook::Reply& reply);
+// Returns the start of a description that is valid for this entry.
+std::string description_stamp(const Node& node);
+std::string without_stamp(std::string_view description);
+
+// Call this after reading the bytes of `version`. Returns their description, or "" if the file has none or has changed.
+Task<std::string> description_of(Filesystem& filesystem, std::string path, Entry version);
+// Gives a new file the description of the file that it was copied from.
+Task<> copy_description(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo copy);
+// Gives a new directory the gfs.* attributes of its source.
+Task<> copy_directory_marks(Filesystem& filesystem, std::string from, std::string to);
+
+}  // namespace gfs::transfer
