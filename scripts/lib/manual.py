@@ -24,6 +24,12 @@ to syslog. SIGTERM and SIGINT unmount the file system. A mount whose process has
 
 mount(8) calls the program as mount.fuse.gfs for the type fuse.gfs. The usual options of /etc/fstab are accepted."""
 
+GATEWAY = """A bucket is a directory below the root, and an object is a file. "gfs-cli s3 key add" creates access keys.
+The gateway is stateless, so several can serve one root if they have the same secret file. It prints its URL when it is
+ready.
+
+The Debian package runs it as gfs-s3.service. Copy /usr/share/gfs/s3.conf to /etc/gfs/s3.conf first."""
+
 
 def said(program: Path, *arguments: str) -> str:
     return subprocess.run([program, *arguments], check=True, capture_output=True, text=True).stdout.strip("\n")
@@ -68,15 +74,15 @@ def page(name: str, number: int, summary: str, version: str, sections: str) -> s
             section("NAME", f"{name} \\- {escaped(summary)}") + sections)
 
 
-def daemon(program: Path, settings: str, relative: str) -> str:
+def daemon(program: Path, settings: str, relative: str, description: str = DAEMON) -> str:
     file = f"/etc/gfs/{settings}"
     text = said(program, "--help")
     summary, rest = text.split("\nUsage: ")
     usage, rest = rest.split("\n\nOptions:\n")
     options, _, examples = rest.partition("\n\n")
-    entries = [re.split(r" {2,}", line.strip(), maxsplit=1) for line in options.splitlines()]
+    entries = [re.split(r"\s{2,}", one.strip(), maxsplit=1) for one in re.split(r"\n(?=  -)", options)]
     sections = section("SYNOPSIS", f".B {escaped(usage)}")
-    sections += section("DESCRIPTION", paragraphs(f"{summary}\n\n{DAEMON.format(name=program.name, file=file)}"))
+    sections += section("DESCRIPTION", paragraphs(f"{summary}\n\n{description.format(name=program.name, file=file)}"))
     sections += section("OPTIONS", "\n".join(entry(one[0], one[-1]) for one in entries))
     if examples:
         sections += section("EXAMPLES", as_it_is(examples))
@@ -100,7 +106,7 @@ def mount(program: Path) -> str:
 
 
 def help_of(program: Path, words: list[str]) -> str:
-    """Returns the help of a command, whose name has one or two words."""
+    """Returns the help of a command, whose name has up to three words."""
     try:
         return said(program, "help", *words)
     except subprocess.CalledProcessError:
@@ -120,11 +126,12 @@ def cli(program: Path) -> str:
         sections += f".SH COMMANDS: {title.upper()}\n"
         for line in lines:
             if re.match(r"  \w", line):
-                head, _, body = help_of(program, line.split()[:2]).partition("\n")
+                head, _, body = help_of(program, line.split()[:3]).partition("\n")
                 sections += f".SS {escaped(head)}\n{as_it_is(body)}\n"
     variables = [(row[1].split("=")[0], f"The default for {row[0].split()[0]}.") for row in rows if row[1]]
     sections += section("ENVIRONMENT", "\n".join(entry(*one) for one in variables)) + exit_status(1)
-    sections += section("SEE ALSO", ".BR gfs\\-master (8),\n.BR gfs\\-chunkserver (8),\n.BR gfs\\-mount (8)")
+    relatives = "master", "chunkserver", "mount", "s3"
+    sections += section("SEE ALSO", ",\n".join(f".BR gfs\\-{name} (8)" for name in relatives))
     summary = "access the files of a gfs cluster and administer it"
     return page(program.name, 1, summary, said(program, "--version").split()[-1], sections)
 
@@ -136,6 +143,7 @@ def main() -> None:
         "gfs-master.8": daemon(programs / "gfs-master", "master.toml", ".BR gfs\\-chunkserver (8)"),
         "gfs-chunkserver.8": daemon(programs / "gfs-chunkserver", "chunkserver.toml", ".BR gfs\\-master (8)"),
         "gfs-mount.8": mount(programs / "gfs-mount"),
+        "gfs-s3.8": daemon(programs / "gfs-s3", "s3.conf", ".BR gfs\\-mount (8)", GATEWAY),
         "gfs-cli.1": cli(programs / "gfs-cli"),
     }
     for name, text in pages.items():

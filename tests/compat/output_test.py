@@ -36,7 +36,7 @@ rebalance status | rebalance stop | rebalance start
 scrub status | scrub start | scrub pause | scrub resume
 gc status | gc ls SERVER | gc allow SERVER --up-to 1 | gc purge SERVER --older-than 1h
 bench meta --count 1 | bench write --count 1 --size 1KiB | bench read --count 1 --size 1KiB | bench append --count 1
-checkpoint now | log stat | log dump | master ls | machine ls | backup -f FILE
+checkpoint now | log stat | log dump | master ls | machine ls | backup -f FILE | s3 key add one --secret SECRET
 lease revoke HANDLE | server maint SERVER | server replace SERVER OTHER | server undrain SERVER | server drain SERVER
 """
 # They print bytes or text, or belong to the shell; gc restore, log repair and server forget need something broken, and
@@ -70,8 +70,8 @@ def commands():
     verbs = {line.removeprefix("verb ") for line in listed_lines() if line.startswith("verb ") and " -" not in line}
     for command in filter(str.strip, COMMANDS.replace("\n", "|").split("|")):
         words = command.split()
-        two = " ".join(words[:2])
-        yield two if two in verbs else words[0], words
+        names = (" ".join(words[:count]) for count in (3, 2))
+        yield next((name for name in names if name in verbs), words[0]), words
 
 
 def fields(cluster):
@@ -82,7 +82,7 @@ def fields(cluster):
         out.write(INPUT)
     servers = [one["server"] for one in cluster.json("server", "ls")]
     names = {"SERVER": servers[0], "OTHER": servers[1], "FILE": file, "COPY": f"{cluster.root}/copy",
-             "HANDLE": cluster.json("chunk", "ls", "/big")[0]["handle"]}
+             "SECRET": f"{cluster.root}/s3.secret", "HANDLE": cluster.json("chunk", "ls", "/big")[0]["handle"]}
     lines = set()
     for verb, words in commands():
         words = [names.get(word, word) for word in words]

@@ -255,6 +255,12 @@ def settings(sources: Sources) -> dict[str, dict[str, str]]:
     return found
 
 
+def gateway_flags(sources: Sources) -> Iterator[str]:
+    for source in sources.files:
+        if "CLI::App" in source.text and namespace_of(source.text) == ("gfs", "s3"):
+            yield from (f"gfs-s3 flag {name}" for name in re.findall(r'_(?:option|flag)\(\s*"([^"]+)"', source.text))
+
+
 def namespace_of(text: str) -> tuple[str, ...]:
     match = re.search(r"^namespace ([\w:]+) \{", text, re.M)
     return tuple(match.group(1).split("::")) if match else ()
@@ -352,7 +358,7 @@ def add_lines(found: set[str]) -> None:
 
 def surface(root: pathlib.Path) -> set[str]:
     sources = Sources(root)
-    lines: set[str] = set()
+    lines = set(gateway_flags(sources))
     for part in (messages, log_entries, errors, events, health_codes, variables, verbs, json_names, formats):
         found = set(part(sources))
         assert found, f"no {part.__name__} were found in the sources: tests/compat/surface.py reads them in another way"

@@ -2,15 +2,18 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 from urllib.parse import quote, unquote
 
 from watching import get, harness, kill_leading_machine, start_cluster, start_machines
 
 os.environ["GFS_LIBRARY"] = f"{harness.BIN}/../lib/libgfs.so.0"
 sys.path.append(f"{harness.SOURCE}/client_cli/python")
+import gateways  # noqa: E402
 import gfs  # noqa: E402
 import mounts  # noqa: E402
 
@@ -125,6 +128,19 @@ class Browse(unittest.TestCase):
         harness.wait_for("three jobs", lambda: sum(rows("groups", "backlog", "under_way")[0]) == 3)
         harness.wait_for("the mount", lambda: rows("mounts", "path", "mountpoint") == [["/secret", mountpoint]])
         self.assertNotIn("secret", str(self.read(cluster.master, "/activity", metrics)))
+
+    def test_a_gateway_is_listed_and_has_metrics(self) -> None:
+        cluster = start_cluster(self, chunkservers=1, keys=True)
+        reader, metrics = (cluster.invite(role, role) for role in ("reader", "metrics"))
+        gateways.add_access_key(cluster, "one", "--root", "/secret")
+        with gateways.Gateway(cluster, "--root", "/secret"):
+            harness.wait_for("the gateway", lambda: self.read(cluster.master, "/activity", reader)["gateways"]["rows"])
+        self.assertEqual(self.read(cluster.master, "/activity", reader)["gateways"]["rows"][0]["root"], "/secret")
+        self.assertNotIn("secret", str(self.read(cluster.master, "/activity", metrics)))
+        harness.wait_for("its metrics", lambda: "gfs_s3_" in get(cluster.master.address, "/metrics", metrics)[1])
+        exported = get(cluster.master.address, "/metrics", metrics)[1]
+        listed = Path(harness.SOURCE, "docs/reference/metrics.md").read_text(encoding="utf-8")
+        self.assertCountEqual(re.findall(r"# TYPE (gfs_s3_\w+)", exported), re.findall(r"gfs_s3_\w+", listed))
 
     def test_chunks_come_in_pages_and_bad_input_is_refused(self) -> None:
         cluster = start_cluster(self, chunkservers=1)

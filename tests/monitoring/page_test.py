@@ -16,6 +16,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.keys import Keys
 
 from watching import add_master, address_of, harness, kill_leading_machine, start_machines, url_of
+import gateways  # watching puts it on the path
 
 
 class Page(unittest.TestCase):
@@ -134,6 +135,9 @@ class Page(unittest.TestCase):
         self.sees("#schedules", markup)
         self.sees("#schedules", "Every 90 min")
         self.sees("#space", "Trash")
+        gateways.add_access_key(cluster, "one", "--root", f"/yard/{markup}")
+        with gateways.Gateway(cluster, "--root", f"/yard/{markup}"):
+            self.sees("#gateways", markup)
         self.assertNotIn("token", self.browser.current_url)
         self.browser.execute_script("location.hash = 'path=/yard'")
         self.sees("#pager", "Next")

@@ -31,6 +31,9 @@ class Manual(unittest.TestCase):
             self.assertGreater(len(wanted), 10)
             self.assertEqual([one for one in wanted if one not in text], [], page.name)
 
+    def test_a_command_of_three_words_has_its_help(self) -> None:
+        self.assertIn("Example: s3 key add", (self.pages / "gfs-cli.1").read_text(encoding="utf-8"))
+
     def test_are_well_formed(self) -> None:
         for page in self.pages.iterdir():
             done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", page], capture_output=True, text=True)

@@ -16,6 +16,7 @@ from machine import ROOT, Machine, Switch
 
 UNITS = ("gfs-master.service", "gfs-chunkserver.service")
 MIRROR = "gfs-mirror@disk.service"
+GATEWAY = "gfs-s3.service"
 EXPOSURE_MAX = 2.0  # of 10, as systemd-analyze counts
 SIZE_MAX = 6 << 20
 IDLE_PRIVATE_KIB_MAX = 6 << 10
@@ -52,6 +53,7 @@ class Package(unittest.TestCase):
             self.a_file_goes_in_and_out(machine)
             self.idle_daemons_are_small(machine)  # before the mirror, which keeps the master busy
             self.a_mirror_copies_to_a_disk(machine)
+            self.the_gateway_starts_as_in_the_guide(machine)
             self.mount_finds_its_helper(machine)
             self.a_hung_daemon_is_restarted(machine)
             self.a_masters_own_token_sets_up_a_master(machine, switch)
@@ -71,7 +73,7 @@ class Package(unittest.TestCase):
             self.assertEqual(machine.warnings(*UNITS), "")
 
     def nothing_runs_yet(self, machine: Machine) -> None:
-        for unit in UNITS:
+        for unit in (*UNITS, GATEWAY):
             self.assertEqual(machine.run("systemctl", "is-enabled", unit, check=False).strip(), "disabled")
             self.assertEqual(machine.run("systemctl", "is-active", unit, check=False).strip(), "inactive")
         owners = machine.run("stat", "--format=%U %a", "/var/lib/gfs/master", "/var/lib/gfs/chunks")
@@ -82,7 +84,7 @@ class Package(unittest.TestCase):
         self.assertNotIn("not found", needs)
 
     def units_are_confined(self, machine: Machine) -> None:
-        for unit in (*UNITS, MIRROR):
+        for unit in (*UNITS, MIRROR, GATEWAY):
             said = machine.run("systemd-analyze", "security", "--no-pager", unit)
             exposure = re.search(r"Overall exposure level for \S+: ([\d.]+)", said)
             assert exposure is not None, said
@@ -128,6 +130,14 @@ class Package(unittest.TestCase):
         self.assertEqual(machine.run("stat", "-c", "%a", "/srv/copy/shared"), "2775\n")
         machine.run("systemctl", "restart", MIRROR)
         self.assertEqual(machine.warnings(MIRROR), "")
+
+    def the_gateway_starts_as_in_the_guide(self, machine: Machine) -> None:
+        guide = (ROOT / "docs/guide/s3.md").read_text(encoding="utf-8")
+        machine.run("sh", "-ec", guide.split("## Run it as a service")[1].split("```")[1].removeprefix("sh"))
+        unsigned = r"exec 3<>/dev/tcp/127.0.0.1/7590; printf 'GET / HTTP/1.0\r\n\r\n' >&3; cat <&3"
+        self.assertIn("AccessDenied", machine.run("bash", "-c", unsigned))
+        machine.run("systemctl", "restart", GATEWAY)
+        self.assertEqual(machine.warnings(GATEWAY), "")
 
     def mount_finds_its_helper(self, machine: Machine) -> None:
         """The machine has no /dev/fuse; fstab_test.py makes real mounts."""
@@ -187,7 +197,8 @@ class Package(unittest.TestCase):
     def data_outlives_the_package(self, machine: Machine) -> None:
         said = machine.run("apt-get", "purge", "--yes", "gfs")
         self.assertIn("/var/lib/gfs is kept", said)
-        self.assertNotEqual(machine.unit_property(MIRROR, "ActiveState"), "active")
+        for unit in (MIRROR, GATEWAY):
+            self.assertNotEqual(machine.unit_property(unit, "ActiveState"), "active")
         self.assertIn("identity", machine.run("ls", "/var/lib/gfs/master"))
         self.assertEqual(machine.run("find", "/etc/gfs", "-name", "master.toml", check=False), "")
 

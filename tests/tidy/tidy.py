@@ -25,7 +25,7 @@ LAYERS = [
     ["gossip"],
     ["master", "chunkserver", "client_cli/client"],
     ["client_cli/embedded", "client_cli/c"],
-    ["client_cli/cli", "client_cli/mount"],
+    ["client_cli/cli", "client_cli/mount", "client_cli/s3"],
 ]
 EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 
@@ -33,13 +33,14 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # Folders that are joined by "|" form one part.
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
-    "|consensus/state|expiry/state|packs/state"
+    "|consensus/state|expiry/state|packs/state|objects/state"
     " < journal < events servers < keys checkpoint < layout < queues repair recovery < backup < consensus"
-    " < expiry packs < services < health mounts < alerts shadow < web < .",
+    " < expiry packs < objects < services < health mounts < alerts shadow < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
-    " < operations transfer < mirror",
+    " < objects operations transfer < mirror",
     "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < . < fuse",
+    "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < handlers|multipart < . < server",
     "client_cli/cli": "output < demo < session < transfer commands/commands.h < commands < .",
 }
 
@@ -53,6 +54,7 @@ PURE = (
     "master/expiry/state",
     "master/keys/state",
     "master/mounts/state",
+    "master/objects/state",
     "master/packs/state",
     "master/queues/state",
     "master/state",
