@@ -119,6 +119,7 @@ build_commit() {
   echo "== building $1" >&2
   check_out "$1"
   [ ! -d "$tree/client_cli/mount" ] || programs+=(gfs-mount)
+  [ ! -d "$tree/client_cli/s3" ] || programs+=(gfs-s3)
   (cd "$tree" && build release "${programs[@]}")
   touch "$tree/built"
 }

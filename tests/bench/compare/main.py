@@ -24,12 +24,14 @@ import mount_jobs
 import nats_jobs
 import peers
 import queue_jobs
+import s3_jobs
 import wear_jobs
 from gfs_cluster import has_keys
 from report import GFS, KEYS, Report
 from workload import MIB, Workload
 
-JOBS = ("large", "small", "append", "local", "far", "trips", "mount", "tree", "wear", "queue", "backlog")
+JOBS = ("large", "small", "append", "local", "far", "trips", "mount", "tree", "wear", "queue", "backlog", "s3",
+        "s3list")
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
 Step = Callable[[Workload, Path], measure.Samples]
 Systems = dict[str, list[Step]]
@@ -38,7 +40,8 @@ DEFAULTS = "MooseFS, defaults"  # it syncs nothing
 
 def gfs_systems(name: str, programs: Path) -> Systems:
     def steps(keys: bool) -> list[Step]:
-        return [partial(gfs_jobs.on_loopback, programs, keys), partial(gfs_jobs.far_away, programs, keys)]
+        return [partial(gfs_jobs.on_loopback, programs, keys), partial(gfs_jobs.far_away, programs, keys),
+                partial(s3_jobs.gfs, programs, keys)]
 
     plain: Systems = {name: [*steps(False), partial(gfs_jobs.embedded, programs)]}
     return plain | ({name + KEYS: [*steps(True), partial(queue_jobs.gfs, programs)]} if has_keys(programs) else {})
@@ -54,7 +57,7 @@ def other_systems(options: argparse.Namespace) -> Systems:
     else:
         print("MooseFS is not measured: it needs its Debian packages and /dev/fuse", file=sys.stderr)
     if options.weed and options.weed.exists():
-        systems["SeaweedFS"] = [partial(peers.seaweedfs, options.weed.resolve())]
+        systems["SeaweedFS"] = [partial(step, options.weed.resolve()) for step in (peers.seaweedfs, s3_jobs.seaweedfs)]
     else:
         print("SeaweedFS is not measured: installing it needs micromamba", file=sys.stderr)
     if shutil.which("nats-server"):

@@ -42,6 +42,13 @@ FILE_JOB_CPU = {1: Metric("server CPU per file job, 1 worker", "ms", False),
 BACKLOG = {files: (Metric(f"master with {files:,} files", "MiB", False),
                    Metric(f"master with a backlog of {files:,} files", "MiB", False),
                    Metric(f"creating a group on {files:,} files", "ms", False)) for files in (100_000, 1_000_000)}
+S3_PUT = Metric("S3: large PUT, CPU", "s/GiB", False), Metric("S3: large PUT, time", "s/GiB", False)
+S3_GET = Metric("S3: large GET, CPU", "s/GiB", False), Metric("S3: large GET, time", "s/GiB", False)
+S3_SMALL = Metric("S3: 4 KiB objects, 16 at a time", "objects/s", True)
+S3_IDLE = Metric("S3: idle gateway, resident", "MiB", False)
+S3_IDLE_PRIVATE = Metric("S3: idle gateway, private", "MiB", False)
+S3_PEAK = Metric("S3: gateway's peak, resident", "MiB", False)
+S3_PAGE = {keys: Metric(f"S3: a page of a list of {keys:,} keys", "ms", False) for keys in (100_000, 1_000_000)}
 # By the names that workloads.sh prints.
 MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("untar", "untar", "files/s"),
@@ -76,7 +83,8 @@ AT_PLACE = {(place, metric): replace(metric, name=f"{place} {metric.name}")
 METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
            LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT,
            TREE_GET, TREE_MIRROR, *AT_PLACE.values(), *(metric for pair in WEAR.values() for metric in pair),
-           JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000])
+           JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000],
+           *S3_PUT, *S3_GET, S3_SMALL, S3_IDLE, S3_IDLE_PRIVATE, S3_PEAK, *S3_PAGE.values())
 
 Samples = Iterator[tuple[Metric, float]]
 

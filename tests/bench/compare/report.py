@@ -17,6 +17,7 @@ FAST_GOALS = dict.fromkeys(SYNCED_JOBS, 1.0) | {
 MOUNT_GOALS = {measure.MOUNT_JOBS[job]: goal for job, goal in FAST_GOALS.items()} | {
     measure.AT_PLACE[place, measure.MOUNT_JOBS[job]]: 1.5 for place in measure.PLACES for job in SYNCED_JOBS}
 MOUNT_WRITE_GOAL = 1.2  # a large write with fsync may take this many times as long as put
+S3_GOALS = {measure.S3_PUT[0]: 0.8, measure.S3_GET[0]: 0.8, measure.S3_SMALL: 1.5}  # as ratios to SeaweedFS
 PLOTTED = (measure.WRITE_CPU, measure.READ_CPU, measure.SMALL_ONE, measure.SMALL_MANY)
 
 
@@ -70,11 +71,12 @@ class Report:
     def goals_table(self) -> str:
         rows = []
         for system in (GFS, GFS + KEYS):
-            for metric, goal in MOUNT_GOALS.items():
-                if ratios := self.ratios(metric, system, "MooseFS"):
+            for metric, goal in (MOUNT_GOALS | S3_GOALS).items():
+                peer = "SeaweedFS" if metric in S3_GOALS else "MooseFS"
+                if ratios := self.ratios(metric, system, peer):
                     ratio = statistics.median(ratios)
-                    rows.append([f"{metric.name}: {system} / MooseFS", f"{ratio:.2f}", f"at least {goal}",
-                                 met(ratio >= goal)])
+                    bound, holds = ("least", ratio >= goal) if metric.more_is_better else ("most", ratio <= goal)
+                    rows.append([f"{metric.name}: {system} / {peer}", f"{ratio:.2f}", f"at {bound} {goal}", met(holds)])
             puts = self.samples[measure.MOUNT_PUT, system]
             writes = self.samples[measure.MOUNT_JOBS["write-fsync"], system]
             if ratios := [puts[run] / writes[run] for run in puts if writes.get(run)]:
