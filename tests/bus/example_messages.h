@@ -209,7 +209,7 @@ void each_example_message(Visit&& visit) {
   visit("server.probe_address", ProbeAddress{"tcp://127.0.0.1:7510"});
 
   visit("chunk.push", PushFragment{request, handle, 65536, 2, crcs, {"tcp://127.0.0.1:7521"}, {server}, {}});
-  visit("chunk.write", WriteChunk{handle, version, 65536, 100000, 0xdeadbeef, 70});
+  visit("chunk.write", WriteChunk{handle, version, 65536, 100000, 0xdeadbeef, 70, false, false, {}, {}, true});
   visit("chunk.write.reply", WriteChunk::Reply{serial, 165536});
   visit("chunk.read", ReadChunk{handle, version, 65536, 100000, true});
   visit("chunk.read.reply", ReadChunk::Reply{crcs, 165536, version, true, {}});
