@@ -54,9 +54,9 @@ Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Obje
     bus::ReportGateway report = gateway.report();
     report.address = address;
     if (!has_root) {
-      // With a reader's key, this is left to `s3 key add`.
+      // With a reader's key, this is left to `s3 key add`. A snapshot cannot be marked.
       const Result<> prepared = co_await objects.prepare_root(report.root).outcome();
-      has_root = prepared || prepared.error().code == Code::not_allowed;
+      has_root = prepared || prepared.error().code == Code::not_allowed || prepared.error().code == Code::refused;
       if (!has_root) log::write_limited(log::Level::warn, "s3_root_unusable", {{"why", prepared.error().text()}});
     }
     const Result<> sent = co_await objects.report(std::move(report)).outcome();

@@ -1,6 +1,7 @@
 #include "master/objects/state/object_ops.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/mutant.h"
@@ -20,6 +21,8 @@ namespace gfs::master {
 namespace {
 
 constexpr WallMs kObjectKeptMax = 7ll * 24 * 3600 * 1000;
+// Each directory that an op creates or prunes costs a lookup and an event with its whole path.
+constexpr std::uint64_t kCreatedLevelsMax = 64;
 constexpr std::string_view kMarkValue = "1";
 
 // Returns the object's path.
@@ -42,6 +45,9 @@ Result<> check_room_with_parents(const Namespace& names, std::string_view path, 
   if (there) return names.check_changeable(*there);
   if (there.error().code != Code::not_found) return fail(std::move(there));
   const Namespace::Nearest nearest = names.nearest(*split_path(path));
+  if (nearest.missing > 1 && std::cmp_greater(std::ranges::count(path, '/'), kCreatedLevelsMax))
+    return fail(Code::invalid_argument, "parent directories are created only for paths of up to {} levels",
+                kCreatedLevelsMax);
   if (Result<> changeable = names.check_changeable(nearest.directory); !changeable) return changeable;
   return check_quota(names, nearest.directory, {.files = 1, .directories = nearest.missing - 1, .bytes = bytes});
 }

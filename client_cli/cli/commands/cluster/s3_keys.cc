@@ -20,7 +20,9 @@ Task<bus::Token> invite_access_key(Filesystem& filesystem, client::Invitation in
                     "there is already a key named {0}; choose another name, or run `key revoke {0}`", key.name);
   }
   client::Objects objects(filesystem);
-  co_await objects.prepare_root(std::move(root));
+  // A snapshot cannot be marked, and needs no protection from expiry.
+  Result<> prepared = co_await objects.prepare_root(std::move(root)).outcome();
+  if (!prepared && prepared.error().code != Code::refused) co_await std::move(prepared);
   (void)co_await filesystem.make_directory(invitation.path, true);
   if (invitation.path == "/") invitation.path.clear();
   co_return co_await client::invite(filesystem, std::move(invitation), bus::Secret::random());
