@@ -3,7 +3,7 @@ file(GLOB_RECURSE sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc
 list(FILTER sim_sources EXCLUDE REGEX "/main\\.cc$")
 gfs_batches(gfs_sim sim_sources)
 add_library(gfs_sim STATIC ${sim_sources})  # tests/sim_checkers uses it, too
-target_link_libraries(gfs_sim PUBLIC gfs_embedded gfs_lib_cli gfs_mount)
+target_link_libraries(gfs_sim PUBLIC gfs_embedded gfs_lib_cli gfs_mount gfs_s3)
 gfs_precompile(gfs_sim)
 gfs_inline_less(gfs_sim)
 add_executable(gfs-sim main.cc)
@@ -61,10 +61,10 @@ foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secon
     PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries|events): ")
 endforeach()
 
-# The same for each checker of the site simulation, and for three of the mount simulation.
+# The same for each checker of the site simulation, for three of the mount simulation, and for S3 objects.
 foreach(pair key_watch_first_master:availability group_ignores_newer_epoch:cluster lagging_follower_is_spare:health
     higher_term_is_ahead:durability removed_master_trusted:keys mount_skips_recall:locks mount_forgets_keep:posix
-    mount_caches_overtaken_reply:caches)
+    mount_caches_overtaken_reply:caches condition_in_gateway:objects)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 mutant)
   list(GET pair 1 checker)

@@ -53,6 +53,7 @@ struct Options {
   bool guarantees = false;
   std::vector<std::string> procedures;
   bool aging = false;
+  bool objects = false;
   std::string keys, hardware;  // empty: the seed chooses
   std::string scenario;
   int servers = 50;
@@ -76,6 +77,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : options.mount ? " --mount" : "";
   if (options.guarantees) deployment = " --guarantees";
   if (options.aging) deployment += " --aging";
+  if (options.objects) deployment += " --objects";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
   if (!options.keys.empty()) deployment += " --keys " + options.keys;
   if (!options.hardware.empty()) deployment += " --hardware " + options.hardware;
@@ -123,6 +125,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   plan.mount = options.mount;
   plan.guarantees = options.guarantees;
   if (options.aging) plan.procedures = {"aging"};
+  if (options.objects) plan.procedures = {"objects"};
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
@@ -221,6 +224,9 @@ int main(int argc, char** argv) {
       ->excludes("--site", "--mirror", "--mount", "--faults", "--masters");
   app.add_flag("--aging", options.aging, "With --guarantees: age a site through many trash periods of --minutes each")
       ->needs("--guarantees");
+  app.add_flag("--objects", options.objects, "With --guarantees: run two S3 gateways in every seed")
+      ->needs("--guarantees")
+      ->excludes("--aging");
   app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::procedure_names()))

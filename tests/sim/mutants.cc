@@ -51,6 +51,7 @@ void guarantees_with(Plan& plan, const std::string& procedure) {
 
 void restoring_late(Plan& plan) { guarantees_with(plan, "late_restore"); }
 void expiring(Plan& plan) { guarantees_with(plan, "expiry"); }
+void storing_objects(Plan& plan) { guarantees_with(plan, "objects"); }
 
 // Many renames.
 void naming(Plan& plan) {
@@ -775,6 +776,13 @@ const std::vector<Mutant>& mutants() {
          guarantees_with(plan, "last_machine");
          plan.keys = true;
        }},
+      {"finish_before_checksum", kClient, "an object appears before its body is verified", "-", {}, storing_objects},
+      {"condition_in_gateway", kClient, "only the gateway checks the condition of a change", "-", {}, storing_objects},
+      {"prune_in_second_op", kMaster, "a removal leaves empty implicit directories", "-", {}, storing_objects},
+      {"list_in_directory_order", kMaster, "objects are listed in the order of their names", "-", {}, storing_objects},
+      {"etag_survives_write", kMaster, "an object keeps its ETag after a write", "-", {}, storing_objects},
+      {"retry_overwrites_part", kClient, "another attempt overwrites an acknowledged part", "-", {}, storing_objects},
+      {"complete_with_open_attempt", kClient, "a part can still write to a completed object", "-", {}, storing_objects},
   };
   return kMutants;
 }

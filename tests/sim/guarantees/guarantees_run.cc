@@ -6,6 +6,7 @@
 #include "tests/sim/guarantees/expiry.h"
 #include "tests/sim/guarantees/file_jobs.h"
 #include "tests/sim/guarantees/late_restore.h"
+#include "tests/sim/guarantees/objects/objects_run.h"
 #include "tests/sim/guarantees/pipeline.h"
 #include "tests/sim/guarantees/writers.h"
 #include "tests/sim/site/inspections.h"
@@ -131,6 +132,12 @@ Task<> exercise(Stage& stage, std::string& counts) {
   if (plan.procedures.contains("expiry") || (plan.procedures.empty() && plan.seed % 10 == 7)) {
     stage.site.procedure = "expiry";
     counts = fmt::format("guarantees: {} expiring files checked", co_await expire_files(stage));
+    co_return;
+  }
+
+  if (plan.procedures.contains("objects") || (plan.procedures.empty() && plan.seed % 10 == 3)) {
+    stage.site.procedure = "objects";
+    counts = fmt::format("guarantees: {} reads and changes of objects checked", co_await store_objects(stage));
     co_return;
   }
 
