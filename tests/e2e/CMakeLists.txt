@@ -6,7 +6,7 @@ add_executable(e2e_overwriter overwriter.cc)
 target_link_libraries(e2e_overwriter PRIVATE gfs_client)
 gfs_precompile(e2e_overwriter)
 gfs_inline_less(e2e_overwriter)
-add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli gfs-mount gfs e2e_overwriter)
+add_custom_target(e2e_programs DEPENDS gfs-master gfs-chunkserver gfs-cli gfs-mount gfs-s3 gfs e2e_overwriter)
 
 # gfs_e2e(NAME SCRIPT [ARGUMENT...]): a test whose arguments choose classes or methods of the script.
 function(gfs_e2e name script)
@@ -66,6 +66,10 @@ gfs_e2e(mounted_mirror_databases mounted/mirror Databases)
 gfs_e2e(mounted_mirror_files mounted/mirror Files)
 gfs_e2e(mounted_mirror_disk mounted/mirror SmallDisk)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
+
+gfs_e2e(s3_objects s3/objects)
+gfs_e2e(s3_protocol s3/protocol)
+gfs_e2e(s3_features s3/features)  # scripts/campaign runs s3/clients_test.py
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)

@@ -12,6 +12,7 @@ from pathlib import Path
 from source_package import SOURCE, ClusterTest, gfs, main, wait_for
 
 import mounts
+from gateways import Gateway, add_access_key
 from harness import BIN
 
 TEXT = "first\nsecond\n"
@@ -28,6 +29,10 @@ int main(int, char** words) { gfs::Client().put(words[1], words[2]); }"""
 JAVASCRIPT = """import { Client } from "./package/index.js";
 await new Client().put(process.argv[2], process.argv[3]);"""
 PYTHON = f"{sys.executable} -c 'import gfs, mmap, os, sys, time; _, path, text = sys.argv; text = text.encode()\n"
+BOTO3 = f"""{sys.executable} -c 'import boto3, os
+s3 = boto3.client("s3", endpoint_url=os.environ["GATEWAY"])
+at = dict(Bucket="inbox", Key=os.path.basename(os.environ["D"]) + "/f")
+"""
 
 # Each command stores TEXT, which the local file `f` has too, as f in a directory of its own. That directory is $D in
 # the cluster and $M on a mount. $OD and $OM are a directory outside the queue.
@@ -47,6 +52,11 @@ WAYS = {
     "Python put": PYTHON + """gfs.Client().put(path, text)' $D/f "$TEXT" """,
     "Python open": PYTHON + """with gfs.Client().open(path, "wb") as file:
     file.write(text[:3]); file.flush(); time.sleep(0.3); file.write(text[3:])' $D/f "$TEXT" """,
+    "S3 PUT": BOTO3 + """s3.upload_file("f", **at)'""",
+    "S3 PUT over an object": BOTO3 + """s3.upload_file("f", **at)'""",
+    "S3 multipart": BOTO3 + """from boto3.s3.transfer import TransferConfig
+s3.upload_file("f", **at, Config=TransferConfig(multipart_threshold=1))'""",
+    "S3 copy": "gfs-cli put f $OD/f && " + BOTO3 + """s3.copy_object(**at, CopySource=os.environ["OD"] + "/f")'""",
     "cp": "cp f $M/f",
     "cp -p": "cp -p f $M/f",
     ">": "cat f > $M/f",
@@ -70,7 +80,7 @@ time.sleep(0.3); pages[:] = text' $M/f "$TEXT" """,
     "> over a file": "(echo first; sleep 0.3; echo second) > $M/f",
     "put -f": "gfs-cli put -f f $D/f",
 }
-REPLACING = ("sed -i", "> over a file", "put -f")
+REPLACING = ("sed -i", "> over a file", "put -f", "S3 PUT over an object")
 
 
 class Arrivals(ClusterTest):
@@ -115,8 +125,12 @@ class Arrivals(ClusterTest):
             if way in REPLACING:
                 self.client.put(f"/inbox/{number}/f", b"old\nsecond\n")
         mount = self.enterContext(mounts.Mount(self.cluster))
+        access, secret = add_access_key(self.cluster, "s3", "--root", "/")
+        gateway = self.enterContext(Gateway(self.cluster, "--root", "/"))
         environment = os.environ | {"PATH": f"{Path(BIN).resolve()}:{os.environ['PATH']}", "TEXT": TEXT,
-                                    "GFS_MASTER": self.cluster.address, "GFS_KEY": self.cluster.key}
+                                    "GFS_MASTER": self.cluster.address, "GFS_KEY": self.cluster.key,
+                                    "GATEWAY": gateway.url, "AWS_ACCESS_KEY_ID": access,
+                                    "AWS_SECRET_ACCESS_KEY": secret}
         with contextlib.closing(self.worker_client()) as worker, worker.consume("/inbox", "g", start="now") as jobs:
             for number, (way, command) in enumerate(WAYS.items()):
                 places = {"D": f"/inbox/{number}", "M": f"{mount.path}/inbox/{number}", "OD": f"/outside{number}",

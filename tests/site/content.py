@@ -10,7 +10,7 @@ def file_of(writer: str, number: int) -> bytes:
     """Most files fit into a pack, some need a chunk, and a few need two chunks. No byte is zero, unlike in a hole."""
     generator = random.Random(f"{writer} {number}")
     size = generator.randrange(300_000, 400_000) if number % 7 == 0 else generator.randrange(100, 40_000)
-    if number % 1000 == {"camera": 1, "recorder": 100, "rsync": 400}[writer]:
+    if number % 1000 == {"camera": 1, "boto3": 12, "recorder": 100, "rsync": 400}[writer]:
         size += CHUNK
     pattern = generator.randbytes(min(size, 1_000_003)).replace(b"\0", b"\1")
     return (pattern * -(-size // len(pattern)))[:size]

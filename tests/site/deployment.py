@@ -1,5 +1,6 @@
 """Sets up the site, and keeps its programs running."""
 
+import json
 import shutil
 import subprocess
 import sys
@@ -7,14 +8,16 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+import site_gateways
 import site_writers
 from disk_image import DiskImage
+from gateways import add_access_key, secret_of
 from harness import Cluster
 from ledger import Ledger
 from service import Service
 from site_machine import Machine
 from site_workers import FILE_RESULTS, GROUPS, QUEUE, file_workers, results_of
-from site_writers import WRITERS, directory_of
+from site_writers import S3_WRITERS, WRITERS, directory_of
 from timeline import TIMEOUT
 
 DAY = 48  # seconds
@@ -43,6 +46,7 @@ class Site:
                      for area in sorted({writer.area for writer in WRITERS.values()})}
         self.mounts = [self._add_mount(area, f"/site/{area}", self.keys[area]) for area in MOUNTED_AREAS]
         self.mounts.append(self._add_mount("viewer", "/site", self.cluster.new_key("reader", "viewer")))
+        self.gateways = self._add_gateways()
         self.writers = [self._add_writer(name) for name in WRITERS]
         self.workers = [self.add_service(f"worker-{group}-{number}", command, self.keys["queue"], restart_after=1)
                         for group, command in GROUPS.items() for number in (1, 2)]
@@ -58,10 +62,13 @@ class Site:
         return self.work / "mnt" / name
 
     def start_clients(self) -> None:
-        """Starts the mounts and then the other clients, unless they are running."""
+        """Starts the mounts and gateways and then the other clients, unless they are running."""
         for mount in self.mounts:
             if not mount.process:
-                self._start_mount(mount)
+                self._start_and_wait(mount, b"event=mounted")
+        for gateway in self.gateways:
+            if not gateway.process:
+                self._start_and_wait(gateway, b"http://")
         for service in self.services:
             if not service.process and service.restart_at is None:
                 service.start()
@@ -167,10 +174,20 @@ class Site:
         command = ["gfs-mount", "-f", "-o", "_netdev", source, str(self.mountpoint(name))]
         return self.add_service(f"mount-{name}", command, key)
 
-    def _start_mount(self, mount: Service) -> None:
-        start = mount.log.stat().st_size if mount.log.exists() else 0
-        mount.start()
-        self.wait_for(mount.name, lambda: b"event=mounted" in mount.log.read_bytes()[start:])
+    def _start_and_wait(self, service: Service, ready: bytes) -> None:
+        start = service.log.stat().st_size if service.log.exists() else 0
+        service.start()
+        self.wait_for(service.name, lambda: ready in service.log.read_bytes()[start:])
+
+    def _add_gateways(self) -> list[Service]:
+        limits = {name: ["--bucket", WRITERS[name].area] for name in S3_WRITERS} | {"viewer": ["--read-only"]}
+        for name, options in limits.items():
+            credentials = add_access_key(self.cluster, f"s3-{name}", "--root", "/site", *options)
+            site_gateways.credentials_file(name).write_text(json.dumps(credentials))
+        key = self.cluster.new_key("client", "gateways", "--path", "/site")
+        command = ["gfs-s3", "--root", "/site", "--secret", secret_of(self.cluster), "--listen"]
+        return [self.add_service(f"gateway-{number}", [*command, address], key)
+                for number, address in enumerate(site_gateways.ADDRESSES, 1)]
 
     def _add_writer(self, name: str) -> Service:
         area = WRITERS[name].area

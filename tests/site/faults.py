@@ -1,7 +1,9 @@
 """What happens to the site. Each fault returns with all machines on; its caller restarts the clients."""
 
 import contextlib
+import itertools
 import signal
+import time
 from collections.abc import Callable, Iterator
 from random import Random
 
@@ -153,6 +155,18 @@ def file_workers_are_killed(site: Site, random: Random) -> None:
         site.start_clients()
 
 
+def gateways_are_killed(site: Site, random: Random) -> None:
+    """Each gateway is paused first, so that it dies with requests in progress."""
+    for gateway in site.gateways:
+        site.run_for(random.uniform(1, 1.5))  # a writer pauses for a second after an error
+        gateway.send(signal.SIGSTOP)
+        site.run_for(0.3)
+        gateway.send(signal.SIGCONT)
+        time.sleep(random.uniform(0, 0.005))
+        gateway.kill()
+        site.start_clients()
+
+
 def mount_is_killed(site: Site, random: Random) -> None:
     kill_one(site.mounts, random)
 
@@ -165,7 +179,7 @@ def mirror_is_killed(site: Site, random: Random) -> None:
 POWER_CUTS: list[Fault] = [*[power_cut] * 6, *[power_cut_delays_machine] * 3, power_cut_destroys_machine]
 OTHERS: list[Fault] = [*[clients_outlive_power_cut] * 3, *[machine_reboots, mount_is_killed] * 2, machine_hangs,
                        machine_stays_off, machine_is_replaced, worker_is_killed, mirror_is_killed]
-BY_NAME = {fault.__name__: fault for fault in [*POWER_CUTS, *OTHERS, file_workers_are_killed]}
+BY_NAME = {fault.__name__: fault for fault in [*POWER_CUTS, *OTHERS, file_workers_are_killed, gateways_are_killed]}
 
 
 def rounds(random: Random) -> Iterator[tuple[Fault, ...]]:
@@ -174,4 +188,4 @@ def rounds(random: Random) -> Iterator[tuple[Fault, ...]]:
         while True:
             yield from random.sample(faults, len(faults))
 
-    return zip(deal(POWER_CUTS), deal(OTHERS), deal([file_workers_are_killed]))
+    return zip(deal(POWER_CUTS), deal(OTHERS), deal([file_workers_are_killed]), itertools.repeat(gateways_are_killed))

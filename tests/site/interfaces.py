@@ -1,4 +1,4 @@
-"""Reads a directory through gfs-cli, the library or a mount. A file of records is returned as one line per record."""
+"""Reads a directory through gfs-cli, the library, a mount or S3. A file of records has one line per record."""
 
 import subprocess
 from collections.abc import Callable
@@ -6,9 +6,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import gfs
+import site_gateways
 from content import CHUNK
 from deployment import MOUNTED_AREAS, Site
-from site_writers import WRITERS, directory_of
+from site_writers import S3_WRITERS, WRITERS, directory_of
 from timeline import TIMEOUT
 
 
@@ -60,11 +61,27 @@ def read_with_mount(directory: Path) -> Reading:
     return reading
 
 
+def read_with_s3(writer: str) -> Reading:
+    reading, bucket = Reading(), WRITERS[writer].area
+    try:
+        with site_gateways.clients("viewer") as (first, second):
+            pages = first.get_paginator("list_objects_v2").paginate(Bucket=bucket, Prefix=f"{writer}/")
+            for row in (row for page in pages for row in page.get("Contents", [])):
+                data = second.get_object(Bucket=bucket, Key=row["Key"])["Body"].read()
+                reading.files[row["Key"].removeprefix(f"{writer}/")] = data
+                if writer in S3_WRITERS and row["ETag"] not in site_gateways.etags_of(data):
+                    reading.errors.append(f"{row['Key']} does not match its ETag {row['ETag']}")
+    except OSError as error:
+        reading.errors.append(str(error))
+    return reading
+
+
 def read_with_all(site: Site, writer: str) -> dict[str, Reading]:
     area, kind, _ = WRITERS[writer]
     readings = {"gfs-cli": read_with_cli(site, writer), "the library": read_with_library(site, writer)}
     if kind != "records":
         readings["another mount"] = read_with_mount(site.mountpoint("viewer") / area / writer)
+        readings["S3"] = read_with_s3(writer)
     if area in MOUNTED_AREAS:
         readings["its own mount"] = read_with_mount(site.mountpoint(area) / writer)
     return readings

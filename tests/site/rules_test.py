@@ -10,10 +10,13 @@ import time
 import unittest
 from pathlib import Path
 
+from botocore.exceptions import BotoCoreError, ClientError
+
 import site_test  # noqa: F401; first, because it sets the search paths
 import gfs
 import isolation
 import mounts
+from gateways import Gateway, add_access_key
 from harness import Cluster, wait_for
 from site_machine import Machine
 
@@ -64,6 +67,11 @@ class Rules(unittest.TestCase):
         process = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
         self.addCleanup(process.kill)
         return process
+
+    def s3(self):
+        """Returns a client of a new gateway, which has the bucket /d/bucket."""
+        credentials = add_access_key(self.cluster, "s3", "--root", "/d", "--bucket", "bucket")
+        return self.enterContext(Gateway(self.cluster, "--root", "/d")).connect(credentials)
 
     def mirror(self):
         self.cli("mirror", "/d", f"{self.work}/mirror", "--to", "local", "--once")
@@ -131,6 +139,42 @@ class Rules(unittest.TestCase):
 
     def test_syncs_and_reads_across_a_restore(self):
         self.assertTrue(self.check_syncs_and_reads(self.restore), "the restore has lost no line")
+
+    def test_objects_across_a_power_cut_and_a_restore(self):
+        s3 = self.s3()
+
+        def get(key):
+            return s3.get_object(Bucket="bucket", Key=key)["Body"]
+
+        def upload(key):
+            """Returns the arguments that complete the upload."""
+            place = {"Bucket": "bucket", "Key": key}
+            place["UploadId"] = s3.create_multipart_upload(**place)["UploadId"]
+            etag = s3.upload_part(**place, PartNumber=1, Body=b"part")["ETag"]
+            return place | {"MultipartUpload": {"Parts": [{"PartNumber": 1, "ETag": etag}]}}
+
+        objects = {"large": b"x" * 32 * MIB, "small": b"small"}
+        for key, data in objects.items():
+            s3.put_object(Bucket="bucket", Key=key, Body=data)
+        self.cli("append", "/d/bucket/log", stdin=b"synced\n")
+        before_cut = upload("parts")
+        self.client().append("/d/bucket/log", b"unsynced")
+        self.cut_power(back=2)
+        for key, data in (objects | {"log": b"synced\n"}).items():
+            self.assertTrue(get(key).read() == data, key)
+        self.machines[2].start()
+        s3.complete_multipart_upload(**before_cut)
+        self.assertEqual(get("parts").read(), b"part")
+
+        download = get("large")
+        self.cli("truncate", "/d/bucket/large", "1")
+        self.assertRaises(BotoCoreError, download.read)
+
+        before_restore = upload("late")
+        self.cli("backup", f"{self.work}/backup")
+        self.restore()
+        self.assertRaisesRegex(ClientError, "NoSuchUpload", s3.complete_multipart_upload, **before_restore)
+        self.assertEqual(get("small").read(), b"small")
 
     def test_positions_and_acknowledgements(self):
         producer, worker = self.client(), self.client()

@@ -17,8 +17,8 @@ from harness import BIN, SOURCE  # noqa: E402
 
 os.environ.update(PATH=f"{Path(BIN).resolve()}:{os.environ['PATH']}:/usr/sbin",
                   GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.0"),
-                  PYTHONPATH=str(Path(SOURCE, "client_cli/python").resolve()))
-sys.path.insert(1, os.environ["PYTHONPATH"])
+                  PYTHONPATH=":".join(str(Path(SOURCE, part).resolve()) for part in ("client_cli/python", "tests/e2e")))
+sys.path[1:1] = os.environ["PYTHONPATH"].split(":")
 import faults  # noqa: E402
 import file_results  # noqa: E402
 import isolation  # noqa: E402
@@ -98,7 +98,7 @@ def run_isolated(options):
     if isolation.run_inside([sys.executable, "-u", *command, f"--inside={logs}"], logs / "work",
                             2 * options.seconds + 300 * options.turns + 900) != 0:
         print(f"FAILED. The logs and ledgers are in {logs}. To repeat the same faults:\n"
-              f"  GFS_BIN={BIN} python3 {' '.join(command)}")
+              f"  GFS_BIN={BIN} {sys.executable} {' '.join(command)}")
         return 1
     shutil.rmtree(logs)
     return 0

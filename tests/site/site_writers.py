@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import gfs
+import site_gateways
 from content import file_of, line_of
 from ledger import Ledger
 from timeline import note
@@ -154,6 +155,27 @@ def write_arrivals(ledger: Ledger, directory: Path) -> None:
         ledger.record("durable", number)
 
 
+def put_objects(ledger: Ledger, _: Path) -> None:
+    with site_gateways.clients(ledger.name) as gateways:
+        for number in items(ledger, 1):
+            place, data = {"Bucket": "objects", "Key": f"{ledger.name}/{number}"}, file_of(ledger.name, number)
+            if number % 3 == 0:
+                site_gateways.put_in_parts(gateways, place, data)
+            else:
+                gateways[number % 2].put_object(**place, Body=data)
+            ledger.record("durable", number, len(data))
+            for name in old_files(ledger):
+                gateways[number % 2].delete_object(Bucket="objects", Key=f"{ledger.name}/{name}")
+
+
+def put_arriving_objects(ledger: Ledger, _: Path) -> None:
+    with site_gateways.clients(ledger.name) as gateways:
+        for number in items(ledger, 0.1):
+            gateways[number % 2].put_object(Bucket="inbox", Key=f"{ledger.name}/{number}",
+                                            Body=line_of(ledger.name, number))
+            ledger.record("durable", number)
+
+
 class Writer(NamedTuple):
     area: str  # its key is restricted to /site/AREA, and it writes to /site/AREA/NAME
     kind: str  # selects its check in stored_data.py; file_results.py checks arrivals
@@ -172,7 +194,10 @@ WRITERS = {
     "producer": Writer("queue", "records", produce_jobs),
     "uploads": Writer("inbox", "arrivals", put_arrivals),
     "drops": Writer("inbox", "arrivals", write_arrivals),
+    "boto3": Writer("objects", "files", put_objects),
+    "phone": Writer("inbox", "arrivals", put_arriving_objects),
 }
+S3_WRITERS = ("boto3", "phone")
 
 
 def directory_of(writer: str) -> str:

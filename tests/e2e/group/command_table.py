@@ -130,6 +130,7 @@ RESTRICTED = [
     Row("key invite --name {n}", r"\S{{40}}"),
     Row("key ls", "{n}"),
     Row("key revoke {n}"),
+    Row("s3 key add s3-{n} --bucket {n} --secret {local}/s3.secret", r"AWS_SECRET_ACCESS_KEY=\S+"),
     Row("upgrade finalize", statuses=(UNAVAILABLE,), timeout=1),  # it needs a reply from every master
     Row("repair status"),
     Row("repair ls"),

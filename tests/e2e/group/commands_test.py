@@ -26,13 +26,13 @@ class Coverage(unittest.TestCase):
 
     def test_the_table_has_every_command_of_the_help(self):
         text = subprocess.run([program("gfs-cli"), "help", "all"], capture_output=True, text=True, check=True).stdout
-        listed = set(re.findall(r"^  ([a-z]+(?: [a-z][a-z-]+(?= |$))?)", text, re.MULTILINE))
+        listed = set(re.findall(r"^  ([a-z][a-z0-9]*(?: [a-z][a-z-]+(?= |$)){0,2})", text, re.MULTILINE))
         listed = {"why" if name.startswith("why ") else name.removesuffix(" bash") for name in listed}
         self.assertGreater(len(listed), 90, "the format of the help has changed")
 
         def name_of(row):
             words = row.line.split()
-            return " ".join(words[:2]) if " ".join(words[:2]) in listed else words[0]
+            return next((name for count in (3, 2) if (name := " ".join(words[:count])) in listed), words[0])
 
         run = {name_of(row) for row in UNRESTRICTED + RESTRICTED} | SCRIPTED
         self.assertEqual(run | set(EXCLUDED), listed)
