@@ -16,7 +16,10 @@ class CollectionCase(ClusterTest):
         return glob.glob(f"{self.cluster.root}/chunkserver-*/{folder}/**/*.data", recursive=True)
 
     def bytes_held(self):
-        return sum(os.path.getsize(path) for folder in ("chunks", "quarantine") for path in self.data_files(folder))
+        try:
+            return sum(os.path.getsize(path) for folder in ("chunks", "quarantine") for path in self.data_files(folder))
+        except FileNotFoundError:  # a replica was moved or deleted meanwhile
+            return self.bytes_held()
 
     def quarantined(self):
         return [server["quarantined"] for server in self.cluster.json("gc", "status")]
