@@ -60,7 +60,9 @@ Result<Payload> Payload::of_request(Call& call, Algorithm algorithm) {
     return reject(framing.starts_with("STREAMING-") ? kNotImplemented : kInvalidArgument,
                   "this value of {} is not supported", kContentHash);
   }
-  const std::string_view length = call.header(payload.decoder_ ? "x-amz-decoded-content-length" : "content-length");
+  // If a framed body is not declared as such, its length does not match, so the framing is never stored as content.
+  const bool is_framed = payload.decoder_ || call.http.headers.contains("x-amz-decoded-content-length");
+  const std::string_view length = call.header(is_framed ? "x-amz-decoded-content-length" : "content-length");
   payload.size_ = parse_number(length);
   if (!length.empty() && !payload.size_) return reject(kInvalidArgument, "the length of the body is not a number");
   if (payload.size_ > kPayloadMax) return too_much_content();

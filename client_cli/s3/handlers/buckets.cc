@@ -20,7 +20,11 @@ Task<HttpResponse> create_bucket(Call& call) {
   if (present.kind != Object::Kind::directory || !present.writable) {
     if (Result<> valid = client::check_bucket_name(call.target.bucket); !valid)
       co_await with_code(kInvalidBucketName, valid.error());
-    co_await call.objects.prepare_root(call.shared.settings.root);
+    Result<> prepared = co_await call.objects.prepare_root(call.shared.settings.root).outcome();
+    // The directory to which the key is limited has been removed.
+    if (!prepared && prepared.error().code == Code::not_found)
+      co_await reject(kAccessDenied, "this access key cannot create the bucket: {}", prepared.error().message);
+    co_await std::move(prepared);
     (void)co_await call.filesystem->make_directory(call.bucket_path(), true);
   }
   co_return HttpResponse{200, {{"location", "/" + percent_encode(call.target.bucket)}}};

@@ -79,6 +79,12 @@ class Requests(BucketCase):
                     self.assertIn(send("PUT", self.url("a/b"), *request).status, (400, 403))
         self.assert_nothing_is_left()
 
+    def test_undeclared_framing_is_not_stored_as_content(self):
+        headers = {"Content-Encoding": "aws-chunked", "x-amz-decoded-content-length": "1"}
+        signature = Signature(self.credentials, "PUT", self.url("key"), headers, "UNSIGNED-PAYLOAD")
+        reply = send("PUT", self.url("key"), b"1\r\nx\r\n0\r\n\r\n", signature.headers)
+        self.assertEqual(reply.error, (400, "IncompleteBody"))
+
     def test_checksums(self):
         for name, digest in CHECKSUMS.items():
             with self.subTest(name):
@@ -198,6 +204,12 @@ class Access(BucketCase):
         for client in (used, unused):
             with self.refused(403):
                 client.put_object(**self.at("key"), Body=b"new")
+
+    def test_a_bucket_key_cannot_recreate_its_bucket(self):
+        client = self.client_with_key("--bucket", "removed")
+        self.cli("rm", "-r", "/s3/removed")
+        with self.refused(403, "AccessDenied"):
+            client.create_bucket(Bucket="removed")
 
     def test_https(self):
         gateway = self.enterContext(Gateway(self.cluster, https=True))
