@@ -276,7 +276,7 @@ class Vectors(unittest.TestCase):
         self.assertGreater(len(questions), 15)
         for kind, fields in questions:
             fields = re.sub(r"\{[^{}]*\}", "", fields)
-            names = {field.split(":")[0].strip() for field in fields.split(", ") if field}
+            names = {field.split(":")[0].strip() for field in " ".join(fields.split()).split(", ") if field}
             later = sorted(glob.glob(os.path.join(SOURCE, f"tests/bus/golden/v1/{kind}.[2-9].hex")))  # with new fields
             newest = os.path.basename(later[-1]).removesuffix(".hex") if later else kind
             self.assertLessEqual(names, set(self.vector(newest)), kind)
