@@ -42,13 +42,16 @@ FILE_JOB_CPU = {1: Metric("server CPU per file job, 1 worker", "ms", False),
 BACKLOG = {files: (Metric(f"master with {files:,} files", "MiB", False),
                    Metric(f"master with a backlog of {files:,} files", "MiB", False),
                    Metric(f"creating a group on {files:,} files", "ms", False)) for files in (100_000, 1_000_000)}
-S3_PUT = Metric("S3: large PUT, CPU", "s/GiB", False), Metric("S3: large PUT, time", "s/GiB", False)
-S3_GET = Metric("S3: large GET, CPU", "s/GiB", False), Metric("S3: large GET, time", "s/GiB", False)
-S3_SMALL = Metric("S3: 4 KiB objects, 16 at a time", "objects/s", True)
-S3_IDLE = Metric("S3: idle gateway, resident", "MiB", False)
-S3_IDLE_PRIVATE = Metric("S3: idle gateway, private", "MiB", False)
-S3_PEAK = Metric("S3: gateway's peak, resident", "MiB", False)
-S3_PAGE = {keys: Metric(f"S3: a page of a list of {keys:,} keys", "ms", False) for keys in (100_000, 1_000_000)}
+S3_PUT = (Metric("S3 gateway: large PUT, CPU", "s/GiB", False),
+          Metric("S3 gateway: large PUT, time", "s/GiB", False))
+S3_GET = (Metric("S3 gateway: large GET, CPU", "s/GiB", False),
+          Metric("S3 gateway: large GET, time", "s/GiB", False))
+S3_SMALL = Metric("S3 gateway: 4 KiB objects, 16 at a time", "objects/s", True)
+S3_IDLE = Metric("S3 gateway: idle, resident", "MiB", False)
+S3_IDLE_PRIVATE = Metric("S3 gateway: idle, private", "MiB", False)
+S3_PEAK = Metric("S3 gateway: peak, resident", "MiB", False)
+S3_PAGE = {keys: Metric(f"S3 gateway: a page of a list of {keys:,} keys", "ms", False)
+           for keys in (100_000, 1_000_000)}
 # By the names that workloads.sh prints.
 MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("untar", "untar", "files/s"),

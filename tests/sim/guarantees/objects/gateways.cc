@@ -11,7 +11,7 @@ struct Gateways::Process {
   explicit Process(Stage& stage) : client(stage.new_client()), gateway(client->node, client->random, settings()) {}
 
   s3::Settings settings() const {
-    const std::shared_ptr<client::Filesystem> filesystem(client, &client->filesystem);
+    std::shared_ptr<client::Filesystem> filesystem(client, &client->filesystem);
     return {
         .root = kDirectory, .part_min = kPartMin, .connect = [filesystem](const std::string&) { return filesystem; }};
   }
