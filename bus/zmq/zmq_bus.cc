@@ -427,15 +427,16 @@ void ZmqBus::on_routed(const Parts& parts) {
     auto [at, fresh] = routes_.try_emplace(peer.route);
     Route& route = at->second;
     if (fresh) {
-      const std::shared_ptr<const Identity> sender = sender_of(parts);
-      if (sender) route = {sender->key, parts.user(), {}, 0, {}, parts.descriptor(), peer_of(parts.descriptor())};
+      const PublicKey key = PublicKey::parse(parts.user()).value_or(PublicKey());
+      route = {key, parts.user(), {}, 0, loop_.now(), parts.descriptor(), peer_of(parts.descriptor())};
       if (local_sockets_) enlarge_local_buffer(parts.descriptor());
     } else if (parts.user() != route.user) {
       return refuse(parts, peer, "the peer chose its own routing id");
     }
     frames.sender = sender_on(route);
     if (!frames.sender) {
-      if (fresh) routes_.erase(at);  // else close_revoked() ends the connection
+      // close_revoked() knows only connections that have carried a message. The route stays, so this happens once.
+      if (fresh && !route.peer.empty()) ::shutdown(route.descriptor, SHUT_RDWR);
       return refuse(parts, peer, "its key is no longer authorized");
     }
     route.heard = loop_.now();

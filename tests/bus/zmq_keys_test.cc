@@ -139,6 +139,18 @@ TEST_F(ZmqKeysTest, AKeyThatIsRevokedWhileItTalksLosesItsConnection) {
   EXPECT_TRUE(until([&] { return !client.losses.empty(); }, 2s));
 }
 
+TEST_F(ZmqKeysTest, AKeyThatIsRevokedBeforeItsFirstMessageLosesItsConnection) {
+  Keyring keys(pair(10), known());
+  Node client(loop, &keys);
+  client.bus.connect_ahead(at.control, Bus::Port::control);
+  ASSERT_TRUE(until([&] { return client.bus.reaches(at.control, false); }));
+  let_in({});
+  (void)until([] { return false; }, 50ms);  // the server closes the connections that it knows
+  say(client);
+  EXPECT_TRUE(until([&] { return !client.losses.empty(); }, 2s));
+  EXPECT_TRUE(server->senders.empty());
+}
+
 // A peer can choose a routing id that looks like one that ZeroMQ generated, and reuse it with another key.
 TEST_F(ZmqKeysTest, AKeyIsThatOfItsOwnConnection) {
   for (std::uint8_t number : {10, 11}) {

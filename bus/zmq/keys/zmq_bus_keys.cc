@@ -69,12 +69,10 @@ void ZmqBus::follow_keys(bool revoked) {
 
 // ZeroMQ has no call to close one connection. After shutdown(), it behaves as if the peer had closed it.
 void ZmqBus::close_revoked() {
-  std::erase_if(routes_, [this](const auto& one) {
-    const Route& route = one.second;
-    if (keys_->find(route.key) != nullptr) return false;
-    if (!route.peer.empty() && peer_of(route.descriptor) == route.peer) ::shutdown(route.descriptor, SHUT_RDWR);
-    return true;
-  });
+  for (auto& [id, route] : routes_) {
+    if (keys_->find(route.key) != nullptr || route.peer.empty()) continue;
+    if (peer_of(route.descriptor) == std::exchange(route.peer, {})) ::shutdown(route.descriptor, SHUT_RDWR);
+  }
 }
 
 std::unique_ptr<Bus> ZmqBus::sibling(Keyring& keys, BusLimits limits) {

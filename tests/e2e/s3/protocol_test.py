@@ -198,9 +198,9 @@ class Access(BucketCase):
         credentials = add_access_key(self.cluster, "revoked")
         used, unused = (gateway.connect(credentials) for gateway in self.gateways)
         used.put_object(**self.at("key"), Body=b"data")
-        url = used.generate_presigned_url("head_object", self.at("key"))
+        url = used.generate_presigned_url("get_object", self.at("key"))
         self.cli("key", "revoke", "revoked")
-        wait_for("the revocation", lambda: send("HEAD", url).status == 403)
+        wait_for("the revocation", lambda: send("GET", url).status == 403, 10)
         for client in (used, unused):
             with self.refused(403):
                 client.put_object(**self.at("key"), Body=b"new")
