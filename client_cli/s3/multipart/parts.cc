@@ -13,6 +13,8 @@ namespace gfs::s3 {
 
 namespace {
 
+constexpr Duration kEndCheckMax = 3s;
+
 Task<Description> write_part(Payload& payload, client::File& file, std::uint64_t offset) {
   co_await payload.write_to(file, offset);
   Description digests = co_await payload.verify();
@@ -42,6 +44,13 @@ Task<Description> store_part(Call& call, Upload& upload, Payload& payload) {
   } else if (!payload.has_failed_write() && co_await file->sync().outcome()) {
     // The sync has told the master how far this attempt got, which the completion needs to know.
     (void)co_await upload.release_slot(number).outcome();
+  }
+  // If the upload has ended meanwhile, it does not matter which of the writes happened.
+  if (code_of(digests.error()).status >= 500) {
+    Result<Upload> still = co_await with_deadline(call.shared.executor, call.shared.executor.now() + kEndCheckMax,
+                                                  "the upload", Upload::open(call))
+                               .outcome();
+    if (!still && code_of(still.error()).name == kNoSuchUpload.name) co_await fail(std::move(still));
   }
   co_return std::move(digests);
 }

@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 
 from bucket_case import MIB, PART, BucketCase, etag_of, etag_of_parts
 from gateways import Gateway
+from harness import wait_for
 
 SIZES = (0, 1, 256 << 10, (256 << 10) + 1, 3 * MIB + 7)  # the first three need no chunk of their own
 HEADERS = {"ContentType": "image/png", "CacheControl": "max-age=60", "ContentDisposition": 'inline; filename="a b"',
@@ -221,6 +222,23 @@ class Multipart(BucketCase):
             self.part(upload, 2, b"late")
         self.assertEqual(self.uploads(), [])
         self.s3.delete_bucket(Bucket=self.bucket)
+
+    def test_a_part_that_outlasts_its_upload_is_refused(self):
+        for ending in ("abort", "complete"):
+            upload, first = self.begin(ending), b"x" * PART
+            part = self.part(upload, 1, first)
+
+            def body():
+                yield b"y" * (PART - MIB)
+                records = f"{self.top}/.gfs-uploads/{upload['UploadId']}"
+                wait_for("the part to start", lambda: b"slot-2" in self.cli("ls", records))
+                self.other.abort_multipart_upload(**upload) if ending == "abort" else self.complete(upload, [part])
+                yield b"y" * MIB
+
+            reply = self.request("PUT", f"{ending}?partNumber=2&uploadId={upload['UploadId']}", body(),
+                                 {"Content-Length": str(PART)}, "UNSIGNED-PAYLOAD")
+            self.assertEqual(reply.error, (404, "NoSuchUpload"), reply.body)
+        self.assertEqual(etag_of(self.get("complete", IfMatch=etag_of_parts([first]))), etag_of(first))
 
     def test_a_part_is_copied_from_a_range(self):
         self.put("source", b"0123456789")
