@@ -5,6 +5,7 @@
 #include "client_cli/s3/protocol/chunk_decoder.h"
 #include "client_cli/s3/protocol/conditions.h"
 #include "client_cli/s3/protocol/description.h"
+#include "client_cli/s3/protocol/documents.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
 
@@ -51,6 +52,10 @@ void check_body(std::string_view body) {
   (void)decode_chunks(body, 0, SignatureChain());
   if (const std::optional<Description> found = Description::decode(body))
     CHECK(Description::decode(found->encode()).value().encode() == found->encode(), "a description is kept");
+  if (const Result<PartList> parts = parse_part_list(body))
+    CHECK(parts->begin()->first > 0 && parts->rbegin()->first <= kPartsMax, "part numbers are within the limits");
+  if (const Result<Deletions> deletions = parse_deletions(body))
+    CHECK(!deletions->keys.empty(), "a deletion has a key");
   pugi::xml_document document;
   if (const Result<pugi::xml_node> root = parse_xml(document, body, "Key")) (void)text_in(*root);
   if (!is_utf8(body) || body.contains('\0')) return;

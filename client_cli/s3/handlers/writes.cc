@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/handlers/conditional.h"
+#include "client_cli/s3/protocol/documents.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
 
@@ -10,7 +11,7 @@ namespace gfs::s3 {
 
 namespace {
 
-constexpr std::size_t kDeletedMax = 1000, kDeletedAtOnce = 64;
+constexpr std::size_t kDeletedAtOnce = 64;
 constexpr std::uint64_t kSmallObject = client::Filesystem::kSmallFile;
 
 struct StoredObject {
@@ -92,29 +93,6 @@ Task<HttpResponse> copy_once(Call& call) {
   co_return copied_response("CopyObjectResult", description, made.mtime_ms);
 }
 
-struct Deletions {
-  std::vector<std::pair<std::string, Fields>> keys;  // with their conditions
-  bool quiet = false;
-};
-
-Result<Deletions> parse_deletions(const Bytes& text) {
-  pugi::xml_document document;
-  Result<pugi::xml_node> root = parse_xml(document, text.view(), "Delete");
-  if (!root) return fail(std::move(root));
-  Deletions all{.quiet = root->child("Quiet").text().as_bool()};
-  for (const pugi::xml_node object : root->children("Object")) {
-    const std::string version = text_in(object.child("VersionId"));
-    if ((!version.empty() && version != "null") || object.child("Size") || object.child("LastModifiedTime"))
-      return reject(kNotImplemented, "versions, and conditions on the size or the time, are not supported");
-    if (!object.child("Key")) return reject(kMalformedXML, "an object has no key");
-    Fields& conditions = all.keys.emplace_back(text_in(object.child("Key")), Fields()).second;
-    if (object.child("ETag")) conditions["if-match"] = text_in(object.child("ETag"));
-  }
-  if (all.keys.empty() || all.keys.size() > kDeletedMax)
-    return reject(kMalformedXML, "one request deletes 1 to {} objects", kDeletedMax);
-  return all;
-}
-
 }  // namespace
 
 Task<HttpResponse> put_object(Call& call) {
@@ -136,7 +114,7 @@ Task<HttpResponse> delete_object(Call& call) {
 
 Task<HttpResponse> delete_objects(Call& call) {
   (void)co_await call.require_bucket(call.target.bucket);
-  const Deletions asked = co_await parse_deletions(co_await read_document(call));
+  const Deletions asked = co_await parse_deletions((co_await read_document(call)).view());
   XmlWriter xml("DeleteResult");
   for (std::size_t next = 0; next < asked.keys.size();) {
     std::vector<Task<>> batch;

@@ -6,40 +6,13 @@
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/handlers/conditional.h"
 #include "client_cli/s3/multipart/upload.h"
+#include "client_cli/s3/protocol/documents.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
 
 namespace gfs::s3 {
 
 namespace {
-
-struct ListedPart {
-  std::string etag;
-  Algorithm algorithm = Algorithm::none;
-  std::string checksum;
-};
-using PartList = std::map<std::uint64_t, ListedPart>;
-
-Result<PartList> parse_part_list(const Bytes& text) {
-  pugi::xml_document document;
-  Result<pugi::xml_node> root = parse_xml(document, text.view(), "CompleteMultipartUpload");
-  if (!root) return fail(std::move(root));
-  PartList list;
-  for (const pugi::xml_node element : root->children("Part")) {
-    const std::uint64_t number = parse_number(trimmed(text_in(element.child("PartNumber")))).value_or(0);
-    if (number == 0 || number > kPartsMax) return reject(kInvalidPart, "a part number must be from 1 to {}", kPartsMax);
-    if (!list.empty() && number <= list.rbegin()->first)
-      return reject(kInvalidPartOrder, "the part numbers must be ascending");
-    ListedPart& part = list[number];
-    part.etag = trimmed(text_in(element.child("ETag")));
-    for (const Algorithm algorithm : kChecksumAlgorithms) {
-      const std::string checksum = text_in(element.child(("Checksum" + algorithm_name(algorithm)).c_str()));
-      if (!checksum.empty()) part = {part.etag, algorithm, checksum};
-    }
-  }
-  if (list.empty()) return reject(kMalformedXML, "an upload needs at least one part");
-  return list;
-}
 
 // Identifies a completion by its upload and its parts.
 std::uint64_t completion_hash(std::string text, const PartList& list) {
@@ -167,7 +140,7 @@ Task<HttpResponse> complete_upload(Call& call) {
   // In this request, these headers are about the object instead of the body.
   const Fields claims = call.http.headers;
   std::erase_if(call.http.headers, [](const auto& header) { return header.first.starts_with("x-amz-checksum-"); });
-  const PartList list = co_await parse_part_list(co_await read_document(call));
+  const PartList list = co_await parse_part_list((co_await read_document(call)).view());
   const std::uint64_t hash = completion_hash(call.parameter("uploadId"), list);
   std::optional<Description> whole = co_await find_completed(call, hash);
   if (!whole) {

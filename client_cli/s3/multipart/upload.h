@@ -16,10 +16,9 @@
 #include "client_cli/s3/call.h"
 #include "client_cli/s3/protocol/conditions.h"
 #include "client_cli/s3/protocol/description.h"
+#include "client_cli/s3/protocol/documents.h"
 
 namespace gfs::s3 {
-
-inline constexpr std::uint64_t kPartsMax = 10'000;
 
 struct Part {
   InodeId file;
