@@ -22,6 +22,7 @@ Task<bus::InodeRecord> set_inode_xattr(Filesystem& filesystem, FileInfo file, st
   const auto send = [&](auto ask) {
     return context.master.change_aside(std::move(ask), "set an attribute of " + path, context.deadline());
   };
+  context.layouts.drop_file(file.inode);  // the next write must ask the master, which then drops a description
   bus::MountStep step;
   step.kind = bus::MountStep::Kind::xattr;
   step.flags = value ? 0 : bus::MountStep::kRemove;

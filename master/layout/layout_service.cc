@@ -6,8 +6,10 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "bus/messages/client/object.h"
 #include "master/keys/path_limit.h"
 #include "master/monitoring/counters.h"
+#include "master/namespace/xattrs.h"
 #include "master/packs/state/pack_ranges.h"
 
 namespace gfs::master {
@@ -104,6 +106,9 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
     if (handle.value == 0) handle = co_await allocate(ask.inode, ask.index);
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, ask.failed);
     co_await layout_.activator.make_writable(handle, handle == before ? ask.failed : Version{});
+    // This precedes the write, because a snapshot or a copy of the new bytes would keep the old ETag forever.
+    if (!ask.keeps_description && !find_xattr(state_.names(), ask.inode, bus::kObjectXattr).empty())
+      (void)co_await journal_.commit(SetSizeOp{.inode = ask.inode, .changed = true, .overtaken_at_ns = 1});
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     co_await state_.mounts().check_holder(ask.holder);
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.

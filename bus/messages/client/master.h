@@ -232,7 +232,10 @@ struct LocateForWrite {
   Version failed;        // a write with this version has just failed (0: none): the master checks it again
   ServerId unreachable;  // this server could not be reached (nil: none): the master probes it
   LockHolder holder = {};
-  GFS_FIELDS(inode, index, failed, unreachable, holder);
+  // Without this, the file loses its description (object.h) before the reply. It is set for a sync, and for a write to an
+  // unfinished file, because a delayed request may arrive after the file is complete.
+  bool keeps_description = false;
+  GFS_FIELDS(inode, index, failed, unreachable, holder, keeps_description);
 };
 
 // Asks for the chunk to append to, with an active version: the file's last one, or a new one if that is sealed. All

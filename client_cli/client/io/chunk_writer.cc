@@ -37,6 +37,7 @@ struct ChunkWriter::Operation {
   ServerId unreachable;     // the master is asked to check this server
   unsigned first_hop = 0;   // the member the bytes are pushed to first, counted from the best one
   unsigned starved = 0;     // tries in a row in which the bytes did not reach the primary
+  bool keeps_description = false;
 };
 
 Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
@@ -77,6 +78,7 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
   std::uint32_t digest = digest_of(fragment.crcs);
   Operation operation{at, deadline,
                       Attempts(fmt::format("write of {} bytes at {} of {}", bytes.size(), offset, at.text()))};
+  operation.keeps_description = hint == SyncHint::before_naming;
   while (true) {
     bus::Member primary = co_await next_primary(operation);
     std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
@@ -129,6 +131,7 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
                                                          Acknowledged* version) {
   Operation operation{at, deadline, Attempts(fmt::format("sync of {}", at.text()))};
   operation.op = Meter::Op::sync;
+  operation.keeps_description = true;
   while (true) {
     operation.failed = std::max(operation.failed, ChunkVersion{written, {}});
     std::optional<bus::ChunkLayout> known =
@@ -179,8 +182,9 @@ Task<std::optional<bus::ChunkLayout>> ChunkWriter::look(ChunkAt at, Instant dead
 
 Task<bus::Member> ChunkWriter::next_primary(Operation& operation) {
   while (true) {
-    Result<bus::ChunkLayout> located =
-        co_await locate(operation.at, operation.failed, operation.unreachable, operation.deadline).outcome();
+    Result<bus::ChunkLayout> located = co_await locate(operation.at, operation.failed, operation.unreachable,
+                                                       operation.deadline, operation.keeps_description)
+                                           .outcome();
     if (!located) {
       operation.attempts.failed("master", located.error());
       co_await fail(operation.attempts.give_up(located.error()));
@@ -229,12 +233,13 @@ Task<> ChunkWriter::recover(Operation& operation, Error error, ServerId server) 
   if (wait > Duration::zero()) co_await context_.executor.sleep(wait);
 }
 
-Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline) {
+Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,
+                                           bool keeps_description) {
   while (true) {
     std::optional<bus::ChunkLayout> cached =
         context_.layouts.find(at.inode, at.index, LayoutCache::Use::write, context_.executor.now());
     if (cached && version_of(*cached) > failed) co_return std::move(*cached);
-    Task<bus::ChunkLayout> asking = ask_master(at, failed, unreachable, deadline);
+    Task<bus::ChunkLayout> asking = ask_master(at, failed, unreachable, deadline, keeps_description);
     auto flight = context_.locating_to_write.join({at.inode, at.index, failed}, std::move(asking));
     std::string what = "locating " + at.text();
     Result<bus::ChunkLayout> located =
@@ -243,10 +248,11 @@ Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, Serv
   }
 }
 
-Task<bus::ChunkLayout> ChunkWriter::ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable,
-                                               Instant deadline) {
+Task<bus::ChunkLayout> ChunkWriter::ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,
+                                               bool keeps_description) {
   const LayoutCache::Question question = context_.layouts.question();
-  bus::LocateForWrite ask{at.inode, at.index, failed.version, unreachable, context_.lock_holder(at.inode)};
+  bus::LocateForWrite ask{at.inode,         at.index, failed.version, unreachable, context_.lock_holder(at.inode),
+                          keeps_description};
   bus::ChunkLayout layout =
       co_await context_.master.change_aside(std::move(ask), "locating " + at.text() + " for writing", deadline);
   if (layout.index != at.index || layout.handle.value == 0 || layout.version.value == 0) {

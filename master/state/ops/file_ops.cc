@@ -24,6 +24,7 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   if (!overtaken) inode->touch(update.shown);
   const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));
   update.resize_written(op.inode, size, op.changed && inode->size > 0);
+  if (op.changed) update.drop_description(op.inode);  // also that of an empty file
   if (op.writing) update.begin_writing(op.inode);
   if (op.complete) update.complete_file(op.inode);
   return {};

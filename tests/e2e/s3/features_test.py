@@ -1,13 +1,14 @@
 """Objects are ordinary files for mounts, appends, workers, expiry, quotas, the trash, snapshots and mirrors."""
 
 import os
+import subprocess
 import unittest
 from pathlib import Path
 
 from bucket_case import MIB, BucketCase, etag_of
 import mounts
 from gateways import Gateway, add_access_key
-from harness import Cluster, wait_for
+from harness import Cluster, program, wait_for
 
 
 @unittest.skipIf(mounts.why_not(), mounts.why_not())
@@ -90,6 +91,18 @@ class Features(BucketCase):
             self.s3.copy_object(**self.at("copy"), CopySource=self.at("log"))
             self.assertEqual(self.get("copy"), data)
         self.assertEqual(len(etags), 3)
+
+    def test_copies_of_an_unsynced_overwrite_do_not_get_the_old_etag(self):
+        writer = self.enterContext(subprocess.Popen([program("e2e_overwriter"), self.cluster.address, self.cluster.key],
+                                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        for size in (100_000, MIB):
+            old = self.put(key := str(size), b"x" * size)
+            print(f"{self.top}/{key} 7", file=writer.stdin, flush=True)
+            self.assertEqual(writer.stdout.readline(), "7\n")
+            self.cli("cp", f"{self.top}/{key}", f"{self.top}/{key}-cp")
+            self.cli("snapshot", "create", f"{self.top}/{key}", f"{self.top}/{key}-clone")
+            self.s3.copy_object(**self.at(f"{key}-copy"), CopySource=self.at(key))
+            self.assertNotIn(old, [row["ETag"] for row in self.listed().values()])
 
     def test_symbolic_links_are_not_followed(self):
         self.put("real/key")
