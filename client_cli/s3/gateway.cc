@@ -16,7 +16,8 @@ namespace gfs::s3 {
 
 namespace {
 
-constexpr Duration kKeepAlive = 10s;
+// Longer than the wait for space, so that a full cluster still gets its own status.
+constexpr Duration kKeepAlive = 20s;
 constexpr std::size_t kSlowCallsMax = 256;
 
 HttpResponse error_response(Shared& shared, const Error& error, const std::string& id) {

@@ -174,6 +174,7 @@ class Rules(unittest.TestCase):
         self.cli("backup", f"{self.work}/backup")
         self.restore()
         self.assertRaisesRegex(ClientError, "NoSuchUpload", s3.complete_multipart_upload, **before_restore)
+        self.assertNotIn("Uploads", s3.list_multipart_uploads(Bucket="bucket"))
         self.assertEqual(get("small").read(), b"small")
 
     def test_positions_and_acknowledgements(self):

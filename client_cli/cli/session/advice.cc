@@ -203,6 +203,7 @@ std::string advice_for_code(const Error& error, std::string_view verb) {
       return "start the chunk's other servers, so that an intact replica can repair the rest";
     case Code::wrong_version:
     case Code::unknown_kind:
+      if (error.message.contains("upgrade finalize")) return "upgrade all machines, then run `upgrade finalize`";
       return "use the same version of gfs on both sides";
     case Code::malformed:
       return error.why.empty() ? see_help(verb) : "check that --master names a gfs master of a compatible version";

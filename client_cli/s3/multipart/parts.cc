@@ -132,7 +132,6 @@ Task<HttpResponse> list_parts(Call& call) {
 
 Task<HttpResponse> list_uploads(Call& call) {
   const ListQuery query = co_await ListQuery::of(call, "max-uploads");
-  (void)co_await call.require_bucket(call.target.bucket);
   std::vector<Upload> uploads = co_await Upload::list(call);
   std::ranges::sort(uploads, {}, [](const Upload& one) { return std::tie(one.key, one.id); });
   std::string last_key = call.parameter("key-marker"), last_id = call.parameter("upload-id-marker");

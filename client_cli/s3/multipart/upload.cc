@@ -1,6 +1,5 @@
 #include "client_cli/s3/multipart/upload.h"
 
-#include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "base/mutant.h"
 #include "client_cli/s3/protocol/text.h"
@@ -36,12 +35,14 @@ std::unexpected<Error> no_such_upload() {
 }  // namespace
 
 // An id begins with the time, so that the oldest upload is listed first.
-Upload::Upload(Call& call, std::string name, std::string_view record) : id(std::move(name)), call_(&call) {
+Upload::Upload(Call& call, const Object& bucket, std::string name, std::string_view record)
+    : id(std::move(name)), call_(&call) {
   ByteReader reader(record);
   begun = static_cast<WallMs>(parse_number(id.substr(0, 12), 16).value_or(0));
   file = InodeId{reader.varint()};
   epoch_ = reader.varint();
-  is_copy_ = reader.varint() != crc32c(call.bucket_path());
+  restored_ = epoch_ < bucket.epoch;
+  is_copy_ = reader.varint() != bucket.version.inode.value;
   key = reader.bytes(reader.varint());
   description = Description::decode(reader.bytes(reader.left())).value_or(Description());
 }
@@ -50,15 +51,16 @@ Task<Upload> Upload::create(Call& call, Description wanted) {
   const Object bucket = co_await call.require_bucket(call.target.bucket);
   // The master decides when an upload has expired, because this machine's clock may be wrong.
   for (Upload& old : co_await list(call, kSweptAtOnce)) {
-    if (call.shared.executor.wall_now() - old.begun < to_ms(kKept)) break;
+    if (old.check_alive()) break;
     const Result<std::uint64_t> size = co_await call.objects.size_of(old.file).outcome();
-    if (!size && size.error().code == Code::not_found) (void)co_await old.discard().outcome();
+    if (old.restored_ || old.is_copy_ || (!size && size.error().code == Code::not_found))
+      (void)co_await old.discard().outcome();
   }
   const bus::FileInfo data = (co_await call.objects.begin(call.object_path(), kKept))->info();
   const std::string record =
-      varints({data.inode.value, bucket.epoch, crc32c(call.bucket_path()), call.target.key.size()}) + call.target.key +
+      varints({data.inode.value, bucket.epoch, bucket.version.inode.value, call.target.key.size()}) + call.target.key +
       wanted.encode();
-  Upload upload(call, fmt::format("{:012x}{}", call.shared.executor.wall_now(), hex(call.shared.random.next())),
+  Upload upload(call, bucket, fmt::format("{:012x}{}", call.shared.executor.wall_now(), hex(call.shared.random.next())),
                 record);
   bus::CommitFile ask{call.bucket_path(), fmt::format("{}/{}", kUploadsName, upload.id), record};
   ask.content = bus::CommitFile::Content::directory;
@@ -72,17 +74,18 @@ Task<Upload> Upload::create(Call& call, Description wanted) {
 
 Task<Upload> Upload::open(Call& call) {
   const std::string name = call.parameter("uploadId");
+  const Object bucket = co_await call.require_bucket(call.target.bucket);
   Object found;
-  if (is_visible_name(name)) found = co_await call.objects.look(Upload(call, name, {}).directory());
-  Upload upload(call, name, found.description);
+  if (is_visible_name(name)) found = co_await call.objects.look(Upload(call, bucket, name, {}).directory());
+  Upload upload(call, bucket, name, found.description);
   upload.inode_ = found.version.inode;
   upload.restored_ = found.epoch != upload.epoch_;
   if (upload.key == call.target.key) co_return upload;
-  (void)co_await call.require_bucket(call.target.bucket);
   co_return no_such_upload();
 }
 
 Task<std::vector<Upload>> Upload::list(Call& call, std::size_t limit) {
+  const Object bucket = co_await call.require_bucket(call.target.bucket);
   std::vector<Upload> all;
   bus::ListObjects ask{.top = fmt::format("{}/{}", call.bucket_path(), kUploadsName), .shallow = true};
   ask.limit = static_cast<std::uint32_t>(std::min<std::size_t>(limit, ask.limit));
@@ -91,7 +94,7 @@ Task<std::vector<Upload>> Upload::list(Call& call, std::size_t limit) {
     if (!listed && listed.error().code == Code::not_found) break;
     const bus::ListObjects::Reply page = co_await std::move(listed);
     for (const bus::ListObjects::Entry& entry : page.entries) {
-      all.push_back(Upload(call, without_slash(entry.key), entry.description));
+      all.push_back(Upload(call, bucket, without_slash(entry.key), entry.description));
       all.back().description.headers.clear();
     }
     if (all.size() > kListedUploadsMax)

@@ -35,7 +35,7 @@ class Upload {
     std::set<std::uint64_t> claims;
   };
 
-  // Also discards a few expired uploads of the bucket.
+  // Also discards a few lapsed uploads of the bucket.
   static Task<Upload> create(Call& call, Description wanted);
   // The upload that the call names. It may have lapsed.
   static Task<Upload> open(Call& call);
@@ -61,7 +61,7 @@ class Upload {
   Description description;  // the headers, and the kind of checksum
 
  private:
-  Upload(Call& call, std::string name, std::string_view record);
+  Upload(Call& call, const Object& bucket, std::string name, std::string_view record);
 
   std::string directory() const;
   Task<> write_record(std::string name, std::string content, bool replace, bus::FileVersion expect = {});

@@ -63,6 +63,9 @@ void create_parents(StateUpdate& update, std::string_view path, bool implicit) {
 // Creates the directory if necessary, and sets one of its attributes.
 Decision mark_directory(StateUpdate& update, std::string_view path, std::string_view name, std::string_view value) {
   Namespace& names = update.names;
+  // An ordinary directory of this name would prevent the first snapshot.
+  if (fmt::format("{}/", path).starts_with(fmt::format("/{}/", kSnapshotsName)))
+    return refusal(Code::refused, fmt::format("/{} is reserved for snapshots", kSnapshotsName));
   if (Result<> room = check_room_with_parents(names, path, 0); !room) return refusal(std::move(room).error());
   create_parents(update, path, name == bus::kObjectXattr);
   Result<InodeId> directory = names.find(path);

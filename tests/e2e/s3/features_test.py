@@ -7,7 +7,7 @@ from pathlib import Path
 
 from bucket_case import MIB, BucketCase, etag_of
 import mounts
-from gateways import Gateway, add_access_key
+from gateways import Gateway, add_access_key, secret_of
 from harness import Cluster, program, wait_for
 
 
@@ -158,6 +158,29 @@ class Features(BucketCase):
         self.s3.delete_object(**self.at("parts"))
         self.cli("snapshot", "restore", "before", "/s3/restored")
         self.assertEqual(self.describe("restored"), objects)
+
+    def test_snapshots_are_served_as_buckets(self):
+        cluster, root = Cluster(1, keys=True), ("--root", "/.snapshots")
+        self.addCleanup(cluster.close)
+        add_access_key(cluster.format_and_start(), "first")
+        gateway = self.enterContext(Gateway(cluster, *root))
+        early = cluster.cli("s3", "key", "add", "early", "--secret", secret_of(cluster), *root, check=False)
+        self.assertIn(b"does not exist", early.stderr)
+        cluster.cli("touch", "/s3/file")
+        cluster.cli("snapshot", "create", "/s3", "Monday")
+        client = gateway.connect(add_access_key(cluster, "reader", *root, "--bucket", "Monday", "--read-only"))
+        self.assertEqual(list(self.describe("Monday", client)), ["file"])
+
+    def test_an_upload_moves_with_its_bucket_and_is_not_revived_by_a_snapshot(self):
+        part = self.part(upload := self.begin("key"), 1, b"part")
+        self.cli("snapshot", "create", self.top, "open")
+        self.cli("mv", self.top, "/s3/moved")
+        self.cli("snapshot", "restore", "open", self.top)
+        with self.refused(404, "NoSuchUpload"):
+            self.complete(upload, [part])
+        self.begin("another")  # discards the copied records
+        self.complete(upload | {"Bucket": "moved"}, [part])
+        self.assertEqual(self.get("key", Bucket="moved"), b"part")
 
     def test_cp_keeps_etags_and_metadata(self):
         objects = self.fill()

@@ -23,7 +23,7 @@ Task<bus::Token> invite_access_key(Filesystem& filesystem, client::Invitation in
   // A snapshot cannot be marked, and needs no protection from expiry.
   Result<> prepared = co_await objects.prepare_root(std::move(root)).outcome();
   if (!prepared && prepared.error().code != Code::refused) co_await std::move(prepared);
-  (void)co_await filesystem.make_directory(invitation.path, true);
+  if (prepared) (void)co_await filesystem.make_directory(invitation.path, true);
   if (invitation.path == "/") invitation.path.clear();
   co_return co_await client::invite(filesystem, std::move(invitation), bus::Secret::random());
 }
@@ -46,9 +46,19 @@ Result<> register_access_key(Session& session, const Arguments& arguments, const
   return joined ? Result<>() : fail(std::move(joined));
 }
 
+// The rules for names apply only to a new bucket. The name of a snapshot, for example, can have capitals.
+Result<> check_bucket_option(Session& session, const Arguments& arguments) {
+  const std::string name = arguments.value("bucket");
+  Result<> valid = arguments.has("bucket") ? client::check_bucket_name(name) : Result<>();
+  if (valid || name.empty() || name.starts_with('.') || name.contains('/')) return valid;
+  Result<std::string> path = session.path(arguments.value("root", std::string(client::kDefaultS3Root)) + "/" + name);
+  if (path && session.run<bus::FileInfo>([&](Filesystem& filesystem) { return filesystem.stat_at_master(*path); }))
+    return {};
+  return valid;
+}
+
 Result<int> add_access_key(Session& session, const Arguments& arguments) {
-  if (Result<> valid = client::check_bucket_name(arguments.value("bucket")); !valid && arguments.has("bucket"))
-    return fail(std::move(valid));
+  if (Result<> valid = check_bucket_option(session, arguments); !valid) return fail(std::move(valid));
   std::string path = arguments.value("secret", client::AccessKeys::default_path());
   if (Result<> expanded = expand_home(path); !expanded) return fail(std::move(expanded));
   if (path.empty()) return fail(Code::invalid_argument, "HOME is not set: name the secret file with --secret");
