@@ -24,7 +24,7 @@ PATTERNS = ["*.c", "*.cc", "*.h", "*.hpp"]
 INCLUDE_PATH = [Path("."), Path("client_cli/c")]
 FLAGS = ["-DGFS_MUTANTS", '-DGFS_VERSION="0"', '-DGFS_SOURCE_DIR="."', "-DMSGPACK_NO_BOOST", "-DFMT_SHARED",
          "-DSPDLOG_COMPILED_LIB", "-DSPDLOG_FMT_EXTERNAL"]
-BATCH_FILES = 100
+BATCH_FILES = 150
 CACHE_DAYS = 30
 
 
@@ -82,14 +82,15 @@ class CleanFiles:
 
 def make_batches(files: list[Path]) -> list[list[Path]]:
     """The build renames clashing names with macros. Several checks ignore macros, so such files stay apart here."""
-    components: dict[tuple[str, ...], list[Source]] = {}
+    groups: dict[bool, list[Source]] = {}
     for file in files:
         source = Source(Path("."), file)
         source.fixed = source.private
         is_program = re.search(rb"\bint (main|LLVMFuzzerTestOneInput)\(", content(file)) is not None
-        source.alone = file.suffix == ".c" or (file.suffix == ".cc" and (source.alone or is_program))
-        components.setdefault(file.parent.parts[:2 if file.parts[0] == "tests" else 1], []).append(source)
-    made = [batch for sources in components.values() for batch in first_fit(sources, BATCH_FILES)]
+        # The public header gfs.hpp reuses the names of internal classes.
+        source.alone = file.suffix in (".c", ".hpp") or (file.suffix == ".cc" and (source.alone or is_program))
+        groups.setdefault(file.parts[0] == "tests", []).append(source)
+    made = [batch for sources in groups.values() for batch in first_fit(sources, BATCH_FILES)]
     return sorted(([source.path for source in batch] for batch in made), key=len, reverse=True)
 
 
@@ -109,6 +110,7 @@ def run_tidy(batch: list[Path], reported: set[Path]) -> subprocess.CompletedProc
 def check(batch: list[Path], reported: set[Path], cache: CleanFiles) -> bool:
     done = run_tidy(batch, reported)
     if len(batch) > 1 and "[clang-diagnostic-error]" in done.stdout:  # the files may not compile together
+        print(f"splitting the batch of {batch[0]}, because it does not compile", flush=True)
         middle = len(batch) // 2
         return check(batch[:middle], reported, cache) and check(batch[middle:], reported, cache)
     if done.returncode != 0:
