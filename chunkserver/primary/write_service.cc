@@ -269,16 +269,17 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
   };
   Open open{chunk};
   co_await order_.settled(chunk);
-  if (ask.length >= chunk->end) {
+  const bool only_stamps = ask.length == order_.settings().chunk_size && ask.ctime_ns > 0;
+  if (ask.length >= chunk->end && !only_stamps) {
     chunk->last_cut = ask.number;
     co_return bus::Done{};
   }
   Mutation mutation;
   mutation.what = MutationKind::truncate;
-  mutation.offset = ask.length;
+  mutation.offset = std::min(ask.length, chunk->end);
   mutation.time_ms = std::max<std::int64_t>(ask.ctime_ns, 0);
   Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {});
-  if (ordered) chunk->last_cut = ask.number;
+  if (ordered && !only_stamps) chunk->last_cut = ask.number;
   std::shared_ptr<OrderedWrite> write = co_await std::move(ordered);
   co_await order_.done(chunk, write);
   co_return bus::Done{};

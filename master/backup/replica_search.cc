@@ -43,10 +43,14 @@ Task<> ReplicaSearch::run() {
   for (int failures = 0; true;) {
     co_await executor.sleep(restores_.awaits_search() ? kSearchBusy : kSearchIdle);
     if (state_.epoch() == 1) co_return;
+    if (restores_.awaits_search()) co_await objects_.collect();
     const bool enough = restores_.enough_reported(executor.now());
     const bool searched = co_await search_servers();
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
-    if (co_await adopt_copies().outcome() && co_await repeat_truncations().outcome()) restores_.note_searched();
+    if (!co_await adopt_copies().outcome() || !co_await repeat_truncations().outcome()) continue;
+    if (!co_await objects_.drop_outdated(truncated_).outcome()) continue;
+    truncated_.clear();
+    restores_.note_searched();
   }
 }
 
@@ -97,7 +101,7 @@ Task<> ReplicaSearch::read_origins(ServerId server) {
   servers_.find(server)->holdings.walk({}, [&](ChunkHandle handle, const Held& held) {
     if (!is_of_earlier_epoch(state_.epoch(), handle)) return false;
     const std::optional<Chunk> known = state_.chunks().find(handle);
-    if (!known || restores_.is_short(*known, held.length)) handles.push_back(handle);
+    if (!known || restores_.is_short(*known, held.length) || objects_.has_chunk(handle)) handles.push_back(handle);
     return true;
   });
   for (std::span<const ChunkHandle> rest = handles; !rest.empty();) {
@@ -163,7 +167,6 @@ Task<> ReplicaSearch::repeat_truncations() {
     if (done.error().code != Code::conflict && done.error().code != Code::refused) co_await std::move(done);
     log::warn("truncation_not_repeated", {{"chunk", handle}, {"why", done.error().text()}});
   }
-  truncated_.clear();
 }
 
 // No primary leads an old chunk in this epoch, so the dropped chunks need not be ended.

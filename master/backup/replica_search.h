@@ -4,6 +4,7 @@
 //   copies       A file's chunk was copied for a write after the backup, because a snapshot shared it. The file gets its
 //                newest copy, so that a snapshot does not make it older (choose_successor).
 //   truncations  A chunk was truncated after the backup. Its file is truncated, too, so that it shows no zeros there.
+//   objects      An object was changed after the backup. It loses its ETag (RestoredObjects).
 //
 // Chunks that may be affected wait until this is done (RestorePlanner). The quarantine of a server that reports later is
 // still searched.
@@ -16,6 +17,7 @@
 #include <span>
 
 #include "bus/messages/cluster/chunk_replicas.h"
+#include "master/backup/restored_objects.h"
 #include "master/layout/planning/restore_planner.h"
 #include "master/repair/garbage_collector.h"
 
@@ -59,6 +61,7 @@ class ReplicaSearch {
   GarbageCollector& collector_;
   bus::Endpoint& endpoint_;
 
+  RestoredObjects objects_{state_, journal_, endpoint_.executor()};
   std::set<ServerId> searched_;
   std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index
   std::map<ChunkHandle, std::int64_t> truncated_;  // the ctime of the file before that

@@ -8,6 +8,7 @@
 #include "base/probe.h"
 #include "bus/messages/client/object.h"
 #include "master/keys/path_limit.h"
+#include "master/layout/change_stamp.h"
 #include "master/monitoring/counters.h"
 #include "master/namespace/xattrs.h"
 #include "master/packs/state/pack_ranges.h"
@@ -107,8 +108,10 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, ask.failed);
     co_await layout_.activator.make_writable(handle, handle == before ? ask.failed : Version{});
     // This precedes the write, because a snapshot or a copy of the new bytes would keep the old ETag forever.
-    if (!ask.keeps_description && !find_xattr(state_.names(), ask.inode, bus::kObjectXattr).empty())
+    if (!ask.keeps_description && !find_xattr(state_.names(), ask.inode, bus::kObjectXattr).empty()) {
+      co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, ask.index);
       (void)co_await journal_.commit(SetSizeOp{.inode = ask.inode, .changed = true, .overtaken_at_ns = 1});
+    }
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     co_await state_.mounts().check_holder(ask.holder);
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
@@ -130,6 +133,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.mounts().check_holder(ask.holder);
   if (!inode->appends) {
+    co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, kChunksMax);
     co_await pad_to_size(ask.inode);
     MarkAppendOp op{ask.inode};
     (void)co_await journal_.commit(std::move(op));
@@ -243,6 +247,7 @@ Task<bus::RevokeLease::Reply> LayoutService::revoke_lease(bus::RevokeLease ask, 
 }
 
 Task<bus::FileInfo> LayoutService::truncate(bus::Truncate ask, bus::Caller caller) {
+  if (const Result<InodeId> file = state_.names().find(ask.path)) co_await before_truncation(*file, ask.size);
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(ask), std::move(caller), {});
   co_return co_await after_truncation(std::move(info));
 }
@@ -251,6 +256,7 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
   if (ask.inode.value == 0) co_await fail(Code::not_found, "inode 0 does not exist");
   bus::Truncate cut{{}, ask.size};
   co_await state_.mounts().check_holder(ask.holder);
+  co_await before_truncation(ask.inode, ask.size);
   const Truncation::Target target{ask.inode, ask.nameless && state_.has_level(kLevelOfMounts), ask.holder};
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), caller, target);
   info.path = path_for_caller(state_.names(), ask.inode, caller);
@@ -258,6 +264,13 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
   if (Result<> holds = state_.mounts().check_holder(ask.holder); !holds)
     co_await fail(after_effects(std::move(holds).error(), "the file was truncated before that"));
   co_return info;
+}
+
+// An emptied file needs no stamp, because a restore brings its chunks back unchanged.
+Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
+  if (size == 0 || size > state_.size_max() || !state_.check_changeable_file(file)) co_return;
+  const auto last = static_cast<std::uint32_t>((size - 1) / state_.chunk_size());
+  co_await stamp_change(state_, servers_, layout_, endpoint_, file, last);
 }
 
 Task<bus::FileInfo> LayoutService::after_truncation(bus::FileInfo info) {

@@ -42,6 +42,7 @@ class LayoutService {
   Task<bus::FileInfo> truncate(bus::Truncate ask, bus::Caller caller);
   Task<bus::FileInfo> truncate_inode(bus::TruncateInode ask, bus::Caller caller);
   Task<bus::Done> make_readable(bus::MakeReadable ask, bus::Caller caller);
+  const RestorePlanner& restores() const { return layout_.restores; }
 
  private:
   bus::ChunkLayout describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
@@ -57,6 +58,7 @@ class LayoutService {
   Task<> pad_to_size(InodeId file);
   // One step of bus::LocateForAppend::first.
   Task<> advance_towards(InodeId file, std::uint32_t first);
+  Task<> before_truncation(InodeId file, std::uint64_t size);
   // Lets appends continue at the new end of a file that was truncated.
   Task<bus::FileInfo> after_truncation(bus::FileInfo info);
   // Returns false if another chunk must be padded next. `failed`: the version whose primary failed in an earlier round.

@@ -43,6 +43,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, kJustOpened);
   reply.record = record_of(state_, found);
   add_room(reply.record, state_, servers_, executor_.now());
+  if ((ask.wants & bus::MountLook::kOwnXattrs) != 0) co_await layouts_.restores().check_description(found);
   co_await add_details(reply, ask.wants, caller);
   if ((ask.wants & bus::MountLook::kLayout) == 0 || reply.record.chunks == 0 ||
       reply.record.ctime_ns == ask.known_ctime_ns)

@@ -50,7 +50,10 @@ Task<bus::Done> ObjectService::remove(bus::RemoveFile ask, bus::Caller caller) {
 }
 
 Task<bus::ListObjects::Reply> ObjectService::list(bus::ListObjects ask, bus::Caller) {
-  co_return list_objects(state_, ask);
+  bus::ListObjects::Reply page = co_await list_objects(state_, ask);
+  for (const bus::ListObjects::Entry& entry : page.entries)
+    co_await layout_.restores.check_description(entry.version.inode);
+  co_return page;
 }
 
 Task<Decision> ObjectService::commit_copy(CommitFileOp op, RequestId request, std::uint32_t digest) {

@@ -781,6 +781,7 @@ const std::vector<Mutant>& mutants() {
       {"prune_in_second_op", kMaster, "a removal leaves empty implicit directories", "-", {}, storing_objects},
       {"list_in_directory_order", kMaster, "objects are listed in the order of their names", "-", {}, storing_objects},
       {"etag_survives_write", kMaster, "an object keeps its ETag after a write", "-", {}, storing_objects},
+      {"object_change_not_stamped", kMaster, "a restore revives an outdated ETag", "-", {}, restoring_late},
       {"retry_overwrites_part", kClient, "another attempt overwrites an acknowledged part", "-", {}, storing_objects},
       {"complete_with_open_attempt", kClient, "a part can still write to a completed object", "-", {}, storing_objects},
   };

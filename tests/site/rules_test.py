@@ -143,8 +143,8 @@ class Rules(unittest.TestCase):
     def test_objects_across_a_power_cut_and_a_restore(self):
         s3 = self.s3()
 
-        def get(key):
-            return s3.get_object(Bucket="bucket", Key=key)["Body"]
+        def get(key, **conditions):
+            return s3.get_object(Bucket="bucket", Key=key, **conditions)["Body"]
 
         def upload(key):
             """Returns the arguments that complete the upload."""
@@ -171,11 +171,31 @@ class Rules(unittest.TestCase):
         self.assertRaises(BotoCoreError, download.read)
 
         before_restore = upload("late")
+        etags = {key: s3.put_object(Bucket="bucket", Key=key, Body=b"x" * MIB)["ETag"] for key in ("edited", "kept")}
         self.cli("backup", f"{self.work}/backup")
+        with self.client().open("/d/bucket/edited", "r+b") as file:
+            file.write(b"y")
         self.restore()
+        self.assertEqual(get("edited", IfNoneMatch=etags["edited"]).read()[:2], b"yx")
+        self.assertEqual(get("kept", IfMatch=etags["kept"]).read()[:2], b"xx")
         self.assertRaisesRegex(ClientError, "NoSuchUpload", s3.complete_multipart_upload, **before_restore)
         self.assertNotIn("Uploads", s3.list_multipart_uploads(Bucket="bucket"))
         self.assertEqual(get("small").read(), b"small")
+
+    def test_a_restore_does_not_hide_newer_files_of_a_mirror(self):
+        s3 = self.s3()
+        sizes = {"shortened": 1, "extended": 2 * MIB}
+        for key in sizes:
+            s3.put_object(Bucket="bucket", Key=key, Body=b"x" * MIB)
+        self.cli("backup", f"{self.work}/backup")
+        for key, size in sizes.items():
+            self.cli("truncate", f"/d/bucket/{key}", str(size))
+            s3.put_object(Bucket="bucket", Key=key, Body=b"newest")
+        self.mirror()
+        self.restore()
+        self.assertEqual(s3.get_object(Bucket="bucket", Key="shortened")["Body"].read(), b"x")
+        self.cli("mirror", "/d", f"{self.work}/mirror", "--to", "local", "--fetch")
+        self.assertEqual([self.cli("cat", f"/d/bucket/{key}")[:6] for key in sizes], [b"newest"] * 2)
 
     def test_positions_and_acknowledgements(self):
         producer, worker = self.client(), self.client()

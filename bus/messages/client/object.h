@@ -92,7 +92,8 @@ struct ListObjects {
     std::uint64_t size = 0;  // without gaps
     std::int64_t mtime_ms = 0;
     std::string description;
-    GFS_FIELDS(key, version, size, mtime_ms, description);
+    std::uint64_t epoch = 0;  // of the master's log
+    GFS_FIELDS(key, version, size, mtime_ms, description, epoch);
   };
   struct Reply {
     std::vector<Entry> entries;

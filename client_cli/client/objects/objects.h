@@ -13,8 +13,7 @@ struct Object : bus::ListObjects::Entry {
   enum class Kind : std::uint8_t { missing, file, directory, other };
   Kind kind = Kind::missing;
   bool appends = false;
-  bool writable = false;    // the client's key has a role that may write
-  std::uint64_t epoch = 0;  // of the master's log
+  bool writable = false;  // the client's key has a role that may write
   FileMap map;
 };
 

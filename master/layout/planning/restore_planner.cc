@@ -2,9 +2,16 @@
 
 #include <algorithm>
 
+#include "bus/messages/client/object.h"
+#include "master/namespace/xattrs.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {
+
+bool needs_change_stamp(const MasterState& state, InodeId file) {
+  return !find_xattr(state.names(), file, bus::kObjectXattr).empty() &&
+         state.chunks().end(file) > (state.chunks().part(file) ? 1 : 0);
+}
 
 bool RestorePlanner::is_old(ChunkHandle handle, const Chunk& chunk) const {
   return !is_of_epoch(state_.epoch(), handle, chunk.configuration.version);
@@ -15,6 +22,12 @@ Result<> RestorePlanner::check_current(ChunkHandle handle, const Chunk& chunk) c
   return fail(Code::unavailable,
               "chunk {}: log epoch {} began, and it is not known yet which servers hold its newest content", handle,
               state_.epoch());
+}
+
+Result<> RestorePlanner::check_description(InodeId file) const {
+  if (!awaits_search() || file > inodes_of(state_.epoch()) || !needs_change_stamp(state_, file)) return {};
+  return fail(Code::unavailable, "file {}: the restored master does not know yet whether it changed after the backup",
+              file);
 }
 
 bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const {
@@ -63,7 +76,8 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
                                         !(awaits_search() && is_short(chunk, held->length));
                                });
   Finding finding;
-  if (members_have_it) return finding;
+  // A snapshot must not copy the description of an object before the search has checked it.
+  if (members_have_it && (chunk.shared() || check_description(chunk.inode))) return finding;
   for (const auto& [id, server] : servers_.all()) {
     const Held* held = servers_.held(id, handle);
     if (held == nullptr || held->version < finding.newest || (active && held->version <= configuration.version))

@@ -33,6 +33,9 @@
 
 namespace gfs::master {
 
+// The file has the description of an object, and chunks that can change in place (master/layout/change_stamp.h).
+bool needs_change_stamp(const MasterState& state, InodeId file);
+
 class RestorePlanner {
  public:
   struct Settings {
@@ -57,6 +60,8 @@ class RestorePlanner {
   bool is_old(ChunkHandle handle, const Chunk& chunk) const;
   // unavailable: the chunk is old.
   Result<> check_current(ChunkHandle handle, const Chunk& chunk) const;
+  // unavailable: the file may have changed since the backup, so its description may be outdated.
+  Result<> check_description(InodeId file) const;
   // It was settled in this epoch and has not been active since.
   bool is_restoring(ChunkHandle handle, const Chunk& chunk) const;
   // A replica of this length ends before its file does. The rest is a hole, or was truncated after the backup.

@@ -83,7 +83,7 @@ class ObjectLister {
     const std::uint64_t size = inode.appends ? record_of(state_, id).size : inode.is_regular() ? inode.size : 0;
     if (inode.appends) examined_ += inode.chunks;
     bytes_ += key.size() + description.size();
-    page.entries.push_back({key, {id, inode.ctime_ns}, size, inode.mtime, std::move(description)});
+    page.entries.push_back({key, {id, inode.ctime_ns}, size, inode.mtime, std::move(description), state_.epoch()});
   }
 
   const MasterState& state_;

@@ -5,10 +5,22 @@
 
 #include "master/namespace/rules.h"
 #include "master/namespace/uploads.h"
+#include "master/state/epoch.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
+
+namespace {
+
+// Only ReplicaSearch truncates a chunk without giving it a version of this epoch first.
+bool is_repeated_after_restore(const MasterState& state, const TruncateOp& op) {
+  const EndedChunk chunk = op.partly && !op.ended.empty() ? op.ended.front() : EndedChunk{op.cut, op.version};
+  return state.level() >= kLevelOfObjects && chunk.handle.value != 0 &&
+         !is_of_epoch(state.epoch(), chunk.handle, chunk.version);
+}
+
+}  // namespace
 
 Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
 
@@ -18,7 +30,8 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
   const Inode& known = *update.names.inode(op.inode);
   const bool overtaken =
-      op.overtaken_at_ns != 0 && known.timed && known.ctime_ns >= op.overtaken_at_ns && known.size >= op.size;
+      op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken ||
+      (op.overtaken_at_ns != 0 && known.timed && known.ctime_ns >= op.overtaken_at_ns && known.size >= op.size);
   if (overtaken && !op.changed) return {};
   Inode* inode = update.names.change(op.inode);
   if (!overtaken) inode->touch(update.shown);
@@ -75,7 +88,8 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.chunks.cut(cut, rest);
   (void)update.drop_chunks(op.inode, first);
   inode->chunks = update.chunks.end(op.inode);
-  inode->touch(update.shown);
+  // The time of the restore would make the file seem newer than its copy in a mirror.
+  if (!is_repeated_after_restore(update.state, op)) inode->touch(update.shown);
   update.note_written(op.inode);
   update.drop_description(op.inode);
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);

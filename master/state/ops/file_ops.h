@@ -14,7 +14,8 @@ struct SetSizeOp {
   // For a report of a chunkserver: a writer that has set the size and the mtime at this ctime or later has overtaken the
   // report, and its mtime stays. 0: the mtime always changes.
   std::int64_t overtaken_at_ns = 0;
-  bool writing = false;  // its writer has synced it, and will report `complete` later
+  static constexpr std::int64_t kAlwaysOvertaken = -1;  // from kLevelOfObjects on
+  bool writing = false;                                 // its writer has synced it, and will report `complete` later
 
   // Without the fields that came later if they are not set: a request that an older master has logged keeps its
   // digest.

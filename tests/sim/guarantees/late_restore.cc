@@ -1,6 +1,7 @@
 #include "tests/sim/guarantees/late_restore.h"
 
 #include "client_cli/client/record_writer.h"
+#include "tests/sim/guarantees/objects/restored_bucket.h"
 
 namespace gfs::sim::guarantees {
 namespace {
@@ -21,6 +22,8 @@ class LateRestore {
 
   Task<std::uint64_t> run() {
     co_await op_.command("create the files", std::bind_front(&LateRestore::create, this));
+    RestoredBucket bucket(stage_);
+    co_await op_.command("create the objects", std::bind_front(&RestoredBucket::create, &bucket));
     TaskGroup programs;
     programs.spawn(stage_.repeat("program", std::bind_front(&LateRestore::write, this)));
     co_await op_.wait_until("the log exists, so that the backup has it", [this] { return !appended_.empty(); });
@@ -32,6 +35,7 @@ class LateRestore {
     co_await op_.pause(4 * kScheduleEvery, 20);
     co_await op_.command("change a file",
                          [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
+    co_await op_.command("change the objects", std::bind_front(&RestoredBucket::change, &bucket));
     co_await op_.command("shorten files", shorten);
     co_await take_time();
     co_await op_.command("empty files", empty);
@@ -44,6 +48,7 @@ class LateRestore {
     }
     co_await take_time();
     co_await restore_on(stage_, stage_.random.pick(lost)->machine(), std::move(backup));
+    co_await op_.command("check the objects", std::bind_front(&RestoredBucket::check, &bucket));
     co_await op_.command("end the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 0); });
     co_await take_time();
     co_await op_.rebuild();
@@ -105,8 +110,9 @@ class LateRestore {
 
   Task<> read_snapshots(Filesystem& filesystem) {
     for (const bus::ListSnapshots::Snapshot& snapshot : co_await filesystem.snapshots()) {
-      for (const bus::FileInfo& file : co_await filesystem.list("/.snapshots/" + snapshot.name))
-        in_snapshots_[file.path] = co_await read(filesystem, file.path);
+      for (const bus::FileInfo& file : co_await filesystem.list("/.snapshots/" + snapshot.name)) {
+        if (file.type != bus::FileType::directory) in_snapshots_[file.path] = co_await read(filesystem, file.path);
+      }
     }
   }
 

@@ -1,0 +1,70 @@
+#include "master/layout/change_stamp.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr int kStampRoundsMax = 8;
+constexpr Duration kStampAgain = 100ms;
+
+// The chunk must be part of the object. One that was just allocated for a write past its end is in no backup.
+std::uint32_t index_to_stamp(const MasterState& state, InodeId file, std::uint32_t wanted) {
+  const std::uint64_t size = state.names().inode(file)->size;
+  std::optional<std::uint32_t> chosen;
+  state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle) {
+    if (!chosen || index * state.chunk_size() < size) chosen = index;
+    return index < wanted;
+  });
+  return chosen.value_or(0);
+}
+
+// The stamp is a truncation that removes nothing. The chunk is padded first, because a restored master would otherwise
+// mistake a hole at its end for truncated bytes.
+Task<> pad_and_stamp(const MasterState& state, bus::Endpoint& endpoint, bus::Peer primary, ChunkHandle handle,
+                     std::uint64_t number) {
+  const Chunk chunk = *state.chunks().find(handle);
+  const Inode file = *co_await state.names().file(chunk.inode);
+  const Version version = chunk.configuration.version;
+  if (const std::uint64_t begin = chunk.index * state.chunk_size(); begin < file.size) {
+    const bus::ExtendChunk padding{handle, version, std::min(file.size - begin, state.chunk_size()), number};
+    (void)co_await endpoint.call(primary, padding);
+  }
+  const bus::TruncateChunk stamp{handle, version, state.chunk_size(), 0, file.ctime_ns};
+  (void)co_await endpoint.call(primary, stamp);
+}
+
+}  // namespace
+
+Task<> stamp_change(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
+                    InodeId file, std::uint32_t index) {
+  Version failed;
+  std::string why = "other clients keep changing it";
+  for (int round = 0; round < kStampRoundsMax; ++round) {
+    if (round > 0) co_await endpoint.executor().sleep(kStampAgain);
+    if (!needs_change_stamp(state, file) || MUTANT("object_change_not_stamped")) co_return;
+    index = index_to_stamp(state, file, index);
+    co_await layout.freezer.wait_until_writable(file);
+    const ChunkHandle handle = co_await layout.copies.own_chunk(file, index);
+    if (handle.value == 0) continue;
+    co_await layout.activator.make_writable(handle, failed);
+    const std::optional<Chunk> chunk = state.chunks().find(handle);
+    const Server* primary = chunk ? servers.find(chunk->configuration.primary) : nullptr;
+    if (primary == nullptr || state.chunks().at(file, index) != handle || layout.truncation.cuts(file) ||
+        layout.activator.must_be_frozen(handle, *chunk))
+      continue;
+    const std::uint64_t number = layout.truncation.next_number(round);
+    const Result<> done =
+        co_await pad_and_stamp(state, endpoint, bus::Peer::on(primary->route), handle, number).outcome();
+    if (done) co_return;
+    if (done.error().code == Code::no_space) co_await fail(done.error());
+    if (done.error().code != Code::overloaded) failed = chunk->configuration.version;
+    why = done.error().text();
+  }
+  co_await fail(Code::unavailable, "file {}: the change of its ETag cannot be recorded: {}", file, why);
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,63 @@
+#include "tests/sim/guarantees/objects/restored_bucket.h"
+
+namespace gfs::sim::guarantees {
+namespace {
+
+const std::string kRestoredBucket = "/restored/";
+// The first byte of each is overwritten. The key says what happens before that.
+const std::vector<std::string> kEditedKeys = {"edited", "grown", "extended", "appended", "plain"};
+constexpr std::uint64_t kUnpackedSize = client::Filesystem::kSmallFile + 1;
+
+std::string restored_path(const std::string& key) { return kDirectory + kRestoredBucket + key; }
+
+Task<> write_byte(client::Filesystem& filesystem, std::string key, std::uint64_t offset, char byte) {
+  const auto file = co_await filesystem.open(restored_path(key), client::Filesystem::Open::create);
+  co_await file->write(offset, Bytes::of(std::string(1, byte)));
+  co_await file->close();
+}
+
+}  // namespace
+
+Task<> RestoredBucket::create(client::Filesystem& filesystem) {
+  (void)co_await gateways_.send({"PUT", kRestoredBucket});
+  std::vector<std::string> keys = kEditedKeys;
+  keys.emplace_back("unchanged");
+  for (const std::string& key : keys) {
+    if (key == "plain") {
+      co_await write_byte(filesystem, key, 0, 'o');
+    } else {
+      (void)co_await send({"PUT", kRestoredBucket + key, {}, std::string(kUnpackedSize, 'o')});
+    }
+    etags_[key] = (co_await send({"HEAD", kRestoredBucket + key})).headers.at("etag");
+  }
+}
+
+Task<> RestoredBucket::change(client::Filesystem& filesystem) {
+  co_await write_byte(filesystem, "grown", kUnpackedSize + filesystem.chunk_size(), 'n');
+  (void)co_await filesystem.truncate(restored_path("extended"), kUnpackedSize + 1);
+  const auto appender = co_await filesystem.open_appender(restored_path("appended"));
+  (void)co_await appender->append(Bytes::of(std::string("n")));
+  for (const std::string& key : kEditedKeys) co_await write_byte(filesystem, key, 0, 'n');
+}
+
+Task<> RestoredBucket::check(client::Filesystem&) {
+  for (const auto& [key, old] : etags_) {
+    const std::string listed =
+        elements_of((co_await send({"GET", kRestoredBucket + "?prefix=" + key})).body, "ETag").at(0);
+    const s3::HttpResponse object = co_await send({"GET", kRestoredBucket + key});
+    const bool is_unchanged = key == "unchanged";
+    if (!object.body.starts_with(is_unchanged ? 'o' : 'n')) stage_.site.found("objects", key + " has the wrong bytes");
+    for (const std::string& etag : {listed, object.headers.at("etag")}) {
+      if ((etag == old) != is_unchanged)
+        stage_.site.found("objects", fmt::format("{} had the ETag {}, and has {} after the restore", key, old, etag));
+    }
+  }
+}
+
+Task<s3::HttpResponse> RestoredBucket::send(S3Request request) {
+  s3::HttpResponse response = co_await gateways_.send(std::move(request));
+  if (response.status != 200) co_await fail(Code::unavailable, "status {}: {}", response.status, response.body);
+  co_return response;
+}
+
+}  // namespace gfs::sim::guarantees

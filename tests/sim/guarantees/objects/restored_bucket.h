@@ -1,0 +1,28 @@
+// RestoredBucket: objects that are changed as files between a backup and its restore.
+//
+// The checker `objects` demands that an object with other bytes never shows its old ETag, and that the other objects keep
+// theirs. Destroy it from within a task.
+#pragma once
+
+#include "tests/sim/guarantees/objects/gateways.h"
+
+namespace gfs::sim::guarantees {
+
+class RestoredBucket {
+ public:
+  explicit RestoredBucket(Stage& stage) : stage_(stage), gateways_(stage) {}
+
+  // Each step can be repeated after a failure.
+  Task<> create(client::Filesystem& filesystem);
+  Task<> change(client::Filesystem& filesystem);
+  Task<> check(client::Filesystem& filesystem);
+
+ private:
+  Task<s3::HttpResponse> send(S3Request request);
+
+  Stage& stage_;
+  Gateways gateways_;
+  std::map<std::string, std::string> etags_;  // at the time of the backup, by key
+};
+
+}  // namespace gfs::sim::guarantees
