@@ -741,7 +741,7 @@ void each_example_message(Visit&& visit) {
                                          {InodeId{8}, 5000}});
   visit("master.remove_file", RemoveFile{"/a", "b/c", RemoveFile::Target::directory, expected});
   visit("master.list_objects", ListObjects{"/a", "b/", "b/c", true, 100});
-  visit("master.list_objects.reply", ListObjects::Reply{{{"b/c", expected, 70000, 1767225600123, "etag"}}, "b/d"});
+  visit("master.list_objects.reply", ListObjects::Reply{{{"b/c", expected, 70000, 1767225600123, "etag", 2}}, "b/d"});
   visit("master.report_gateway", ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000});
 }
 
