@@ -13,6 +13,11 @@ namespace {
 constexpr std::size_t kObjectsPerTurn = 4096;
 constexpr Duration kBetweenTurns = 1ms;
 
+// The mtime is preferred, because a chmod or a rename after the restore raises the ctime above the stamp.
+std::int64_t time_of_description(const Inode& file) {
+  return file.timed ? file.ctime_ns : std::min<std::int64_t>(file.ctime_ns, file.mtime * 1'000'000);
+}
+
 }  // namespace
 
 Task<> RestoredObjects::collect() {
@@ -25,7 +30,7 @@ Task<> RestoredObjects::collect() {
   for (std::size_t seen = 0; const InodeId inode : inodes) {
     if (++seen % kObjectsPerTurn == 0) co_await executor_.sleep(kBetweenTurns);
     if (!needs_change_stamp(state_, inode) || !state_.check_changeable_file(inode)) continue;
-    files_.push_back({inode, state_.names().inode(inode)->ctime_ns});
+    files_.push_back({inode, time_of_description(*state_.names().inode(inode))});
     for (const ChunkHandle handle : state_.chunks().range(inode, 0, kChunksMax)) chunks_.insert(handle);
   }
 }
@@ -35,8 +40,9 @@ Task<> RestoredObjects::drop_outdated(const std::map<ChunkHandle, std::int64_t>&
     if (files_.size() % kObjectsPerTurn == 0) co_await executor_.sleep(kBetweenTurns);
     const File file = files_.back();
     const auto has_changed = [&](ChunkHandle handle) {
+      if (!has_chunk(handle)) return true;  // the search has adopted a copy that was made for a write
       const auto stamp = stamps.find(handle);
-      return stamp != stamps.end() && stamp->second >= file.ctime_ns;
+      return stamp != stamps.end() && stamp->second >= file.described_ns;
     };
     if (!needs_change_stamp(state_, file.inode) || !state_.check_changeable_file(file.inode) ||
         std::ranges::none_of(state_.chunks().range(file.inode, 0, kChunksMax), has_changed))

@@ -28,7 +28,7 @@ class RestoredObjects {
  private:
   struct File {
     InodeId inode;
-    std::int64_t ctime_ns = 0;  // a chmod during the search must not hide a stamp
+    std::int64_t described_ns = 0;  // older stamps belong to an earlier content
   };
 
   const MasterState& state_;

@@ -10,6 +10,7 @@
 #include "master/keys/path_limit.h"
 #include "master/layout/change_stamp.h"
 #include "master/monitoring/counters.h"
+#include "master/namespace/rules.h"
 #include "master/namespace/xattrs.h"
 #include "master/packs/state/pack_ranges.h"
 
@@ -266,9 +267,10 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
   co_return info;
 }
 
-// An emptied file needs no stamp, because a restore brings its chunks back unchanged.
+// Emptying a file changes no chunk, and neither does a truncation that will be refused.
 Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
   if (size == 0 || size > state_.size_max() || !state_.check_changeable_file(file)) co_return;
+  if (!check_growth(state_.names(), file, state_.names().inode(file)->size, size)) co_return;
   const auto last = static_cast<std::uint32_t>((size - 1) / state_.chunk_size());
   co_await stamp_change(state_, servers_, layout_, endpoint_, file, last);
 }

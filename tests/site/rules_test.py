@@ -175,7 +175,12 @@ class Rules(unittest.TestCase):
         self.cli("backup", f"{self.work}/backup")
         with self.client().open("/d/bucket/edited", "r+b") as file:
             file.write(b"y")
+        self.cli("setpolicy", "/d/bucket", "--quota-bytes", "1GiB")
+        self.assertNotEqual(self.cluster.cli("truncate", "/d/bucket/kept", str(2048 * MIB), check=False).returncode, 0)
         self.restore()
+        self.cli("chmod", "600", "/d/bucket/edited")
+        self.cluster.master.kill()  # before it has searched the chunkservers
+        self.cluster.master.start().wait_ready()
         self.assertEqual(get("edited", IfNoneMatch=etags["edited"]).read()[:2], b"yx")
         self.assertEqual(get("kept", IfMatch=etags["kept"]).read()[:2], b"xx")
         self.assertRaisesRegex(ClientError, "NoSuchUpload", s3.complete_multipart_upload, **before_restore)

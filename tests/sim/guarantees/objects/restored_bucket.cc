@@ -4,8 +4,8 @@ namespace gfs::sim::guarantees {
 namespace {
 
 const std::string kRestoredBucket = "/restored/";
-// The first byte of each is overwritten. The key says what happens before that.
-const std::vector<std::string> kEditedKeys = {"edited", "grown", "extended", "appended", "plain"};
+// The first byte of each is overwritten. The key says what else happens to it.
+const std::vector<std::string> kEditedKeys = {"edited", "grown", "extended", "appended", "shortened", "plain"};
 constexpr std::uint64_t kUnpackedSize = client::Filesystem::kSmallFile + 1;
 
 std::string restored_path(const std::string& key) { return kDirectory + kRestoredBucket + key; }
@@ -26,7 +26,8 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
     if (key == "plain") {
       co_await write_byte(filesystem, key, 0, 'o');
     } else {
-      (void)co_await send({"PUT", kRestoredBucket + key, {}, std::string(kUnpackedSize, 'o')});
+      const std::uint64_t size = key == "shortened" ? filesystem.chunk_size() + 1 : kUnpackedSize;
+      (void)co_await send({"PUT", kRestoredBucket + key, {}, std::string(size, 'o')});
     }
     etags_[key] = (co_await send({"HEAD", kRestoredBucket + key})).headers.at("etag");
   }
@@ -35,9 +36,13 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
 Task<> RestoredBucket::change(client::Filesystem& filesystem) {
   co_await write_byte(filesystem, "grown", kUnpackedSize + filesystem.chunk_size(), 'n');
   (void)co_await filesystem.truncate(restored_path("extended"), kUnpackedSize + 1);
+  co_await write_byte(filesystem, "shortened", filesystem.chunk_size(), 'n');
   const auto appender = co_await filesystem.open_appender(restored_path("appended"));
   (void)co_await appender->append(Bytes::of(std::string("n")));
   for (const std::string& key : kEditedKeys) co_await write_byte(filesystem, key, 0, 'n');
+  // This drops the chunk with the stamp. Its bytes last only as long as the quarantine.
+  if (stage_.site.plan().quarantine_time >= 24h)
+    (void)co_await filesystem.truncate(restored_path("shortened"), filesystem.chunk_size());
 }
 
 Task<> RestoredBucket::check(client::Filesystem&) {
