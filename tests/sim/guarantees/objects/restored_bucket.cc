@@ -26,7 +26,7 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
     if (key == "plain") {
       co_await write_byte(filesystem, key, 0, 'o');
     } else {
-      const std::uint64_t size = key == "shortened" ? filesystem.chunk_size() + 1 : kUnpackedSize;
+      const std::uint64_t size = key == "shortened" ? kSiteChunkSize + 1 : kUnpackedSize;
       (void)co_await send({"PUT", kRestoredBucket + key, {}, std::string(size, 'o')});
     }
     etags_[key] = (co_await send({"HEAD", kRestoredBucket + key})).headers.at("etag");
@@ -34,15 +34,15 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
 }
 
 Task<> RestoredBucket::change(client::Filesystem& filesystem) {
-  co_await write_byte(filesystem, "grown", kUnpackedSize + filesystem.chunk_size(), 'n');
+  co_await write_byte(filesystem, "grown", kUnpackedSize + kSiteChunkSize, 'n');
   (void)co_await filesystem.truncate(restored_path("extended"), kUnpackedSize + 1);
-  co_await write_byte(filesystem, "shortened", filesystem.chunk_size(), 'n');
+  co_await write_byte(filesystem, "shortened", kSiteChunkSize, 'n');
   const auto appender = co_await filesystem.open_appender(restored_path("appended"));
   (void)co_await appender->append(Bytes::of(std::string("n")));
   for (const std::string& key : kEditedKeys) co_await write_byte(filesystem, key, 0, 'n');
   // This drops the chunk with the stamp. Its bytes last only as long as the quarantine.
   if (stage_.site.plan().quarantine_time >= 24h)
-    (void)co_await filesystem.truncate(restored_path("shortened"), filesystem.chunk_size());
+    (void)co_await filesystem.truncate(restored_path("shortened"), kSiteChunkSize);
 }
 
 Task<> RestoredBucket::check(client::Filesystem&) {
