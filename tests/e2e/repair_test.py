@@ -244,13 +244,19 @@ class ThreeServers(Operators):
             file.seek(block * 65536 + 17)
             file.write(bytes([byte[0] ^ 1]))
 
+    def scrub_finds_damage(self):
+        """The first finding starts a repair. A scrubber skips its replica if that repair has found its damage."""
+        begun = time.time() * 1000
+        self.cluster.cli("scrub", "start")
+        wait_for("all servers to end their pass",
+                 lambda: all(one["ended_ms"] > begun for one in self.cluster.json("scrub", "status")), 60)
+        self.assertTrue(any(one["last_bad"] for one in self.cluster.json("scrub", "status")))
+
     def test_different_bad_blocks_in_all_replicas_are_repaired(self):
         self.put_some(1, 1 << 20)
         for number, server in enumerate(self.cluster.chunkservers):
             self.flip(server, 2 * number + 1)
-        self.cluster.cli("scrub", "start")
-        wait_for("all servers to find their bad block", lambda: sum(
-            one["bad"] + one["last_bad"] for one in self.cluster.json("scrub", "status")) >= 3, 60)
+        self.scrub_finds_damage()
         self.tell(f"found; health {self.cluster.json('health')[0]['health']}")
         handle = self.cluster.json("chunk", "ls", "/f0")[0]["handle"]
         wait_for(
@@ -264,9 +270,9 @@ class ThreeServers(Operators):
         self.put_some(1, 1 << 20)
         for server in self.cluster.chunkservers:
             self.flip(server, 3)
-        self.cluster.cli("scrub", "start")
-        wait_for("all servers to find it", lambda: sum(
-            one["bad"] + one["last_bad"] for one in self.cluster.json("scrub", "status")) >= 3, 60)
+        self.scrub_finds_damage()
+        wait_for("all replicas to count as damaged", lambda: all(
+            one["state"] != "ok" for one in self.cluster.json("chunk", "ls", "/f0")[0]["members"]), 30)
         wait_for("the master to know it", lambda: "GFS_CHUNKS_CORRUPT" in self.cluster.status()["codes"], 30)
         self.assertEqual(self.cluster.cli("--timeout", "5s", "cat", "/f0", check=False).returncode, 8)
         self.assertEqual(len(self.cluster.json("chunk", "ls", "/f0")[0]["members"]), 3, "no replica is dropped")
