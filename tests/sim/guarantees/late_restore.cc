@@ -35,7 +35,7 @@ class LateRestore {
     co_await op_.pause(4 * kScheduleEvery, 20);
     co_await op_.command("change a file",
                          [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
-    co_await op_.command("change the objects", std::bind_front(&RestoredBucket::change, &bucket));
+    co_await bucket.change();
     co_await op_.command("shorten files", shorten);
     co_await take_time();
     co_await op_.command("empty files", empty);

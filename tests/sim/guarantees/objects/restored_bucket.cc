@@ -33,16 +33,27 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
   }
 }
 
-Task<> RestoredBucket::change(client::Filesystem& filesystem) {
-  co_await write_byte(filesystem, "grown", kUnpackedSize + kSiteChunkSize, 'n');
-  (void)co_await filesystem.truncate(restored_path("extended"), kUnpackedSize + 1);
-  co_await write_byte(filesystem, "shortened", kSiteChunkSize, 'n');
-  const auto appender = co_await filesystem.open_appender(restored_path("appended"));
-  (void)co_await appender->append(Bytes::of(std::string("n")));
-  for (const std::string& key : kEditedKeys) co_await write_byte(filesystem, key, 0, 'n');
+// Each change is retried on its own, because slow links rarely let all of them succeed between frequent snapshots.
+Task<> RestoredBucket::change() {
+  const auto write = [this](const std::string& key, std::uint64_t offset) {
+    return stage_.op.command("write to " + key,
+                             [=](client::Filesystem& filesystem) { return write_byte(filesystem, key, offset, 'n'); });
+  };
+  const auto truncate = [this](const std::string& key, std::uint64_t size) {
+    return stage_.op.command("truncate " + key, [=](client::Filesystem& filesystem) -> Task<> {
+      (void)co_await filesystem.truncate(restored_path(key), size);
+    });
+  };
+  co_await write("grown", kUnpackedSize + kSiteChunkSize);
+  co_await truncate("extended", kUnpackedSize + 1);
+  co_await write("shortened", kSiteChunkSize);
+  co_await stage_.op.command("append to an object", [](client::Filesystem& filesystem) -> Task<> {
+    const auto appender = co_await filesystem.open_appender(restored_path("appended"));
+    (void)co_await appender->append(Bytes::of(std::string("n")));
+  });
+  for (const std::string& key : kEditedKeys) co_await write(key, 0);
   // This drops the chunk with the stamp. Its bytes last only as long as the quarantine.
-  if (stage_.site.plan().quarantine_time >= 24h)
-    (void)co_await filesystem.truncate(restored_path("shortened"), kSiteChunkSize);
+  if (stage_.site.plan().quarantine_time >= 24h) co_await truncate("shortened", kSiteChunkSize);
 }
 
 Task<> RestoredBucket::check(client::Filesystem&) {

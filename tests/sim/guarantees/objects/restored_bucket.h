@@ -14,7 +14,7 @@ class RestoredBucket {
 
   // Each step can be repeated after a failure.
   Task<> create(client::Filesystem& filesystem);
-  Task<> change(client::Filesystem& filesystem);
+  Task<> change();
   Task<> check(client::Filesystem& filesystem);
 
  private:
