@@ -8,7 +8,12 @@ const std::string kRestoredBucket = "/restored/";
 const std::vector<std::string> kEditedKeys = {"edited", "grown", "extended", "appended", "shortened", "plain"};
 constexpr std::uint64_t kUnpackedSize = client::Filesystem::kSmallFile + 1;
 
-std::string restored_path(const std::string& key) { return kDirectory + kRestoredBucket + key; }
+// One object stays outside the snapshot schedule until the check, so that its chunk changes in place.
+const std::string kEditedInBucket = kDirectory + kRestoredBucket + "edited", kEditedAside = "/edited-without-snapshots";
+
+std::string restored_path(const std::string& key) {
+  return key == "edited" ? kEditedAside : kDirectory + kRestoredBucket + key;
+}
 
 Task<> write_byte(client::Filesystem& filesystem, std::string key, std::uint64_t offset, char byte) {
   const auto file = co_await filesystem.open(restored_path(key), client::Filesystem::Open::create);
@@ -30,6 +35,7 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
       (void)co_await send({"PUT", kRestoredBucket + key, {}, std::string(size, 'o')});
     }
     etags_[key] = (co_await send({"HEAD", kRestoredBucket + key})).headers.at("etag");
+    if (key == "edited") (void)co_await filesystem.rename(kEditedInBucket, kEditedAside, true);
   }
 }
 
@@ -56,7 +62,9 @@ Task<> RestoredBucket::change() {
   if (stage_.site.plan().quarantine_time >= 24h) co_await truncate("shortened", kSiteChunkSize);
 }
 
-Task<> RestoredBucket::check(client::Filesystem&) {
+Task<> RestoredBucket::check(client::Filesystem& filesystem) {
+  const auto moved = co_await filesystem.rename(kEditedAside, kEditedInBucket, true).outcome();
+  if (!moved && moved.error().code != Code::not_found) co_await fail(moved.error());
   for (const auto& [key, old] : etags_) {
     const std::string listed =
         elements_of((co_await send({"GET", kRestoredBucket + "?prefix=" + key})).body, "ETag").at(0);
