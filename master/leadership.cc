@@ -98,7 +98,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
       snapshots_(state_, journal_, layout_, executor_, settings_.snapshot_step),
-      scheduler_(state_, journal_, snapshots_, executor_),
+      scheduler_(state_, journal_, snapshots_, layout_.writers, executor_),
       syncer_(state_, servers_, layout_, endpoint_),
       written_(state_, journal_, servers_, syncer_),
       packs_(state_, journal_, servers_, layout_, {settings_.replicas, to_ms(settings_.trash)}),

@@ -19,6 +19,7 @@ Layout::Layout(const MasterState& state, Journal& journal, ServerTable& servers,
       copies(state, journal, servers, placer, reconfigurer, activator, endpoint),
       truncation(state, journal, servers, orders, active, activator, copies, freezer, endpoint,
                  {settings.epoch, settings.cut_max}),
+      writers(state.names(), endpoint.executor()),
       state_(state),
       servers_(servers) {
   restores.start(endpoint.executor().now());

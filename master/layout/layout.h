@@ -4,7 +4,7 @@
 //   MemberHealth     the condition of each member                FileFreezer      files that stand still for a snapshot
 //   PrimaryOrders    Configure and Release, to primaries         CopyOnWrite      own copies of shared chunks
 //   ActiveVersions   what the primaries answered                 Truncation       cuts files
-//   Reconfigurer     logs the next configuration
+//   Reconfigurer     logs the next configuration                 WaitingWriters   writers that schedules yield to
 //   MemberFailures   reports about members that fail
 //
 // Each part uses only parts above it, or to its left. Clients talk to LayoutService, which has no state of its own.
@@ -17,6 +17,7 @@
 #include "master/layout/copy_on_write.h"
 #include "master/layout/file_freezer.h"
 #include "master/layout/truncation.h"
+#include "master/layout/waiting_writers.h"
 
 namespace gfs::master {
 
@@ -50,6 +51,7 @@ struct Layout {
   FileFreezer freezer;
   CopyOnWrite copies;
   Truncation truncation;
+  WaitingWriters writers;
 
  private:
   std::size_t records() const;

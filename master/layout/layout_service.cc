@@ -101,6 +101,7 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.check_kept(ask.inode, ask.index);
   co_await state_.mounts().check_holder(ask.holder);
+  const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   const ChunkHandle before = state_.chunks().at(ask.inode, ask.index);
   for (int round = 0; round < kRoundsMax; ++round) {
     co_await layout_.freezer.wait_until_writable(ask.inode);
@@ -133,6 +134,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.mounts().check_holder(ask.holder);
+  const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   if (!inode->appends) {
     co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, kChunksMax);
     co_await pad_to_size(ask.inode);
@@ -272,6 +274,7 @@ Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
   if (size == 0 || size > state_.size_max() || !state_.check_changeable_file(file)) co_return;
   if (!check_growth(state_.names(), file, state_.names().inode(file)->size, size)) co_return;
   const auto last = static_cast<std::uint32_t>((size - 1) / state_.chunk_size());
+  const WaitingWriters::Request waiting(layout_.writers, file);
   co_await stamp_change(state_, servers_, layout_, endpoint_, file, last);
 }
 
@@ -359,6 +362,7 @@ Result<> LayoutService::check_readable(ChunkHandle handle, const Chunk& chunk) {
 }
 
 Task<> LayoutService::pad_to_size(InodeId file) {
+  const WaitingWriters::Request waiting(layout_.writers, file);
   Version failed;
   for (int round = 0;; ++round) {
     Result<bool> complete = co_await try_to_pad(file, round, &failed).outcome();

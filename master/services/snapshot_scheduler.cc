@@ -90,7 +90,10 @@ const SnapshotSchedules::Schedule* SnapshotScheduler::find(const Key& key) const
 
 Task<> SnapshotScheduler::maintain(Key key) {
   co_await delete_surplus(key);
-  if (find(key) == nullptr || find(key)->due > journal_.now()) co_return;
+  const auto is_due = [&] { return find(key) != nullptr && find(key)->due <= journal_.now(); };
+  if (!is_due()) co_return;
+  if (const Result<InodeId> head = state_.names().find(key.path)) co_await writers_.yield_to(*head);
+  if (!is_due()) co_return;
   CopyRequest request{.source = key.path, .target = unused_name(key), .named = true, .every = key.every};
   request.digest = digest_of(SnapshotOp{request.source, request.target, true, 0});
   // The previous leader may have begun this snapshot.

@@ -15,8 +15,9 @@ namespace gfs::master {
 
 class SnapshotScheduler {
  public:
-  SnapshotScheduler(const MasterState& state, Journal& journal, SnapshotService& snapshots, Executor& executor)
-      : state_(state), journal_(journal), snapshots_(snapshots), executor_(executor) {}
+  SnapshotScheduler(const MasterState& state, Journal& journal, SnapshotService& snapshots, WaitingWriters& writers,
+                    Executor& executor)
+      : state_(state), journal_(journal), snapshots_(snapshots), writers_(writers), executor_(executor) {}
 
   void serve(bus::Endpoint& endpoint);
   // Never returns.
@@ -48,6 +49,7 @@ class SnapshotScheduler {
   const MasterState& state_;
   Journal& journal_;
   SnapshotService& snapshots_;
+  WaitingWriters& writers_;
   Executor& executor_;
 
   // State.

@@ -622,6 +622,21 @@ TEST_F(ScheduleTest, ItKeepsTheNewestOfItsOwnSnapshots) {
   EXPECT_THAT(names(), UnorderedElementsAre("manual", newest));
 }
 
+TEST_F(ScheduleTest, ASlowWriterGetsItsTurnBetweenTwoSnapshots) {
+  add_servers(3);
+  const InodeId file = make_file("/f");
+  written(file);
+  ASSERT_TRUE(call(bus::SetSnapshotSchedule{"/f", 1000, 2}));
+  world.clock.run_for(2s);
+  for (const auto& one : servers) one->configure_takes = 1500ms;
+  const Result<bus::ChunkLayout> layout = call(bus::LocateForWrite{file, 0}, {}, 60s);
+  ASSERT_TRUE(layout) << layout.error().text();
+  world.clock.run_for(2s);
+  EXPECT_FALSE(last_order(layout->primary).frozen);
+  world.clock.run_for(15s);
+  EXPECT_TRUE(found(layout->handle).shared());
+}
+
 TEST_F(ScheduleTest, StepsOfTheWallClockChangeOnlyNames) {
   kill_master();
   master_clock.emplace(world.clock);

@@ -31,13 +31,11 @@ class LateRestore {
     // The schedule in the backup keeps all its snapshots, so they can be read at any time after the restore.
     co_await op_.command("read the snapshots", std::bind_front(&LateRestore::read_snapshots, this));
     std::shared_ptr<const master::Backup> backup = co_await op_.back_up();
-    // On slow links, a write that prepares two chunks takes longer than the time between two snapshots.
-    co_await op_.command("pause the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 0); });
-    co_await bucket.change();
     co_await op_.command("shorten the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 2); });
     co_await op_.pause(4 * kScheduleEvery, 20);
     co_await op_.command("change a file",
                          [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
+    co_await bucket.change();
     co_await op_.command("shorten files", shorten);
     co_await take_time();
     co_await op_.command("empty files", empty);

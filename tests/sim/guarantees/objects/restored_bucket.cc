@@ -39,7 +39,7 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
   }
 }
 
-// Each change is retried on its own, because any of them can time out on slow links.
+// Each change is retried on its own, because slow links rarely let all of them succeed between frequent snapshots.
 Task<> RestoredBucket::change() {
   const auto write = [this](const std::string& key, std::uint64_t offset) {
     return stage_.op.command("write to " + key,
