@@ -99,9 +99,8 @@ Task<> BackupService::expire_when_idle(std::uint64_t number) {
 }
 
 Task<> BackupService::hold_packs(WallMs release_before) {
-  const Namespace& names = state_.names();
-  const bool has_snapshots = state_.level() >= kLevelOfOrigins && names.snapshots().directory().value != 0;
-  if ((names.packs().size() == 0 && !has_snapshots) || !state_.has_level(HoldPacksOp::traits.level)) co_return;
+  const std::size_t needed = state_.level() >= kLevelOfOrigins ? state_.chunks().size() : state_.names().packs().size();
+  if (needed == 0 || !state_.has_level(HoldPacksOp::traits.level)) co_return;
   const HoldPacksOp op{true, release_before};
   const Result<Decision> held = co_await journal_.commit(op).outcome();
   if (!held) log::warn("packs_not_held", {{"why", held.error().text()}});

@@ -60,7 +60,7 @@ class BackupService {
   Task<> expire_when_idle(std::uint64_t number);
   // Fails with not_found, or with the error that occurred while the backup was written.
   Result<OpenBackup*> find(std::uint64_t number);
-  // Logs that a backup needs the current packs and snapshots (pack_holds.h). The backup does not depend on the outcome.
+  // Logs that a backup needs the current chunks (pack_holds.h). The backup does not depend on the outcome.
   Task<> hold_packs(WallMs release_before);
   std::string own_key() const;
 

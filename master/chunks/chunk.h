@@ -46,8 +46,10 @@ struct Chunk {
   bool sealed = false;  // takes no more appends; its length is final:
   std::uint64_t sealed_length = 0;
   std::uint32_t references = 1;  // files that have it. With several the chunk is frozen ...
-  Version frozen;                // ... since this version; {0}: only one file has it
-  bool shared() const { return references > 1; }
+  Version frozen;                // ... since this version; {0}: it is not shared
+  // A file has dropped the chunk, but a backup may still give it to that file. It stays shared with the backup.
+  bool pinned = false;
+  bool shared() const { return references > 1 || pinned; }
   bool operator==(const Chunk&) const = default;
 };
 

@@ -81,7 +81,7 @@ std::string encode_chunk(const Chunk& chunk, ServerSlots& slots) {
   if (!configuration.joining.empty()) flags |= kJoining;
   if (!configuration.lone.empty()) flags |= kLone;
   if (!settled) flags |= kSettled;
-  const bool shared = chunk.references != 1 || chunk.inode.value == 0;
+  const bool shared = chunk.shared() || chunk.inode.value == 0;
   if (shared) flags |= kShared;
   std::string text;
   text += static_cast<char>(flags);
@@ -100,6 +100,7 @@ std::string encode_chunk(const Chunk& chunk, ServerSlots& slots) {
     put_servers(text, configuration.settled_members, slots);
   }
   if (shared) {
+    if (chunk.pinned) put_varint(text, 0);
     put_varint(text, chunk.references);
     put_varint(text, chunk.frozen.value);
   }
@@ -135,9 +136,11 @@ Result<> decode_chunk(std::string_view record, const ServerSlots::Ids& servers, 
   }
   const bool shared = (flags & kShared) != 0;
   chunk.references = shared ? reader.small("references") : 1;
+  chunk.pinned = chunk.references == 0;
+  if (chunk.pinned) chunk.references = reader.small("references");
   chunk.frozen.value = shared ? reader.number() : 0;
-  const bool plain = chunk.references == 1 && chunk.inode.value != 0;
-  if (chunk.references == 0 || (plain && shared) || (chunk.references > 1) != (chunk.frozen.value > 0))
+  const bool plain = !chunk.shared() && chunk.inode.value != 0;
+  if (chunk.references == 0 || (plain && shared) || chunk.shared() != (chunk.frozen.value > 0))
     reader.flaw("references that make no sense");
   return reader.result();
 }

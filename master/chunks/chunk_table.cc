@@ -175,7 +175,7 @@ void ChunkTable::cut(ChunkHandle handle, std::uint64_t length) {
   put(handle, *chunk);
 }
 
-ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::uint32_t end) {
+ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::uint32_t end, bool pin) {
   std::vector<std::pair<Place, ChunkHandle>> places;
   files_.walk({inode, first}, [&](Place place, std::string_view record) {
     const bool in_range = place.inode == inode && place.index < end;
@@ -186,6 +186,7 @@ ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::ui
   dropped.places = places.size();
   for (const auto& [place, handle] : places) {
     Chunk chunk = *find(handle);
+    if (pin && chunk.shared() && !(place.index == 0 && part(inode))) chunk.pinned = true;
     if (!leave(place, handle, chunk)) continue;
     dropped.chunks.push_back({handle, chunk.configuration.version, std::move(chunk.configuration.members)});
   }
@@ -205,19 +206,13 @@ bool ChunkTable::leave(Place place, ChunkHandle handle, Chunk& chunk) {
   return false;
 }
 
-void ChunkTable::replace(ChunkHandle before, ChunkHandle handle, const Chunk& chunk) {
-  std::optional<Chunk> left = find(before);
-  CHECK(left && left->shared() && at(chunk.inode, chunk.index) == before, "only a shared chunk is replaced");
-  (void)leave({chunk.inode, chunk.index}, before, *left);
-  add(handle, chunk);
-}
-
 void ChunkTable::share(ChunkHandle handle, InodeId inode, std::optional<ChunkPart> part) {
   Chunk chunk;
   const bool there = chunks_.update(handle, [&](std::string_view record) {
     const Result<> decoded = decode_chunk(record, servers_.ids(), chunk);
     CHECK(decoded, "the table holds what it encoded");
-    if (++chunk.references == 2) chunk.frozen = chunk.configuration.version;
+    if (!chunk.shared()) chunk.frozen = chunk.configuration.version;
+    ++chunk.references;
     return encode_chunk(chunk, servers_);
   });
   CHECK(there, "only an existing chunk is shared");
@@ -277,7 +272,8 @@ std::string ChunkTable::dump() const {
     for (ServerId one : configuration.lone) text += fmt::format(" lone {}", one);
     text += fmt::format(" settled v{}", configuration.settled);
     for (ServerId one : configuration.settled_members) text += fmt::format(" {}", one);
-    if (chunk.references != 1) text += fmt::format(" references {} since v{}", chunk.references, chunk.frozen);
+    if (chunk.shared()) text += fmt::format(" references {} since v{}", chunk.references, chunk.frozen);
+    if (chunk.pinned) text += " pinned";
     text += "\n";
     return true;
   });

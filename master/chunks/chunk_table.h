@@ -119,14 +119,12 @@ class ChunkTable {
   // Shortens a sealed chunk that is longer.
   void cut(ChunkHandle handle, std::uint64_t length);
   // Removes the file's chunks from an index on, up to `end`. Returns those that no file has any more, and the number of
-  // freed places.
+  // freed places. With `pin`, the chunks that other files still have become pinned, except for packs.
   struct Dropped {
     std::vector<DroppedChunk> chunks;
     std::size_t places = 0;
   };
-  Dropped drop(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
-  // Gives the file a chunk of its own in place of a shared one.
-  void replace(ChunkHandle before, ChunkHandle handle, const Chunk& chunk);
+  Dropped drop(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX, bool pin = false);
   // Gives another file the chunk, too, or a part of it. That file's place must be free.
   void share(ChunkHandle handle, InodeId inode, std::optional<ChunkPart> part = {});
   // Makes the chunk's only remaining file its owner, which decides the number of replicas.

@@ -110,7 +110,8 @@ void StateUpdate::set_incomplete(InodeId file, bool incomplete) {
 std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end) {
   before_change(inode);
   const ChunkHandle pack = first == 0 && chunks.part(inode) ? chunks.at(inode, 0) : ChunkHandle{};
-  ChunkTable::Dropped gone = chunks.drop(inode, first, end);
+  const bool pin = tables.pack_holds.backup_has(inode) && !MUTANT("shared_chunk_not_pinned");
+  ChunkTable::Dropped gone = chunks.drop(inode, first, end, pin);
   for (DroppedChunk& chunk : gone.chunks) {
     if (dropped_.size() < MasterState::kDroppedMax) dropped_.push_back(std::move(chunk));
   }

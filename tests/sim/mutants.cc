@@ -595,6 +595,7 @@ const std::vector<Mutant>& mutants() {
          restoring_late(plan);
          plan.quarantine_time = 60s;
        }},
+      {"shared_chunk_not_pinned", kMaster, "a restored copy shows later writes to its source", "-", {}, restoring_late},
       {"quarantine_not_searched",
        kMaster,
        "a restored master leaves its chunks in quarantine",

@@ -35,6 +35,7 @@ std::string PackHolds::freeze() const {
     put(piece, pack.value);
     put(piece, static_cast<std::uint64_t>(moved));
   }
+  if (last_inode_.value != 0) put(piece, last_inode_.value);
   return piece;
 }
 
@@ -42,8 +43,12 @@ Result<> PackHolds::load(std::string_view piece) {
   ByteReader reader(piece);
   last_backup_ = static_cast<WallMs>(reader.number<std::uint64_t>());
   while (!reader.failed() && !reader.done()) {
-    const InodeId pack{reader.number<std::uint64_t>()};
-    moved_[pack] = static_cast<WallMs>(reader.number<std::uint64_t>());
+    const InodeId inode{reader.number<std::uint64_t>()};
+    if (reader.done()) {
+      last_inode_ = inode;
+    } else {
+      moved_[inode] = static_cast<WallMs>(reader.number<std::uint64_t>());
+    }
   }
   if (reader.failed() || last_backup_ <= 0) return fail(Code::malformed, "the list of held packs is damaged");
   return {};
@@ -51,6 +56,7 @@ Result<> PackHolds::load(std::string_view piece) {
 
 std::string PackHolds::dump() const {
   std::string text = last_backup_ == 0 ? "" : fmt::format("backup at {}\n", last_backup_);
+  if (last_inode_.value != 0) text += fmt::format("backup of the inodes up to {}\n", last_inode_);
   for (const auto& [pack, moved] : moved_) text += fmt::format("pack {} is held since {}\n", pack, moved);
   return text;
 }

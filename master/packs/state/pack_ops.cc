@@ -200,6 +200,8 @@ Decision apply_op(StateUpdate& update, const SetPackGoalOp& op) {
 
 Decision apply_op(StateUpdate& update, const HoldPacksOp& op) {
   if (op.backup) update.tables.pack_holds.note_backup(update.now);
+  if (op.backup && update.tables.level >= kLevelOfOrigins)
+    update.tables.pack_holds.note_inodes(update.names.inodes().last());
   update.release_backup_holds(op.release_before);
   return {};
 }

@@ -51,7 +51,8 @@ void report(EventBuilder& events, const RestoreChunkOp& op, const Decision&) { e
 
 Decision apply_op(StateUpdate& update, const AdoptChunkOp& op) {
   const std::optional<Chunk> old = update.chunks.find(op.from);
-  const bool in_place = old && update.chunks.at(op.inode, op.index) == op.from && !update.chunks.part(op.inode);
+  const bool packed = op.index == 0 && update.chunks.part(op.inode).has_value();
+  const bool in_place = old && update.chunks.at(op.inode, op.index) == op.from && !packed;
   if (!in_place || op.handle <= op.from || update.chunks.has(op.handle) || op.members.empty())
     return refusal(Code::conflict, fmt::format("chunk {} cannot replace chunk {}", op.handle, op.from));
   const Inode inode = *update.names.inode(op.inode);

@@ -62,7 +62,7 @@ Decision apply_op(StateUpdate& update, const SetReplicasOp& op) {
   for (ChunkHandle handle : update.chunks.range(op.inode, op.first, op.count)) {
     const Chunk chunk = *update.chunks.find(handle);
     // Other files that share it may still want more replicas.
-    if (!chunk.shared() || chunk.goal < op.replicas) update.chunks.set_goal(handle, op.replicas);
+    if (chunk.references == 1 || chunk.goal < op.replicas) update.chunks.set_goal(handle, op.replicas);
   }
   Decision decision;
   decision.info = update.state.info(op.inode, {});

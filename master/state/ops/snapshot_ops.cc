@@ -91,11 +91,11 @@ Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
   Chunk own{op.inode, op.index, inode.replicas, configuration_of_copy(op, inode.ack)};
   own.sealed = shared->sealed;
   own.sealed_length = shared->sealed_length;
-  update.chunks.replace(op.shared, op.handle, own);
   if (const std::optional<Pack> pack = packed ? update.names.packs().find(shared->inode) : std::nullopt) {
     update.tables.pack_holds.note_move(pack->inode, pack->begun, update.now);
   }
-  update.release_pack(op.shared);
+  (void)update.drop_chunks(op.inode, op.index, op.index + 1);
+  update.chunks.add(op.handle, own);
   Decision decision;
   decision.handle = op.handle;
   return decision;

@@ -133,6 +133,40 @@ TEST_F(SnapshotsTest, ACopyHasTheSameChunksAndNames) {
   audit(state);
 }
 
+TEST_F(SnapshotsTest, AChunkStaysSharedWithARemovedFileOfABackup) {
+  run(SetLevelOp{kLevel});
+  file("/f");
+  const ChunkHandle shared = at("/f");
+  copy("/f", "/old");
+  run(HoldPacksOp{true, 0});
+  copy("/f", "/new");
+  for (const char* path : {"/old", "/new"}) run(RemoveOp{path, false, 0});
+  EXPECT_EQ(references(shared), 1u);
+  ASSERT_TRUE(state.chunks().find(shared)->shared());
+  EXPECT_FALSE(state.chunks().find(write("/f"))->shared());
+  ASSERT_FALSE(state.chunks().has(shared));
+  EXPECT_EQ(state.take_dropped().back().handle, shared);
+  audit(state);
+}
+
+TEST_F(SnapshotsTest, ASnapshotThatNoBackupHasPinsNothing) {
+  run(SetLevelOp{kLevel});
+  file("/f");
+  run(HoldPacksOp{true, 0});
+  ASSERT_TRUE(copy("/f", "temporary").ok());
+  run(RemoveSnapshotOp{"temporary"});
+  EXPECT_FALSE(state.chunks().find(at("/f"))->shared());
+}
+
+TEST_F(SnapshotsTest, NoChunkIsPinnedBeforeTheUpgradeIsFinalized) {
+  run(SetLevelOp{kLevelOfOrigins - 1});
+  file("/f");
+  ASSERT_TRUE(copy("/f", "/g").ok());
+  run(HoldPacksOp{true, 0});
+  run(RemoveOp{"/g", false, 0});
+  EXPECT_FALSE(state.chunks().find(at("/f"))->shared());
+}
+
 TEST_F(SnapshotsTest, AWriterGetsItsOwnChunkAndTheLastFileKeepsIt) {
   file("/f");
   const ChunkHandle shared = at("/f");

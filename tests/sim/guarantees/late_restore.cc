@@ -12,6 +12,7 @@ const std::string kOverwritten = kDirectory + "/overwritten", kAppended = kDirec
 const std::string kEmptied = kDirectory + "/emptied", kChangedOnce = kDirectory + "/changed-once";
 const std::string kShortened = kDirectory + "/shortened", kExtended = "/extended-again";
 const std::string kUnshared = "/shortened-without-snapshots", kEmptiedAlone = "/emptied-without-snapshots";
+const std::string kCopied = "/copied", kRemovedCopy = "/removed-copy";
 const std::string kOldText = "old text", kNewText = "new text";
 constexpr std::size_t kShortSize = 3;
 constexpr Duration kScheduleEvery = 10s;
@@ -37,6 +38,7 @@ class LateRestore {
                          [](Filesystem& filesystem) { return overwrite(filesystem, kChangedOnce, kNewText); });
     co_await bucket.change();
     co_await op_.command("shorten files", shorten);
+    co_await op_.command("remove a copy and change its source", change_copied);
     co_await take_time();
     co_await op_.command("empty files", empty);
     co_await op_.pause(stage_.site.plan().collect_after * 2 + 4 * kScheduleEvery);
@@ -73,6 +75,12 @@ class LateRestore {
     for (const std::string& path : {kShortened, kUnshared}) (void)co_await filesystem.truncate(path, kShortSize);
   }
 
+  static Task<> change_copied(Filesystem& filesystem) {
+    const auto removed = co_await filesystem.remove_now(kRemovedCopy).outcome();
+    if (!removed && removed.error().code != Code::not_found) co_await fail(removed.error());
+    co_await overwrite(filesystem, kCopied, kNewText);
+  }
+
   static Task<> empty(Filesystem& filesystem) {
     for (const std::string& path : {kEmptied, kEmptiedAlone}) (void)co_await filesystem.truncate(path, 0);
   }
@@ -91,9 +99,11 @@ class LateRestore {
 
   Task<> create(Filesystem& filesystem) {
     for (const std::string& path :
-         {kOverwritten, kEmptied, kEmptiedAlone, kChangedOnce, kShortened, kUnshared, kExtended})
+         {kOverwritten, kEmptied, kEmptiedAlone, kChangedOnce, kShortened, kUnshared, kExtended, kCopied})
       co_await overwrite(filesystem, path, kOldText);
     for (const std::size_t size : {kShortSize, kOldText.size()}) (void)co_await filesystem.truncate(kExtended, size);
+    const auto copied = co_await filesystem.create_snapshot(kCopied, kRemovedCopy).outcome();
+    if (!copied && copied.error().code != Code::already_exists) co_await fail(copied.error());
     co_await set_schedule(filesystem, 900);
   }
 
@@ -118,11 +128,12 @@ class LateRestore {
 
   Task<> check(Filesystem& filesystem) {
     std::map<std::string, std::string> expected = in_snapshots_;
-    expected[kChangedOnce] = kNewText;
+    expected[kChangedOnce] = expected[kCopied] = kNewText;
     expected[kShortened] = expected[kUnshared] = kOldText.substr(0, kShortSize);
     expected[kExtended] = expected[kShortened] + std::string(kOldText.size() - kShortSize, '\0');
     // A user has deleted these bytes, so they last only as long as the quarantine.
-    if (stage_.site.plan().quarantine_time >= 24h) expected[kEmptied] = expected[kEmptiedAlone] = kOldText;
+    if (stage_.site.plan().quarantine_time >= 24h)
+      expected[kEmptied] = expected[kEmptiedAlone] = expected[kRemovedCopy] = kOldText;
     checked_ = expected.size() + 2;
     for (const auto& [path, text] : expected) {
       const std::string found = co_await read(filesystem, path);
