@@ -186,6 +186,7 @@ Task<bus::ChunkLength::Reply> FakeServer::length(bus::ChunkLength ask, bus::Call
 }
 
 Task<bus::SyncChunk::Reply> FakeServer::sync(bus::SyncChunk ask, bus::Caller caller) {
+  synced.push_back(ask.handle);
   const bus::ChunkLength how_long{ask.handle};
   co_return bus::SyncChunk::Reply{(co_await length(how_long, std::move(caller))).length};
 }

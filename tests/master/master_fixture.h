@@ -91,6 +91,7 @@ class FakeServer {
   std::uint32_t copy_digest = 7;
   std::vector<bus::CloneChunk> cloned;
   std::vector<bus::SealChunk> sealed;
+  std::vector<ChunkHandle> synced;
   std::vector<bus::TruncateChunk> truncated;
   std::vector<bus::ReleaseChunk> released;
   Code release_answer = Code::ok;

@@ -55,6 +55,7 @@ TEST_F(MasterWrittenTest, FileOfADeadWriterGetsItsSize) {
   EXPECT_THAT(events(), ElementsAre("file.created"));
   EXPECT_THAT(report({{layout.handle, 90}}), IsEmpty());
   EXPECT_EQ(size(), 100u) << "as the primary says now";
+  EXPECT_THAT(server(layout.primary).synced, ElementsAre(layout.handle));
   EXPECT_EQ(call(bus::GetPolicy{"/a"})->bytes, 100u);
   EXPECT_THAT(events(), ElementsAre("file.grown"));
   const std::uint64_t index = call(bus::ClusterStatus{})->index;
