@@ -118,6 +118,15 @@ TEST_F(MountCosts, Appending) {
   EXPECT_EQ(costs_of(append), "syncs 2, round trips 4");
 }
 
+TEST_F(MountCosts, AppendingSynchronously) {
+  open_file(0);
+  const auto append = [this](int) {
+    return process->volume.write(file->handle(), 0, "a line\n",
+                                 {.appends = true, .direct = true, .syncs_data = true, .syncs_all = true});
+  };
+  EXPECT_EQ(costs_of(append), "syncs 2, round trips 4");
+}
+
 TEST_F(MountCosts, ACommitToAWriteAheadLog) {
   open_file(512 << 10);
   const auto commit = [this](int round) -> Task<> {
