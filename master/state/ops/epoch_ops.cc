@@ -56,9 +56,12 @@ Decision apply_op(StateUpdate& update, const AdoptChunkOp& op) {
   if (!in_place || op.handle <= op.from || update.chunks.has(op.handle) || op.members.empty())
     return refusal(Code::conflict, fmt::format("chunk {} cannot replace chunk {}", op.handle, op.from));
   const Inode inode = *update.names.inode(op.inode);
+  // A version below the servers' makes the master settle the copy in this epoch, like any chunk that changed after the
+  // backup. Otherwise only its parent would be settled, and the next restore would take the copy for an abandoned one.
+  const Version before{std::max<std::uint64_t>(op.held.value, 2) - 1};
   Configuration found{
-      .version = op.held, .members = op.members, .primary = op.members.front(), .unwritten = false, .ack = inode.ack};
-  found.settled = op.held;
+      .version = before, .members = op.members, .primary = op.members.front(), .unwritten = false, .ack = inode.ack};
+  found.settled = before;
   found.settled_members = op.members;
   if (inode.ack == bus::AckMode::primary) found.lone = op.members;
   (void)update.drop_chunks(op.inode, op.index, op.index + 1);
