@@ -174,6 +174,7 @@ Task<> ReplicaSearch::repeat_truncation(ChunkHandle handle, std::uint64_t length
   for (bool last = false; !last;) {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     if (!chunk) co_return;
+    if (chunk->pinned != 0) (void)co_await journal_.commit(ClaimChunkOp{chunk->inode, chunk->index});
     TruncateOp op;
     op.inode = chunk->inode;
     for (const ChunkHandle one : state_.chunks().range(chunk->inode, chunk->index, kChunksMax)) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/id.h"
+#include "base/time.h"
 #include "bus/messages/types.h"
 
 namespace gfs::master {
@@ -47,9 +48,9 @@ struct Chunk {
   std::uint64_t sealed_length = 0;
   std::uint32_t references = 1;  // files that have it. With several the chunk is frozen ...
   Version frozen;                // ... since this version; {0}: it is not shared
-  // A file has dropped the chunk, but a backup may still give it to that file. It stays shared with the backup.
-  bool pinned = false;
-  bool shared() const { return references > 1 || pinned; }
+  // When a file that a backup has last dropped the chunk, or 0. The chunk then counts as shared with that backup.
+  WallMs pinned = 0;
+  bool shared() const { return references > 1 || pinned != 0; }
   bool operator==(const Chunk&) const = default;
 };
 

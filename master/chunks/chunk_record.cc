@@ -100,7 +100,10 @@ std::string encode_chunk(const Chunk& chunk, ServerSlots& slots) {
     put_servers(text, configuration.settled_members, slots);
   }
   if (shared) {
-    if (chunk.pinned) put_varint(text, 0);
+    if (chunk.pinned != 0) {
+      put_varint(text, 0);
+      put_varint(text, static_cast<std::uint64_t>(chunk.pinned));
+    }
     put_varint(text, chunk.references);
     put_varint(text, chunk.frozen.value);
   }
@@ -136,8 +139,8 @@ Result<> decode_chunk(std::string_view record, const ServerSlots::Ids& servers, 
   }
   const bool shared = (flags & kShared) != 0;
   chunk.references = shared ? reader.small("references") : 1;
-  chunk.pinned = chunk.references == 0;
-  if (chunk.pinned) chunk.references = reader.small("references");
+  chunk.pinned = chunk.references == 0 ? static_cast<WallMs>(reader.number()) : 0;
+  if (chunk.pinned > 0) chunk.references = reader.small("references");
   chunk.frozen.value = shared ? reader.number() : 0;
   const bool plain = !chunk.shared() && chunk.inode.value != 0;
   if (chunk.references == 0 || (plain && shared) || chunk.shared() != (chunk.frozen.value > 0))

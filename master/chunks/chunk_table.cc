@@ -175,7 +175,7 @@ void ChunkTable::cut(ChunkHandle handle, std::uint64_t length) {
   put(handle, *chunk);
 }
 
-ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::uint32_t end, bool pin) {
+ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::uint32_t end, WallMs pin) {
   std::vector<std::pair<Place, ChunkHandle>> places;
   files_.walk({inode, first}, [&](Place place, std::string_view record) {
     const bool in_range = place.inode == inode && place.index < end;
@@ -186,7 +186,7 @@ ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::ui
   dropped.places = places.size();
   for (const auto& [place, handle] : places) {
     Chunk chunk = *find(handle);
-    if (pin && chunk.shared() && !(place.index == 0 && part(inode))) chunk.pinned = true;
+    if (pin != 0 && chunk.shared() && !(place.index == 0 && part(inode))) chunk.pinned = pin;
     if (!leave(place, handle, chunk)) continue;
     dropped.chunks.push_back({handle, chunk.configuration.version, std::move(chunk.configuration.members)});
   }
@@ -226,8 +226,9 @@ void ChunkTable::claim(ChunkHandle handle, InodeId inode, std::uint32_t goal) {
   std::optional<Chunk> chunk = find(handle);
   CHECK(chunk && chunk->references == 1 && at(inode, chunk->index) == handle,
         "only the last file that has it claims a chunk");
-  if (chunk->inode == inode) return;
-  chunk->goal = goal;
+  if (chunk->inode != inode) chunk->goal = goal;
+  chunk->pinned = 0;
+  chunk->frozen = {};
   (void)borrowed_.erase({inode, chunk->index});
   chunk->inode = inode;
   put(handle, *chunk);
@@ -273,7 +274,7 @@ std::string ChunkTable::dump() const {
     text += fmt::format(" settled v{}", configuration.settled);
     for (ServerId one : configuration.settled_members) text += fmt::format(" {}", one);
     if (chunk.shared()) text += fmt::format(" references {} since v{}", chunk.references, chunk.frozen);
-    if (chunk.pinned) text += " pinned";
+    if (chunk.pinned != 0) text += fmt::format(" pinned at {}", chunk.pinned);
     text += "\n";
     return true;
   });

@@ -119,15 +119,15 @@ class ChunkTable {
   // Shortens a sealed chunk that is longer.
   void cut(ChunkHandle handle, std::uint64_t length);
   // Removes the file's chunks from an index on, up to `end`. Returns those that no file has any more, and the number of
-  // freed places. With `pin`, the chunks that other files still have become pinned, except for packs.
+  // freed places. Unless `pin` is 0, the chunks that other files still have are pinned at that time, except for packs.
   struct Dropped {
     std::vector<DroppedChunk> chunks;
     std::size_t places = 0;
   };
-  Dropped drop(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX, bool pin = false);
+  Dropped drop(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX, WallMs pin = 0);
   // Gives another file the chunk, too, or a part of it. That file's place must be free.
   void share(ChunkHandle handle, InodeId inode, std::optional<ChunkPart> part = {});
-  // Makes the chunk's only remaining file its owner, which decides the number of replicas.
+  // Makes the chunk's only remaining file its owner, which decides the number of replicas. Ends its pin.
   void claim(ChunkHandle handle, InodeId inode, std::uint32_t goal);
   // Highest index of the file's chunks + 1.
   std::uint32_t end(InodeId inode) const;

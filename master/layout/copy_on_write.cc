@@ -58,6 +58,14 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
     }
     Task<> copying = copies_.join(place, copy(place, handle)).landing;
     Result<> copied = co_await std::move(copying).outcome();
+    const std::optional<Chunk> left = state_.chunks().find(handle);
+    if (!copied && copied.error().code == Code::no_space && left && left->references == 1) {
+      if (!state_.pack_holds().needs_pin(left->pinned, journal_.now())) {
+        (void)co_await journal_.commit(ClaimChunkOp{file, index});
+        continue;
+      }
+      copied.error().message += "; only the last backup shares the chunk, so a new backup makes the copy unnecessary";
+    }
     if (state_.chunks().at(file, index) == handle) co_await std::move(copied);
   }
   co_await fail(Code::unavailable, "chunk {} of file {}: snapshots of it keep being created", index, file);

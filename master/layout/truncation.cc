@@ -79,6 +79,7 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       if (rest != 0) {
         const auto index = static_cast<std::uint32_t>(ask.size / state_.chunk_size());
         Result<ChunkHandle> last = co_await copies_.own_chunk(*file, index).outcome();
+        if (!last && !begun && last.error().code == Code::no_space) co_await fail(last.error());
         if (!last) {
           why = last.error().text();
           co_await endpoint_.executor().sleep(kAgain);

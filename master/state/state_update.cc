@@ -111,7 +111,7 @@ std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::ui
   before_change(inode);
   const ChunkHandle pack = first == 0 && chunks.part(inode) ? chunks.at(inode, 0) : ChunkHandle{};
   const bool pin = tables.pack_holds.backup_has(inode) && !MUTANT("shared_chunk_not_pinned");
-  ChunkTable::Dropped gone = chunks.drop(inode, first, end, pin);
+  ChunkTable::Dropped gone = chunks.drop(inode, first, end, pin ? std::max<WallMs>(now, 1) : 0);
   for (DroppedChunk& chunk : gone.chunks) {
     if (dropped_.size() < MasterState::kDroppedMax) dropped_.push_back(std::move(chunk));
   }

@@ -38,7 +38,7 @@ bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const 
 
 bool RestorePlanner::is_short(const Chunk& chunk, std::uint64_t length) const {
   const Inode* file = state_.names().inode(chunk.inode);
-  if (file == nullptr || chunk.shared() || state_.level() < kLevelOfOrigins) return false;
+  if (file == nullptr || chunk.references > 1 || state_.level() < kLevelOfOrigins) return false;
   if (chunk.sealed) return length < chunk.sealed_length;
   return length < state_.chunk_size() && chunk.index * state_.chunk_size() + length < file->size;
 }
@@ -77,7 +77,7 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
                                });
   Finding finding;
   // A snapshot must not copy the description of an object before the search has checked it.
-  if (members_have_it && (chunk.shared() || check_description(chunk.inode))) return finding;
+  if (members_have_it && (chunk.references > 1 || check_description(chunk.inode))) return finding;
   for (const auto& [id, server] : servers_.all()) {
     const Held* held = servers_.held(id, handle);
     if (held == nullptr || held->version < finding.newest || (active && held->version <= configuration.version))

@@ -7,6 +7,11 @@
 
 namespace gfs::master {
 
+void PackHolds::note_files(InodeId last, WallMs unpin_before) {
+  last_inode_ = last;
+  unpinned_before_ = std::max(unpinned_before_, unpin_before);
+}
+
 void PackHolds::note_move(InodeId pack, WallMs created, WallMs now) {
   if (backup_needs(created, now)) moved_[pack] = now;
 }
@@ -35,7 +40,11 @@ std::string PackHolds::freeze() const {
     put(piece, pack.value);
     put(piece, static_cast<std::uint64_t>(moved));
   }
-  if (last_inode_.value != 0) put(piece, last_inode_.value);
+  if (last_inode_.value != 0) {
+    put(piece, std::uint64_t{0});
+    put(piece, last_inode_.value);
+    put(piece, static_cast<std::uint64_t>(unpinned_before_));
+  }
   return piece;
 }
 
@@ -43,11 +52,12 @@ Result<> PackHolds::load(std::string_view piece) {
   ByteReader reader(piece);
   last_backup_ = static_cast<WallMs>(reader.number<std::uint64_t>());
   while (!reader.failed() && !reader.done()) {
-    const InodeId inode{reader.number<std::uint64_t>()};
-    if (reader.done()) {
-      last_inode_ = inode;
+    const InodeId pack{reader.number<std::uint64_t>()};
+    if (pack.value == 0) {
+      last_inode_.value = reader.number<std::uint64_t>();
+      unpinned_before_ = static_cast<WallMs>(reader.number<std::uint64_t>());
     } else {
-      moved_[inode] = static_cast<WallMs>(reader.number<std::uint64_t>());
+      moved_[pack] = static_cast<WallMs>(reader.number<std::uint64_t>());
     }
   }
   if (reader.failed() || last_backup_ <= 0) return fail(Code::malformed, "the list of held packs is damaged");
@@ -56,7 +66,8 @@ Result<> PackHolds::load(std::string_view piece) {
 
 std::string PackHolds::dump() const {
   std::string text = last_backup_ == 0 ? "" : fmt::format("backup at {}\n", last_backup_);
-  if (last_inode_.value != 0) text += fmt::format("backup of the inodes up to {}\n", last_inode_);
+  if (last_inode_.value != 0)
+    text += fmt::format("backup of the inodes up to {}, pins since {}\n", last_inode_, unpinned_before_);
   for (const auto& [pack, moved] : moved_) text += fmt::format("pack {} is held since {}\n", pack, moved);
   return text;
 }

@@ -6,7 +6,8 @@
 //
 // A snapshot that its schedule has deleted is kept for the same time if a backup has it, as a hidden item of the trash.
 //
-// A shared chunk that a file of a backup drops is pinned (chunk.h). That takes no space, so it has no time limit.
+// A shared chunk that a file of a backup drops is pinned (chunk.h). After the same time, the pin gives way to a writer
+// that has no space for a copy.
 //
 // Pure: part of the state that the log rebuilds.
 #pragma once
@@ -29,8 +30,8 @@ class PackHolds {
 
   // Records that a backup may refer to every pack that exists now.
   void note_backup(WallMs now) { last_backup_ = now; }
-  // Records that a backup may have every inode up to this one.
-  void note_inodes(InodeId last) { last_inode_ = last; }
+  // Records that a backup may have every inode up to this one, and that it needs no pin from before that time.
+  void note_files(InodeId last, WallMs unpin_before);
   // Records that a file has moved out of a pack that was created at `created`.
   void note_move(InodeId pack, WallMs created, WallMs now);
   // Ends the holds of packs whose last move was before that time, and returns these packs.
@@ -43,6 +44,10 @@ class PackHolds {
     return last_backup_ > 0 && created <= last_backup_ && now - last_backup_ <= kHoldMax;
   }
   bool backup_has(InodeId inode) const { return inode <= last_inode_; }
+  // Whether the last backup needs a pin from that time.
+  bool needs_pin(WallMs pinned, WallMs now) const {
+    return pinned != 0 && pinned >= unpinned_before_ && now - pinned <= kHoldMax;
+  }
   bool holds(InodeId pack) const { return moved_.contains(pack); }
   // The earliest of the last moves.
   std::optional<WallMs> oldest() const;
@@ -57,6 +62,7 @@ class PackHolds {
  private:
   WallMs last_backup_ = 0;
   InodeId last_inode_;
+  WallMs unpinned_before_ = 0;
   std::map<InodeId, WallMs> moved_;  // the time of the last move, by pack
 };
 

@@ -201,7 +201,7 @@ Decision apply_op(StateUpdate& update, const SetPackGoalOp& op) {
 Decision apply_op(StateUpdate& update, const HoldPacksOp& op) {
   if (op.backup) update.tables.pack_holds.note_backup(update.now);
   if (op.backup && update.tables.level >= kLevelOfOrigins)
-    update.tables.pack_holds.note_inodes(update.names.inodes().last());
+    update.tables.pack_holds.note_files(update.names.inodes().last(), op.release_before);
   update.release_backup_holds(op.release_before);
   return {};
 }

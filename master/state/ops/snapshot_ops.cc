@@ -112,7 +112,7 @@ Decision apply_op(StateUpdate& update, const ClaimChunkOp& op) {
   update.before_change(op.inode);
   const ChunkHandle handle = update.chunks.at(op.inode, op.index);
   const std::optional<Chunk> chunk = handle.value != 0 ? update.chunks.find(handle) : std::nullopt;
-  if (chunk && !chunk->shared()) update.chunks.claim(handle, op.inode, update.names.inode(op.inode)->replicas);
+  if (chunk && chunk->references == 1) update.chunks.claim(handle, op.inode, update.names.inode(op.inode)->replicas);
   return {};
 }
 

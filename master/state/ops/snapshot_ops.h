@@ -79,7 +79,7 @@ Configuration configuration_of_copy(const ReplaceChunkOp& op, bus::AckMode ack);
 Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op);
 void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision& decision);
 
-// Makes the file the chunk's owner if it is the last one that has it. Otherwise nothing happens. A file that
+// Makes the file the chunk's owner and ends its pin, if no other file has it. Otherwise nothing happens. A file that
 // awaits a pending copy is copied first, so its chunk is shared afterwards.
 struct ClaimChunkOp {
   static constexpr OpTraits traits{"claim_chunk", 1};

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 
+#include "bus/messages/backup.h"
 #include "tests/master/master_fixture.h"
 
 namespace gfs::master {
@@ -252,6 +253,28 @@ TEST_F(SnapshotServiceTest, FailedCopiesAreLeftOutAndDifferingOnesRefused) {
   EXPECT_THAT(third.error().message, HasSubstr("differ"));
   secondary(after).copy_digest = 7;
   EXPECT_TRUE(locate(file));
+}
+
+TEST_F(SnapshotServiceTest, APinGivesWayToFullDisksAfterTheNextBackup) {
+  const auto back_up = [&] {
+    world.clock.run_for(1s);
+    const bus::BeginBackup::Reply begun = call(bus::BeginBackup{}).value();
+    ASSERT_TRUE(call(bus::ReadBackup{begun.backup, begun.size}));
+  };
+  add_servers(3);
+  const InodeId file = make_file("/f");
+  const bus::ChunkLayout before = written(file);
+  ASSERT_TRUE(create("/f", "s"));
+  back_up();
+  ASSERT_TRUE(call(bus::RemoveSnapshot{"s"}));
+  ASSERT_TRUE(call(bus::Checkpoint{}));
+  restart_master();
+  world.clock.run_for(15s);
+  for (const auto& one : servers) one->copy_answers.assign(10, Code::no_space);
+  EXPECT_THAT(locate(file).error().message, HasSubstr("a new backup"));
+  EXPECT_EQ(call(bus::Truncate{"/f", 1}).error().code, Code::no_space);
+  back_up();
+  EXPECT_EQ(written(file).handle, before.handle);
 }
 
 // A broken disk is replaced by repair: the writer tries again, unless there is no other disk.

@@ -149,6 +149,22 @@ TEST_F(SnapshotsTest, AChunkStaysSharedWithARemovedFileOfABackup) {
   audit(state);
 }
 
+TEST_F(SnapshotsTest, APinCanEndWhenALaterBackupIsComplete) {
+  run(SetLevelOp{kLevel});
+  file("/f");
+  copy("/f", "/g");
+  run(HoldPacksOp{true, 0});
+  run(RemoveOp{"/g", false, 0});
+  const WallMs pinned = state.chunks().find(at("/f"))->pinned;
+  run(HoldPacksOp{true, 0});
+  EXPECT_TRUE(state.pack_holds().needs_pin(pinned, time));
+  EXPECT_FALSE(state.pack_holds().needs_pin(pinned, time + PackHolds::kHoldMax));
+  run(HoldPacksOp{true, time});
+  EXPECT_FALSE(state.pack_holds().needs_pin(pinned, time));
+  run(ClaimChunkOp{find("/f"), 0});
+  EXPECT_FALSE(state.chunks().find(at("/f"))->shared());
+}
+
 TEST_F(SnapshotsTest, ASnapshotThatNoBackupHasPinsNothing) {
   run(SetLevelOp{kLevel});
   file("/f");
