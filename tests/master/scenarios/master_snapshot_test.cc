@@ -657,7 +657,7 @@ TEST_F(ScheduleTest, ASlowWriterGetsItsTurnBetweenTwoSnapshots) {
   world.clock.run_for(2s);
   EXPECT_FALSE(last_order(layout->primary).frozen);
   world.clock.run_for(15s);
-  EXPECT_TRUE(found(layout->handle).shared());
+  EXPECT_GT(found(layout->handle).references, 1u);
 }
 
 TEST_F(ScheduleTest, StepsOfTheWallClockChangeOnlyNames) {
