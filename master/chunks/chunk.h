@@ -48,7 +48,7 @@ struct Chunk {
   std::uint64_t sealed_length = 0;
   std::uint32_t references = 1;  // files that have it. With several the chunk is frozen ...
   Version frozen;                // ... since this version; {0}: it is not shared
-  // When a file that a backup has last dropped the chunk, or 0. The chunk then counts as shared with that backup.
+  // The last time that a backed-up file dropped the chunk, or 0. A pinned chunk counts as shared with the backup.
   WallMs pinned = 0;
   bool shared() const { return references > 1 || pinned != 0; }
   bool operator==(const Chunk&) const = default;

@@ -6,8 +6,8 @@
 //
 // A snapshot that its schedule has deleted is kept for the same time if a backup has it, as a hidden item of the trash.
 //
-// A shared chunk that a file of a backup drops is pinned (chunk.h). After the same time, the pin gives way to a writer
-// that has no space for a copy.
+// When a backed-up file drops a shared chunk, the chunk is pinned (chunk.h). After the next backup or kHoldMax, a writer
+// that has no space for a copy removes the pin.
 //
 // Pure: part of the state that the log rebuilds.
 #pragma once
