@@ -468,6 +468,28 @@ TEST_F(Writing, AMissingMasterIsReportedInTime) {
   EXPECT_LE(world.now() - start, settings.deadline);
 }
 
+// A refusal takes 400 ms, so the deadline ends the second try.
+TEST_F(Writing, AShortLastTryDoesNotHideThatTheMasterIsDown) {
+  kill(master);
+  network.set_faults({.delay_min = 200ms, .delay_max = 200ms, .slow = 0});
+  settings.deadline = 600ms;
+  const Result<FileInfo> made = run(fs().create("/f"));
+  ASSERT_FALSE(made);
+  EXPECT_EQ(made.error().code, Code::unreachable) << made.error().text();
+  EXPECT_TRUE(made.error().message.contains("connection refused (after 2 tries)")) << made.error().text();
+}
+
+TEST_F(Writing, AChangeThatTimesOutInAShortLastTryMayHaveHappened) {
+  settings.deadline = 600ms;
+  ASSERT_TRUE(run(fs().stat("/f")));
+  kill(master);
+  ASSERT_FALSE(run(fs().stat("/f")));
+  network.set_faults({.delay_min = 200ms, .delay_max = 200ms, .slow = 0});
+  const Result<FileInfo> made = run(fs().create("/f"));
+  ASSERT_FALSE(made);
+  EXPECT_EQ(made.error().code, Code::deadline) << made.error().text();
+}
+
 TEST_F(Writing, SurvivesLostAndRepeatedMessages) {
   network.set_faults({.loss = 0.05, .repeat = 0.05});
   std::string content = some_bytes(6 * (1 << 20) + 99);

@@ -1,6 +1,7 @@
 #include "client_cli/client/cluster/master_client.h"
 
 #include <algorithm>
+#include <map>
 
 #include "bus/dial_errors.h"
 #include "client_cli/client/cluster/fragments.h"
@@ -151,6 +152,7 @@ Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, I
   if (chunk_size_ != 0) watch_.learn();
   Executor& executor = endpoint_.executor();
   Tries tried{Attempts(std::move(what)), deadline, request.sequence != 0};
+  std::map<bus::Address, Error> unreachable;  // in their latest try
   while (true) {
     if (tried.left.empty()) tried.left = to_ask(from);
     const bus::Address to = tried.left.front();
@@ -168,6 +170,11 @@ Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, I
     note_reached(to, reply ? nullptr : &reply.error());
     if (!hello && from == AnswerFrom::any) co_await note_source(to, *behind, code);
     if (reply) co_return std::move(*reply);
+    // The last try can be too short even for a refusal to arrive, so its timeout must not hide the known cause. A
+    // change keeps the timeout, because it may have been delivered.
+    const bool cut_short = code == Code::deadline && options.deadline < std::min(patience, kPatience);
+    if (auto before = unreachable.extract(to); before && cut_short && !tried.changes) reply.error() = before.mapped();
+    if (code == Code::unreachable) unreachable.emplace(to, reply.error());
     const Duration pause = co_await after_failure(tried, to, reply.error());
     co_await executor.sleep(pause);
   }
