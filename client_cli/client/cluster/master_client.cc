@@ -172,8 +172,9 @@ Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, I
     if (reply) co_return std::move(*reply);
     // The last try can be too short even for a refusal to arrive, so its timeout must not hide the known cause. A
     // change keeps the timeout, because it may have been delivered.
-    const bool cut_short = code == Code::deadline && options.deadline < std::min(patience, kPatience);
-    if (auto before = unreachable.extract(to); before && cut_short && !tried.changes) reply.error() = before.mapped();
+    const bool cut_short = options.deadline <= Duration::zero() || (code == Code::deadline && !tried.changes &&
+                                                                    options.deadline < std::min(patience, kPatience));
+    if (auto before = unreachable.extract(to); before && cut_short) reply.error() = before.mapped();
     if (code == Code::unreachable) unreachable.emplace(to, reply.error());
     const Duration pause = co_await after_failure(tried, to, reply.error());
     co_await executor.sleep(pause);
