@@ -311,7 +311,8 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(expiry_.run());
   group_.spawn(groups_.recover_groups());
   group_.spawn(replica_search_.run());
-  group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_));
+  group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_,
+                             RestoredSizes(state_, journal_, servers_, syncer_, executor_)));
   group_.spawn(snapshots_.run());
   group_.spawn(scheduler_.run());
   policies_.on_replicas_changed([this](InodeId file) { compactor_.note_replicas(file); });

@@ -9,8 +9,7 @@ constexpr Duration kConfirmAgain = 1s, kConfirmPause = 10ms;
 Task<> restore_old_chunks(const MasterState* state, Layout* layout, Executor* executor) {
   const RestorePlanner& restores = layout->restores;
   for (ChunkHandle after;;) {
-    if (!restores.all_reported(executor->now()) || restores.awaits_search())
-      co_await fail(Code::unavailable, "a server has not reported");
+    if (!restores.all_reported(executor->now())) co_await fail(Code::unavailable, "a server has not reported");
     std::vector<ChunkHandle> outdated;
     std::size_t left = kConfirmedAtOnce;
     state->chunks().walk(after, [&](ChunkHandle handle, const Chunk& chunk) {
@@ -28,10 +27,14 @@ Task<> restore_old_chunks(const MasterState* state, Layout* layout, Executor* ex
 
 }  // namespace
 
-Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout, Executor* executor) {
-  while (!state->epoch_confirmed()) {
+Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout, Executor* executor,
+                     RestoredSizes sizes) {
+  while (!state->epoch_confirmed() || sizes.has_pending()) {
     co_await executor->sleep(kConfirmAgain);
-    if (state->level() < kLevelOfLosses || !co_await restore_old_chunks(state, layout, executor).outcome()) continue;
+    if (state->level() < kLevelOfLosses || layout->restores.awaits_search()) continue;
+    co_await sizes.update();
+    layout->restores.note_sizes_updated();
+    if (state->epoch_confirmed() || !co_await restore_old_chunks(state, layout, executor).outcome()) continue;
     const ConfirmEpochOp op{state->epoch()};
     (void)co_await journal->commit(op).outcome();
   }

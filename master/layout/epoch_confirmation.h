@@ -2,12 +2,14 @@
 // every later outage of one machine would hide it.
 #pragma once
 
+#include "master/backup/restored_sizes.h"
 #include "master/layout/layout.h"
 
 namespace gfs::master {
 
 // Waits for the reports of all servers, restores the chunks of which they hold newer versions, and logs ConfirmEpochOp.
-// The arguments outlive the task.
-Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout, Executor* executor);
+// The sizes are updated first, because no later leader would do that. The pointers outlive the task.
+Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout, Executor* executor,
+                     RestoredSizes sizes);
 
 }  // namespace gfs::master

@@ -5,12 +5,12 @@
 
 namespace gfs::master {
 
-Task<std::uint64_t> FileSyncer::sync(InodeId file, std::uint32_t last) {
+Task<SetSizeOp> FileSyncer::sync(InodeId file, std::uint32_t last) {
   std::uint64_t size = (co_await state_.names().file(file))->size;
   const std::uint64_t truncation = layout_.truncation.stamp(file);
   if (layout_.truncation.cuts(file)) co_await fail(Code::unavailable, "file {} is being truncated", file);
   const auto first = static_cast<std::uint32_t>(size / state_.chunk_size());
-  if (last < first) co_return size;
+  if (last < first) co_return layout_.restores.growth_op(file, size);
   for (const ChunkHandle handle : state_.chunks().range(file, first, last - first + 1)) {
     if (state_.chunks().part(file) && state_.chunks().at(file, 0) == handle) continue;
     const Result<std::uint64_t> length = co_await sync_chunk(handle).outcome();
@@ -20,7 +20,7 @@ Task<std::uint64_t> FileSyncer::sync(InodeId file, std::uint32_t last) {
       co_return fail(Code::unavailable, "file {} was changed while it was synced", file);
     if (*length > 0) size = std::max(size, chunk->index * state_.chunk_size() + std::min(*length, state_.chunk_size()));
   }
-  co_return size;
+  co_return layout_.restores.growth_op(file, size);
 }
 
 Task<std::uint64_t> FileSyncer::sync_chunk(ChunkHandle handle) {

@@ -14,9 +14,9 @@ class FileSyncer {
   FileSyncer(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint)
       : state_(state), servers_(servers), layout_(layout), endpoint_(endpoint) {}
 
-  // Syncs the chunks up to index `last`, and returns the size that the caller may log before it suspends again.
+  // Syncs the chunks up to index `last`, and returns the op that the caller may log before it suspends again.
   // unavailable: a chunk cannot be synced now, or the file was truncated meanwhile.
-  Task<std::uint64_t> sync(InodeId file, std::uint32_t last);
+  Task<SetSizeOp> sync(InodeId file, std::uint32_t last);
 
  private:
   // Both return the synced length, or 0 if the log has it already.

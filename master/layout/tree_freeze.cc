@@ -154,7 +154,7 @@ std::size_t TreeFreeze::examine(InodeId file, Work& work) const {
     if (length != 0) size = length ? index * state_.chunk_size() + *length : 0;
     return true;
   });
-  if (size > inode->size) work.sizes.push_back({file, size});
+  if (size > inode->size) work.sizes.push_back(layout_.restores.growth_op(file, size));
   if (work.unfrozen.size() + work.old.size() + work.sizes.size() > before) work.files.push_back(file);
   return chunks;
 }

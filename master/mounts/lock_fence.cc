@@ -101,7 +101,7 @@ Task<> LockFence::freeze(InodeId file) {
 }
 
 Task<> LockFence::save_size(InodeId file) {
-  SetSizeOp op{file};
+  SetSizeOp op = layout_.restores.growth_op(file, 0);
   for (const ChunkHandle handle : state_.chunks().range(file, 0, kChunksMax)) {
     const Chunk chunk = *state_.chunks().find(handle);
     const std::uint64_t length = chunk.shared() ? 0 : layout_.active.length_of(handle, chunk).value_or(0);

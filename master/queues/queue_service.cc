@@ -132,7 +132,7 @@ Task<bool> QueueService::make_durable(bus::TakeRecords ask) {
 }
 
 Task<> QueueService::sync(InodeId file) {
-  const SetSizeOp op{file, co_await syncer_.sync(file, kChunksMax - 1)};
+  const SetSizeOp op = co_await syncer_.sync(file, kChunksMax - 1);
   if (is_beyond_size(file, op.size)) (void)co_await journal_.commit(op);
 }
 

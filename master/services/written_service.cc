@@ -67,7 +67,11 @@ Task<> WrittenService::record(InodeId file, FileChange change) {
   if (op.changed && op.overtaken_at_ns != 0)
     op.overtaken_at_ns =
         std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(change.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
-  if (change.last.value != 0) op.size = co_await syncer_.sync(file, change.index);
+  if (change.last.value != 0) {
+    const SetSizeOp growth = co_await syncer_.sync(file, change.index);
+    op.size = growth.size;
+    if (!op.changed && growth.overtaken_at_ns != 0) op.overtaken_at_ns = growth.overtaken_at_ns;
+  }
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;
   PROBE("the master learned of written bytes from a chunkserver");

@@ -72,7 +72,7 @@ gfs_e2e(s3_protocol s3/protocol)
 gfs_e2e(s3_features s3/features)  # scripts/campaign runs s3/clients_test.py
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
-gfs_e2e(lost_master_shared_chunks lost_master/shared_chunks)
+gfs_e2e(lost_master_restored_files lost_master/restored_files)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 
 gfs_e2e(local_sharing local Sharing)

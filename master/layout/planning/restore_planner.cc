@@ -30,6 +30,12 @@ Result<> RestorePlanner::check_description(InodeId file) const {
               file);
 }
 
+SetSizeOp RestorePlanner::growth_op(InodeId file, std::uint64_t size) const {
+  const bool keeps_mtime = !sizes_updated_ && !state_.epoch_confirmed() && file <= inodes_of(state_.epoch()) &&
+                           state_.level() >= kLevelOfObjects;
+  return {.inode = file, .size = size, .overtaken_at_ns = keeps_mtime ? SetSizeOp::kAlwaysOvertaken : 0};
+}
+
 bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const {
   const std::uint64_t epoch = state_.epoch();
   if (epoch == 1 || handle > handles_of(epoch) || is_old(handle, chunk) || chunk.configuration.unwritten) return false;

@@ -74,6 +74,10 @@ class RestorePlanner {
   void note_searched() { searched_ = true; }
   // Old chunks wait for the search, which needs the servers' reports of chunks that the table lacks.
   bool awaits_search() const { return !searched_ && !state_.epoch_confirmed(); }
+  // The op for growth that no writer has reported. Until note_sizes_updated(), the growth may predate the restore, so
+  // the mtime stays: a mirror's later copy must still count as newer.
+  SetSizeOp growth_op(InodeId file, std::uint64_t size) const;
+  void note_sizes_updated() { sizes_updated_ = true; }
   // The op that settles an old chunk; not for Finding::What::wait.
   RestoreChunkOp settle(ChunkHandle handle, const Chunk& chunk, const Finding& finding, Instant now) const;
 
@@ -84,6 +88,7 @@ class RestorePlanner {
   const Settings settings_;
   Instant started_{};
   bool searched_ = false;
+  bool sizes_updated_ = false;
 };
 
 }  // namespace gfs::master

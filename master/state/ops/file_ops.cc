@@ -32,7 +32,7 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   const bool overtaken =
       op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken ||
       (op.overtaken_at_ns != 0 && known.timed && known.ctime_ns >= op.overtaken_at_ns && known.size >= op.size);
-  if (overtaken && !op.changed) return {};
+  if (overtaken && !op.changed && known.size >= op.size) return {};
   Inode* inode = update.names.change(op.inode);
   if (!overtaken) inode->touch(update.shown);
   const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));

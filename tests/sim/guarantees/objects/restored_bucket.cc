@@ -5,7 +5,8 @@ namespace {
 
 const std::string kRestoredBucket = "/restored/";
 // The first byte of each is overwritten. The key says what else happens to it.
-const std::vector<std::string> kEditedKeys = {"edited", "grown", "extended", "appended", "shortened", "plain"};
+const std::vector<std::string> kEditedKeys = {"edited",    "grown",      "extended", "appended",
+                                              "shortened", "lengthened", "plain"};
 constexpr std::uint64_t kUnpackedSize = client::Filesystem::kSmallFile + 1;
 
 // One object stays outside the snapshot schedule until the check, so that its chunk changes in place.
@@ -51,6 +52,7 @@ Task<> RestoredBucket::change() {
     });
   };
   co_await write("grown", kUnpackedSize + kSiteChunkSize);
+  co_await write("lengthened", kUnpackedSize);
   co_await truncate("extended", kUnpackedSize + 1);
   co_await write("shortened", kSiteChunkSize);
   co_await stage_.op.command("append to an object", [](client::Filesystem& filesystem) -> Task<> {
@@ -69,6 +71,8 @@ Task<> RestoredBucket::check(client::Filesystem& filesystem) {
     const std::string listed =
         elements_of((co_await send({"GET", kRestoredBucket + "?prefix=" + key})).body, "ETag").at(0);
     const s3::HttpResponse object = co_await send({"GET", kRestoredBucket + key});
+    if (key == "lengthened" && object.body.size() != kUnpackedSize + 1)
+      co_await fail(Code::unavailable, "{} still has {} bytes", key, object.body.size());
     const bool is_unchanged = key == "unchanged";
     if (!object.body.starts_with(is_unchanged ? 'o' : 'n')) stage_.site.found("objects", key + " has the wrong bytes");
     for (const std::string& etag : {listed, object.headers.at("etag")}) {

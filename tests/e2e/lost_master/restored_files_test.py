@@ -1,15 +1,16 @@
-"""A file and its removed copy each have their own bytes after a restore."""
+"""The bytes and sizes of files that changed between a backup and its restore."""
 
 import sys
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1]))
-from harness import ClusterTest, main  # noqa: E402
+from harness import ClusterTest, main, wait_for  # noqa: E402
 
 CONTENT = b"old" * 100_000  # too large for a pack
+GROWN = "/source", "/unshared"
 
 
-class SharedChunks(ClusterTest):
+class RestoredFiles(ClusterTest):
     masters = 3
     keys = True
 
@@ -18,6 +19,7 @@ class SharedChunks(ClusterTest):
         self.backup = f"{self.work}/backup"
         self.cluster.cli("put", "-", "/source", stdin=CONTENT)
         self.cluster.cli("snapshot", "create", "/source", "/copy")
+        self.cluster.cli("put", "-", "/unshared", stdin=CONTENT)
         self.cluster.cli("backup", self.backup)
         self.cluster.cli("rm", "--now", "/copy")
 
@@ -32,6 +34,19 @@ class SharedChunks(ClusterTest):
 
     def read(self, path):
         return self.cluster.cli("--timeout", "60", "cat", path).stdout
+
+    def listed(self, field):
+        return {row["path"]: row[field] for row in self.cluster.json("ls", "/") if row["path"] in GROWN}
+
+    def test_a_grown_file_gets_its_new_size_and_keeps_its_mtime(self):
+        mtimes = self.listed("mtime_ms")
+        for path in GROWN:
+            self.cluster.cli("append", path, "-", stdin=b"new")
+        self.restore()
+        self.cluster.cli("--timeout", "60", "snapshot", "create", "/unshared", "/early")  # this also logs a size
+        wait_for("the new sizes", lambda: self.listed("size") == dict.fromkeys(GROWN, len(CONTENT) + 3), 60)
+        self.assertEqual(self.listed("mtime_ms"), mtimes)
+        self.assertEqual(self.read("/source"), CONTENT + b"new")
 
     def test_an_older_backup_can_be_restored_twice(self):
         self.cluster.cli("backup", f"{self.work}/newer")

@@ -1,0 +1,64 @@
+#include "master/backup/restored_sizes.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/log.h"
+#include "master/state/epoch.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr std::size_t kLengthsPerTurn = 4096, kSizesAtOnce = 16;
+constexpr Duration kBetweenLengths = 1ms, kSizesAgain = 10s;
+
+}  // namespace
+
+Task<> RestoredSizes::update() {
+  if (!std::exchange(collected_, true)) co_await collect();
+  if (executor_.now() < next_attempt_) co_return;
+  for (std::vector<InodeId> files(pending_.begin(), pending_.end()); !files.empty();) {
+    std::vector<Task<>> some;
+    for (; !files.empty() && some.size() < kSizesAtOnce; files.pop_back()) some.push_back(log_size(files.back()));
+    for (const Result<>& done : co_await all_of(std::move(some))) {
+      if (!done) log::write_limited(log::Level::warn, "size_not_restored", {{"why", done.error().text()}});
+    }
+  }
+  next_attempt_ = executor_.now() + kSizesAgain;
+}
+
+Task<> RestoredSizes::collect() {
+  for (ChunkHandle after;;) {
+    std::size_t left = kLengthsPerTurn;
+    state_.chunks().walk(after, [&](ChunkHandle handle, const Chunk& chunk) {
+      if (is_of_earlier_epoch(state_.epoch(), handle) && has_grown(handle, chunk)) pending_.insert(chunk.inode);
+      after = handle;
+      return --left > 0;
+    });
+    if (left > 0) co_return;
+    co_await executor_.sleep(kBetweenLengths);
+  }
+}
+
+bool RestoredSizes::has_grown(ChunkHandle handle, const Chunk& chunk) const {
+  const Inode* file = state_.names().inode(chunk.inode);
+  if (file == nullptr || chunk.sealed || chunk.shared() || state_.names().nameless_path(chunk.inode)) return false;
+  return std::ranges::any_of(servers_.all(), [&](const auto& server) {
+    const Held* held = servers_.held(server.first, handle);
+    return held != nullptr && held->length > 0 && chunk.index * state_.chunk_size() + held->length > file->size;
+  });
+}
+
+Task<> RestoredSizes::log_size(InodeId file) {
+  if (state_.check_changeable_file(file)) {
+    SetSizeOp op = co_await syncer_.sync(file, kChunksMax - 1);
+    op.overtaken_at_ns = SetSizeOp::kAlwaysOvertaken;  // also in a retry
+    const Inode* known = state_.names().inode(file);
+    if (known != nullptr && op.size > known->size) (void)co_await journal_.commit(op);
+  }
+  pending_.erase(file);
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,42 @@
+// RestoredSizes: logs the sizes of the files that grew after the backup.
+//
+// Listings and the S3 gateway rely on the logged size. With the size of the backup, they would cut off the newest
+// content. The mtimes stay (RestorePlanner::growth_op).
+//
+// Owned by confirm_epoch(); lives on its loop.
+#pragma once
+
+#include <set>
+
+#include "master/journal/journal.h"
+#include "master/layout/file_syncer.h"
+
+namespace gfs::master {
+
+class RestoredSizes {
+ public:
+  RestoredSizes(const MasterState& state, Journal& journal, const ServerTable& servers, FileSyncer& syncer,
+                Executor& executor)
+      : state_(state), journal_(journal), servers_(servers), syncer_(syncer), executor_(executor) {}
+
+  // The first call finds the files, and must follow the ReplicaSearch. Later calls occasionally retry those that could
+  // not be synced.
+  Task<> update();
+  bool has_pending() const { return !pending_.empty(); }
+
+ private:
+  Task<> collect();
+  bool has_grown(ChunkHandle handle, const Chunk& chunk) const;
+  Task<> log_size(InodeId file);
+
+  const MasterState& state_;
+  Journal& journal_;
+  const ServerTable& servers_;
+  FileSyncer& syncer_;
+  Executor& executor_;
+  bool collected_ = false;
+  Instant next_attempt_{};
+  std::set<InodeId> pending_;
+};
+
+}  // namespace gfs::master
