@@ -5,8 +5,8 @@
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "gossip/gossip_metrics.h"
+#include "master/backup/epoch_confirmation.h"
 #include "master/history_copier.h"
-#include "master/layout/epoch_confirmation.h"
 
 namespace gfs::master {
 

@@ -1,4 +1,4 @@
-#include "master/layout/epoch_confirmation.h"
+#include "master/backup/epoch_confirmation.h"
 
 namespace gfs::master {
 namespace {
