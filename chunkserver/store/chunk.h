@@ -121,6 +121,7 @@ struct Chunk {
   Lsn committed_lsn = 0;             // last mutation applied
   Lsn bulk_lsn = 0;                  // last applied mutation whose bytes are not in the journal ...
   Lsn data_synced_lsn = 0;           // ... and the last one that the data file has on the disk
+  Lsn durable_record_lsn = 0;        // the last DurableRecord, which may have failed
   std::uint64_t durable_length = 0;  // this much survives a power cut
   std::uint64_t hole_end = 0;        // zeros before this offset may be a gap that no record covers
 

@@ -60,8 +60,8 @@ Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through) {
   if (!chunk->name_durable) co_await sync_names(chunk);
   chunk->name_durable = true;
   chunk->data_synced_lsn = std::max(chunk->data_synced_lsn, through);
-  // Nobody waits for this record: if it is lost, the next start only compares more checksums.
-  core_.journal.append(DurableRecord{chunk->handle, through});
+  // Nothing waits for this record: as long as the bytes are unchanged, its loss only makes a start verify them.
+  chunk->durable_record_lsn = core_.journal.append(DurableRecord{chunk->handle, chunk->data_synced_lsn}).lsn;
 }
 
 Task<> ChunkSyncs::sync_names(Chunk* chunk) {
@@ -72,6 +72,13 @@ Task<> ChunkSyncs::sync_names(Chunk* chunk) {
     core_.break_down(synced.error());
     co_await fail(std::move(synced).error());
   }
+}
+
+// If this record fails too, so does the intent behind it.
+void ChunkSyncs::repeat_failed_durable_record(Chunk* chunk) {
+  if (chunk->durable_record_lsn == 0 || core_.journal.last_failed() < chunk->durable_record_lsn) return;
+  if (MUTANT("durable_record_not_repeated")) return;
+  chunk->durable_record_lsn = core_.journal.append(DurableRecord{chunk->handle, chunk->data_synced_lsn}).lsn;
 }
 
 Task<std::uint64_t> ChunkSyncs::sync_now(ChunkHandle handle) {

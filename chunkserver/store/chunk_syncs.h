@@ -25,6 +25,9 @@ class ChunkSyncs {
   Task<> sync_data(Chunk* chunk);
   Task<> sync_data_file(Chunk* chunk, Lsn through);
   Task<> sync_names(Chunk* chunk);
+  // Call directly before the intent of a mutation that changes synced bytes. Without the record of that sync, recovery
+  // would verify the earlier writes, find them changed, and drop them.
+  void repeat_failed_durable_record(Chunk* chunk);
 
  private:
   Task<std::uint64_t> sync_now(ChunkHandle handle);

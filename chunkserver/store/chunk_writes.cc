@@ -175,6 +175,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   intent.checksums = change.checksums;
   intent.carries_bytes = size > 0 && (alone || overlays || worth_carrying(*chunk, mutation));
   const std::shared_ptr<MutationJournal::Sequel> sequel = sequel_for(*chunk, mutation);
+  if (overwrites || cuts) syncs_.repeat_failed_durable_record(chunk);
   MutationJournal::Appended appended =
       core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{}, sequel);
 

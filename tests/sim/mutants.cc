@@ -298,6 +298,7 @@ const std::vector<Mutant>& mutants() {
       {"overwrite_ignores_overlay", kServer, "a block's checksum leaves out the overwrites in flight", "-", {"delay"}},
       {"overwrite_rides_earlier_sync", kServer, "an overwrite behind another one does not wait for a sync", "-",
        kPower},
+      {"durable_record_not_repeated", kServer, "bytes change although the record of their sync has failed", "-", kPower},
       {"log_padding_stays", kMaster, "a log segment keeps its zeros when the next one begins", "-", kMasterCrash},
       {"journal_padding_stays", kServer, "a journal segment keeps its zeros when the next one begins", "-", kPower},
       {"carried_sync_skipped", kServer, "a write that carries its sync is reported as synced without one", "-", kPower},

@@ -44,6 +44,23 @@ TEST_F(FailedSyncTest, C23_WhatTheNextProcessServesSurvivesPowerCut) {
   }
 }
 
+TEST_F(FailedSyncTest, SyncedBytesSurviveAFailedRecordOfTheirSync) {
+  for (const bool truncates : {false, true}) {
+    std::string expected(200'000, 'a');
+    fresh(1);
+    ASSERT_TRUE(adopt(kChunk, 1) && write(1, 0, expected));
+    platter->set_faults({.write_error = 1});
+    (void)sync();
+    platter->set_faults({});
+    ASSERT_TRUE(sync());
+    ASSERT_TRUE(truncates ? put(mutation_of(MutationKind::truncate, 1, 2, 100'000)) : write(2, 0, "b"));
+    expected = truncates ? expected.substr(0, 100'000) : expected.replace(0, 1, "b");
+    open();
+    EXPECT_EQ(info().length, expected.size());
+    EXPECT_TRUE(read_all() == expected);
+  }
+}
+
 #ifdef GFS_MUTANTS
 TEST_F(FailedSyncTest, TrustInThePageCacheIsNoticed) {
   const ScopedMutant bug("trust_page_cache");
