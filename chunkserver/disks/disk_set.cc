@@ -181,6 +181,7 @@ Task<> DiskSet::adopt(ChunkHandle handle, Version version, ServerId primary, boo
 
 Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   co_await takes_mutations(mutation.handle);
+  mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
   ChunkStore& store = store_of(mutation.handle);
   co_return co_await store.writes().write(std::move(mutation));
 }

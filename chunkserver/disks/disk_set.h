@@ -66,6 +66,9 @@ class DiskSet {
   // Moves replicas into quarantine if another disk has a newer one of the same chunk. `now`: the master's time.
   Task<> tidy(WallMs now);
 
+  // The level of the masters' log. The stores write newer formats only once it shows that no rollback can follow.
+  void set_log_level(std::uint32_t level) { log_level_ = level; }
+
   // How far the disks in use have come, for the master.
   std::vector<bus::DiskProgress> progress() const;
   // These disks are older than the master remembers: puts all their replicas in doubt, durably.
@@ -193,6 +196,7 @@ class DiskSet {
     int users = 0;
   };
   std::map<ChunkHandle, Arrival> coming_;
+  std::uint32_t log_level_ = 0;
   std::uint64_t probes_ = 0;
   std::uint64_t made_ = 0;
   bool tidy_due_ = false;  // a disk came back whose chunks may be on other disks by now

@@ -349,6 +349,7 @@ Task<bool> HeartbeatLoop::beat() {
   beat_time_.answered(endpoint_.executor().now() - sent);
   call_time_.answered(endpoint_.executor().now() - sent);
   heard(reply->now_ms);
+  disks_.set_log_level(reply->level);
   master_host_ = std::move(reply->host);
   learn(reply->masters);
   note_ends();

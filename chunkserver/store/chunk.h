@@ -20,6 +20,7 @@
 #include "chunkserver/format/chunk_format.h"
 #include "chunkserver/journal/index_page.h"
 #include "chunkserver/journal/journal_record.h"
+#include "chunkserver/store/holes.h"
 
 namespace gfs::chunkserver {
 
@@ -124,6 +125,7 @@ struct Chunk {
   Lsn durable_record_lsn = 0;        // the last DurableRecord, which may have failed
   std::uint64_t durable_length = 0;  // this much survives a power cut
   std::uint64_t hole_end = 0;        // zeros before this offset may be a gap that no record covers
+  Holes holes;                       // after the mutations in flight
 
   bool leaving = false;  // its files are being moved into or out of quarantine
   std::unique_ptr<Activity> activity;

@@ -233,6 +233,7 @@ void ChunkRegistry::commit_install(Chunk* chunk, const InstallRecord& install, A
   chunk->suspect = false;
   chunk->damaged = chunk->distrusted = false;
   chunk->checksums = install.checksums;
+  chunk->holes = {};
   if (chunk->records != records) core_.evicted.forget(chunk->handle);
   chunk->records = std::move(records);
   chunk->appended = !chunk->records.empty();

@@ -7,9 +7,9 @@
 //   the file. So after a crash of the process at any point, comparing checksums settles what happened (recovery.h).
 // * The journal carries the bytes of mutations up to 64 KiB (in a stream of appends without syncs: up to 16 KiB) and of
 //   all overwrites. An overwrite of bytes that are already on the disk waits until its record is on the disk, too. So a
-//   power cut never leaves synced bytes torn.
-// * Mutations of one chunk complete in the order in which they came. Appends overlap each other. So do overwrites that
-//   keep the chunk's length, in order to share a sync (overwrite_overlay.h). Any other mutation runs alone.
+//   power cut never leaves synced bytes torn. A write into a hole waits likewise, but its bytes are not carried (holes.h).
+// * Mutations of one chunk complete in the order in which they came. Appends and writes into holes overlap each other. So
+//   do overwrites that keep the chunk's length, in order to share a sync (overwrite_overlay.h). Any other one runs alone.
 // * If a mutation fails, those after it fail, too, and the chunk is as it was before them.
 // * Every read verifies each block that it touches.
 // * A chunk's first journal record after its metadata file was written must be on the disk before the mutation counts.

@@ -122,14 +122,19 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   const bool cuts = mutation.what == MutationKind::truncate;
   const bool puts = mutation.what == MutationKind::write || mutation.what == MutationKind::append;
   const bool overwrites = mutation.what == MutationKind::write && mutation.offset < activity.plan_length;
-  const bool overlays = overwrites && mutation.offset + size <= activity.plan_length;
-  const bool alone = !puts || (overwrites && !overlays);
-  if (alone || overlays != has_overlay(activity) || (overlays && !overlay_has_room(activity))) {
+  const bool fills = overwrites && mutation.may_fill_hole && !worth_carrying(*chunk, mutation) &&
+                     chunk->holes.contain(mutation.offset, size);
+  const bool overlays = overwrites && !fills && mutation.offset + size <= activity.plan_length;
+  const bool alone = !puts || (overwrites && !fills && !overlays);
+  const bool hole_unsynced =
+      fills && chunk->holes.newest() > chunk->data_synced_lsn && !MUTANT("fill_of_unsynced_hole");
+  if (alone || hole_unsynced || overlays != has_overlay(activity) || (overlays && !overlay_has_room(activity))) {
     co_await drained(chunk);
     activity.plan_length = chunk->length;
     activity.plan_tail = chunk->tail();
-    // Recovery could not settle these appends any more once the bytes have changed.
-    if ((overwrites || cuts) && chunk->bulk_unsynced()) co_await syncs_.sync_data(chunk);
+    // Recovery could not verify the earlier writes once their blocks have changed. A fill changes only those of the write
+    // that left its hole.
+    if (fills ? hole_unsynced : (overwrites || cuts) && chunk->bulk_unsynced()) co_await syncs_.sync_data(chunk);
   }
   if (activity.tail_garbage) {
     co_await drained(chunk);
@@ -179,6 +184,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   MutationJournal::Appended appended =
       core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{}, sequel);
 
+  chunk->holes.note(intent, appended.lsn, activity.plan_length);
   auto entry = std::make_shared<InFlight>();
   fill(*entry, intent, appended.lsn);
   entry->change = std::move(change);
@@ -201,7 +207,9 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
 
   Result<> done = co_await std::move(appended.written).outcome();
   if (done && overwrites) {
-    done = co_await wait_to_overwrite(chunk, appended.lsn, mutation.offset).outcome();
+    if (fills) PROBE("a write filled a hole");
+    if (!fills || !MUTANT("fill_before_its_record"))
+      done = co_await wait_to_overwrite(chunk, appended.lsn, mutation.offset).outcome();
   } else if (done && (cuts || !chunk->marked())) {
     done = co_await syncs_.sync_journal(chunk, appended.lsn).outcome();
   }
@@ -216,8 +224,8 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
     }
     const bool small = mutation.what == MutationKind::append && size <= kCarriedMax;
     if (puts && small) done = co_await put_appended(chunk, mutation.offset, mutation.bytes).outcome();
-    if (overwrites) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
-    if (puts && !small && !overwrites) {
+    if (overwrites && !fills) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
+    if (fills || (puts && !small && !overwrites)) {
       done = co_await core_.put_new_bytes(chunk, mutation.offset, mutation.bytes).outcome();
       if (MUTANT("direct_counts_as_synced")) entry->bulk = false;
     }
@@ -400,6 +408,7 @@ void ChunkWrites::roll_back(Chunk* chunk, const Error& cause) {
   activity.plan_lsn = chunk->committed_lsn;
   activity.plan_length = chunk->length;
   activity.plan_tail = chunk->tail();
+  chunk->holes = {};
   if (chunk->copy) chunk->copy->own.clear();
   log::warn("mutation_failed",
             {{"chunk", chunk->handle}, {"serial", failed.front()->serial}, {"reason", cause.text()}});

@@ -6,6 +6,7 @@
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/probe.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
@@ -259,6 +260,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
   }
   ChunkUse use(chunk);
   std::size_t lost = 0;
+  std::vector<const IntentRecord*> lost_fills;
   for (Tail& tail : tails) {
     if (auto* adopt = std::get_if<AdoptRecord>(&tail.record)) {
       chunk->version = adopt->version;
@@ -266,13 +268,15 @@ Task<> Recovery::settle(ChunkHandle handle) {
       chunk->serial = Serial{};
     } else if (auto* install = std::get_if<InstallRecord>(&tail.record)) {
       lost = 0;
+      lost_fills.clear();
       if (install->created) {
         co_await settle_fork(chunk, tail.lsn, std::move(*install));
         continue;
       }
       co_await settle_install(chunk, tail.lsn, std::move(*install), tail.lsn <= durable);
     } else if (auto* intent = std::get_if<IntentRecord>(&tail.record)) {
-      if (lost > 0 || !co_await settle_intent(chunk, tail.lsn, std::move(*intent), tail.lsn <= durable)) ++lost;
+      if (lost > 0 || !co_await settle_intent(chunk, tail.lsn, *intent, tail.lsn <= durable)) ++lost;
+      if (lost > 0 && fills_hole(*intent)) lost_fills.push_back(intent);
     }
   }
   if (lost > 0) log::warn("intents_not_applied", {{"chunk", handle}, {"count", lost}, {"length", chunk->length}});
@@ -281,6 +285,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
     const std::uint64_t size = co_await (*file)->size();
     if (size > chunk->length) co_await (*file)->truncate(chunk->length);
   }
+  if (file && !lost_fills.empty() && !MUTANT("torn_fill_stays")) co_await undo_fills(chunk, std::move(lost_fills));
   // Bytes that are only in the page cache are not durable; the next sync covers them.
   if (chunk->committed_lsn > chunk->data_synced_lsn) chunk->bulk_lsn = chunk->committed_lsn;
   for (std::uint32_t block : touched_[handle]) {
@@ -313,6 +318,19 @@ Task<bool> Recovery::settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, b
     touched_[chunk->handle].insert(intent.first_block + i);
   }
   co_return true;
+}
+
+// The zeros are synced, because the next record of the chunk makes these intents void.
+Task<> Recovery::undo_fills(Chunk* chunk, std::vector<const IntentRecord*> fills) {
+  PROBE("recovery undid a write into a hole");
+  const Bytes zeros = Bytes::of(std::string(kFragmentMax, '\0'));
+  for (const IntentRecord* fill : fills) {
+    if (fill->offset + fill->size > chunk->length) continue;
+    // If this fails, the verification of the blocks reports the damage.
+    (void)co_await store_.core_.put_bytes(chunk, fill->offset, zeros.slice(0, fill->size)).outcome();
+    for (std::uint32_t i = 0; i < fill->checksums.size(); ++i) touched_[chunk->handle].insert(fill->first_block + i);
+  }
+  if (!MUTANT("undone_fill_not_synced")) co_await store_.syncs_.sync_data(chunk);
 }
 
 Task<> Recovery::settle_install(Chunk* chunk, Lsn lsn, InstallRecord install, bool durable) {

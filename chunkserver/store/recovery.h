@@ -9,8 +9,9 @@
 // * an intent that a later record of the chunk skips (`previous`) had failed;
 // * an intent that a DurableRecord covers is in the data file;
 // * an intent that carries its bytes is written again, if the chunk reaches its offset;
-// * any other intent is an append: it counts if all of its blocks verify. The first one that does not ends the chunk
-//   there: the later ones were never acknowledged, or a power cut took the bytes before them;
+// * any other intent extends the chunk or fills a hole: it counts if all of its blocks verify. The first one that does not
+//   is lost with all later ones, which were never acknowledged, or follow bytes that a power cut took. The holes of lost
+//   intents get their zeros back;
 // * what is not known to be on the disk is written again, here and in the journal: after a failed sync it may be in the
 //   machine's memory alone, where no later sync would find it;
 // * a truncation, or a copy that took effect, was on the disk before any later record: only the last one is repeated;
@@ -84,6 +85,7 @@ class Recovery {
   Task<> settle_all();
   Task<> settle(ChunkHandle handle);
   Task<bool> settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, bool durable);
+  Task<> undo_fills(Chunk* chunk, std::vector<const IntentRecord*> fills);
   Task<> settle_install(Chunk* chunk, Lsn lsn, InstallRecord install, bool durable);
   Task<> settle_fork(Chunk* chunk, Lsn lsn, InstallRecord fork);
   Task<bool> append_is_there(Chunk* chunk, const IntentRecord& intent);

@@ -59,7 +59,7 @@ class StoreCore {
 
   // Writes to the chunk's data file.
   Task<> put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
-  // The same for bytes beyond the chunk's end, which may bypass the page cache.
+  // The same for bytes beyond the chunk's end or in a hole, which may bypass the page cache.
   Task<> put_new_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
 
   Executor& executor;

@@ -243,6 +243,7 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
   if (reply.known) (void)co_await disks_.note(ask.server, ask.progress, now).outcome();
   fill_position(reply);
   reply.host = host_;
+  reply.level = state_.level();
   if (masters_) reply.masters = masters_();
   if (reply.known && ask.leaving) log::info("server_left", {{"server", ask.server}});
   co_return reply;

@@ -186,7 +186,7 @@ void each_example_message(Visit&& visit) {
                                       progress,
                                       1767225600456});
   visit("server.heartbeat.reply",
-        Heartbeat::Reply{false, 1, 200, 1767225600123, 2, 0xfeedbeef, "10.0.0.1", {"tcp://127.0.0.1:7500"}});
+        Heartbeat::Reply{false, 1, 200, 1767225600123, 2, 0xfeedbeef, "10.0.0.1", {"tcp://127.0.0.1:7500"}, 7});
   visit(
       "server.report_chunks",
       ReportChunks{

@@ -45,6 +45,7 @@ class FakeMaster {
   Task<bus::ReportWritten::Reply> report_written(bus::ReportWritten ask, bus::Caller caller);
 
   ClusterId cluster;
+  std::uint32_t level = 7;  // of its log
   std::map<ServerId, bus::RegisterServer> servers;
   std::map<ServerId, bus::Peer> peers;
   std::vector<bus::ReportChunks> reports;

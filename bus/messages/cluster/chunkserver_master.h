@@ -73,7 +73,8 @@ struct Heartbeat {
     std::uint32_t check = 0;
     std::string host = {};                  // as in Hello::Reply
     std::vector<std::string> masters = {};  // as in Hello::Reply: the group may have grown
-    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters);
+    std::uint32_t level = 0;                // of the log, which `upgrade finalize` raises; 0: an older master
+    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level);
   };
   // How fast a member (or the sender itself) carries out the orders of the sender as primary: the median of the last
   // times.

@@ -4,6 +4,7 @@
 
 #include "bus/messages/cluster/garbage_collection.h"
 #include "chunkserver/disks/disk_label.h"
+#include "chunkserver/store/chunk_writes.h"
 #include "tests/chunkserver/server_fixture.h"
 
 namespace gfs::chunkserver {
@@ -80,6 +81,23 @@ class DisksTest : public ServerTest {
     return error;
   }
 };
+
+TEST_F(DisksTest, TheJournalCarriesAFillUntilTheUpgradeIsFinal) {
+  start_with(1, 1);
+  const std::string part(std::size_t{2} * kBlockSize, 'p');
+  const auto journal_has_part = [&] {
+    return std::ranges::any_of(disk(0, 0).files(), [&](const std::string& path) {
+      return path.starts_with("journal/") && disk(0, 0).read_now(path).value_or("").contains(part);
+    });
+  };
+  for (const std::uint32_t level : {kLevelOfHoleFills, kLevelOfHoleFills - 1}) {
+    master.level = level;
+    world.run_for(2s);
+    chunk = ChunkHandle{level};
+    ASSERT_TRUE(configure(1, {0}, true) && write({0}, 1, part.size(), "end") && write({0}, 1, 0, part));
+    EXPECT_EQ(journal_has_part(), level < kLevelOfHoleFills);
+  }
+}
 
 TEST_F(DisksTest, NewChunksGoToTheDiskWithMostRoom) {
   start_with(1, 3);

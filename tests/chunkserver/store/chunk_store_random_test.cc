@@ -16,6 +16,8 @@
 namespace gfs::chunkserver {
 namespace {
 
+constexpr std::uint64_t kBlocksWritten = std::uint64_t{2} * kBlockSize;  // too large for the journal to carry
+
 struct Model {
   std::string text;
   bool sealed = false;
@@ -70,6 +72,13 @@ class RandomTest : public StoreTest {
     sequence = 0;
     now_ms = 1000;
     ASSERT_TRUE(adopt(kChunk, 1));
+  }
+  // An offset for a write of whole blocks: in a hole if there is one, and otherwise so that it leaves one.
+  static std::uint64_t whole_blocks_in(const std::string& text) {
+    for (std::uint64_t offset = 0; offset + kBlocksWritten <= text.size(); offset += kBlockSize) {
+      if (text.find_first_not_of('\0', offset) >= offset + kBlocksWritten) return offset;
+    }
+    return std::uint64_t{blocks_of(text.size())} * kBlockSize + 2 * kBlocksWritten;
   }
   Step mutate(const Model& before) {
     Step step;
@@ -132,6 +141,11 @@ class RandomTest : public StoreTest {
       step.name = "write";
       std::string put = text;
       mutation.offset = random.below(length + (before.sealed ? 0 : random.chance(0.3) ? 100000 : 1));
+      mutation.may_fill_hole = true;
+      if (!before.sealed && random.chance(0.4)) {
+        put = text_of(random, kBlocksWritten);
+        mutation.offset = whole_blocks_in(before.text);
+      }
       if (before.sealed) put.resize(std::min(put.size(), length - mutation.offset));
       put_into(after.text, mutation.offset, put);
       mutation.bytes = Bytes::of(put);

@@ -4,6 +4,7 @@ import random
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from urllib.parse import quote
 from xml.etree import ElementTree
 
@@ -174,6 +175,18 @@ class Multipart(BucketCase):
         self.assert_completes(upload, parts, bodies)
         self.assertEqual(self.complete(upload, parts), etag_of_parts(bodies), "a retry gets the same reply")
         self.assertEqual((self.head("a/b")["Metadata"], self.uploads()), (HEADERS["Metadata"], []))
+
+    def test_a_part_that_arrives_late_is_not_journaled(self):
+        def journaled():
+            servers = (Path(server.directory) for server in self.cluster.chunkservers)
+            return sum(file.stat().st_size for server in servers for file in server.glob("journal/*"))
+
+        upload, bodies = self.begin("key"), [random.randbytes(PART) for _ in range(3)]
+        first, third = self.part(upload, 1, bodies[0]), self.part(upload, 3, bodies[2])
+        before = journaled()
+        second = self.part(upload, 2, bodies[1])
+        self.assertLess(journaled() - before, PART)
+        self.assert_completes(upload, [first, second, third], bodies)
 
     def test_irregular_parts(self):
         for name, sent, used in (("unequal", [(1, PART), (2, PART + 9), (3, 1)], [1, 2, 3]),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client_cli/client/cluster/fragments.h"
 #include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim::guarantees {
@@ -87,7 +88,10 @@ Task<> ObjectUsers::upload(std::string key) {
   const s3::HttpResponse created = co_await send(create);
   const std::string target = path_of(key) + "?uploadId=" + elements_of(created.body, "UploadId").at(0);
   const auto part_target = [&](std::uint64_t number) { return fmt::format("{}&partNumber={}", target, number); };
-  const std::uint64_t count = random_.between(1, 3), size = Gateways::kPartMin + any_size();
+  // Parts of whole blocks fill the holes that later parts leave.
+  const std::uint64_t count = random_.between(1, 3);
+  const std::uint64_t size =
+      random_.chance(0.3) ? random_.between(2, 3) * client::kBlockSize : Gateways::kPartMin + any_size();
   TaskGroup stragglers;
   std::vector<Task<>> parts;
   std::string whole, digests, listed;
@@ -130,7 +134,14 @@ Task<> ObjectUsers::upload_part(std::string target, std::string body, TaskGroup&
     slow.stall = random_.jitter(allow_for(site_.plan(), 400ms, 20));
     stragglers.spawn(send_flawed(std::move(slow)));
   }
-  const S3Request request{"PUT", target, {}, body};
+  S3Request request{"PUT", target, {}, body};
+  if (random_.chance(0.2)) {
+    const S3Request source{"PUT", path_of(fmt::format("sources/{}", ++names_)), {}, "<" + body + ">"};
+    (void)co_await send(source);
+    request.body.clear();
+    request.headers = {{"x-amz-copy-source", source.target},
+                       {"x-amz-copy-source-range", fmt::format("bytes=1-{}", body.size())}};
+  }
   if (!co_await send(request).outcome() || random_.chance(0.1)) (void)co_await send(request);
   if (random_.chance(0.2)) co_await send_flawed(other());
 }
