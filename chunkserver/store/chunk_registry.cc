@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "base/mutant.h"
+#include "base/probe.h"
 
 namespace gfs::chunkserver {
 
@@ -204,6 +205,7 @@ void ChunkRegistry::cool_down(std::size_t most, const Chunk* spared) {
 }
 
 void ChunkRegistry::damage(Chunk* chunk, std::uint32_t block, std::string reason) {
+  PROBE("a damaged block was found");
   ++chunk->damages;
   if (chunk->damaged) return;
   chunk->damaged = true;

@@ -5,6 +5,7 @@ import hashlib
 import json
 import tempfile
 from collections.abc import Iterator
+from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
@@ -30,12 +31,13 @@ def clients(name: str) -> Iterator[list[Any]]:
 
 
 def put_in_parts(gateways: list[Any], place: dict[str, str], data: bytes) -> None:
-    """Uses the gateways in turn."""
+    """Uses the gateways in turn. After the first part it goes backwards, so that the parts fill holes."""
     upload = place | {"UploadId": gateways[0].create_multipart_upload(**place)["UploadId"]}
-    parts = []
-    for number, start in enumerate(range(0, len(data), PART), 1):
+    parts, starts = [], list(enumerate(range(0, len(data), PART), 1))
+    for number, start in starts[:1] + starts[:0:-1]:
         reply = gateways[number % 2].upload_part(**upload, PartNumber=number, Body=data[start:start + PART])
         parts.append({"PartNumber": number, "ETag": reply["ETag"]})
+    parts.sort(key=itemgetter("PartNumber"))
     gateways[0].complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
 
 

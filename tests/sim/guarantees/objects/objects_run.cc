@@ -1,6 +1,7 @@
 #include "tests/sim/guarantees/objects/objects_run.h"
 
 #include "tests/sim/cluster/hardware.h"
+#include "tests/sim/guarantees/objects/interrupted_upload.h"
 #include "tests/sim/guarantees/objects/object_users.h"
 #include "tests/sim/guarantees/writers.h"
 #include "tests/sim/site/inspections.h"
@@ -55,6 +56,7 @@ Task<std::uint64_t> store_objects(Stage& stage) {
     for (int i = 0; i < kBucketUsers; ++i) running.spawn(use_bucket(stage, users));
     co_await disturb_gateways(stage, gateways);
     co_await running.idle();
+    if (round == 0) co_await upload_across_power_cut(stage, gateways, create.target + "/interrupted");
   }
   co_await stage.op.pause(25s);  // late reports of primaries must not change an ETag
   std::uint64_t events = 0;
