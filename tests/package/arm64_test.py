@@ -56,5 +56,15 @@ class Arm64(unittest.TestCase):
         self.assertIn("bookworm", self.emulate(*cli, "cat", "/first"))
 
 
+class Linking(unittest.TestCase):
+    def test_the_same_libraries_are_shared_as_on_this_machine(self):
+        def needed(path):
+            names = subprocess.check_output(["patchelf", "--print-needed", path], text=True).split()
+            return {name for name in names if not name.startswith("ld-linux")}
+
+        for file in ("bin/gfs-cli", "lib/libgfs.so.0"):
+            self.assertEqual(needed(ROOT / "build/package-arm64" / file), needed(ROOT / "build/package" / file), file)
+
+
 if __name__ == "__main__":
     main()
