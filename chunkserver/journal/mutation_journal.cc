@@ -49,6 +49,11 @@ Task<> MutationJournal::sync() {
   co_await std::move(done);
 }
 
+Task<> MutationJournal::sync_all_after(Lsn lsn) {
+  co_await sync();
+  if (last_failed_ > lsn) co_await fail(Code::io_error, "record {} could not be written to the journal", last_failed_);
+}
+
 Task<Lsn> MutationJournal::roll() {
   if (broken_) co_await fail(*broken_);
   Future<Lsn> rolled = rolled_.wait();

@@ -48,8 +48,10 @@ class MutationJournal {
   // `bytes`: for an intent that carries its bytes.
   Appended append(const JournalRecord& record, Bytes bytes = {}, std::shared_ptr<Sequel> sequel = {});
 
-  // Returns when everything appended before the call is on the disk.
+  // Returns when everything appended before the call is on the disk, except records that could not be written.
   Task<> sync();
+  // The same, but fails with io_error if a record after `lsn` could not be written.
+  Task<> sync_all_after(Lsn lsn);
 
   // Begins a new segment for all later records. Returns the last lsn of the old one, once that is on the disk.
   Task<Lsn> roll();

@@ -125,7 +125,7 @@ struct Chunk {
   Lsn durable_record_lsn = 0;        // the last DurableRecord, which may have failed
   std::uint64_t durable_length = 0;  // this much survives a power cut
   std::uint64_t hole_end = 0;        // zeros before this offset may be a gap that no record covers
-  Holes holes;                       // after the mutations in flight
+  Holes holes;
 
   bool leaving = false;  // its files are being moved into or out of quarantine
   std::unique_ptr<Activity> activity;

@@ -266,6 +266,7 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   install.sealed = target.state.sealed;
   install.checksums = std::move(target.checksums);
   install.records_size = static_cast<std::uint32_t>(records.size());
+  syncs_.repeat_failed_durable_record(chunk);
   MutationJournal::Appended appended = core_.journal.append(install, records);
   chunk->lsn = appended.lsn;
   // In the same batch: otherwise a crash could leave a damaged replica that counts as sound.

@@ -30,12 +30,14 @@ Task<> ChunkRepairs::doubt_all() {
     co_await core_.usable();
     const std::vector<ChunkHandle> handles = chunks_.handles(at, kAtOnce);
     looked = handles.size();
+    const Lsn before = core_.journal.last();
     for (const ChunkHandle handle : handles) {
       at = handle;
       Chunk* chunk = chunks_.look_up(handle);
-      if (chunk->version.value != 0 && !chunk->suspect) chunks_.suspect(chunk);
+      // A chunk that is in doubt already may lack its record, if an earlier call has failed.
+      if (chunk->version.value != 0) chunks_.suspect(chunk);
     }
-    Result<> synced = co_await core_.journal.sync().outcome();
+    Result<> synced = co_await core_.journal.sync_all_after(before).outcome();
     if (core_.journal.broken()) core_.break_down(*core_.journal.broken());
     co_await std::move(synced);
   }

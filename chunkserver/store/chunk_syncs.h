@@ -25,7 +25,7 @@ class ChunkSyncs {
   Task<> sync_data(Chunk* chunk);
   Task<> sync_data_file(Chunk* chunk, Lsn through);
   Task<> sync_names(Chunk* chunk);
-  // Call directly before the intent of a mutation that changes synced bytes. Without the record of that sync, recovery
+  // Call directly before the record of a mutation or copy that changes synced bytes. Without the record of that sync, recovery
   // would verify the earlier writes, find them changed, and drop them.
   void repeat_failed_durable_record(Chunk* chunk);
 

@@ -28,6 +28,14 @@ bool worth_carrying(const Chunk& chunk, const Mutation& mutation) {
   return mutation.bytes.size() <= (streams ? kAlwaysCarriedMax : kCarriedMax);
 }
 
+// Whether a mutation in flight changes a block of the range.
+bool is_changing(const Activity& activity, std::uint64_t offset, std::uint64_t size) {
+  return std::ranges::any_of(activity.in_flight, [&](const std::shared_ptr<InFlight>& entry) {
+    const BlockChange& change = entry->change;
+    return change.first < blocks_of(offset + size) && change.first + change.checksums.size() > offset / kBlockSize;
+  });
+}
+
 // Checks that do not depend on the chunk's state.
 Result<> check_form(const Mutation& mutation) {
   const std::uint64_t size = mutation.bytes.size();
@@ -68,6 +76,8 @@ void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
   chunk->checksums.resize(blocks_of(change.length));
   std::copy(change.checksums.begin(), change.checksums.end(), chunk->checksums.begin() + change.first);
   if (entry.what == MutationKind::write && entry.record.offset > chunk->length) chunk->hole_end = entry.record.offset;
+  if (entry.what == MutationKind::write)
+    chunk->holes.note_write(entry.record.offset, entry.record.size, entry.lsn, chunk->length);
   chunk->hole_end = std::min(chunk->hole_end, change.length);
   chunk->length = change.length;
   chunk->durable_length = std::min(chunk->durable_length, change.length);
@@ -86,6 +96,7 @@ void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
     core_.evicted.note_sealed(chunk->handle, chunk->records);
   } else if (entry.what == MutationKind::truncate) {
     chunk->records.note_truncation(entry.record.time_ms);
+    chunk->holes = {};
   }
 }
 
@@ -95,6 +106,20 @@ Task<> ChunkWrites::cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn) {
   std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
   co_await file->truncate(length);
   co_await syncs_.sync_data_file(chunk, lsn);
+}
+
+// The zeros are synced, because the chunk's next record makes the intent of the undone write void.
+Task<> ChunkWrites::clear_blocks(Chunk* chunk, std::vector<std::uint32_t> blocks) {
+  if (blocks.empty() || MUTANT("torn_fill_stays")) co_return;
+  const Bytes zeros = Bytes::of(std::string(kBlockSize, '\0'));
+  for (const std::uint32_t block : blocks) {
+    const std::uint64_t begin = std::uint64_t{block} * kBlockSize;
+    if (co_await core_.put_bytes(chunk, begin, zeros).outcome()) continue;
+    // A full disk has room only for the pages that the undone write has reached.
+    for (std::uint64_t page = 0; page < kBlockSize; page += kDirectUnit)
+      (void)co_await core_.put_bytes(chunk, begin + page, zeros.slice(0, kDirectUnit)).outcome();
+  }
+  if (!MUTANT("undone_fill_not_synced")) co_await syncs_.sync_data(chunk);
 }
 
 Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
@@ -122,8 +147,10 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   const bool cuts = mutation.what == MutationKind::truncate;
   const bool puts = mutation.what == MutationKind::write || mutation.what == MutationKind::append;
   const bool overwrites = mutation.what == MutationKind::write && mutation.offset < activity.plan_length;
-  const bool fills = overwrites && mutation.may_fill_hole && !worth_carrying(*chunk, mutation) &&
-                     chunk->holes.contain(mutation.offset, size);
+  const bool may_fill = overwrites && mutation.may_fill_hole && !worth_carrying(*chunk, mutation);
+  // The holes are those of the committed state, which a mutation in flight may be about to change.
+  if (may_fill && is_changing(activity, mutation.offset, size)) co_await drained(chunk);
+  const bool fills = may_fill && chunk->holes.contain(mutation.offset, size);
   const bool overlays = overwrites && !fills && mutation.offset + size <= activity.plan_length;
   const bool alone = !puts || (overwrites && !fills && !overlays);
   const bool hole_unsynced =
@@ -184,7 +211,6 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   MutationJournal::Appended appended =
       core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{}, sequel);
 
-  chunk->holes.note(intent, appended.lsn, activity.plan_length);
   auto entry = std::make_shared<InFlight>();
   fill(*entry, intent, appended.lsn);
   entry->change = std::move(change);
@@ -229,6 +255,8 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
       done = co_await core_.put_new_bytes(chunk, mutation.offset, mutation.bytes).outcome();
       if (MUTANT("direct_counts_as_synced")) entry->bulk = false;
     }
+    if (overwrites && !done)
+      (void)co_await clear_blocks(chunk, chunk->holes.blocks_in(mutation.offset, size)).outcome();
     if (cuts) done = co_await cut_file(chunk, entry->change.length, appended.lsn).outcome();
   }
   if (!done) entry->failed = done.error();
@@ -408,7 +436,6 @@ void ChunkWrites::roll_back(Chunk* chunk, const Error& cause) {
   activity.plan_lsn = chunk->committed_lsn;
   activity.plan_length = chunk->length;
   activity.plan_tail = chunk->tail();
-  chunk->holes = {};
   if (chunk->copy) chunk->copy->own.clear();
   log::warn("mutation_failed",
             {{"chunk", chunk->handle}, {"serial", failed.front()->serial}, {"reason", cause.text()}});

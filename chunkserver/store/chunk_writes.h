@@ -54,6 +54,8 @@ class ChunkWrites {
   // For Recovery.
   void commit(Chunk* chunk, InFlight& entry);
   Task<> cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn);
+  // Undoes a write into a hole. The caller verifies the blocks afterwards, because some may not have been written.
+  Task<> clear_blocks(Chunk* chunk, std::vector<std::uint32_t> blocks);
 
  private:
   Task<std::uint64_t> write_now(Mutation mutation);

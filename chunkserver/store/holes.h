@@ -1,7 +1,7 @@
 // Holes: the blocks of a chunk that a write beyond its end has skipped, and that nothing has been written to since.
 //
-// A write into a hole destroys nothing, so the journal need not carry its bytes: if a crash tears it, recovery writes the
-// zeros back. This knowledge is only in memory. Forgetting a hole is always safe, because it is then overwritten like data.
+// A write into a hole destroys nothing, so the journal need not carry its bytes: if it is torn, the zeros are written
+// back. This knowledge is only in memory. Forgetting a hole is always safe, because it is then overwritten like data.
 //
 // Pure.
 #pragma once
@@ -19,11 +19,13 @@ inline bool fills_hole(const IntentRecord& intent) {
 
 class Holes {
  public:
-  // Notes a mutation when it takes its place in the order. `length`: that of the chunk before it.
-  void note(const IntentRecord& intent, Lsn lsn, std::uint64_t length);
+  // Notes a committed write. `length`: that of the chunk before it.
+  void note_write(std::uint64_t offset, std::uint64_t size, Lsn lsn, std::uint64_t length);
   // Whether the range consists of whole blocks in holes.
   bool contain(std::uint64_t offset, std::uint64_t size) const;
-  // The last mutation that has left a hole.
+  // The blocks in holes that the range touches.
+  std::vector<std::uint32_t> blocks_in(std::uint64_t offset, std::uint64_t size) const;
+  // The last write that has left a hole.
   Lsn newest() const { return newest_; }
 
  private:

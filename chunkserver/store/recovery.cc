@@ -285,7 +285,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
     const std::uint64_t size = co_await (*file)->size();
     if (size > chunk->length) co_await (*file)->truncate(chunk->length);
   }
-  if (file && !lost_fills.empty() && !MUTANT("torn_fill_stays")) co_await undo_fills(chunk, std::move(lost_fills));
+  if (file && !lost_fills.empty()) co_await undo_fills(chunk, std::move(lost_fills));
   // Bytes that are only in the page cache are not durable; the next sync covers them.
   if (chunk->committed_lsn > chunk->data_synced_lsn) chunk->bulk_lsn = chunk->committed_lsn;
   for (std::uint32_t block : touched_[handle]) {
@@ -320,17 +320,19 @@ Task<bool> Recovery::settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, b
   co_return true;
 }
 
-// The zeros are synced, because the next record of the chunk makes these intents void.
+// The write may have been acknowledged, and lost by a failed sync. Unlike a chunk that is too short, the zeros would
+// look valid to a reader, so the replica is in doubt.
 Task<> Recovery::undo_fills(Chunk* chunk, std::vector<const IntentRecord*> fills) {
   PROBE("recovery undid a write into a hole");
-  const Bytes zeros = Bytes::of(std::string(kFragmentMax, '\0'));
+  std::vector<std::uint32_t> blocks;
   for (const IntentRecord* fill : fills) {
     if (fill->offset + fill->size > chunk->length) continue;
-    // If this fails, the verification of the blocks reports the damage.
-    (void)co_await store_.core_.put_bytes(chunk, fill->offset, zeros.slice(0, fill->size)).outcome();
-    for (std::uint32_t i = 0; i < fill->checksums.size(); ++i) touched_[chunk->handle].insert(fill->first_block + i);
+    for (std::uint32_t i = 0; i < fill->checksums.size(); ++i) blocks.push_back(fill->first_block + i);
   }
-  if (!MUTANT("undone_fill_not_synced")) co_await store_.syncs_.sync_data(chunk);
+  touched_[chunk->handle].insert(blocks.begin(), blocks.end());
+  co_await store_.writes_.clear_blocks(chunk, std::move(blocks));
+  chunk->suspect = true;
+  suspects_.insert(chunk->handle);
 }
 
 Task<> Recovery::settle_install(Chunk* chunk, Lsn lsn, InstallRecord install, bool durable) {
@@ -417,6 +419,7 @@ Task<bool> Recovery::append_is_there(Chunk* chunk, const IntentRecord& intent) {
 // Durable before the store answers anything. A chunk without a replica has lost nothing, because records that create a
 // chunk are synced.
 Task<> Recovery::note_suspects() {
+  const Lsn before = store_.core_.journal.last();
   for (ChunkHandle handle : suspects_) {
     Chunk* found = store_.chunks_.look_up(handle);
     if (found == nullptr) continue;
@@ -427,7 +430,7 @@ Task<> Recovery::note_suspects() {
       store_.chunks_.suspect(chunk);
     }
   }
-  co_await store_.core_.journal.sync();
+  co_await store_.core_.journal.sync_all_after(before);
 }
 
 // Removes files of copies and forks that did not take effect, or whose blocks are in the data file now.

@@ -11,7 +11,7 @@
 // * an intent that carries its bytes is written again, if the chunk reaches its offset;
 // * any other intent extends the chunk or fills a hole: it counts if all of its blocks verify. The first one that does not
 //   is lost with all later ones, which were never acknowledged, or follow bytes that a power cut took. The holes of lost
-//   intents get their zeros back;
+//   intents get their zeros back, and put the chunk in doubt;
 // * what is not known to be on the disk is written again, here and in the journal: after a failed sync it may be in the
 //   machine's memory alone, where no later sync would find it;
 // * a truncation, or a copy that took effect, was on the disk before any later record: only the last one is repeated;

@@ -1,6 +1,7 @@
 // All operations on a chunk in random order, with process and power failures in between, compared with a model that
 // remembers every requested state:
-// * after a crash of the process, the chunk is in the last acknowledged state, or a later requested one;
+// * after a crash of the process, the chunk is in the last acknowledged state, or a later requested one, and is in
+//   doubt only if a write into a hole was interrupted;
 // * after a power cut the same holds, unless the chunk is in doubt; then it is in one of the states since the last
 //   sync, or reports bad blocks, which were written since the last sync;
 // * acknowledged promises and adoptions always hold.
@@ -143,6 +144,7 @@ class RandomTest : public StoreTest {
       mutation.offset = random.below(length + (before.sealed ? 0 : random.chance(0.3) ? 100000 : 1));
       mutation.may_fill_hole = true;
       if (!before.sealed && random.chance(0.4)) {
+        step.name = "whole blocks";
         put = text_of(random, kBlocksWritten);
         mutation.offset = whole_blocks_in(before.text);
       }
@@ -309,7 +311,11 @@ class RandomTest : public StoreTest {
         if (power && dies) ++whole;
         continue;
       }
-      ASSERT_TRUE(power && dies);
+      ASSERT_TRUE(dies);
+      if (!power) {
+        ASSERT_TRUE(names.contains("whole blocks"));
+        ASSERT_TRUE(seen->bad.empty() && is >= answered);
+      }
       ++suspects;
       if (seen->bad.empty()) {
         // A promise may be newer than the bytes, so the state as a whole is not in the history.

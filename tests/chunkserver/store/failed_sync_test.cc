@@ -61,6 +61,17 @@ TEST_F(FailedSyncTest, SyncedBytesSurviveAFailedRecordOfTheirSync) {
   }
 }
 
+TEST_F(FailedSyncTest, DoubtIsNotReportedUntilItIsOnTheDisk) {
+  fresh(1);
+  ASSERT_TRUE(adopt(kChunk, 1) && write(1, 0, "text") && sync());
+  platter->set_faults({.write_error = 1});
+  EXPECT_FALSE(world.run(store().repairs().doubt_all()));
+  platter->set_faults({});
+  ASSERT_TRUE(world.run(store().repairs().doubt_all()));
+  open();
+  EXPECT_TRUE(info().suspect);
+}
+
 #ifdef GFS_MUTANTS
 TEST_F(FailedSyncTest, TrustInThePageCacheIsNoticed) {
   const ScopedMutant bug("trust_page_cache");

@@ -127,11 +127,38 @@ TEST_F(HoleFills, AFillDoesNotUndoTheWriteThatLeftItsHole) {
   expect_state_from(2);
 }
 
+TEST_F(HoleFills, AReplicaThatLostAnAcknowledgedFillIsInDoubt) {
+  begin(1);
+  ASSERT_TRUE(put(piece_at(kPiece)) && put(piece_at(0)));
+  ASSERT_TRUE(platter->flip_bit(data_path(kChunk), 5, 0));
+  crash(false);
+  EXPECT_TRUE(info().suspect);
+  ASSERT_TRUE(promise(2));
+  crash(false);
+  EXPECT_TRUE(info().suspect);
+}
+
+TEST_F(HoleFills, AFullDiskLeavesTheHoleAsItWas) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE(seed);
+    begin(seed);
+    ASSERT_TRUE(put(piece_at(2 * kPiece)) && sync());
+    const Mutation piece = seed % 2 == 0 ? piece_at(0) : piece_at(1, kBlockSize / 2);
+    platter->set_capacity(platter->used() + piece.bytes.size() - 4096);
+    for (int attempt = 0; attempt < 2; ++attempt) ASSERT_FALSE(put(piece));
+    EXPECT_TRUE(read_all() == states[1]);
+    platter->set_capacity(1 << 30);
+    ASSERT_TRUE(put(piece));
+    expect_state_from(2);
+    EXPECT_FALSE(info().damaged);
+  }
+}
+
 TEST_F(HoleFills, AFailedWriteNeverLeavesWrongBytes) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
     begin_upload(seed);
-    platter->set_faults({.write_error = 0.1});
+    platter->set_faults({.write_error = 0.1});  // writing the zeros back can fail too
     ASSERT_TRUE(world.run_until([this] { return writers.empty(); }, 10s));
     platter->set_faults({});
     EXPECT_TRUE(info().damaged || read_all() == states[acknowledged]);
