@@ -110,7 +110,8 @@ MemberStatus MemberHealth::status(ServerId server, ChunkHandle handle, const Con
   }
   if (keeps_failing(server, handle)) {
     status.standing = Standing::failing;
-    status.why = "it keeps failing";
+    status.full = present != nullptr && !present->space.takes_writes();
+    status.why = status.full ? "its disks are full" : "it keeps failing";
     return status;
   }
   if (!status.counts) return status;  // what it holds does not matter

@@ -25,7 +25,9 @@ Task<bool> Reconfigurer::change(ChunkHandle handle, Chunk chunk, Situation situa
   situation.learners = placer_.learners(situation);
   Result<std::optional<NextConfiguration>> next = plan_configuration(situation);
   if (!next) {
-    co_await fail(next.error().code, "chunk {} version {}: {}", handle, configuration.version, next.error().message);
+    Error error = std::move(next.error());
+    error.message = fmt::format("chunk {} version {}: {}", handle, configuration.version, error.message);
+    co_await fail(std::move(error));
   }
   if (!next->has_value()) co_return false;
   std::vector<ServerId> over = co_await fence_lone(handle, chunk, **next);

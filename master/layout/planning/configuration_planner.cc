@@ -133,6 +133,20 @@ std::optional<int> rank(const MemberStatus& member, const Situation& situation) 
   return rank;
 }
 
+// Names the full members if they would be enough. A client without a deadline then stops waiting, as for a new chunk.
+Error too_few_members(const Situation& situation, const NextConfiguration& next) {
+  Error error{Code::not_enough_servers,
+              fmt::format("{} of {} members can be written to, {} are needed ({})", next.members.size(),
+                          situation.members.size(), situation.minimum, next.why),
+              {}};
+  for (const MemberStatus& member : situation.members) {
+    if (member.full && contains(next.dropped, member.server))
+      error.why.push_back({fmt::format("server {}", member.server), "no_space: its disks are full"});
+  }
+  if (next.members.size() + error.why.size() < situation.minimum) error.why.clear();
+  return error;
+}
+
 }  // namespace
 
 Result<std::optional<NextConfiguration>> plan_configuration(const Situation& situation) {
@@ -175,10 +189,7 @@ Result<std::optional<NextConfiguration>> plan_configuration(const Situation& sit
   for (ServerId learner : situation.learners) {
     if (next.members.size() < wanted_members) add(learner);
   }
-  if (next.members.size() < situation.minimum) {
-    return fail(Code::not_enough_servers, "{} of {} members can be written to, {} are needed ({})", next.members.size(),
-                situation.members.size(), situation.minimum, next.why);
-  }
+  if (next.members.size() < situation.minimum) return fail(too_few_members(situation, next));
   std::optional<int> best;
   for (const MemberStatus& member : kept) {
     std::optional<int> one = rank(member, situation);

@@ -43,6 +43,7 @@ struct MemberStatus {
   bool leaving = false;  // drains: goes first where there are too many members, and is the last choice as primary
   bool slow = false;     // by the reports of others, or short of space: a poor choice as primary
   bool stale = false;    // in doubt only: holds an older version, so activating the present one repairs it
+  bool full = false;     // failing only: its disks have no space for writes
   std::string why;       // for people: what is wrong with it
   std::string rack;
 };

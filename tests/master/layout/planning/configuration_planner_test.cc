@@ -224,5 +224,22 @@ INSTANTIATE_TEST_SUITE_P(
         Row{"a learner joins", "A B", "", "A B D+ led by A", {.new_member = 'D'}},
         Row{"a learner joins and a dead member goes", "A B-", "", "A D+ led by A", {.new_member = 'D'}}));
 
+TEST(PlanningOnFullDisks, TheErrorNamesFullMembersIfTheyWouldBeEnough) {
+  Situation situation;
+  situation.members = parse("A B* C-");
+  situation.members[1].full = true;
+  situation.primary = server('A');
+  situation.minimum = 2;
+  const auto only_space = plan_configuration(situation);
+  ASSERT_EQ(show(only_space), "not_enough_servers");
+  ASSERT_EQ(only_space.error().why.size(), 1U);
+  EXPECT_EQ(only_space.error().why[0].reason, "no_space: its disks are full");
+
+  situation.minimum = 3;
+  const auto outage = plan_configuration(situation);
+  ASSERT_EQ(show(outage), "not_enough_servers");
+  EXPECT_TRUE(outage.error().why.empty());
+}
+
 }  // namespace
 }  // namespace gfs::master
