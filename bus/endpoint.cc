@@ -330,6 +330,7 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
     header.seeks = true;
     if (change_observer_ && !header.request.client.nil()) change_observer_(header.request.client, *frames.sender);
   }
+  note_usage(header.role, frames.sender.get(), {.requests = 1, .bytes_received = frames.size()});
   Caller caller{from, static_cast<Role>(header.role), header.request, Instant::max(), frames.sender, {}};
   if (index_) caller.index = std::make_shared<std::uint64_t>(0);
   caller.ticket = std::move(header.ticket);
@@ -393,15 +394,16 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
   // The end of the handler removes the deadline, and the deadline cancels the handler.
   Deadlines::Mark deadline = handler_deadlines_.set(caller.deadline, task);
   if (led) leader_.started(task, {from, header.id, deadline});
-  handlers_.spawn(std::move(*work),
-                  [this, from, id = header.id, deadline, task, index = caller.index, busy, behind_ms,
-                   arrived = executor_.now(), serving = std::move(serving)](Result<EncodedReply> result) mutable {
-                    serving.end(result);
-                    handler_deadlines_.remove(deadline);
-                    const std::uint64_t at = index ? *index : 0;
-                    if (leader_.ended(task)) return leader_.reply({from, id, at, arrived, std::move(result)});
-                    answer(from, id, at, std::move(result), behind_ms);
-                  });
+  handlers_.spawn(std::move(*work), [this, from, id = header.id, deadline, task, index = caller.index, busy, behind_ms,
+                                     role = caller.role, sender = caller.sender, arrived = executor_.now(),
+                                     serving = std::move(serving)](Result<EncodedReply> result) mutable {
+    serving.end(result);
+    handler_deadlines_.remove(deadline);
+    if (result) note_usage(role, sender.get(), {.bytes_sent = result->body.size() + result->payload.size()});
+    const std::uint64_t at = index ? *index : 0;
+    if (leader_.ended(task)) return leader_.reply({from, id, at, arrived, std::move(result)});
+    answer(from, id, at, std::move(result), behind_ms);
+  });
 }
 
 void Endpoint::decline(const Peer& from, const Envelope& header, const Error& why) {
@@ -486,6 +488,7 @@ void Endpoint::on_data(Frames frames) {
   if (!header) return refuse("data", "?", header.error());
   ++counters_.received[std::to_underlying(MessageType::data)];
   if (frames.sender) header->role = frames.sender->role;
+  note_usage(header->role, frames.sender.get(), {.bytes_received = frames.size()});
   auto found = data_methods_.find(header->kind);
   Result<> admitted =
       admit(*header, found == data_methods_.end() ? 0 : found->second.senders, frames.sender != nullptr);

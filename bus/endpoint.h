@@ -143,6 +143,12 @@ class Endpoint final : public Bus::Receiver {
   // nothing that has a place.
   using Limit = KeyLimits::ScopeCheck;
   void set_limit(Limit limit) { limits_.set_scope_check(std::move(limit)); }
+  // Called for each request, reply and push of a client. The identity is null in a cluster without keys.
+  struct Usage {
+    std::uint64_t requests = 0, bytes_received = 0, bytes_sent = 0;
+  };
+  using UsageObserver = std::function<void(const Identity*, const Usage&)>;
+  void on_usage(UsageObserver observer) { usage_observer_ = std::move(observer); }
   // For a shadow: how far it is behind its master, in ms. Every answer carries it.
   void set_behind(std::function<std::int64_t()> behind_ms) { behind_ms_ = std::move(behind_ms); }
   Executor& executor() { return executor_; }
@@ -286,6 +292,9 @@ class Endpoint final : public Bus::Receiver {
   Task<EncodedReply> ask_for(Address to, Envelope header, Frames frames, Duration left,
                              std::shared_ptr<std::uint64_t> index);
   void on_request(const Peer& from, Envelope header, Frames frames);
+  void note_usage(Roles role, const Identity* sender, const Usage& usage) const {
+    if (usage_observer_ && (role & kAnyClient) != 0) usage_observer_(sender, usage);
+  }
   void on_reply(const Peer& from, Envelope header, Frames frames);
   void give_up(const Address& peer, std::vector<std::uint64_t> ids);
   void answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result,
@@ -331,6 +340,7 @@ class Endpoint final : public Bus::Receiver {
   std::function<void(ClientId, const Identity&)> change_observer_;
   std::function<std::int64_t()> behind_ms_, stale_behind_ms_;
   Elsewhere elsewhere_;
+  UsageObserver usage_observer_;
 
   // State.
   bool stopped_ = false;
