@@ -17,28 +17,34 @@ def has_keys(programs: Path) -> bool:
 
 
 class GfsCluster:
-    """Three chunkservers with one master, or with three masters and keys."""
+    """A chunkserver on each server, with one master, or with three masters and keys. The masters run on the first
+    servers, unless `master_machines` names others."""
 
     def __init__(self, daemons: Daemons, programs: Path, keys: bool, servers: Sequence[Machine] = LOOPBACK,
-                 client: Machine = Machine()) -> None:
+                 client: Machine = Machine(), master_machines: Sequence[Machine] = ()) -> None:
         self.daemons, self.programs, self.client = daemons, programs, client
-        masters = [f"tcp://{servers[i].address}:{7500 + 10 * i}" for i in range(3 if keys else 1)]
+        hosts = master_machines or servers
+        masters = [f"tcp://{hosts[i].address}:{7500 + 10 * i}" for i in range(3 if keys else 1)]
         self.masters = ",".join(masters)
         self.options = ["--master", self.masters]
         insecure = ["--insecure"] if servers[0].enter and has_keys(programs) else []
-        self.start("gfs-master", 0, servers[0], masters[0], "--format", *(["--keys"] if keys else insecure))
+        self.start("gfs-master", 0, hosts[0], masters[0], "--format", *(["--keys"] if keys else insecure))
         self.key = f"{daemons.directory}/gfs-master-0/admin.key"
         if keys:
             self.options += ["--key", self.key]
         for i, address in enumerate(masters[1:], 1):
-            self.start("gfs-master", i, servers[i], address, "--join", self.invite("master", f"m{i}"))
+            self.start("gfs-master", i, hosts[i], address, "--join", self.invite("master", f"m{i}"))
+        self.join_without_keys = [] if keys else ["--master", masters[0], *insecure]
         for i, machine in enumerate(servers):
-            join = ["--join", self.invite("chunkserver", f"c{i}")] if keys else ["--master", masters[0], *insecure]
-            address = f"tcp://{machine.address}:{7600 + 10 * i}"
-            self.start("gfs-chunkserver", i, machine, address, "--rack", f"r{i}", *join)
-        wait_for("three chunkservers", lambda: self.json("status")[0]["servers"]["up"] == 3)
+            self.start_chunkserver(i, machine)
+        wait_for("all chunkservers", lambda: self.json("status")[0]["servers"]["up"] == len(servers))
         if keys:
             wait_for("three masters", lambda: sum(row["role"] != "learner" for row in self.json("master", "ls")) == 3)
+
+    def start_chunkserver(self, number: int, machine: Machine) -> None:
+        join = self.join_without_keys or ["--join", self.invite("chunkserver", f"c{number}")]
+        address = f"tcp://{machine.address}:{7600 + 10 * number}"
+        self.start("gfs-chunkserver", number, machine, address, "--rack", f"r{number}", *join)
 
     def start(self, program: str, number: int, machine: Machine, address: str, *options: str) -> None:
         name = f"{program}-{number}"
@@ -48,8 +54,11 @@ class GfsCluster:
     def invite(self, role: str, name: str) -> str:
         return self.cli("key", "invite", "--role", role, "--name", name).strip()
 
+    def command(self, machine: Machine, *words: object) -> list[object]:
+        return [*machine.enter, self.programs / "gfs-cli", *self.options, *words]
+
     def cli(self, *words: object, keep_output: bool = True) -> str:
-        return run([*self.client.enter, self.programs / "gfs-cli", *self.options, *words], keep_output)
+        return run(self.command(self.client, *words), keep_output)
 
     def json(self, *words: object) -> list[Any]:
         return [json.loads(line) for line in self.cli("--json", *words).splitlines()]

@@ -9,9 +9,7 @@ import argparse
 import itertools
 import os
 import shutil
-import subprocess
 import sys
-import tempfile
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -19,6 +17,7 @@ from pathlib import Path
 import baselines
 import edge_jobs
 import gfs_jobs
+import launch
 import measure
 import mount_jobs
 import nats_jobs
@@ -27,12 +26,12 @@ import queue_jobs
 import s3_jobs
 import wear_jobs
 from gfs_cluster import has_keys
+from launch import positive, some_of
 from report import GFS, KEYS, Report
 from workload import MIB, Workload
 
 JOBS = ("large", "small", "append", "local", "far", "trips", "mount", "tree", "wear", "queue", "backlog", "s3",
         "s3list")
-NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
 Step = Callable[[Workload, Path], measure.Samples]
 Systems = dict[str, list[Step]]
 DEFAULTS = "MooseFS, defaults"  # it syncs nothing
@@ -96,9 +95,7 @@ def compare(options: argparse.Namespace) -> int:
     measure.run(["ip", "link", "set", "lo", "up"])
     measure.run(["ip", "address", "add", peers.ADDRESS, "dev", "lo"])
     root: Path = options.inside
-    os.environ |= {"HOME": str(root), "XDG_STATE_HOME": str(root), "XDG_CONFIG_HOME": str(root)}
-    for name in [name for name in os.environ if name.startswith("GFS_")]:
-        del os.environ[name]
+    launch.use_home(root)
     versions, others = edge_profile(options) if options.profile == "edge" else fast_profile(options)
     systems = versions | others
     work = Workload(root, options.mib * MIB, options.files, set(options.only), options.delay_line.resolve())
@@ -126,19 +123,6 @@ def compare(options: argparse.Namespace) -> int:
     return 2 if failed else 1 if report.regressions() else 0
 
 
-def job_list(text: str) -> list[str]:
-    unknown = set(text.split(",")) - set(JOBS)
-    if unknown:
-        raise argparse.ArgumentTypeError(f"no such job: {', '.join(sorted(unknown))}; there are {', '.join(JOBS)}")
-    return text.split(",")
-
-
-def positive(text: str) -> int:
-    if int(text) < 1:
-        raise argparse.ArgumentTypeError("it must be at least 1")
-    return int(text)
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", type=Path, help="the directory of the programs to measure")
@@ -151,7 +135,7 @@ def main() -> int:
     parser.add_argument("--runs", type=positive, default=5)
     parser.add_argument("--mib", type=positive, default=1024, help="the size of the large file")
     parser.add_argument("--files", type=positive, help="the size of the tree on a mount")
-    parser.add_argument("--only", type=job_list, default=JOBS, help=f"some of {','.join(JOBS)}")
+    parser.add_argument("--only", type=some_of(JOBS), default=JOBS, help=f"some of {','.join(JOBS)}")
     parser.add_argument("--no-peers", action="store_true", help="measure only the two builds")
     parser.add_argument("--plot", type=Path, help="write a plot to this PNG or SVG file")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)  # the data directory, once in the namespaces
@@ -159,10 +143,7 @@ def main() -> int:
     options.files = options.files or (200 if options.profile == "edge" else 10000)
     if options.inside:
         return compare(options)
-    if os.geteuid() != 0:
-        parser.error("creating the namespaces needs root")
-    with tempfile.TemporaryDirectory(prefix="gfs-bench-") as root:
-        return subprocess.run([*NAMESPACES, sys.executable, "-u", *sys.argv, "--inside", root]).returncode
+    return launch.restart_inside(parser)
 
 
 if __name__ == "__main__":

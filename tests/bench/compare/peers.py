@@ -39,9 +39,7 @@ def start_moosefs(daemons: Daemons, mounts: list[Path], syncs: bool = True,
         serve(machine, "mfschunkserver", name, "connected to Master", HDD_CONF_FILENAME=root / f"{name}.disks",
               HDD_FSYNC_BEFORE_CLOSE=int(syncs), MASTER_HOST=first.address, CSSERV_LISTEN_PORT=9422 + number)
     for mount in mounts:
-        mount.mkdir()
-        daemons.start(mount.name, [*first.enter, "mfsmount", "-f", "-H", first.address, "-o", "mfsnice=0", mount],
-                      "my st_dev")
+        mount_moosefs(daemons, mount, client=first, master=first)
     run([*first.enter, "mfssetgoal", "-r", "3", mounts[0]])
 
     def has_three_replicas() -> bool:
@@ -50,6 +48,12 @@ def start_moosefs(daemons: Daemons, mounts: list[Path], syncs: bool = True,
         return "3 copies" in run([*first.enter, "mfscheckfile", probe])
 
     wait_for("three replicas in MooseFS", has_three_replicas)
+
+
+def mount_moosefs(daemons: Daemons, mount: Path, *, client: Machine, master: Machine) -> None:
+    mount.mkdir()
+    daemons.start(mount.name, [*client.enter, "mfsmount", "-f", "-H", master.address, "-o", "mfsnice=0", mount],
+                  "my st_dev")
 
 
 def moosefs(work: Workload, directory: Path) -> Samples:
