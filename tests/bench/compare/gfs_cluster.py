@@ -42,14 +42,16 @@ class GfsCluster:
             wait_for("three masters", lambda: sum(row["role"] != "learner" for row in self.json("master", "ls")) == 3)
 
     def start_chunkserver(self, number: int, machine: Machine) -> None:
+        """Does not wait for the server, because joining takes a second."""
         join = self.join_without_keys or ["--join", self.invite("chunkserver", f"c{number}")]
         address = f"tcp://{machine.address}:{7600 + 10 * number}"
-        self.start("gfs-chunkserver", number, machine, address, "--rack", f"r{number}", *join)
+        self.start("gfs-chunkserver", number, machine, address, "--rack", f"r{number}", *join, ready="")
 
-    def start(self, program: str, number: int, machine: Machine, address: str, *options: str) -> None:
+    def start(self, program: str, number: int, machine: Machine, address: str, *options: str,
+              ready: str = "event=ready") -> None:
         name = f"{program}-{number}"
         command = [*machine.enter, self.programs / program, "--data", name, "--listen", address, *options]
-        self.daemons.start(name, command, ready="event=ready")
+        self.daemons.start(name, command, ready)
 
     def invite(self, role: str, name: str) -> str:
         return self.cli("key", "invite", "--role", role, "--name", name).strip()
