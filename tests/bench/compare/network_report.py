@@ -52,13 +52,15 @@ def plot(results: Sequence[Throughput], path: Path) -> None:
             span = range(1, counts[-1] + 1)
             limits = [setup.limit(operation, count) / 1e6 for count in span]
             axes.plot(span, limits, "k--", linewidth=1, label="network limit")
+            shown = [one for one in results if (one.setup, one.operation) == (setup, operation)]
             for system, color in COLORS.items():
-                line = [one for one in results if (one.setup, one.operation, one.system) == (setup, operation, system)]
+                line = [one for one in shown if one.system == system]
                 points = [(one.clients, one.rate / 1e6) for one in line]
                 axes.plot(*zip(*points), marker="o", color=color, label=system, clip_on=False)
                 for one, point in zip(line, points):
                     label = f"{len(one.errors)} failed" if one.errors else columns(one)["sent / useful"]
-                    axes.annotate(label, point, (0, 7 if system == Gfs.name else -13), textcoords="offset points",
+                    on_top = all(one.rate >= other.rate for other in shown if other.clients == one.clients)
+                    axes.annotate(label, point, (0, 7 if on_top else -13), textcoords="offset points",
                                   ha="center", fontsize=8, color=color)
             axes.set_title(f"{operation}, {setup}", fontsize=10, loc="left")
             axes.set(xlabel="clients", ylabel="MB/s", xticks=counts, ylim=(0, 1.15 * limits[-1]))
