@@ -31,6 +31,7 @@ gfs_e2e(snapshot_verbs snapshot Verbs)
 gfs_e2e(snapshot_busy_tree snapshot OneMoment)
 set_property(TEST e2e_snapshot_busy_tree APPEND PROPERTY ENVIRONMENT "GFS_E2E_FILES=2000")  # scripts/campaign: 10,000
 
+gfs_e2e(congestion congestion)
 gfs_e2e(network_machines network Boards.test_a_cluster_on_six_machines
         Boards.test_a_board_with_a_new_address_is_found)
 gfs_e2e(network_changes network Boards.test_a_server_whose_packets_to_the_master_are_lost_is_replaced

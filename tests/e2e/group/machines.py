@@ -34,12 +34,13 @@ class Machine:
 
 
 class Site(Cluster):
-    """`sync_ms` is added to each sync of a daemon, and `round_trip_ms` to the round trip between any two machines."""
+    """`sync_ms` is added to each sync of a daemon, and `round_trip_ms` to the round trip between any two machines.
+    Without `drop_root`, the programs run as the user of the test, whose mounts and gateways can then use the key."""
 
-    def __init__(self, sync_ms=0, round_trip_ms=0):
+    def __init__(self, sync_ms=0, round_trip_ms=0, drop_root=True):
         super().__init__(chunkservers=0, root=tempfile.mkdtemp(prefix="gfs-e2e-"), keys=True)
         self.user = ["env", "-i", f"HOME={self.root}"]
-        if is_really_root():
+        if drop_root and is_really_root():
             os.chown(self.root, NOBODY, NOBODY)
             self.user[:0] = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
         for name in ("gfs-master", "gfs-chunkserver", "gfs-cli"):  # the user may have no access to the build directory
