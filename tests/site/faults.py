@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from random import Random
 
+import slowness
 import stored_data
 from deployment import Site
 from service import Service
@@ -179,7 +180,9 @@ def mirror_is_killed(site: Site, random: Random) -> None:
 POWER_CUTS: list[Fault] = [*[power_cut] * 6, *[power_cut_delays_machine] * 3, power_cut_destroys_machine]
 OTHERS: list[Fault] = [*[clients_outlive_power_cut] * 3, *[machine_reboots, mount_is_killed] * 2, machine_hangs,
                        machine_stays_off, machine_is_replaced, worker_is_killed, mirror_is_killed]
-BY_NAME = {fault.__name__: fault for fault in [*POWER_CUTS, *OTHERS, file_workers_are_killed, gateways_are_killed]}
+SLOWNESS: list[Fault] = [slowness.disk_becomes_slow, slowness.writers_burst]
+BY_NAME = {fault.__name__: fault
+           for fault in [*POWER_CUTS, *OTHERS, *SLOWNESS, file_workers_are_killed, gateways_are_killed]}
 
 
 def rounds(random: Random) -> Iterator[tuple[Fault, ...]]:
@@ -189,3 +192,11 @@ def rounds(random: Random) -> Iterator[tuple[Fault, ...]]:
             yield from random.sample(faults, len(faults))
 
     return zip(deal(POWER_CUTS), deal(OTHERS), deal([file_workers_are_killed]), itertools.repeat(gateways_are_killed))
+
+
+def with_slowness(plain_rounds: Iterator[tuple[Fault, ...]]) -> Iterator[tuple[Fault, ...]]:
+    """Begins every third round with a fault of SLOWNESS. It comes first, so that it is not blamed for a late error that
+    another fault has caused."""
+    slow = itertools.cycle(SLOWNESS)
+    for number, faults in enumerate(plain_rounds, 1):
+        yield (next(slow), *faults) if number % 3 == 0 else faults

@@ -3,11 +3,13 @@
 import shutil
 import signal
 import subprocess
+import tempfile
 import uuid
 from pathlib import Path
 
 from disk_image import DiskImage
 from harness import Cluster
+from slow_sync import SlowSync
 
 WITH_BOOT_ID = ["unshare", "--mount", "--propagation", "slave", "sh", "-c",
                 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"']
@@ -16,18 +18,20 @@ WITH_BOOT_ID = ["unshare", "--mount", "--propagation", "slave", "sh", "-c",
 class Machine:
     def __init__(self, cluster: Cluster, number: int, mebibytes: int, logs: Path) -> None:
         self.name = f"pi{number}"
+        self.address = f"10.77.0.{number}"
         self.is_on = False
         self.disk = DiskImage(Path(cluster.root, self.name), mebibytes)
+        self.sync_delay = SlowSync(tempfile.mkdtemp(dir=cluster.root))
         self.boot_id = Path(cluster.root, f"{self.name}.boot_id")
         # Daemons on loopback addresses would not be recognized as one machine.
-        subprocess.run(["ip", "address", "add", f"10.77.0.{number}/32", "dev", "lo"], check=True)
-        host = f"tcp://10.77.0.{number}"
+        subprocess.run(["ip", "address", "add", f"{self.address}/32", "dev", "lo"], check=True)
+        host = f"tcp://{self.address}"
         self.master = cluster.new_master(f"{self.name}/master", f"{host}:7500")
         self.chunkserver = cluster.new_chunkserver(f"{self.name}/chunkserver", f"{host}:7510", rack=self.name)
         self.chunkserver.arguments += ["--name", self.name]
         self.daemons = [self.master, self.chunkserver]
         for daemon in self.daemons:
-            daemon.arguments[:0] = [*WITH_BOOT_ID, str(self.boot_id)]
+            daemon.arguments[:0] = [*WITH_BOOT_ID, str(self.boot_id), *self.sync_delay.prefix]
             daemon.log_path = logs / f"{daemon.name.replace('/', '-')}.log"
         self._change_boot_id()
 

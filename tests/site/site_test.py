@@ -33,6 +33,7 @@ from timeline import note, require_none  # noqa: E402
 # Each returns the violations of a site whose writers have stopped.
 CHECKS = [stored_data.check, job_results.check, file_results.check, mirror_copies.check]
 SECONDS_PER_ROUND = 90  # a machine that is slower than this runs overtime, instead of testing less
+SHORT_RUN = 100  # seconds; only longer runs have time for slow disks and bursts
 
 
 def run_round(site, round_faults, random):
@@ -59,6 +60,8 @@ def run_site(options):
         return steady_state.run(Site(options.inside / "work", options.inside, steady_state.SETTINGS), options.turns,
                                 random)
     rounds = itertools.repeat([faults.BY_NAME[options.fault]]) if options.fault else faults.rounds(Random(options.seed))
+    if options.seconds > SHORT_RUN and not options.fault:
+        rounds = faults.with_slowness(rounds)
     site = Site(options.inside / "work", options.inside)
     power_cuts = kills = 0
     for number, round_faults in enumerate(rounds, 1):
@@ -107,7 +110,7 @@ def run_isolated(options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=Random().randrange(10**6), help="chooses the faults")
-    parser.add_argument("--seconds", type=int, default=100, help="start new rounds for this long")
+    parser.add_argument("--seconds", type=int, default=SHORT_RUN, help="start new rounds for this long")
     parser.add_argument("--fault", choices=faults.BY_NAME, help="inject only this fault")
     parser.add_argument("--turns", type=int, default=0, help="instead, turn full disks over this often (20 or more)")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)

@@ -24,6 +24,16 @@ from ledger import Ledger
 from timeline import note
 
 SHORTEST_PAUSE = float(os.environ.get("GFS_SITE_PAUSE", 0))  # seconds between two items
+BURST_SPEED = 4  # a burst divides the pauses by this; without any pause, the workers would need minutes to catch up
+
+
+def burst_marker() -> Path:
+    """The writers burst while this file exists."""
+    return Path(tempfile.gettempdir(), "burst")
+
+
+def rest(seconds: float) -> None:
+    time.sleep(seconds / BURST_SPEED if burst_marker().exists() else seconds)
 
 
 def stopping() -> bool:
@@ -33,7 +43,7 @@ def stopping() -> bool:
 def items(ledger: Ledger, pause: float) -> Iterator[int]:
     while not stopping():
         yield ledger.begin()
-        time.sleep(max(pause, SHORTEST_PAUSE) if pause else 0)
+        rest(max(pause, SHORTEST_PAUSE) if pause else 0)
 
 
 def old_files(ledger: Ledger) -> Iterator[str]:
@@ -55,7 +65,7 @@ def record_segments(ledger: Ledger, directory: Path) -> None:
                 if piece == 3:
                     os.fsync(segment)
                     ledger.record("durable", number, segment.tell())
-                time.sleep(0.25)
+                rest(0.25)
         ledger.record("durable", number, len(data))
         for name in old_files(ledger):
             (directory / name).unlink(missing_ok=True)
@@ -84,7 +94,7 @@ def log_lines(flags: int, lines_per_fsync: int | None, ledger: Ledger, directory
         while not stopping():
             written = []
             for number in itertools.islice(items(ledger, 0), lines_per_fsync or 1):
-                time.sleep(0.25)
+                rest(0.25)
                 log.write(line_of(ledger.name, number) + b"\n")
                 log.flush()
                 written.append(number)
