@@ -21,11 +21,12 @@ def columns(result: Throughput | Latency) -> dict[str, str]:
         return {"put of 100 kB": str(result.setup), "load": f"{result.uploaders or ''} {result.load}".strip(),
                 "puts": str(len(result.times)), "median (s)": f"{statistics.median(result.times):.2f}",
                 "maximum (s)": f"{max(result.times):.2f}", "link in use": f"{result.link_usage:.0%}", **trouble}
+    for_clients = result.sent - result.idle_rate * result.seconds
     return {"setup": str(result.setup), "system": result.system, "operation": result.operation,
             "clients": str(result.clients), "seconds": f"{result.seconds:.1f}", "MB/s": f"{result.rate / 1e6:.2f}",
             "of the limit": f"{result.rate / result.setup.limit(result.operation, result.clients):.0%}",
-            "sent / useful": f"{result.sent / result.useful:.2f}" if result.useful else "",
-            "received / useful": f"{result.received / result.useful:.2f}" if result.useful else "",
+            "sent / useful": f"{for_clients / result.useful:.2f}" if result.useful else "",
+            "with idle traffic": f"{result.sent / result.useful:.2f}" if result.useful else "",
             **trouble, "CPU": f"{result.cpu_seconds / result.seconds / (os.cpu_count() or 1):.0%}"}
 
 

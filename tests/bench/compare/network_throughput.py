@@ -16,6 +16,7 @@ from network_testbed import COPIES, Client, Setup
 from workload import MIB
 
 REGION = 4 * MIB  # the size of a read in the paper
+IDLE_SECONDS = 4
 Plan = tuple[int, list[Callable[[], Client]]]  # the exact bytes of each client, and the functions that start them
 
 
@@ -31,7 +32,7 @@ class Throughput:
     cpu_seconds: float
     completed: int  # the bytes of the clients that succeeded
     sent: int
-    received: int
+    idle_rate: float  # the bytes per second that the cluster sends without clients
 
     @property
     def rate(self) -> float:
@@ -74,11 +75,14 @@ def measure_throughput(system: System, operation: str, machines: list[Machine], 
     testbed, count = system.testbed, len(machines)
     size, starts = PLANS[operation](system, machines, int(testbed.setup.limit(operation, count) * seconds / count))
     testbed.limit_links()
-    events, sent, received = system.events(), testbed.sent(), testbed.received()
+    time.sleep(IDLE_SECONDS)  # for the handshakes and reports of a new cluster
+    sent_before = testbed.sent()
+    time.sleep(IDLE_SECONDS)
+    events, sent = system.events(), testbed.sent()
     begun, cpu = time.monotonic(), machine_cpu_seconds()
     clients = [start() for start in starts]
     errors = [error for client in clients if (error := client.finish(begun + 4 * seconds + 10))]
     return Throughput(testbed.setup, system.name, operation, count, errors, seconds=time.monotonic() - begun,
                       cpu_seconds=machine_cpu_seconds() - cpu, completed=size * (count - len(errors)),
-                      sent=testbed.sent() - sent, received=testbed.received() - received,
+                      sent=testbed.sent() - sent, idle_rate=(sent - sent_before) / IDLE_SECONDS,
                       events=system.events() - events)
