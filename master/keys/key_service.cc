@@ -13,7 +13,6 @@ namespace {
 
 constexpr WallMs kOverlap = 10 * 60'000;  // how long a renewed key stays valid
 constexpr std::uint64_t kInvitedMin = 1000, kInvitedMax = 30ull * 24 * 3600 * 1000;
-constexpr int kTries = 16;
 constexpr Duration kTidyEvery = 60s;
 
 // The time for a new key to reach all nodes. The reply waits for it, because the owner may use the key immediately.
@@ -38,38 +37,18 @@ void KeyService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&KeyService::adopt>(*this);
 }
 
-Task<> KeyService::change(std::function<Result<ChangeKeysOp>()> make) {
-  for (int attempt = 1;; ++attempt) {
-    ChangeKeysOp op = co_await make();
-    if (op.set.empty() && op.removed.empty() && op.doors == 0) co_return;
-    op.after = state_.keys().revision();
-    const bool limited = std::ranges::any_of(op.set, [](const bus::KeyInfo& one) { return !one.path.empty(); });
-    OpBody body;
-    if (limited) {
-      body = ChangeLimitedKeysOp{std::move(op)};
-    } else {
-      body = std::move(op);
-    }
-    const Result<Decision> done = co_await journal_.commit(std::move(body)).outcome();
-    if (done) break;
-    if (done.error().code != Code::conflict || attempt == kTries) co_await fail(Error(done.error()));
-  }
-  directory_.refresh();
-}
-
-Result<const bus::KeyInfo*> KeyService::sender(const bus::Caller& caller) const {
-  if (state_.keys().empty())
-    return fail(Code::refused, "the cluster has no keys; run `gfs-cli key init` to enable them");
-  const bus::KeyInfo* key = caller.sender ? state_.keys().find(caller.sender->key, now()) : nullptr;
+Result<const bus::KeyInfo*> KeyService::sender(const KeyTable& keys, const bus::Caller& caller) const {
+  if (keys.empty()) return fail(Code::refused, "the cluster has no keys; run `gfs-cli key init` to enable them");
+  const bus::KeyInfo* key = caller.sender ? keys.find(caller.sender->key, now()) : nullptr;
   if (key == nullptr || key->role != caller.role)
     return fail(Code::not_allowed, "the sender has no key of this cluster, or not for this role");
   return key;
 }
 
-std::vector<bus::PublicKey> KeyService::expired_keys() const {
+std::vector<bus::PublicKey> KeyService::expired_keys(const KeyTable& keys) const {
   std::vector<bus::PublicKey> all;
-  for (const auto& [key, one] : state_.keys().all()) {
-    if (state_.keys().find(key, now()) == nullptr) all.push_back(key);
+  for (const auto& [key, one] : keys.all()) {
+    if (keys.find(key, now()) == nullptr) all.push_back(key);
   }
   return all;
 }
@@ -92,35 +71,35 @@ bool KeyService::is_running(const bus::KeyInfo& key) const {
 Task<> KeyService::run() {
   while (!settings_.keys->used()) co_await executor_.sleep(1s);
   while (true) {
-    const Result<> done = co_await change([&]() -> Result<ChangeKeysOp> {
-                            ChangeKeysOp op;
-                            op.removed = expired_keys();
-                            if (!state_.keys().all().contains(settings_.keys->own().key)) op.set.push_back(own_key());
-                            const bool any = std::ranges::any_of(state_.keys().all(), [](const auto& one) {
-                              return one.second.role == bus::kAdmin && one.second.until_ms == 0;
-                            });
-                            const bus::PublicKey& admin = any ? directory_.new_admin() : settings_.admin;
-                            if (!admin.nil() && !state_.keys().all().contains(admin))
-                              op.set.push_back({.key = admin, .name = "admin", .role = bus::kAdmin, .node = {}});
-                            return op;
-                          }).outcome();
+    const auto tidy = [this](const KeyTable& keys) -> Result<ChangeKeysOp> {
+      ChangeKeysOp op;
+      op.removed = expired_keys(keys);
+      if (!keys.all().contains(settings_.keys->own().key)) op.set.push_back(own_key());
+      const bool any = std::ranges::any_of(
+          keys.all(), [](const auto& one) { return one.second.role == bus::kAdmin && one.second.until_ms == 0; });
+      const bus::PublicKey& admin = any ? directory_.new_admin() : settings_.admin;
+      if (!admin.nil() && !keys.all().contains(admin))
+        op.set.push_back({.key = admin, .name = "admin", .role = bus::kAdmin, .node = {}});
+      return op;
+    };
+    const Result<> done = co_await changes_.commit(tidy).outcome();
     if (!done) log::write_limited(log::Level::warn, "keys_not_tidied", {{"why", done.error().text()}});
     co_await executor_.sleep(done ? kTidyEvery : 1s);
   }
 }
 
 Task<bus::InviteKey::Reply> KeyService::invite(bus::InviteKey ask, bus::Caller caller) {
-  (void)co_await sender(caller);
+  (void)co_await sender(state_.keys(), caller);
   const bool known = bus::name_of(static_cast<bus::Role>(ask.role)) != "?";
   if (!known) co_await fail(Code::invalid_argument, "there is no role {}", ask.role);
   // A monitoring system does not join. It sends the token itself as a reusable bearer token.
   const bool bearer = ask.role == bus::kMetrics;
   if (!(bearer && ask.for_ms == 0) && (ask.for_ms < kInvitedMin || ask.for_ms > kInvitedMax))
     co_await fail(Code::invalid_argument, "a token must be valid for between 1 s and 30 days");
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    for (const auto& [key, one] : state_.keys().all()) {
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    for (const auto& [key, one] : keys.all()) {
       const bus::Roles role = one.role == bus::kGuest ? one.grants : one.role;
-      if (one.name != ask.name || state_.keys().find(key, now()) == nullptr) continue;
+      if (one.name != ask.name || keys.find(key, now()) == nullptr) continue;
       if (role == ask.role && one.path != ask.path)
         return fail(Code::already_exists, "the key of {} is for {}: gfs-cli key revoke {} comes first", one.name,
                     one.path.empty() ? "everything" : one.path, one.name);
@@ -134,8 +113,8 @@ Task<bus::InviteKey::Reply> KeyService::invite(bus::InviteKey ask, bus::Caller c
       if (!directory) return fail(std::move(directory));
     }
     ChangeKeysOp op;
-    const auto before = state_.keys().all().find(ask.key);
-    if (before != state_.keys().all().end() && before->second.role != bus::kGuest)
+    const auto before = keys.all().find(ask.key);
+    if (before != keys.all().end() && before->second.role != bus::kGuest)
       return fail(Code::already_exists, "this is the key of {}", before->second.name);
     op.set.push_back({.key = ask.key,
                       .name = ask.name,
@@ -144,9 +123,7 @@ Task<bus::InviteKey::Reply> KeyService::invite(bus::InviteKey ask, bus::Caller c
                       .until_ms = ask.for_ms == 0 ? 0 : now() + static_cast<WallMs>(ask.for_ms),
                       .node = {},
                       .path = ask.path});
-    Result<> sound = KeyTable::check(op);
-    if (!sound) return fail(std::move(sound));
-    op.removed = expired_keys();
+    op.removed = expired_keys(keys);
     std::erase(op.removed, ask.key);
     return op;
   });
@@ -158,8 +135,8 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
   const bus::PublicKey invitation = caller.sender ? caller.sender->key : bus::PublicKey();
   bus::JoinCluster::Reply reply;
   bool fresh = false;
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    Result<const bus::KeyInfo*> guest = sender(caller);
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> guest = sender(keys, caller);
     if (!guest) return fail(std::move(guest));
     reply.name = (*guest)->name;
     // A metrics token stays valid after it has been used to register a key.
@@ -172,7 +149,7 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
       return fail(Code::refused, "this invitation is for the role {}, which cannot be used here",
                   bus::name_of(static_cast<bus::Role>(reply.role)));
     if (!(*guest)->node.empty()) return fail(Code::refused, "this invitation was used already");
-    if (state_.keys().all().contains(ask.key)) return fail(Code::already_exists, "this key is in use");
+    if (keys.all().contains(ask.key)) return fail(Code::already_exists, "this key is in use");
     ChangeKeysOp op;
     bus::KeyInfo used = **guest;
     used.node = asked;
@@ -180,7 +157,7 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
     if (bearer) own.until_ms = used.until_ms;
     op.set = {std::move(used)};
     // If a key with this name and role exists, the new key succeeds it, and the old key expires soon.
-    for (const auto& [key, one] : state_.keys().all()) {
+    for (const auto& [key, one] : keys.all()) {
       if (bearer || one.name != own.name || one.role != own.role) continue;
       if (!one.node.empty() && !MUTANT("join_ends_running_key")) {
         if (is_running(one))
@@ -213,17 +190,17 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
 }
 
 Task<bus::ListKeys::Reply> KeyService::list(bus::ListKeys, bus::Caller caller) {
-  (void)co_await sender(caller);
+  (void)co_await sender(state_.keys(), caller);
   co_return bus::ListKeys::Reply{directory_.all(), now()};
 }
 
 Task<bus::RevokeKeys::Reply> KeyService::revoke(bus::RevokeKeys ask, bus::Caller caller) {
-  (void)co_await sender(caller);
+  (void)co_await sender(state_.keys(), caller);
   bus::RevokeKeys::Reply reply;
-  co_await change([&]() -> Result<ChangeKeysOp> {
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
     ChangeKeysOp op;
     std::size_t admins = 0;
-    for (const auto& [key, one] : state_.keys().all()) {
+    for (const auto& [key, one] : keys.all()) {
       const bool goes = one.name == ask.name || key.text() == ask.name;
       if (goes) op.removed.push_back(key);
       if (!goes && one.role == bus::kAdmin && one.until_ms == 0) ++admins;
@@ -244,17 +221,17 @@ Task<bus::RevokeKeys::Reply> KeyService::revoke(bus::RevokeKeys ask, bus::Caller
 }
 
 Task<bus::Done> KeyService::renew(bus::RenewKey ask, bus::Caller caller) {
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    Result<const bus::KeyInfo*> before = sender(caller);
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> before = sender(keys, caller);
     if (!before) return fail(std::move(before));
-    const auto there = state_.keys().all().find(ask.key);
-    if (there != state_.keys().all().end()) {
+    const auto there = keys.all().find(ask.key);
+    if (there != keys.all().end()) {
       if (there->second.name == (*before)->name && there->second.role == (*before)->role) return ChangeKeysOp();
       return fail(Code::already_exists, "this key is in use");
     }
     ChangeKeysOp op;
     // Keep only the current key and its successor.
-    for (const auto& [key, one] : state_.keys().all()) {
+    for (const auto& [key, one] : keys.all()) {
       if (one.name == (*before)->name && one.role == (*before)->role && one.until_ms != 0 && key != (*before)->key)
         op.removed.push_back(key);
     }
@@ -272,12 +249,12 @@ Task<bus::Done> KeyService::renew(bus::RenewKey ask, bus::Caller caller) {
 Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller) {
   const bool repeated = begun_ && !caller.request.client.nil() && begun_->first == caller.request;
   if (repeated) co_return begun_->second;  // the first answer was lost
-  const auto none = [this]() -> Result<> {
-    if (state_.keys().empty() && !settings_.keys->used()) return {};
+  const auto none = [this](const KeyTable& keys) -> Result<> {
+    if (keys.empty() && !settings_.keys->used()) return {};
     return fail(Code::already_exists, "the cluster has keys already{}",
-                state_.keys().open() ? "; run `gfs-cli key require` to reject connections without a key" : "");
+                keys.open() ? "; run `gfs-cli key require` to reject connections without a key" : "");
   };
-  co_await none();
+  co_await none(state_.keys());
   if (std::exchange(beginning_, true)) co_await fail(Code::unavailable, "the first keys are being created");
   struct Beginning {
     bool& flag;
@@ -289,8 +266,8 @@ Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller)
   const bus::Address address = directory_.address();
   const bus::AdminKey admin = co_await settings_.make_admin(cluster_, {{address, settings_.keys->own().key}});
   co_await directory_.keep_first();
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    Result<> still = none();
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    Result<> still = none(keys);
     if (!still) return fail(std::move(still));
     ChangeKeysOp op;
     op.set = {own_key(), {.key = admin.key, .name = "admin", .role = bus::kAdmin, .node = {}}};
@@ -303,16 +280,14 @@ Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller)
 }
 
 Task<> KeyService::adopt_admin(bus::PublicKey key, bus::Caller caller) {
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    Result<const bus::KeyInfo*> master = sender(caller);
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> master = sender(keys, caller);
     if (!master) return fail(std::move(master));
     const auto is_sender = [&](const bus::MasterInfo& one) { return hex(one.id) == (*master)->node; };
     if (caller.role != bus::kMaster || std::ranges::none_of(state_.masters(), is_sender))
       return fail(Code::not_allowed, "only a member of the group may register the key of an admin");
     ChangeKeysOp op;
-    if (!state_.keys().all().contains(key)) op.set.push_back({.key = key, .name = "admin", .role = bus::kAdmin});
-    Result<> valid = KeyTable::check(op);
-    if (!valid) return fail(std::move(valid));
+    if (!keys.all().contains(key)) op.set.push_back({.key = key, .name = "admin", .role = bus::kAdmin});
     return op;
   });
   log::warn("admin_added", {{"key", key.text()}, {"by", caller.sender->name}});
@@ -324,19 +299,19 @@ Task<bus::Done> KeyService::adopt(bus::AdoptKey ask, bus::Caller caller) {
     co_return bus::Done{};
   }
   bool fresh = false;
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    if (!state_.keys().open()) return fail(Code::not_allowed, "a new key needs an invitation");
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    if (!keys.open()) return fail(Code::not_allowed, "a new key needs an invitation");
     const auto is_it = [&](const bus::MasterInfo& master) { return hex(master.id) == ask.node; };
     const auto known =
         std::ranges::find_if(state_.servers(), [&](const auto& one) { return one.first.text() == ask.node; });
     const bool master = caller.role == bus::kMaster;
     if (master ? std::ranges::none_of(state_.masters(), is_it) : known == state_.servers().end())
       return fail(Code::not_found, "there is no such {} in the cluster", master ? "master" : "server");
-    const auto there = state_.keys().all().find(ask.key);
-    if (there != state_.keys().all().end() && there->second.node == ask.node) return ChangeKeysOp();
-    if (there != state_.keys().all().end()) return fail(Code::already_exists, "this key is in use");
+    const auto there = keys.all().find(ask.key);
+    if (there != keys.all().end() && there->second.node == ask.node) return ChangeKeysOp();
+    if (there != keys.all().end()) return fail(Code::already_exists, "this key is in use");
     ChangeKeysOp op;
-    for (const auto& [key, one] : state_.keys().all()) {
+    for (const auto& [key, one] : keys.all()) {
       if (one.node == ask.node && one.role == caller.role) op.removed.push_back(key);
     }
     bus::KeyInfo& own = op.set.emplace_back();
@@ -345,8 +320,6 @@ Task<bus::Done> KeyService::adopt(bus::AdoptKey ask, bus::Caller caller) {
     own.role = caller.role;
     own.node = ask.node;
     if (!master) own.addresses = {known->second.control};
-    Result<> sound = KeyTable::check(op);
-    if (!sound) return fail(std::move(sound));
     fresh = true;
     return op;
   });
@@ -354,10 +327,10 @@ Task<bus::Done> KeyService::adopt(bus::AdoptKey ask, bus::Caller caller) {
   co_return bus::Done{};
 }
 
-KeyService::Keyless KeyService::without_key() const {
+KeyService::Keyless KeyService::without_key(const KeyTable& keys) const {
   Keyless out;
-  const auto has_key = [this](const std::string& node) {
-    return std::ranges::any_of(state_.keys().all(), [&](const auto& one) { return one.second.node == node; });
+  const auto has_key = [&keys](const std::string& node) {
+    return std::ranges::any_of(keys.all(), [&](const auto& one) { return one.second.node == node; });
   };
   for (const bus::MasterInfo& one : state_.masters()) {
     if (!has_key(hex(one.id))) out.here.push_back("the master at " + one.address);
@@ -372,11 +345,11 @@ KeyService::Keyless KeyService::without_key() const {
 
 Task<bus::RequireKeys::Reply> KeyService::require(bus::RequireKeys, bus::Caller caller) {
   Keyless without;
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    Result<const bus::KeyInfo*> admin = sender(caller);
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> admin = sender(keys, caller);
     if (!admin) return fail(std::move(admin));
-    without = without_key();
-    if (!state_.keys().open()) return ChangeKeysOp();
+    without = without_key(keys);
+    if (!keys.open()) return ChangeKeysOp();
     if (!without.here.empty())
       return fail(Code::unavailable, "{} of the nodes have no key yet, among them {}", without.here.size(),
                   without.here.front());
@@ -388,14 +361,21 @@ Task<bus::RequireKeys::Reply> KeyService::require(bus::RequireKeys, bus::Caller 
   co_return bus::RequireKeys::Reply{std::move(without.away)};
 }
 
-Result<> KeyService::check_address(const std::string& node, const bus::Address& address) const {
+Result<> KeyService::check_address(const KeyTable& keys, const std::string& node, const bus::Address& address) const {
   const auto near = [](const bus::Address& one, const bus::Address& other) {
     const std::vector<bus::Address> controls = bus::controls_of(one);
     return std::ranges::find(controls, other) != controls.end();
   };
-  for (const bus::MasterKey& one : directory_.masters()) {
-    const auto key = state_.keys().all().find(one.key);
-    const bool own = key != state_.keys().all().end() && key->second.node == node;
+  std::vector<bus::MasterKey> masters = directory_.masters();
+  // The directory does not know the addresses that were bound earlier in the same batch.
+  for (const auto& [key, one] : keys.all()) {
+    const bus::KeyInfo* logged = one.role == bus::kMaster ? state_.keys().find(key, now()) : nullptr;
+    if (logged == nullptr || logged->addresses == one.addresses) continue;
+    for (const bus::Address& bound : one.addresses) masters.push_back({bound, key});
+  }
+  for (const bus::MasterKey& one : masters) {
+    const auto key = keys.all().find(one.key);
+    const bool own = key != keys.all().end() && key->second.node == node;
     if (!own && (near(address, one.address) || near(one.address, address)))
       return fail(
           Code::refused,
@@ -408,8 +388,8 @@ Result<> KeyService::check_address(const std::string& node, const bus::Address& 
 
 Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address address, std::string before) {
   if (!caller.sender) co_return;
-  co_await change([&]() -> Result<ChangeKeysOp> {
-    Result<const bus::KeyInfo*> key = sender(caller);
+  co_await changes_.commit([&](const KeyTable& keys) -> Result<ChangeKeysOp> {
+    Result<const bus::KeyInfo*> key = sender(keys, caller);
     if (!key) return fail(std::move(key));
     const std::vector<bus::Address> addresses{address};
     const std::string& owner = (*key)->node;
@@ -421,20 +401,20 @@ Task<> KeyService::bind(bus::Caller caller, std::string node, bus::Address addre
     };
     if (!owner.empty() && owner != node && owner != before) return belongs_to(owner);
     ChangeKeysOp op;
-    for (const auto& [other, one] : state_.keys().all()) {
+    for (const auto& [other, one] : keys.all()) {
       // The next key of a server: only now is it certain that the same server has it.
       if (owner.empty() && one.name == (*key)->name && one.role == (*key)->role && !one.node.empty() &&
-          state_.keys().find(other, now()) != nullptr) {
+          keys.find(other, now()) != nullptr) {
         if (one.node != node) return belongs_to(one.node);
         op.set.push_back(one);
         op.set.back().until_ms = overlap_end(one, now());
       }
-      if (one.node == node && one.name != (*key)->name && state_.keys().find(other, now()) != nullptr)
+      if (one.node == node && one.name != (*key)->name && keys.find(other, now()) != nullptr)
         return fail(Code::refused, "{} has the key of {}, not of {}; run `gfs-cli key revoke {}` to replace it", node,
                     one.name, (*key)->name, one.name);
     }
     // A master with a damaged directory keeps its key and its address, and gets a new id.
-    Result<> free = check_address(owner.empty() ? node : owner, address);
+    Result<> free = check_address(keys, owner.empty() ? node : owner, address);
     if (!free) return fail(std::move(free));
     op.set.push_back(**key);
     op.set.back().node = node;

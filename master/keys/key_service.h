@@ -14,6 +14,7 @@
 #include "bus/messages/keys.h"
 #include "bus/security/key_file.h"
 #include "master/journal/journal.h"
+#include "master/keys/key_changes.h"
 #include "master/keys/key_directory.h"
 
 namespace gfs::master {
@@ -51,12 +52,10 @@ class KeyService {
   Task<> bind(bus::Caller caller, std::string node, bus::Address address, std::string before);
 
  private:
-  // Commits the op that `make` returns, and retries after a conflict. An op that changes nothing is not logged.
-  Task<> change(std::function<Result<ChangeKeysOp>()> make);
   WallMs now() const { return journal_.now(); }
-  Result<const bus::KeyInfo*> sender(const bus::Caller& caller) const;
-  std::vector<bus::PublicKey> expired_keys() const;
-  Result<> check_address(const std::string& node, const bus::Address& address) const;
+  Result<const bus::KeyInfo*> sender(const KeyTable& keys, const bus::Caller& caller) const;
+  std::vector<bus::PublicKey> expired_keys(const KeyTable& keys) const;
+  Result<> check_address(const KeyTable& keys, const std::string& node, const bus::Address& address) const;
   bus::KeyInfo own_key() const;
   // Whether the server or master that has this key is running.
   bool is_running(const bus::KeyInfo& key) const;
@@ -66,7 +65,7 @@ class KeyService {
     std::vector<std::string> here;  // the names of the nodes that would be locked out
     std::vector<ServerId> away;
   };
-  Keyless without_key() const;
+  Keyless without_key(const KeyTable& keys) const;
 
   Executor& executor_;
   const MasterState& state_;
@@ -76,6 +75,7 @@ class KeyService {
   ClusterId cluster_;
   bool beginning_ = false;  // init() is running
   std::optional<std::pair<RequestId, bus::BeginKeys::Reply>> begun_;
+  KeyChanges changes_{state_, journal_, directory_};
 };
 
 }  // namespace gfs::master

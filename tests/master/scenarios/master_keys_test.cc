@@ -49,6 +49,15 @@ class KeysTest : public MasterTest {
     use(invitation);
     return call(bus::JoinCluster{pair(number).key});
   }
+  // Sends all requests while the log is slow, and returns how many succeed within a few syncs.
+  template <class M>
+  std::ptrdiff_t call_together(const std::vector<M>& requests) {
+    world.platter.set_faults({.sync_fixed = 200ms});
+    std::vector<Task<typename M::Reply>> calls;
+    for (const M& ask : requests) calls.push_back(client->call(bus::Peer::at(kMasterAddress), ask, {3s}));
+    const auto replies = world.clock.run(all_of(std::move(calls))).value();
+    return std::ranges::count_if(replies, [](const auto& reply) { return reply.has_value(); });
+  }
   // Sends one request of each kind that this master serves. `visit<M>(name, reply)`.
   template <class Visit>
   void ask_everything(Visit visit) {
@@ -68,6 +77,27 @@ class KeysTest : public MasterTest {
 
   bus::Keyring ring{pair(1), {{kMasterAddress, pair(1).key}}};
 };
+
+TEST_F(KeysTest, ConcurrentChangesShareSyncsAndFailSeparately) {
+  begin();
+  std::vector<bus::InviteKey> invitations;
+  for (std::uint8_t i = 10; i < 60; ++i)
+    invitations.push_back({pair(i).key, fmt::format("camera{}", i), bus::kClient, 60'000});
+  invitations[20].name = "not a name";
+  const std::size_t before = call(bus::ListKeys{}).value().keys.size();
+  EXPECT_EQ(call_together(invitations), 49);
+  EXPECT_EQ(call(bus::ListKeys{}).value().keys.size(), before + 49);
+}
+
+TEST_F(KeysTest, AChangeSeesTheEarlierOnesOfItsBatch) {
+  begin();
+  ASSERT_TRUE(invite(10, bus::kClient, "first"));
+  ASSERT_TRUE(invite(11, bus::kAdmin, "deputy"));
+  use(11);
+  EXPECT_EQ(call_together<bus::JoinCluster>({{pair(12).key}, {pair(13).key}, {pair(14).key}}), 1);
+  use(2);
+  EXPECT_EQ(call_together<bus::RevokeKeys>({{"first"}, {"deputy"}, {"admin"}}), 2) << "one admin must remain";
+}
 
 // Every kind of message in every role: it gets through if its declaration says so, and only then.
 TEST_F(KeysTest, EachRoleMaySendWhatIsDeclared) {
