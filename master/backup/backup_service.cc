@@ -38,6 +38,7 @@ Task<bus::BeginBackup::Reply> BackupService::begin(bus::BeginBackup ask, bus::Ca
   co_await check_admin(state_.keys(), caller);
   std::uint64_t number = ask.backup;
   if (number == 0) {
+    if (backups_.size() >= kMost) std::erase_if(backups_, [](const auto& one) { return one.second.stored; });
     if (backups_.size() >= kMost) co_await fail(Code::overloaded, "{} backups are being read already", backups_.size());
     do number = endpoint_->random().next();
     while (number == 0 || backups_.contains(number));
@@ -131,6 +132,7 @@ Task<bus::ReadBackup::Reply> BackupService::read(bus::ReadBackup ask, bus::Calle
   reply.crc = crc32c(reply.payload.view());
   // A read at the very end confirms that the client has stored the backup. Only then are older backups dispensable.
   if (ask.offset + reply.payload.size() == size) co_await hold_packs(reply.payload.empty() ? begun : 0);
+  if (ask.offset == size && backups_.contains(ask.backup)) backups_.at(ask.backup).stored = true;
   co_return reply;
 }
 

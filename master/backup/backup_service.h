@@ -47,7 +47,8 @@ class BackupService {
  private:
   struct OpenBackup {
     Instant used{};
-    WallMs begun = 0;  // the master's time
+    WallMs begun = 0;     // the master's time
+    bool stored = false;  // the reader has finished, and can at most repeat its last request
     std::optional<Error> failed;
     std::shared_ptr<File> file;  // null: not written yet
     bus::BeginBackup::Reply about;

@@ -185,5 +185,11 @@ TEST_F(RestoreTest, AnOrderLeavesWhatAFileHas) {
   EXPECT_TRUE(holder.collected.empty());
 }
 
+TEST_F(RestoreTest, OnlyUnfinishedBackupsCountAgainstTheLimit) {
+  for (int i = 0; i < 4; ++i) back_up();
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(call(bus::BeginBackup{}));
+  EXPECT_EQ(call(bus::BeginBackup{}).error().code, Code::overloaded);
+}
+
 }  // namespace
 }  // namespace gfs::master
