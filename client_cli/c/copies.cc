@@ -73,6 +73,7 @@ class Copy {
 
   static Result<CopyDone> run(transfer::TreeCopy& copy, transfer::TreeCursor& source, Result<Tree> target) {
     if (!target) return fail(std::move(target));
+    copy.allow_merge();
     copy.add(source, **target);
     return copy.finish();
   }

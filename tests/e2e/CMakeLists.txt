@@ -56,6 +56,7 @@ gfs_e2e(manual_start manual_start)
 gfs_e2e(files_commands files/commands)
 gfs_e2e(files_copies files/copies)
 gfs_e2e(files_packs files/packs)
+gfs_e2e(files_races files/races)
 
 gfs_e2e(mount mount)
 gfs_e2e(mounted_recovery mounted/recovery)

@@ -27,6 +27,10 @@ Result<std::string> path_in(const Destination& destination, const Named& source,
   return source.directory && source.contents ? path : join(path, source.name);
 }
 
+bool may_merge(const Destination& destination, const Named& source) {
+  return source.contents || destination.is == Destination::Is::directory;
+}
+
 bool may_overlap(std::span<const std::string> sources) {
   std::unordered_set<std::string_view> names;
   return sources.size() > 1 && std::ranges::any_of(sources, [&names](const std::string& source) {

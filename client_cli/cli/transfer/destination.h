@@ -27,6 +27,9 @@ struct Named {
 // Returns the path of the copy. `several`: there is more than one source.
 Result<std::string> path_in(const Destination& destination, const Named& source, bool several);
 
+// Whether path_in() would give the same path if another client created a directory there first.
+bool may_merge(const Destination& destination, const Named& source);
+
 // Whether two of these sources may have entries with the same target.
 bool may_overlap(std::span<const std::string> sources);
 

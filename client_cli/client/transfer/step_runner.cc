@@ -205,9 +205,10 @@ Task<Moved> StepRunner::perform(Filesystem& filesystem, const Step& step) {
 
 // Other users cannot enter the directory until it has its own mode.
 Task<> StepRunner::make_directory(Target& target, const Step& step) {
-  const Target::NewDirectory directory{step.to, step.node.name.empty(),
-                                       step.node.attributes.mode != bus::Attributes::kKeep};
+  Target::NewDirectory directory{step.to, step.node.name.empty(), step.node.attributes.mode != bus::Attributes::kKeep};
   Result<> made = co_await target.make_directory(directory).outcome();
+  if (!made && made.error().code == Code::already_exists && merges_ && std::exchange(directory.is_top, false))
+    made = co_await target.make_directory(directory).outcome();
   if (!made) missing_directories_.insert(step.to);
   co_await std::move(made);
 }

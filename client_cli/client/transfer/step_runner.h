@@ -23,6 +23,8 @@ class StepRunner {
   Result<> run(const std::vector<Step>& batch, const std::function<void()>& top_made = {});
   // Removes the entries that these change_type steps have built, if they still exist. Also works after an interruption.
   Result<> discard(const std::vector<Step>& changes);
+  // Accepts a top directory that another client has created since the steps were planned.
+  void allow_merge() { merges_ = true; }
   // Reports a failure and counts it.
   void report(const Error& error);
   void end_progress() { progress_.reset(); }
@@ -51,6 +53,7 @@ class StepRunner {
   const std::string_view verb_;
   const std::string label_;
   const Steps& steps_;
+  bool merges_ = false;
   JobsDone done_;
   std::uint64_t deleted_ = 0;
   std::unique_ptr<ProgressSink> progress_;

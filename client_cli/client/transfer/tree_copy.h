@@ -39,6 +39,8 @@ class TreeCopy {
 
   // Copies one source, except for its last batch. `created` is called once the top of the target exists.
   void add(TreeCursor& source, TreeCursor& target, std::function<void()> created = {});
+  // Call before add() if the copy would have the same target whether or not that directory exists.
+  void allow_merge() { runner_.allow_merge(); }
   // Reports a source, or a part of it, that cannot be copied.
   void refuse(const Error& error);
   // Whether further sources would be ignored.

@@ -52,6 +52,10 @@ Result<> touch(Session& session, const Arguments& arguments, const std::string& 
   if (missing) {
     auto create = [path = *path](Filesystem& filesystem) { return filesystem.create(path); };
     info = mutate<FileInfo>(session, arguments, arguments.count(), create);
+    // Another client has created the file meanwhile, so its time is current too.
+    if (!info && info.error().code == Code::already_exists) {
+      if (Result<FileInfo> created = stat_followed(session, *path, true)) info = std::move(created);
+    }
     if (!info) return fail(std::move(info));
   }
   const bool given = arguments.has("date") || arguments.has("reference");

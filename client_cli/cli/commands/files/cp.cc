@@ -52,7 +52,8 @@ class Copy {
     if (Result<> plain = client::refuse_special(*info); !plain && !recursive_) return plain;
     const bool directory = info->type == FileType::directory;
     if (directory && !recursive_) return fail(Code::is_a_directory, "{} is a directory", *source);
-    Result<std::string> path = path_in(destination_, {name, directory, contents}, several_);
+    const Named named{name, directory, contents};
+    Result<std::string> path = path_in(destination_, named, several_);
     if (!path) return fail(std::move(path));
     std::string real = *path;
     if (destination_.is == Destination::Is::missing) {  // its directory may be reached through a link
@@ -68,6 +69,7 @@ class Copy {
     Result<Tree> there = targets_.open(*path);
     if (!there) return fail(std::move(there));
     if (!several_) to_ = *path;
+    if (may_merge(destination_, named)) copy_.allow_merge();
     copy_.add(**tree, **there);
     return {};
   }

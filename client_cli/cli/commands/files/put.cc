@@ -122,6 +122,7 @@ class Put {
       const std::string command = update_command("put", {}, source.ends_with('/') ? source : source + "/");
       resume_ = several_ ? "the same with --update" : command + " " + quote_word(*path);
     }
+    if (may_merge(destination_, named)) copy_.allow_merge();
     copy_.add(**tree, **there, std::move(target->created));
     return {};
   }
