@@ -19,12 +19,20 @@ struct AskCounts : Done {
     std::vector<std::uint64_t> by_time;  // a histogram of all requests, with the buckets of Latencies
     GFS_FIELDS(name, of_clients, failed, by_time);
   };
+  // The traffic between this node and the clients with one key name.
+  struct Key {
+    std::string name;       // empty: clients without a key
+    std::uint64_t run = 0;  // changes whenever the counters of this name restart
+    std::uint64_t requests = 0, received_bytes = 0, sent_bytes = 0;
+    GFS_FIELDS(name, run, requests, received_bytes, sent_bytes);
+  };
   struct Reply {
     std::int64_t run = 0;                             // changes whenever the counters restart
     std::int64_t counted_ms = 0;                      // the time since the counters started
     std::vector<Requests> requests;                   // omits kinds without requests
     std::uint64_t read_bytes = 0, written_bytes = 0;  // client I/O; writes are counted at the primary
-    GFS_FIELDS(run, counted_ms, requests, read_bytes, written_bytes);
+    std::vector<Key> keys = {};                       // sorted by name
+    GFS_FIELDS(run, counted_ms, requests, read_bytes, written_bytes, keys);
   };
 };
 

@@ -18,6 +18,9 @@ NodeService::NodeService(Endpoint& endpoint, Report report, AddBytes add_bytes)
       begun_(endpoint.executor().now()) {}
 
 void NodeService::serve() {
+  endpoint_.on_usage([this](const Identity* sender, const Endpoint::Usage& usage) {
+    usage_.add(sender != nullptr ? sender->name : std::string_view(), usage, endpoint_.executor().now());
+  });
   endpoint_.serve<&NodeService::counts>(*this);
   endpoint_.serve<&NodeService::spans>(*this);
   endpoint_.serve<&NodeService::report>(*this);
@@ -36,6 +39,7 @@ Task<AskCounts::Reply> NodeService::counts(AskCounts, Caller) {
     reply.requests.push_back(
         {kind, served.of_clients, served.failed.count(), {all.counts().begin(), all.counts().end()}});
   }
+  reply.keys = usage_.report(endpoint_.executor().now());
   if (add_bytes_) add_bytes_(reply);
   co_return reply;
 }

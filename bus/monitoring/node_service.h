@@ -8,6 +8,7 @@
 
 #include "bus/endpoint.h"
 #include "bus/messages/monitoring.h"
+#include "bus/monitoring/key_usage.h"
 
 namespace gfs::bus {
 
@@ -30,6 +31,7 @@ class NodeService {
   const Report report_;
   const AddBytes add_bytes_;
   const Instant begun_;
+  KeyUsage usage_;
 };
 
 }  // namespace gfs::bus

@@ -1,5 +1,7 @@
 #include "bus/monitoring/rates.h"
 
+#include <algorithm>
+
 namespace gfs::bus {
 
 namespace {
@@ -11,6 +13,15 @@ Latencies times_between(const AskCounts::Requests& before, const AskCounts::Requ
   for (std::size_t i = 0; i < std::min(counts.size(), now.by_time.size()); ++i)
     counts[i] = rise(i < before.by_time.size() ? before.by_time[i] : 0, now.by_time[i]);
   return {counts, {}};
+}
+
+AskCounts::Key usage_since(const std::vector<AskCounts::Key>& before, AskCounts::Key now) {
+  const auto earlier = std::ranges::lower_bound(before, now.name, {}, &AskCounts::Key::name);
+  if (earlier == before.end() || earlier->name != now.name || earlier->run != now.run) return now;
+  now.requests = rise(earlier->requests, now.requests);
+  now.received_bytes = rise(earlier->received_bytes, now.received_bytes);
+  now.sent_bytes = rise(earlier->sent_bytes, now.sent_bytes);
+  return now;
 }
 
 }  // namespace
@@ -35,6 +46,14 @@ void Rates::add(const AskCounts::Reply& before, const AskCounts::Reply& now) {
     sum.times += times;
     sum.of_clients |= one.of_clients;
   }
+  for (const AskCounts::Key& one : now.keys) {
+    const AskCounts::Key used = usage_since(base.keys, one);
+    if (used.requests == 0 && used.received_bytes == 0 && used.sent_bytes == 0) continue;
+    Key& sum = by_key[one.name];
+    sum.requests += per_second(used.requests);
+    sum.received += per_second(used.received_bytes);
+    sum.sent += per_second(used.sent_bytes);
+  }
 }
 
 Rates::Requests Rates::of_clients() const {
@@ -46,6 +65,22 @@ Rates::Requests Rates::of_clients() const {
     sum.times += one.times;
   }
   return sum;
+}
+
+Rates::Keys Rates::busiest_keys() const {
+  double requests = 0, bytes = 0;
+  for (const auto& [name, one] : by_key) {
+    requests += one.requests;
+    bytes += one.received + one.sent;
+  }
+  const auto share = [](double part, double all) { return all > 0 ? part / all : 0; };
+  Keys keys(by_key.begin(), by_key.end());
+  std::ranges::sort(keys, {}, [&](const auto& key) {
+    const auto& [name, one] = key;
+    const double larger = std::max(share(one.requests, requests), share(one.received + one.sent, bytes));
+    return std::pair(-larger, std::string_view(name));
+  });
+  return keys;
 }
 
 }  // namespace gfs::bus

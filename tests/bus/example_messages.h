@@ -613,7 +613,8 @@ void each_example_message(Visit&& visit) {
   visit("master.finish_upgrade", FinishUpgrade{});
 
   visit("node.counts", AskCounts{});
-  visit("node.counts.reply", AskCounts::Reply{7, 60000, {{"chunk.read", true, 1, {5, 0, 2}}}, 4096, 70000});
+  visit("node.counts.reply",
+        AskCounts::Reply{7, 60000, {{"chunk.read", true, 1, {5, 0, 2}}}, 4096, 70000, {{"yard", 3, 7, 71000, 4500}}});
   visit("node.spans", TakeSpans{"00f1e2d3c4b5a697"});
   visit("node.spans.reply", TakeSpans::Reply{true, Bytes::of("[]")});
   visit("node.report", AskReport{"log"});

@@ -1,11 +1,13 @@
 """top, log level and support with real daemons; with keys the last two are for admins, and show no secret."""
 
+import json
 import os
+import subprocess
 import tarfile
 import unittest
 from unittest import mock
 
-from watching import address_of, harness, start_cluster
+from watching import address_of, harness, start_cluster, start_machines
 
 
 def unpacked(path: str) -> dict[str, str]:
@@ -26,6 +28,28 @@ class Verbs(unittest.TestCase):
         cluster.chunkservers[0].kill()
         views = cluster.json("top", "-n", "2", "--every", "100ms")
         self.assertEqual([sum(node["answers"] for node in one["nodes"]) for one in views], [3, 3])
+
+    def test_top_counts_each_byte_once_for_its_key(self) -> None:
+        keyed = start_machines(self)
+        key = f"{keyed.root}/yard.key"
+        keyed.cli("mkdir", "/yard")
+        keyed.cli("join", keyed.invite("client", "yard", "--path", "/yard"), key=key)
+        self.assertEqual(keyed.cli("top", key=key, check=False).returncode, 5)
+        for cluster, name, path in ((keyed, "yard", key), (start_cluster(self), "", None)):
+            with cluster.cli_start("--json", "top", "-n", "60", stdout=subprocess.PIPE) as top:
+                top.stdout.readline()
+                cluster.cli("mkdir", "-p", "/yard", key=path)
+                cluster.cli("put", "-", "/yard/video", stdin=os.urandom(4 << 20), key=path)
+                cluster.cli("cat", "/yard/video", key=path)
+                views = []
+                for view in map(json.loads, top.stdout):
+                    if any(one["read"] for one in views) and not view["read"]:
+                        break
+                    views.append(view)
+                top.kill()
+            for of_key, of_files in (("received", "written"), ("sent", "read")):
+                counted = sum(one[of_key] for view in views for one in view["keys"] if one["name"] == name)
+                self.assertAlmostEqual(counted / sum(view[of_files] for view in views), 1, delta=0.5)
 
     def test_the_log_level_changes_at_run_time(self) -> None:
         cluster = start_cluster(self, chunkservers=1, chunkserver_settings='log_level = "debug"\n')

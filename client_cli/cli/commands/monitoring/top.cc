@@ -41,7 +41,7 @@ double quantile_ms(const bus::Rates::Requests& requests, double share) {
 }
 
 Json top_json(const TopView& view) {
-  Json kinds = Json::array(), nodes = Json::array();
+  Json kinds = Json::array(), nodes = Json::array(), keys = Json::array();
   for (const auto& [kind, one] : view.all.by_kind) {
     kinds.push_back({{"kind", kind},
                      {"rate", one.all},
@@ -58,7 +58,9 @@ Json top_json(const TopView& view) {
                      {"read", rates.read},
                      {"written", rates.written}});
   }
-  return {{"read", view.all.read}, {"written", view.all.written}, {"kinds", kinds}, {"nodes", nodes}};
+  for (const auto& [name, one] : view.all.busiest_keys())
+    keys.push_back({{"name", name}, {"rate", one.requests}, {"received", one.received}, {"sent", one.sent}});
+  return {{"read", view.all.read}, {"written", view.all.written}, {"kinds", kinds}, {"nodes", nodes}, {"keys", keys}};
 }
 
 // The busiest first.
@@ -74,16 +76,32 @@ void print_kinds(Output& out, const bus::Rates& rates, std::size_t most) {
   table.print(out);
 }
 
+std::string rate_size(double rate) { return format_size(static_cast<std::uint64_t>(rate)); }
+
+// Ends a table with the number of rows that did not fit, if any, and an empty line.
+void print_omitted(Output& out, std::size_t rows) { out.line(rows > 0 ? fmt::format("and {} more\n", rows) : ""); }
+
+void print_busiest_keys(Output& out, const bus::Rates& rates, std::size_t shown) {
+  const bus::Rates::Keys keys = rates.busiest_keys();
+  Table table({"key", ">requests/s", ">download/s", ">upload/s"});
+  for (const auto& [name, one] : std::span(keys).first(shown)) {
+    table.add({name.empty() ? "(no key)" : out.name(name), fmt::format("{:.1f}", one.requests), rate_size(one.sent),
+               rate_size(one.received)});
+  }
+  table.print(out);
+  print_omitted(out, keys.size() - shown);
+}
+
 void draw_top(Output& out, const TopView& view) {
-  constexpr std::size_t kOtherLines = 7;
+  constexpr std::size_t kOtherLines = 10;
   winsize window{};
   (void)::ioctl(out.streams().output, TIOCGWINSZ, &window);
   const std::size_t rows = (window.ws_row > kOtherLines + 1 ? window.ws_row : 24) - kOtherLines;
   const std::size_t shown = std::min(view.nodes.size(), rows / 2);
-  const auto bytes = [](double rate) { return format_size(static_cast<std::uint64_t>(rate)); };
+  const std::size_t keys = std::min(view.all.by_key.size(), (rows - shown) / 2);
   out.data("\x1b[H\x1b[J");
   out.line(fmt::format("clients: {:.0f} requests/s, read {}/s, write {}/s   {}\n", view.all.of_clients().all,
-                       bytes(view.all.read), bytes(view.all.written),
+                       rate_size(view.all.read), rate_size(view.all.written),
                        out.colored(Output::Color::faint, "Ctrl-C ends")));
   Table table({"node", "role", ">requests/s", ">p99 ms", ">read/s", ">write/s"});
   for (const auto& [node, rates] : std::span(view.nodes).first(shown)) {
@@ -93,11 +111,12 @@ void draw_top(Output& out, const TopView& view) {
     }
     const bus::Rates::Requests served = rates->of_clients();
     table.add({out.name(node.name), node.role, fmt::format("{:.1f}", served.all),
-               fmt::format("{:.2f}", quantile_ms(served, 0.99)), bytes(rates->read), bytes(rates->written)});
+               fmt::format("{:.2f}", quantile_ms(served, 0.99)), rate_size(rates->read), rate_size(rates->written)});
   }
   table.print(out);
-  out.line(shown < view.nodes.size() ? fmt::format("and {} more\n", view.nodes.size() - shown) : "");
-  print_kinds(out, view.all, rows - shown);
+  print_omitted(out, view.nodes.size() - shown);
+  if (keys > 0) print_busiest_keys(out, view.all, keys);
+  print_kinds(out, view.all, rows - shown - keys);
 }
 
 Task<> pause_top(Filesystem& filesystem, Duration time) { co_await filesystem.executor().sleep(time); }
@@ -145,8 +164,9 @@ const Command kTop{
     .summary = "show live request rates and latencies",
     .help =
         "The table of nodes counts client requests, and a write counts at its primary.\n"
+        "The table of keys shows which clients cause the load, summed over all nodes.\n"
         "The table of request kinds also includes requests between nodes. In a pipe, the\n"
-        "command prints the table of request kinds once.\n"
+        "command prints the table of request kinds once; --json prints all three.\n"
         "Example: top --every 5s",
     .options = {{'n', "count", "COUNT", "exit after COUNT updates"},
                 {0, "every", "TIME", "interval between updates (default 1s)"}},
