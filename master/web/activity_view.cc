@@ -71,6 +71,19 @@ ActivityList gateway_rows(const GatewayReports& gateways, bool reads) {
   return list;
 }
 
+ActivityList key_rows(const bus::Rates::Keys& keys, bool reads) {
+  ActivityList list;
+  for (const auto& [name, load] : keys) {
+    list.add(false, [&]() -> ActivityJson {
+      return {{"name", name.empty() ? "(no key)" : text_if(reads, name)},
+              {"rate", load.requests},
+              {"received", load.received},
+              {"sent", load.sent}};
+    });
+  }
+  return list;
+}
+
 ActivityList schedule_rows(const bus::ListSnapshotSchedules::Reply& all, bool reads) {
   ActivityList list;
   for (const bus::ListSnapshotSchedules::Schedule& one : all.schedules) {
@@ -146,13 +159,14 @@ ActivityJson cursor_lists(const bus::ListCursors::Reply& all, bool reads, WallMs
 
 }  // namespace
 
-Task<std::string> activity_view(ActivitySources sources, bus::Caller viewer, WallMs now) {
+Task<std::string> activity_view(ActivitySources sources, bus::Rates::Keys keys, bus::Caller viewer, WallMs now) {
   const bool reads = viewer.role != bus::kMetrics;
   ActivityJson json = cursor_lists(co_await sources.events.list_cursors({}, viewer), reads, now);
   if (viewer.sender->path.empty()) {
     json["mounts"] = (co_await mount_rows(sources, reads)).json();
     json["gateways"] = gateway_rows(sources.gateways, reads).json();
     json["schedules"] = schedule_rows(co_await sources.schedules.list({}, {}), reads).json();
+    json["keys"] = key_rows(keys, reads).json();
     json["groups"] = group_rows(sources.groups.list(), reads).json();
   }
   co_return bus::json_line(json);

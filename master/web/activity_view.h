@@ -1,6 +1,7 @@
-// The web page's lists of mounts, gateways, mirrors, snapshot schedules, consumer groups and cursors.
+// The web page's lists of mounts, gateways, mirrors, snapshot schedules, consumer groups, cursors and busy keys.
 #pragma once
 
+#include "bus/monitoring/rates.h"
 #include "master/events/event_service.h"
 #include "master/mounts/session_service.h"
 #include "master/objects/gateway_reports.h"
@@ -19,6 +20,6 @@ struct ActivitySources {
 
 // Returns JSON with at most 50 rows of each list, those with a problem first. Names that the viewer may not see are
 // empty, and lists that it may not see are missing. `now` is the wall clock's time.
-Task<std::string> activity_view(ActivitySources sources, bus::Caller viewer, WallMs now);
+Task<std::string> activity_view(ActivitySources sources, bus::Rates::Keys keys, bus::Caller viewer, WallMs now);
 
 }  // namespace gfs::master

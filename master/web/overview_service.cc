@@ -119,6 +119,14 @@ PageJson repair_json(const bus::ListRepairs::Reply& repairs, const Trends& trend
           {"seconds_left", or_null(seconds_left(repairs, trends))}};
 }
 
+std::vector<bus::Address> reachable_followers(const bus::ListMasters::Reply& group) {
+  std::vector<bus::Address> addresses;
+  for (const bus::ListMasters::Master& one : group.masters) {
+    if (one.role != "leader" && !bus::is_away(one)) addresses.push_back(one.address);
+  }
+  return addresses;
+}
+
 }  // namespace
 
 void OverviewService::serve() {
@@ -134,7 +142,8 @@ Task<> OverviewService::run() {
     co_await note_repair();
     from_.history.trends().note_space(up.servers, now());
     from_.history.events().note_names(from_.state);
-    co_await load_.sample(std::move(up.servers));
+    const bus::ListMasters::Reply group = co_await from_.masters.list({}, {});
+    co_await load_.sample(std::move(up.servers), reachable_followers(group));
     co_await endpoint_.executor().sleep_until(next);
   }
 }

@@ -44,6 +44,7 @@ class OverviewService {
   Task<bus::AskOverview::Reply> overview(bus::AskOverview ask, bus::Caller caller);
   Task<bus::CopyHistory::Reply> copy_history(bus::CopyHistory ask, bus::Caller caller);
   Task<> observe(Sheet& sheet);
+  const bus::Rates::Keys& load_by_key() const { return load_.keys(); }
 
  private:
   Instant now() const { return endpoint_.executor().now(); }

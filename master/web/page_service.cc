@@ -58,7 +58,8 @@ Task<std::string> PageService::render(bus::ViewPage ask) {
     co_return bus::json_line({{"v", 1}, {"status", bus::json_of(status)}, {"limited_to", directory}});
   }
   co_await from_.check_current();
-  if (ask.view == "activity") co_return co_await activity_view(from_.activity, viewer, executor_.wall_now());
+  if (ask.view == "activity")
+    co_return co_await activity_view(from_.activity, from_.overview.load_by_key(), viewer, executor_.wall_now());
   if (ask.view != "browse") co_await fail(Code::not_found, "the leader does not know this view");
   if (viewer.role == bus::kMetrics)
     co_await fail(Code::not_allowed, "a metrics token cannot browse files; use one with the role reader");

@@ -85,6 +85,7 @@ class Browse(unittest.TestCase):
                              ["gate", "link"])
             for url in ("/overview", "/activity"):
                 self.assertNotRegex(str(self.read(master, url, limited)), "secret|usb|reader-")
+            self.assertNotIn("keys", self.read(master, "/activity", limited))
             full, reduced = (self.read(master, "/activity", token) for token in (reader, metrics))
             self.assertEqual(full["schedules"]["rows"][0]["path"], "/yard-secret")
             self.assertEqual(full["mirrors"]["rows"][0]["source"], "/yard-secret")

@@ -122,6 +122,18 @@ class Page(unittest.TestCase):
         cluster.cli(*admin, "revoke", "phone")
         self.sees("#login", "token")
 
+    def test_only_readers_see_the_names_of_busy_keys(self) -> None:
+        cluster = start_machines(self)
+        key = f"{cluster.root}/camera.key"
+        cluster.cli("join", cluster.invite("client", "yard-camera"), key=key)
+        load = self.enterContext(
+            cluster.cli_start("bench", "append", "--count", "1000000", "--in-flight", "1", key=key))
+        self.addCleanup(load.kill)
+        for role, name in (("reader", "yard-camera"), ("metrics", "hidden")):
+            self.browser.get(f"{url_of(cluster.masters[1].address)}#token={cluster.invite(role, role)}")
+            self.sees("#keys td", name)
+            self.look(f"keys-{role}")
+
     def click(self, selector: str) -> None:
         self.browser.execute_script("document.querySelector(arguments[0]).click()", selector)
 
