@@ -5,6 +5,7 @@
 // people: mtimes, logs.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 
@@ -28,5 +29,11 @@ inline std::int64_t to_ms(Duration d) { return std::chrono::duration_cast<std::c
 inline double to_seconds(Duration d) { return std::chrono::duration<double>(d).count(); }
 
 using WallMs = std::int64_t;
+
+// Durations as messages carry them. A value from the network may be anything, so from_us() returns at most a day.
+inline std::uint64_t to_us(Duration duration) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(duration / 1us, 0));
+}
+inline Duration from_us(std::uint64_t us) { return std::chrono::microseconds(std::min(us, to_us(24h))); }
 
 }  // namespace gfs

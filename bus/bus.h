@@ -83,8 +83,8 @@ struct ListenAt {
 struct BusLimits {
   std::size_t frame_max = (1u << 20) + (64u << 10);  // body or payload of one message
   std::size_t envelope_max = 4096;
-  std::size_t queue_max = 10000;    // control messages waiting per peer
-  std::size_t data_queue_max = 16;  // fragments waiting per downstream
+  std::size_t queue_max = 10000;      // control messages waiting per peer
+  std::size_t data_queue_max = 4096;  // fragments waiting per downstream, with at most 64 * frame_max bytes
   std::size_t event_queue_max = 65536;
   Duration unused = 10min;             // a dialled connection without use for this long is closed
   std::size_t connections_max = 2048;  // dialled ones for control, and as many for data
@@ -153,6 +153,8 @@ class Bus {
   virtual Duration round_trip() const { return {}; }
   // The same for the control connection to one address; nothing until its handshake has ended.
   virtual std::optional<Duration> round_trip_to(const Address&) const { return std::nullopt; }
+  // The best estimate of that, also without a connection.
+  Duration distance(const Address& to) const { return round_trip_to(to).value_or(round_trip()); }
 
   // Whether the host in this address is one of this machine's network interfaces, as far as is known without waiting.
   virtual bool is_own_host(const Address&) { return false; }
@@ -186,6 +188,12 @@ class Bus {
     std::uint64_t left = 0;     // received by the other end
     std::uint64_t come = 0;     // received from there
     Duration quiet{};           // since something came
+
+    static constexpr std::uint64_t kProgress = 1024;  // fewer bytes may be only the connection's pings
+    // Whether some of the bytes that had been given at an earlier time have not arrived yet.
+    bool still_holds(const Traffic& earlier) const {
+      return link != 0 && link == earlier.link && waiting > given - earlier.given;
+    }
   };
   virtual Traffic traffic(const Address&) const { return {}; }
   // Whether the control connection to this address answers its pings in time. False if that is not known.

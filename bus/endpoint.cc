@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "bus/messages/given_up.h"
+#include "bus/messages/progress.h"
 #include "bus/security/roles.h"
 
 namespace gfs::bus {
@@ -123,11 +124,25 @@ Endpoint::Endpoint(Executor& executor, Random& random, Bus& bus, Options options
                .log_index = [this] { return index_ ? index_() : 0; }},
               options_.handlers_max),
       limits_(std::max<std::size_t>(options_.handlers_max / 2, 1), options_.asked_max),
-      handler_deadlines_(executor, [this](std::uint64_t task) {
-        leader_.ended(task);
-        handlers_.cancel(task);
-      }) {
+      handler_deadlines_(executor, [this](std::uint64_t task) { cancel_handler(task); }) {
   bus_.attach(this);
+}
+
+ProgressNotices::Hooks Endpoint::notice_hooks() {
+  const auto advances = [this](const ProgressNotices::Request& request) {
+    if (stopped_ || !late_.wanted(request.from.route, request.id)) return false;
+    return request.task == 0 || (advances_ && advances_(request.chunk));
+  };
+  const auto send = [this](const Peer& to, std::vector<std::uint64_t> ids) {
+    const Envelope header = envelope(MessageType::reply, InProgress::kind);  // with the id 0
+    return bus_.send(to, Frames{encode(header), encode(InProgress{std::move(ids)}), {}});
+  };
+  return {advances, send, [this](std::uint64_t task) { cancel_handler(task); }};
+}
+
+void Endpoint::cancel_handler(std::uint64_t task) {
+  leader_.ended(task);
+  handlers_.cancel(task);
 }
 
 Endpoint::~Endpoint() {
@@ -201,6 +216,9 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
   header.request = options.request;
   header.ticket = std::move(options.ticket);
   header.deadline_ms = static_cast<std::uint32_t>(std::max<std::int64_t>(to_ms(waits), 1));
+  Duration longest = std::min(options.longest > Duration::zero() ? options.longest : out.longest, kDeadlineMax);
+  if (longest <= waits || MUTANT("deadlines_ignore_progress")) longest = Duration::zero();
+  header.longest_ms = static_cast<std::uint32_t>(to_ms(longest));
   trace::Span span = out.waits ? trace::Span() : trace::Span::child(out.kind, trace::Kind::client);
   carry(span, to.address, out.payload, header);
   Result<> sent = bus_.send(to, Frames{encode(header), std::move(out.body), std::move(out.payload)});
@@ -209,7 +227,6 @@ Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) 
     promise.set(fail(std::move(sent)));
     return future;
   }
-  const Duration longest = to.dialled() && options.longest > waits ? options.longest : Duration::zero();
   calls_.add(id, {.promise = std::move(promise),
                   .peer = std::move(to),
                   .kind = out.kind,
@@ -301,9 +318,14 @@ void Endpoint::on_reply(const Peer& from, Envelope header, Frames frames) {
     if (!from.dialled()) counters_.withdrawn += withdraw(late_, from, frames);
     return;
   }
+  if (header.id == 0 && header.kind == InProgress::kind) {
+    if (const Result<InProgress> notice = decode<InProgress>(frames.body)) calls_.note_in_progress(from, notice->ids);
+    return;
+  }
   const PendingCalls::Call* found = calls_.find(header.id);
   if (found == nullptr) {
     ++counters_.late_replies;
+    calls_.note_late_reply(from, header.id);
     return;
   }
   if (found->peer != from)
@@ -368,7 +390,7 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
     if (share) busy = std::move(*share);
     if (!share) admitted = fail(std::move(share));
   }
-  Result<Task<EncodedReply>> work = Task<EncodedReply>();
+  Result<Handler::Work> work = Handler::Work();
   if (admitted) {
     work = found->run(std::move(frames), caller);
     if (!work) admitted = fail(std::move(work));
@@ -379,12 +401,12 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
     return;
   }
   ++counters_.served;
-  Serving serving(executor_, *found, header, *work->frame());
+  Serving serving(executor_, *found, header, *work->task.frame());
   // The handler may end before spawn() returns.
   const std::uint64_t task = handlers_.next_id();
   if (!wants_answer) {
     if (led) leader_.started(task, {from, 0, {}});
-    handlers_.spawn(std::move(*work),
+    handlers_.spawn(std::move(work->task),
                     [this, task, busy, serving = std::move(serving)](Result<EncodedReply> result) mutable {
                       serving.end(result);
                       leader_.ended(task);
@@ -392,18 +414,29 @@ void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
     return;
   }
   // The end of the handler removes the deadline, and the deadline cancels the handler.
-  Deadlines::Mark deadline = handler_deadlines_.set(caller.deadline, task);
+  const Instant arrived = executor_.now();
+  Deadlines::Mark deadline;
+  ProgressNotices::Watch watch;
+  if (header.longest_ms > header.deadline_ms) {
+    const Duration longest = std::min<Duration>(std::chrono::milliseconds(header.longest_ms), kLongestCopy);
+    watch = notices_.watch({from, header.id, task, work->chunk, caller.deadline - arrived, arrived, arrived + longest});
+  } else {
+    deadline = handler_deadlines_.set(caller.deadline, task);
+  }
   if (led) leader_.started(task, {from, header.id, deadline});
-  handlers_.spawn(std::move(*work), [this, from, id = header.id, deadline, task, index = caller.index, busy, behind_ms,
-                                     role = caller.role, sender = caller.sender, arrived = executor_.now(),
-                                     serving = std::move(serving)](Result<EncodedReply> result) mutable {
-    serving.end(result);
-    handler_deadlines_.remove(deadline);
-    if (result) note_usage(role, sender.get(), {.bytes_sent = result->body.size() + result->payload.size()});
-    const std::uint64_t at = index ? *index : 0;
-    if (leader_.ended(task)) return leader_.reply({from, id, at, arrived, std::move(result)});
-    answer(from, id, at, std::move(result), behind_ms);
-  });
+  handlers_.spawn(std::move(work->task),
+                  [this, from, id = header.id, deadline, task, index = caller.index, busy, behind_ms,
+                   role = caller.role, sender = caller.sender, arrived, watch = std::move(watch),
+                   serving = std::move(serving)](Result<EncodedReply> result) mutable {
+                    serving.end(result);
+                    handler_deadlines_.remove(deadline);
+                    if (result)
+                      note_usage(role, sender.get(), {.bytes_sent = result->body.size() + result->payload.size()});
+                    const std::uint64_t at = index ? *index : 0;
+                    if (leader_.ended(task)) return leader_.reply({from, id, at, arrived, std::move(result)});
+                    watch.note_handled();
+                    answer(from, id, at, std::move(result), behind_ms, std::move(watch));
+                  });
 }
 
 void Endpoint::decline(const Peer& from, const Envelope& header, const Error& why) {
@@ -438,7 +471,7 @@ Task<EncodedReply> Endpoint::ask_for(Address to, Envelope header, Frames frames,
 }
 
 void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result,
-                      std::int64_t behind_ms) {
+                      std::int64_t behind_ms, ProgressNotices::Watch watch) {
   if (!late_.wanted(to.route, id)) {
     ++counters_.withdrawn;
     return;
@@ -460,7 +493,7 @@ void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Res
   frames.envelope = encode(header);
   const bool large = frames.payload.size() >= kLargeAnswer && !to.dialled();
   if (large && (late_.waiting(to.route) || bus_.crowded(to))) {
-    if (late_.add(to.route, id, std::move(frames))) return;
+    if (late_.add(to.route, id, std::move(frames), std::move(watch))) return;
     log::write_limited(log::Level::warn, "reply_not_sent", {{"peer", to.text()}, {"why", "too much data is queued"}});
     return;
   }
@@ -518,7 +551,7 @@ void Endpoint::on_event(const Address& publisher, std::string topic, Frames fram
 
 void Endpoint::on_link_lost(const Peer& peer, const LinkLoss& loss) {
   if (stopped_) return;
-  calls_.note_link_lost(peer.address);
+  calls_.note_link_lost(peer);
   const bool rejected = loss.cause == Cause::key_revoked || loss.cause == Cause::other_keys;
   const Code never = rejected ? Code::not_allowed : Code::unreachable;
   calls_.end_all(peer, loss.never_connected ? never : Code::lost_link, loss.reason, loss.cause);

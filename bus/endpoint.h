@@ -8,8 +8,8 @@
 // * A call always ends: with the reply, with the server's error, or with unreachable (nothing left this process),
 //   lost_link or deadline (may have happened). The request carries the remaining time: a server does not start expired
 //   work (expired), and cancels a handler when its deadline passes.
-// * The deadline of a call for much data follows its progress (CallOptions::longest). If nobody waits for the answer any
-//   more the server hears of it, and does not send it.
+// * The deadline of a call that waits for bulk data or a disk follows its progress (CallOptions::longest). If the caller
+//   stops waiting, the server is notified and does not send the reply.
 // * Replies are matched by correlation id. Late ones are dropped and counted.
 // * Refused with an answer, counted and logged: an unknown kind, a wrong cluster or protocol version, a role that may
 //   not send the kind, a body that does not decode, expired work, a message for another server.
@@ -41,6 +41,7 @@
 #include "bus/codec/codec.h"
 #include "bus/deadlines.h"
 #include "bus/envelope.h"
+#include "bus/flow/progress_notices.h"
 #include "bus/handler.h"
 #include "bus/late_answers.h"
 #include "bus/leader_requests.h"
@@ -63,9 +64,8 @@ struct CallOptions {
   // The server that the request is for. An address may lead elsewhere: to this machine itself, or to a board that got
   // the address since. Any other server answers unreachable and changes nothing. Nil: whoever is there.
   ServerId receiver = {};
-  // Above `deadline`: the call lasts up to this long while the connection to its peer, which must be dialled, moves. Much
-  // data over a slow connection takes its time, also the data of others before it. It then ends `deadline` after the
-  // last bytes. A server that answers later calls first is slow itself, and gets no more time.
+  // If this is above `deadline`, the call lasts up to this long, and ends only after `deadline` without progress
+  // (pending_calls.h). The default is the message's own `longest`, if it declares one.
   Duration longest = {};
   std::string ticket = {};  // ChunkLayout::ticket
   bool stale_ok = false;    // Envelope::stale_ok
@@ -103,6 +103,7 @@ struct Outgoing {
   ServerId receiver = {};
   Role role = {};      // 0: this node's
   bool waits = false;  // for news
+  Duration longest = {};
 };
 
 template <class M>
@@ -110,6 +111,7 @@ Outgoing encode_request(M& ask) {
   Outgoing out{M::kind, encode(ask), {}};
   if constexpr (CarriesPayload<M>) out.payload = std::move(ask.payload);
   if constexpr (WaitsForNews<M>) out.waits = ask.wait_ms > 0;
+  if constexpr (requires { M::longest; }) out.longest = out.waits ? Duration::zero() : M::longest;
   return out;
 }
 
@@ -149,6 +151,9 @@ class Endpoint final : public Bus::Receiver {
   };
   using UsageObserver = std::function<void(const Identity*, const Usage&)>;
   void on_usage(UsageObserver observer) { usage_observer_ = std::move(observer); }
+  // Decides whether the work on a request advances, given its chunk (0: none). Without it, no handler outlasts its
+  // first deadline.
+  void set_progress_check(std::function<bool(ChunkHandle)> advances) { advances_ = std::move(advances); }
   // For a shadow: how far it is behind its master, in ms. Every answer carries it.
   void set_behind(std::function<std::int64_t()> behind_ms) { behind_ms_ = std::move(behind_ms); }
   Executor& executor() { return executor_; }
@@ -174,6 +179,11 @@ class Endpoint final : public Bus::Receiver {
   bool coming(const Address& peer, Instant begun, Duration within, Bus::Traffic& seen) const {
     return calls_.coming(peer, begun, within, seen);
   }
+
+  // When a call of this kind last made progress while it was waiting; Instant::min() if none has.
+  Instant last_progress(std::string_view kind) const { return calls_.last_progress(kind); }
+  // When the peer last sent a reply or notice for a call with `longest`; Instant::min() if it has not.
+  Instant last_heard(const Peer& peer) const { return calls_.last_heard(peer); }
 
   // When the oldest call to this peer began that still waits for its answer; of those that began after `after`.
   // `long_polls`: whether calls that wait for news count.
@@ -298,11 +308,13 @@ class Endpoint final : public Bus::Receiver {
   void on_reply(const Peer& from, Envelope header, Frames frames);
   void give_up(const Address& peer, std::vector<std::uint64_t> ids);
   void answer(const Peer& to, std::uint64_t id, std::uint64_t index, Result<EncodedReply> result,
-              std::int64_t behind_ms = -1);
+              std::int64_t behind_ms = -1, ProgressNotices::Watch watch = {});
+  ProgressNotices::Hooks notice_hooks();
+  void cancel_handler(std::uint64_t task);
 
   template <class S, class M>
   void serve_method(S& service, Task<typename M::Reply> (S::*method)(M, Caller)) {
-    auto run = [this, &service, method](Frames frames, Caller caller) -> Result<Task<EncodedReply>> {
+    auto run = [this, &service, method](Frames frames, Caller caller) -> Result<Handler::Work> {
       Result<M> ask = decode<M>(frames.body);
       if (!ask) return fail(std::move(ask));
       if (caller.sender && !caller.sender->path.empty()) {
@@ -312,7 +324,9 @@ class Endpoint final : public Bus::Receiver {
         if (!allowed) return fail(std::move(allowed));
       }
       if constexpr (CarriesPayload<M>) ask->payload = std::move(frames.payload);
-      return run_handler<S, M>(service, method, std::move(*ask), std::move(caller));
+      ChunkHandle chunk;
+      if constexpr (requires { chunk = ask->handle; }) chunk = ask->handle;
+      return Handler::Work{run_handler<S, M>(service, method, std::move(*ask), std::move(caller)), chunk};
     };
     add_method(M::kind, Handler{M::senders, senders_with_keys<M>(), run, WaitsForNews<M>, nullptr, M::kind.data()});
   }
@@ -340,6 +354,7 @@ class Endpoint final : public Bus::Receiver {
   std::function<void(ClientId, const Identity&)> change_observer_;
   std::function<std::int64_t()> behind_ms_, stale_behind_ms_;
   Elsewhere elsewhere_;
+  std::function<bool(ChunkHandle)> advances_;
   UsageObserver usage_observer_;
 
   // State.
@@ -347,8 +362,9 @@ class Endpoint final : public Bus::Receiver {
   PendingCalls calls_;
   LeaderRequests leader_;
   KeyLimits limits_;
+  ProgressNotices notices_{executor_, notice_hooks()};
   LateAnswers late_;
-  Deadlines handler_deadlines_;  // of tasks in handlers_
+  Deadlines handler_deadlines_;  // of the tasks in handlers_ that get no notices
   std::uint64_t next_correlation_ = 1;
   std::map<std::string, Served, std::less<>> served_;
   std::map<std::string, Handler, std::less<>> methods_, stale_methods_;

@@ -38,11 +38,13 @@ struct Envelope {
   std::string ticket;
   // Requests: a master without a leader may answer from its own log, as a shadow would. Left out if not set.
   bool stale_ok = false;
+  // Requests: for up to this long, each InProgress starts `deadline_ms` again. Left out if 0.
+  std::uint32_t longest_ms = 0;
 
   template <class Packer>
   void msgpack_pack(Packer& packer) const {
     packer.pack_map(13u + (behind_ms < 0 ? 0u : 1u) + (to.nil() ? 0u : 1u) + (seeks ? 1u : 0u) +
-                    (ticket.empty() ? 0u : 1u) + (stale_ok ? 1u : 0u));
+                    (ticket.empty() ? 0u : 1u) + (stale_ok ? 1u : 0u) + (longest_ms == 0 ? 0u : 1u));
     pack_fields(packer, "v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
                 request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index", index, "why",
                 why);
@@ -51,12 +53,13 @@ struct Envelope {
     if (seeks) pack_fields(packer, "seeks", seeks);
     if (!ticket.empty()) pack_fields(packer, "ticket", ticket);
     if (stale_ok) pack_fields(packer, "stale_ok", stale_ok);
+    if (longest_ms != 0) pack_fields(packer, "longest_ms", longest_ms);
   }
   bool unpack_fields(Unpacker& in) {
     return named_fields<void>("v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
                               request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index",
                               index, "why", why, "behind_ms", behind_ms, "to", to, "seeks", seeks, "ticket", ticket,
-                              "stale_ok", stale_ok)
+                              "stale_ok", stale_ok, "longest_ms", longest_ms)
         .unpack(in);
   }
 

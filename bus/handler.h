@@ -18,7 +18,7 @@ struct Caller {
   Peer peer;
   Role role = kClient;  // of its key, or, without keys, what it says
   RequestId request;
-  Instant deadline;
+  Instant deadline;  // progress notices may extend it
   // By its key; null: the cluster has none.
   std::shared_ptr<const Identity> sender = {};
   // On a node with a log the handler of a change writes the index of its log entry here. Otherwise the answer has the
@@ -43,7 +43,11 @@ struct EncodedReply {
 struct Handler {
   Roles senders = 0;
   Roles with_keys = 0;  // the same in a cluster with keys
-  std::function<Result<Task<EncodedReply>>(Frames, Caller)> run;
+  struct Work {
+    Task<EncodedReply> task;
+    ChunkHandle chunk;  // 0: the request does not name one
+  };
+  std::function<Result<Work>(Frames, Caller)> run;
   bool waits = false;  // for news
   Served* served = nullptr;
   const char* name = "";  // its kind

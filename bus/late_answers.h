@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "bus/bus.h"
+#include "bus/flow/progress_notices.h"
 
 namespace gfs::bus {
 
@@ -26,10 +27,10 @@ class LateAnswers {
 
   bool waiting(const std::string& route) const { return !queues_.empty() && queues_.contains(route); }
   // Returns false if too many bytes are queued already.
-  bool add(const std::string& route, std::uint64_t id, Frames answer) {
+  bool add(const std::string& route, std::uint64_t id, Frames answer, ProgressNotices::Watch watch = {}) {
     if (bytes_ + answer.size() > kBytesMax) return false;
     bytes_ += answer.size();
-    queues_[route].push_back({id, std::move(answer)});
+    queues_[route].push_back({id, std::move(answer), std::move(watch)});
     return true;
   }
   // Removes and returns the next reply for this connection.
@@ -72,6 +73,7 @@ class LateAnswers {
   struct Waiting {
     std::uint64_t id = 0;
     Frames answer;
+    ProgressNotices::Watch watch;
   };
 
   std::size_t bytes_ = 0;

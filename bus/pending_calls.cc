@@ -7,14 +7,13 @@ namespace gfs::bus {
 
 namespace {
 
-// Fewer bytes than this between two looks at a connection are no progress, only its heartbeats.
-constexpr std::uint64_t kProgress = 1024;
+constexpr int kChecksPerDeadline = 4;
 
 // An answer to a call that began so much later shows that the earlier one is not delayed by the connection.
 constexpr Duration kOvertaken = 2s;
 
 // Peers with calls that have `longest`.
-constexpr std::size_t kAnsweredMax = 4096;
+constexpr std::size_t kHeardMax = 4096;
 
 }  // namespace
 
@@ -25,9 +24,9 @@ PendingCalls::PendingCalls(Executor& executor, Bus& bus, GiveUp give_up)
       deadlines_(executor, [this](std::uint64_t id) { on_deadline(id); }) {}
 
 void PendingCalls::add(std::uint64_t id, Call call) {
-  call.begun = executor_.now();
-  // The first look comes before the deadline, which then knows what has moved since.
-  call.deadline = deadlines_.set(call.begun + (call.longest > Duration::zero() ? call.waits * 2 / 5 : call.waits), id);
+  call.begun = call.noticed = call.advanced = executor_.now();
+  call.deadline =
+      deadlines_.set(call.begun + (call.longest > Duration::zero() ? call.waits / kChecksPerDeadline : call.waits), id);
   pending_.emplace(id, std::move(call));
 }
 
@@ -40,11 +39,50 @@ PendingCalls::Call PendingCalls::take_answered(std::uint64_t id) {
   Call call = std::move(pending_.extract(id).mapped());
   deadlines_.remove(call.deadline);
   if (call.longest > Duration::zero()) {
-    if (answered_.size() >= kAnsweredMax) answered_.clear();
-    Instant& latest = answered_[call.peer.address];
-    latest = std::max(latest, call.begun);
+    Heard& heard = note_heard(call.peer, call.begun);
+    heard.answered = heard.at;
+    heard.id = std::max(heard.id, id);
   }
   return call;
+}
+
+void PendingCalls::note_late_reply(const Peer& from, std::uint64_t id) {
+  Heard& heard = note_heard(from, {});
+  heard.answered = heard.at;
+  heard.id = std::max(heard.id, id);
+}
+
+void PendingCalls::note_in_progress(const Peer& from, const std::vector<std::uint64_t>& ids) {
+  for (const std::uint64_t id : ids) {
+    const auto found = pending_.find(id);
+    if (found == pending_.end() || found->second.peer != from) continue;
+    Call& call = found->second;
+    call.noticed = call.advanced = note_heard(from, call.begun).at;
+    note_progress(call.kind, call.noticed);
+  }
+}
+
+PendingCalls::Heard& PendingCalls::note_heard(const Peer& peer, Instant begun) {
+  if (heard_.size() >= kHeardMax) heard_.clear();
+  Heard& heard = heard_[peer];
+  heard.at = executor_.now();
+  heard.begun = std::max(heard.begun, begun);
+  return heard;
+}
+
+void PendingCalls::note_progress(std::string_view kind, Instant at) {
+  Instant& of_kind = advanced_[std::string(kind)];
+  of_kind = std::max(of_kind, at);
+}
+
+Instant PendingCalls::last_progress(std::string_view kind) const {
+  const auto found = advanced_.find(kind);
+  return found == advanced_.end() ? Instant::min() : found->second;
+}
+
+Instant PendingCalls::last_heard(const Peer& peer) const {
+  const auto found = heard_.find(peer);
+  return found == heard_.end() ? Instant::min() : found->second.at;
 }
 
 void PendingCalls::drop_abandoned(const Address& peer) {
@@ -63,10 +101,10 @@ void PendingCalls::drop_abandoned(const Address& peer) {
 
 bool PendingCalls::coming(const Address& peer, Instant begun, Duration within, Bus::Traffic& seen) const {
   const Bus::Traffic before = std::exchange(seen, bus_.traffic(peer));
-  auto answered = answered_.find(peer);
-  if (seen.link == 0 || (answered != answered_.end() && answered->second > begun)) return false;
+  const auto heard = heard_.find(Peer::at(peer));
+  if (seen.link == 0 || (heard != heard_.end() && heard->second.begun > begun)) return false;
   if (before.link == 0) return seen.quiet < within;
-  return seen.link == before.link && seen.come + seen.left >= before.come + before.left + kProgress;
+  return seen.link == before.link && seen.come + seen.left >= before.come + before.left + Bus::Traffic::kProgress;
 }
 
 std::optional<Instant> PendingCalls::waits_since(const Peer& peer, Instant after, bool long_polls) const {
@@ -105,7 +143,7 @@ void PendingCalls::on_deadline(std::uint64_t id) {
   Call pending = std::move(found->second);
   pending_.erase(found);
   ++timeouts_;
-  if (pending.longest > Duration::zero()) give_up_(pending.peer.address, {id});
+  if (pending.longest > Duration::zero() && pending.peer.dialled()) give_up_(pending.peer.address, {id});
   pending.end(fail(Code::deadline, "{} to {}: no answer within {} ms", pending.kind, pending.peer.text(),
                    to_ms(pending.waits)));
 }
@@ -113,11 +151,29 @@ void PendingCalls::on_deadline(std::uint64_t id) {
 bool PendingCalls::goes_on(std::uint64_t id, Call& call) {
   if (call.longest == Duration::zero()) return false;
   const Instant now = executor_.now();
-  const Instant due = call.begun + call.waits, end = call.begun + call.longest;
-  const bool moves = coming(call.peer.address, call.begun + kOvertaken, Duration::zero(), call.seen);
-  if (now >= due && (!moves || now >= end)) return false;
-  call.deadline = deadlines_.set(now < due ? due : std::min(now + call.waits, end), id);
+  const auto found = heard_.find(call.peer);
+  const Heard heard = found == heard_.end() ? Heard() : found->second;
+  if (heard.id < id) call.advanced = std::max(call.advanced, heard.answered);
+  if (call.peer.dialled()) check_connection(call);
+  const bool overtaken = heard.begun > call.noticed + kOvertaken;
+  const Instant progress = overtaken ? call.advanced : std::max(call.advanced, call.received);
+  if (progress > call.begun) note_progress(call.kind, progress);
+  const Instant due = std::min(progress + call.waits, call.begun + call.longest);
+  if (now >= due) return false;
+  call.deadline = deadlines_.set(std::min(due, now + std::max<Duration>(call.waits / kChecksPerDeadline, 1ms)), id);
   return true;
+}
+
+// The kernel of a hung peer acknowledges later requests too, so only the bytes up to this one count.
+void PendingCalls::check_connection(Call& call) const {
+  const Bus::Traffic now = bus_.traffic(call.peer.address);
+  if (now.link != call.seen.link) call.first_seen = call.seen = now;
+  const std::uint64_t least = Bus::Traffic::kProgress * (1 + call.waits / 10s);  // pings add up during a long deadline
+  const bool sends = call.seen.still_holds(call.first_seen) && now.left >= call.seen.left + least;
+  const bool receives = now.come >= call.seen.come + least;
+  if (sends || receives) call.seen = now;
+  if (sends) call.advanced = executor_.now();
+  if (receives) call.received = executor_.now();
 }
 
 }  // namespace gfs::bus

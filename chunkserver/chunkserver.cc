@@ -15,6 +15,7 @@
 #include "chunkserver/disks/disk_set.h"
 #include "chunkserver/disks/identity.h"
 #include "chunkserver/heartbeat/heartbeat_loop.h"
+#include "chunkserver/heartbeat/link_test_service.h"
 #include "chunkserver/heartbeat/master_memory.h"
 #include "chunkserver/heartbeat/new_server.h"
 #include "chunkserver/heartbeat/probe_service.h"
@@ -59,6 +60,7 @@ struct ChunkServer::Parts {
     HeartbeatLoop heartbeats;
     BackgroundPace pace;
     Replica replica;
+    PushService pushes;
     PrimaryOrder order;
     WriteService writes;
     AppendService appends;
@@ -69,7 +71,7 @@ struct ChunkServer::Parts {
     ReadService reads;
     InspectService inspections;
     ForkService forks;
-    PushService pushes;
+    LinkTestService link_tests;
     ProbeService probes;
     LocalSocketService local_sockets;
     QuarantineService quarantine;
@@ -164,10 +166,14 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       heartbeats(parts.endpoint, parts.disk, parts.store, session, parts.memory, identity, std::move(for_heartbeats)),
       pace(parts.settings.yield_rate),
       replica(parts.executor, parts.store, parts.staging, pace, parts.replica_settings()),
-      order(parts.endpoint, parts.store, parts.staging, replica, session, heartbeats, identity.server,
+      pushes(parts.endpoint, parts.staging,
+             [this](ChunkHandle handle) {
+               return order.leads(handle).value == 0 ? replica.marks().primary(handle) : bus::Address();
+             }),
+      order(parts.endpoint, parts.store, parts.staging, pushes, replica, session, heartbeats, identity.server,
             parts.write_settings()),
-      writes(parts.endpoint, parts.store, parts.staging, order),
-      appends(parts.endpoint, parts.store, parts.staging, order, heartbeats),
+      writes(parts.endpoint, parts.store, pushes, order),
+      appends(parts.endpoint, parts.store, pushes, order, heartbeats),
       written(parts.executor, order, heartbeats),
       copies(parts.endpoint, parts.store, heartbeats, pace),
       configures(parts.endpoint, parts.store, replica, copies, order, identity.server),
@@ -175,7 +181,7 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       reads(parts.endpoint, parts.store, replica.marks(), growth, session, heartbeats, pace, identity.server),
       inspections(parts.store, identity.server),
       forks(parts.store),
-      pushes(parts.endpoint, parts.staging),
+      link_tests(parts.endpoint),
       probes(parts.endpoint, identity.server, parts.settings.chunk_size),
       local_sockets(parts.bus, parts.bound.control, parts.settings.advertise.control),
       quarantine(parts.executor, parts.disk, parts.store, heartbeats, parts.quarantine_settings()),
@@ -298,6 +304,10 @@ void ChunkServer::Parts::serve(ServerId self) {
                                to.heartbeats.master_says());
     });
   }
+  to.heartbeats.delays = [&to] { return to.order.delays().take(); };
+  // Every other wait of a handler has a timeout of its own.
+  endpoint.set_progress_check(
+      [this, &to](ChunkHandle handle) { return !store.stalled(handle) && to.order.members_answer(handle); });
   endpoint.guard_orders([&to](const bus::Peer& from) { return to.heartbeats.check_order(from); });
   to.quarantine.on_turn = [this, &to] {
     to.copies.forget_old_copies();
@@ -346,6 +356,9 @@ void ChunkServer::Parts::serve(ServerId self) {
   endpoint.serve<&ProbeService::hello>(to.probes);
   endpoint.serve<&ProbeService::probe>(to.probes);
   endpoint.serve<&LocalSocketService::offer>(to.local_sockets);
+  endpoint.serve<&LinkTestService::test>(to.link_tests);
+  endpoint.serve<&LinkTestService::exchange>(to.link_tests);
+  endpoint.serve<&PushService::forwarding>(to.pushes);
   endpoint.serve_data<&PushService::push>(to.pushes);
 }
 

@@ -4,6 +4,7 @@
 #include "base/mutant.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
+#include "bus/messages/cluster/chunk_replicas.h"
 #include "gossip/gossip_metrics.h"
 #include "master/backup/epoch_confirmation.h"
 #include "master/history_copier.h"
@@ -25,6 +26,14 @@ Layout::Settings for_layout(const Settings& settings, std::uint64_t epoch) {
           .epoch = epoch,
           .cut_max = settings.cut_max,
           .room = settings.chunk_size};
+}
+
+// Requests for layouts wait for these commands, and take long if the chunkservers' disks or links are busy.
+bool chunkservers_advance(bus::Endpoint& endpoint) {
+  const Instant recently = endpoint.executor().now() - 2 * bus::ProgressNotices::kIntervalMax;
+  const auto kinds = {bus::Configure::kind, bus::CopyChunk::kind, bus::SealChunk::kind, bus::TruncateChunk::kind,
+                      bus::ExtendChunk::kind};
+  return std::ranges::any_of(kinds, [&](std::string_view kind) { return endpoint.last_progress(kind) > recently; });
 }
 
 RepairPlanner::Settings for_repair(const Settings& settings) {
@@ -164,6 +173,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     replica.group->note_visit(server, seen);
     return !replica.alone() && replica.group->witnesses().lacks(seen);
   });
+  registrar_.on_heartbeat([this](const bus::Heartbeat& beat) { delays_.note(beat); });
+  endpoint_.set_progress_check([&endpoint = endpoint_](ChunkHandle) { return chunkservers_advance(endpoint); });
   registrar_.on_report([&replica](ServerId server) { replica.group->note_heard(server); });
   if (replica.trust) {
     backups_.add_endorsements([&replica] { return replica.trust->endorser.texts(); });
@@ -353,6 +364,14 @@ void Leadership::take_over() {
 
 // A master stores no chunks. It learns from gossip which members are alive, probes those that seem dead, and broadcasts
 // which servers it has declared lost.
+void Leadership::leave_machine_of(ServerId server) {
+  RaftDriver& group = *replica_.group;
+  const bus::Address slow = layout_.health.member(server).control;
+  const auto is_there = [&](MasterId master) { return bus::host_of(group.address_of(master)) == bus::host_of(slow); };
+  const MasterId heir = group.followers().best_heir();
+  if (heir.value != 0 && is_there(group.raft().self()) && !is_there(heir)) (void)group.hand_over(heir);
+}
+
 void Leadership::join_gossip(Addresses addresses) {
   gossip::MemberRecord member;
   member.node = node_of(replica_.identity.cluster, replica_.group->raft().self());

@@ -33,6 +33,7 @@
 #include "master/repair/repair_loop.h"
 #include "master/replica.h"
 #include "master/servers/decision_broadcast.h"
+#include "master/servers/impaired/delay_monitor.h"
 #include "master/servers/loss_loop.h"
 #include "master/servers/presence_loop.h"
 #include "master/servers/probes/address_loop.h"
@@ -86,6 +87,8 @@ class Leadership {
   void serve();
   void guard();
   void join_gossip(Addresses addresses);
+  // Transfers the leadership if this master shares that server's slow link.
+  void leave_machine_of(ServerId server);
   // Announces the new leader to the chunkservers that were in contact with it as a follower.
   void take_over();
   void note_host(const std::string& host);
@@ -150,6 +153,7 @@ class Leadership {
   std::optional<LossLoop> losses_;
   std::optional<DecisionBroadcast> broadcast_;
   PresenceLoop presences_;
+  DelayMonitor delays_{state_, servers_, layout_, endpoint_, [this](ServerId server) { leave_machine_of(server); }};
   TaskGroup group_;
 };
 

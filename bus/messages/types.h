@@ -8,10 +8,16 @@
 
 #include "base/bytes.h"
 #include "base/id.h"
+#include "base/time.h"
 #include "bus/codec/fields.h"
 #include "bus/messages/places.h"
 
 namespace gfs::bus {
+
+// A request that waits for bulk data or for a chunkserver's disk declares one of these as `longest`. Its deadline then
+// limits only the time without progress (CallOptions::longest).
+inline constexpr Duration kLongestCall = 10min;
+inline constexpr Duration kLongestCopy = 1h;  // a whole chunk may be copied first
 
 // Where a node can be dialled: "tcp://host:port", "ipc://path" or "inproc://name".
 using Address = std::string;

@@ -80,7 +80,7 @@ Result<ListenAt> ZmqBus::listen(const ListenAt& at) {
                         .messages_max = limits_.queue_max,
                         .slow_frames = at.control.starts_with("tcp://")};
   SocketOptions data{.frame_max = limits_.frame_max,
-                     .messages_max = limits_.data_queue_max,
+                     .messages_max = fragments_in_socket(limits_),
                      .slow_frames = at.data.starts_with("tcp://")};
   control.ping_every = limits_.ping_accepted;
   control.handshake = data.handshake = limits_.handshake;

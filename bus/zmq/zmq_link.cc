@@ -28,6 +28,8 @@ constexpr Duration kSlowHandshake = 1400ms;
 // The kernel counts silence in steps of a few milliseconds.
 constexpr Duration kLookError = 20ms;
 
+constexpr Duration kMeasureEvery = 250ms;
+
 // Larger ones would be copied once more than they are now.
 constexpr std::size_t kJoinedMax = 4096;
 constexpr std::size_t kSizeOfSize = 2;
@@ -128,8 +130,9 @@ void ZmqLink::on_not_dialled(LinkLoss why) {
 }
 
 Result<> ZmqLink::open_socket() {
-  SocketOptions options{
-      .frame_max = limits_.frame_max, .messages_max = queue_max(), .slow_frames = dialled_.starts_with("tcp://")};
+  SocketOptions options{.frame_max = limits_.frame_max,
+                        .messages_max = kind_ == Kind::control ? queue_max() : fragments_in_socket(limits_),
+                        .slow_frames = dialled_.starts_with("tcp://")};
   options.handshake = limits_.handshake;
   options.ping_every = limits_.ping_dialled;
   options.token = local_.token;
@@ -262,6 +265,7 @@ bool ZmqLink::handle(std::size_t budget) {
     last_used_ = poller_.loop().now();
     come_ += parts.size();
     last_heard_ = last_used_;
+    if (last_heard_ >= next_measurement_) measure_round_trip();
     owner_.on_link_message(*this, parts);
   }
   return true;
@@ -291,7 +295,7 @@ void ZmqLink::connected() {
   poller_.loop().cancel(timer_);
   timer_ = 0;
   dialler_.succeeded();
-  if (const std::optional<TcpTraffic> tcp = tcp_traffic(descriptor_)) round_trip_ = tcp->round_trip;
+  measure_round_trip();
   if (keys_ != nullptr && !peer_.nil()) {
     keys_->learn(address_, peer_);
     keys_->learn_beside(beside_);
@@ -300,6 +304,12 @@ void ZmqLink::connected() {
   if (descriptor_ >= 0) set_timer(next_look_, &ZmqLink::look_for_life);
   poller_.touched(*this);
   owner_.on_link_up(*this);
+}
+
+// A handshake on a congested network overestimates the distance, and windows that cover it would add to the congestion.
+void ZmqLink::measure_round_trip() {
+  next_measurement_ = poller_.loop().now() + kMeasureEvery;
+  if (const std::optional<TcpTraffic> tcp = tcp_traffic(descriptor_)) round_trip_ = tcp->round_trip;
 }
 
 void ZmqLink::look_for_life() {

@@ -14,6 +14,7 @@
 // Owned by ZmqBus; the loop's thread.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 
@@ -26,6 +27,11 @@
 #include "bus/zmq/zmq_socket.h"
 
 namespace gfs::bus {
+
+// The limit for ZeroMQ's own queues of pushed fragments. They count messages of any size, so they must be short.
+inline std::size_t fragments_in_socket(const BusLimits& limits) {
+  return std::min<std::size_t>(limits.data_queue_max, 16);
+}
 
 class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
  public:
@@ -67,7 +73,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Bus::Traffic traffic() const;
   // As in Bus.
   bool is_alive() const;
-  // The shortest one of the handshake; zero if the link is not connected over tcp.
+  // The shortest one that the kernel has measured; zero if the link is not connected over tcp.
   Duration round_trip() const { return round_trip_; }
 
   // Whose key answers; nil: there are no keys.
@@ -94,6 +100,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   void flush();
   Sent pass_on(const Frames& frames);
   void look_for_life();
+  void measure_round_trip();
   bool more_to_do();
   void read_events();
   void on_event(int event, int value);
@@ -134,6 +141,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   bool was_sending_ = false;        // at that look
   Instant next_look_;
   Duration round_trip_{};
+  Instant next_measurement_{};
   std::shared_ptr<LentBytes> lent_;
   std::deque<Frames> queue_;
   std::size_t queued_bytes_ = 0;

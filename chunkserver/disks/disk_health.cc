@@ -85,16 +85,18 @@ bool DiskHealth::too_many_errors(Instant now) const {
 }
 
 bus::DiskState DiskHealth::state(Instant now) const {
-  if (failed()) return bus::DiskState::failed;
+  if (failed() || strain_.hung(now)) return bus::DiskState::failed;
   if (!refused_.empty() || too_many_errors(now)) return bus::DiskState::read_only;
-  return slow_ ? bus::DiskState::slow : bus::DiskState::ok;
+  return slow_ || strain_.impaired(now) ? bus::DiskState::slow : bus::DiskState::ok;
 }
 
 std::string DiskHealth::reason(Instant now) const {
   if (failed()) return gone_;
+  if (strain_.stalled(now)) return "it does not answer";
   if (!refused_.empty()) return refused_;
   if (too_many_errors(now)) return fmt::format("{} errors within an hour, the last: {}", recent_.size(), last_error_);
   if (slow_) return fmt::format("a sync takes {:.0f} ms, it took {:.0f} ms before", lately_ * 1000, past_ * 1000);
+  if (strain_.impaired(now)) return fmt::format("an operation takes {} ms", to_ms(strain_.latency(now)));
   return full_;
 }
 

@@ -8,8 +8,8 @@
 // If several conditions hold, the worst one counts. A disk can also be full: an operation gave no_space, and no probe
 // has found room since.
 //
-// A disk's sync time is compared with its own past, which is not updated while the disk is slow. So a disk that was
-// slow from the start is not noticed.
+// A disk's sync time is compared with its own past, which is not updated while the disk is slow. A disk is also
+// slow while it is impaired, and counts as failed while it hangs (disk_strain.h).
 //
 // Pure; owned by DiskSet.
 #pragma once
@@ -22,6 +22,7 @@
 #include "base/disk/disk.h"
 #include "base/time.h"
 #include "bus/messages/types.h"
+#include "chunkserver/disks/disk_strain.h"
 #include "chunkserver/monitoring/disk_metrics.h"
 
 namespace gfs::chunkserver {
@@ -57,6 +58,8 @@ class DiskHealth {
   std::string reason(Instant now) const;
   std::uint64_t errors() const { return errors_; }
   const DiskTimes& times() const { return times_; }
+  DiskStrain& strain() { return strain_; }
+  const DiskStrain& strain() const { return strain_; }
 
  private:
   static constexpr int kAbsentMax = 2;
@@ -74,6 +77,7 @@ class DiskHealth {
   double past_ = 0, lately_ = 0;    // seconds per sync
   bool slow_ = false;
   DiskTimes times_;
+  DiskStrain strain_;
 };
 
 }  // namespace gfs::chunkserver

@@ -12,6 +12,7 @@ namespace gfs::chunkserver {
 
 namespace {
 
+constexpr Duration kInUseFor = 30s;
 constexpr Duration kStalled = 5s;  // a probe that takes longer than this makes the disk slow
 
 // Whether `one` is a newer replica of the same chunk than `other`.
@@ -136,11 +137,11 @@ std::optional<ChunkInfo> DiskSet::find(ChunkHandle handle) const {
   return stack == nullptr ? std::nullopt : stack->store.chunks().find(handle);
 }
 
-std::vector<ChunkInfo> DiskSet::page(ChunkHandle after, std::size_t limit) const {
-  if (slots_.size() == 1) return first().store.chunks().page(after, limit);
+std::vector<ChunkInfo> DiskSet::page_of(ChunkHandle after, std::size_t limit, bool with_hung) const {
+  if (slots_.size() == 1 && (with_hung || !first().hung)) return first().store.chunks().page(after, limit);
   std::vector<ChunkInfo> all;
   for (const Slot& slot : slots_) {
-    if (!alive(slot)) continue;
+    if (!alive(slot) || (slot.stack->hung && !with_hung)) continue;
     std::vector<ChunkInfo> one = slot.stack->store.chunks().page(after, limit);
     all.insert(all.end(), one.begin(), one.end());
   }
@@ -182,6 +183,7 @@ Task<> DiskSet::adopt(ChunkHandle handle, Version version, ServerId primary, boo
 Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   co_await takes_mutations(mutation.handle);
   mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
+  if (Stack* stack = holder(mutation.handle)) stack->in_use_until = executor_.now() + kInUseFor;
   ChunkStore& store = store_of(mutation.handle);
   co_return co_await store.writes().write(std::move(mutation));
 }

@@ -29,6 +29,7 @@
 #include <string>
 #include <vector>
 
+#include "base/runtime/single_flight.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/disks/data_disk.h"
 #include "chunkserver/disks/disk_generation.h"
@@ -85,8 +86,22 @@ class DiskSet {
     std::uint64_t free = 0;  // on disks that take new chunks
   };
   Totals totals() const;
-  // Measures the first disk. The figures of the others are at most a few seconds old.
+  // Measures the first disk, but does not wait long for a busy one. The figures of the others are a few seconds old.
   Task<> measure_space();
+
+  // Whether the chunk's disk has stopped answering; for the handle 0, whether any disk in use has.
+  bool stalled(ChunkHandle handle) const;
+  struct Strain {
+    Duration latency{};     // of the slowest disk
+    bool impaired = false;  // writers are using an impaired disk, or there is no other
+  };
+  Strain strain() const;
+  // Whether a disk has begun or ceased to hang since the last call. The master is not told of a hung disk's replicas.
+  bool update_hung();
+  // Like page(), without those replicas.
+  std::vector<ChunkInfo> page_to_report(ChunkHandle after, std::size_t limit) const {
+    return page_of(after, limit, false);
+  }
 
   // The store that holds the chunk. If there is none, the first store, which then answers not_found. Do not keep the
   // reference over a co_await: the disk may fail.
@@ -94,7 +109,7 @@ class DiskSet {
 
   // The operations that span disks, choose a disk, or need a writable disk.
   std::optional<ChunkInfo> find(ChunkHandle handle) const;
-  std::vector<ChunkInfo> page(ChunkHandle after, std::size_t limit) const;
+  std::vector<ChunkInfo> page(ChunkHandle after, std::size_t limit) const { return page_of(after, limit, true); }
   std::size_t count() const;
   Task<> promise(ChunkHandle handle, Version version, ServerId primary);
   Task<> adopt(ChunkHandle handle, Version version, ServerId primary, bool create);
@@ -132,6 +147,8 @@ class DiskSet {
     bool same_boot = false;  // the machine has not restarted since the last generation was confirmed
     bool doubted = false;    // the master found it older, and does not know yet that its replicas are in doubt
     bool compared = false;
+    bool hung = false;       // as of update_hung()
+    Instant in_use_until{};  // by writers
   };
   struct Slot {
     DataDisk given;
@@ -149,6 +166,7 @@ class DiskSet {
   Stack& first() const { return *slots_.front().stack; }
   bool alive(const Slot& slot) const { return slot.stack && !slot.stack->health.failed(); }
   bus::DiskState state_of(const Slot& slot) const;
+  std::vector<ChunkInfo> page_of(ChunkHandle after, std::size_t limit, bool with_hung) const;
   bool takes_chunks(const Slot& slot) const;
   Result<> takes_mutations(ChunkHandle handle) const;
   Result<> keeps_promises(ChunkHandle handle, Version version) const;
@@ -177,6 +195,7 @@ class DiskSet {
   Task<> watch(std::size_t number);
   Task<> look_at(Slot& slot);
   Task<> probe(Slot& slot);
+  Task<> measure_first();
   Task<> take_back(Slot& slot);
   Task<> handle_failed_sync(Slot* slot, Error error);
   void lose(Slot& slot, std::string reason);
@@ -200,6 +219,7 @@ class DiskSet {
   std::uint64_t probes_ = 0;
   std::uint64_t made_ = 0;
   bool tidy_due_ = false;  // a disk came back whose chunks may be on other disks by now
+  SingleFlight<int> measuring_;
   TaskGroup tasks_;
 };
 

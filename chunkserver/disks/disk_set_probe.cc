@@ -10,6 +10,7 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr Duration kLookEvery = 1s;
+constexpr Duration kMeasureWait = 100ms;
 constexpr Duration kSettleEvery = 5s;
 constexpr Duration kProbeSoon = 5s;  // for a disk that is not ok
 constexpr std::size_t kProbeSize = 4096;
@@ -163,7 +164,48 @@ Task<> DiskSet::take_back(Slot& slot) {
   if (on_changed) on_changed();
 }
 
+bool DiskSet::stalled(ChunkHandle handle) const {
+  const Instant now = executor_.now();
+  if (const Stack* stack = holder(handle)) return stack->health.strain().stalled(now);
+  return std::ranges::any_of(slots_, [&](const Slot& slot) {
+    return alive(slot) && !slot.stack->hung && slot.stack->health.strain().stalled(now);
+  });
+}
+
+DiskSet::Strain DiskSet::strain() const {
+  const Instant now = executor_.now();
+  Strain all;
+  bool any_healthy = false;
+  for (const Slot& slot : slots_) {
+    if (!alive(slot)) continue;
+    const DiskStrain& one = slot.stack->health.strain();
+    all.latency = std::max(all.latency, one.latency(now));
+    all.impaired = all.impaired || (one.impaired(now) && now < slot.stack->in_use_until);
+    any_healthy = any_healthy || !one.impaired(now);
+  }
+  all.impaired = all.impaired || !any_healthy;
+  return all;
+}
+
+bool DiskSet::update_hung() {
+  bool changed = false;
+  for (Slot& slot : slots_) {
+    if (!alive(slot) || slot.stack->hung == slot.stack->health.strain().hung(executor_.now())) continue;
+    slot.stack->hung = !slot.stack->hung;
+    changed = true;
+    log::warn(slot.stack->hung ? "disk_hung" : "disk_answers", {{"directory", slot.given.name}, {"disk", slot.id}});
+  }
+  return changed;
+}
+
 Task<> DiskSet::measure_space() {
+  Task<> measuring = measuring_.join(0, measure_first()).landing;
+  Result<> measured =
+      co_await with_deadline(executor_, executor_.now() + kMeasureWait, "", std::move(measuring)).outcome();
+  if (!measured && measured.error().code != Code::deadline) co_await std::move(measured);
+}
+
+Task<> DiskSet::measure_first() {
   Result<Disk::Space> space = co_await first().store.measure_space().outcome();
   if (!space) co_await fail(std::move(space).error());
   first().health.note_space(space);

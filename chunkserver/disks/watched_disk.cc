@@ -1,5 +1,7 @@
 #include "chunkserver/disks/watched_disk.h"
 
+#include "chunkserver/format/chunk_format.h"
+
 namespace gfs::chunkserver {
 
 namespace {
@@ -11,34 +13,45 @@ class WatchedFile final : public File {
   WatchedFile(WatchedDisk& disk, std::shared_ptr<File> file) : disk_(disk), file_(std::move(file)) {}
 
   Future<Bytes> read(std::uint64_t offset, std::size_t size) override {
-    return disk_.watch(Action::read, file_->read(offset, size));
+    return disk_.watch(Action::read, file_->read(offset, size), {size});
   }
   Future<Bytes> read_stored(std::uint64_t offset, std::size_t size) override {
-    return disk_.watch(Action::read, file_->read_stored(offset, size));
+    return disk_.watch(Action::read, file_->read_stored(offset, size), {size});
   }
   Future<void> write(std::uint64_t offset, Bytes bytes) override {
-    return disk_.watch(Action::write, file_->write(offset, std::move(bytes)));
+    const std::uint64_t size = bytes.size();
+    dirty_ += size;
+    return disk_.watch(Action::write, file_->write(offset, std::move(bytes)), {size});
   }
   Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) override {
-    return disk_.watch(Action::read, file_->read_direct(offset, size));
+    return disk_.watch(Action::read, file_->read_direct(offset, size), {size});
   }
   Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts) override {
-    return disk_.watch(Action::write, file_->write_direct(offset, std::move(parts)));
+    std::uint64_t size = 0;
+    for (const Bytes& part : parts) size += part.size();
+    return disk_.watch(Action::write, file_->write_direct(offset, std::move(parts)), {size});
   }
   Task<std::optional<Error>> write_then(std::uint64_t offset, Bytes bytes, Write next) override {
-    const auto* other = dynamic_cast<const WatchedFile*>(next.file.get());
+    auto* other = dynamic_cast<WatchedFile*>(next.file.get());
     if (other == nullptr || &other->disk_ != &disk_) return File::write_then(offset, std::move(bytes), std::move(next));
+    dirty_ += bytes.size();
+    other->dirty_ += next.bytes.size();
     next.file = other->file_;
     return disk_.watch_writes(file_->write_then(offset, std::move(bytes), std::move(next)));
   }
-  Future<void> sync() override { return disk_.watch(Action::sync, file_->sync()); }
+  Future<void> sync() override {
+    return disk_.watch(Action::sync, file_->sync(), {std::min(std::exchange(dirty_, 0), kChunkSize), true});
+  }
   Future<void> truncate(std::uint64_t size) override { return disk_.watch(Action::write, file_->truncate(size)); }
   Future<std::uint64_t> size() override { return disk_.watch(Action::look, file_->size()); }
-  Future<void> write_back() override { return disk_.watch(Action::write, file_->write_back()); }
+  Future<void> write_back() override {
+    return disk_.watch(Action::write, file_->write_back(), {std::min(dirty_, kChunkSize)});
+  }
 
  private:
   WatchedDisk& disk_;
   const std::shared_ptr<File> file_;
+  std::uint64_t dirty_ = 0;  // written to the page cache since the last sync
 };
 
 }  // namespace
@@ -50,6 +63,12 @@ trace::Span WatchedDisk::span_of(Action action) {
 
 Task<std::optional<Error>> WatchedDisk::watch_writes(Task<std::optional<Error>> writes) {
   const Instant since = executor_.now();
+  struct Running {
+    WatchedDisk& disk;
+    std::uint64_t operation;
+    ~Running() { disk.health_.strain().end(operation, disk.executor_.now()); }
+  };
+  const Running running{*this, health_.strain().begin({}, since)};
   Result<std::optional<Error>> done = co_await trace::within(span_of(Action::write), std::move(writes)).outcome();
   const Instant now = executor_.now();
   const Error* error = !done ? &done.error() : *done ? &**done : nullptr;
@@ -91,17 +110,28 @@ Future<void> WatchedDisk::rename(std::string source, std::string target) {
 }
 
 Future<void> WatchedDisk::clone(std::string source, std::string target) {
-  return watch(Action::write, disk_.clone(std::move(source), std::move(target)));
+  return watch(Action::write, disk_.clone(std::move(source), std::move(target)), {kChunkSize});
 }
 
 Future<void> WatchedDisk::remove(std::string path) { return watch(Action::write, disk_.remove(std::move(path))); }
 
 // Not counted as a sync: its duration depends on what else is in the folder.
 Future<void> WatchedDisk::sync_directory(std::string path) {
-  return watch(Action::look, disk_.sync_directory(std::move(path)));
+  return watch(Action::look, disk_.sync_directory(std::move(path)), {.syncs = true});
 }
 
-Future<Disk::Space> WatchedDisk::space() { return disk_.space(); }
+// Its errors are judged separately (DiskHealth::note_space), but on an idle server it is the first operation to hang.
+Future<Disk::Space> WatchedDisk::space() {
+  Promise<Space> promise;
+  Future<Space> measured = promise.future();
+  const auto wait = [](Future<Space> running) -> Task<Space> { co_return co_await std::move(running); };
+  const std::uint64_t operation = health_.strain().begin({}, executor_.now());
+  tasks_.spawn(wait(disk_.space()), [this, operation, promise = std::move(promise)](Result<Space> result) mutable {
+    health_.strain().end(operation, executor_.now());
+    promise.set(std::move(result));
+  });
+  return measured;
+}
 
 Future<std::unique_ptr<DiskLock>> WatchedDisk::lock(std::string path) {
   return watch(Action::look, disk_.lock(std::move(path)));

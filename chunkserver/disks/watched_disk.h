@@ -36,7 +36,7 @@ class WatchedDisk final : public Disk {
 
   // Passes on the result of an operation that has just begun, and reports it.
   template <class T>
-  Future<T> watch(Action action, Future<T> begun);
+  Future<T> watch(Action action, Future<T> begun, DiskStrain::Work work = {});
   // Runs a File::write_then(), and reports it as one write.
   Task<std::optional<Error>> watch_writes(Task<std::optional<Error>> writes);
 
@@ -51,19 +51,21 @@ class WatchedDisk final : public Disk {
 };
 
 template <class T>
-Future<T> WatchedDisk::watch(Action action, Future<T> begun) {
+Future<T> WatchedDisk::watch(Action action, Future<T> begun, DiskStrain::Work work) {
   Promise<T> promise;
   Future<T> watched = promise.future();
-  auto wait = [](Future<T> operation) -> Task<T> {
+  auto wait = [](Future<T> running) -> Task<T> {
     if constexpr (std::is_void_v<T>) {
-      co_await std::move(operation);
+      co_await std::move(running);
     } else {
-      co_return co_await std::move(operation);
+      co_return co_await std::move(running);
     }
   };
   tasks_.spawn(trace::within(span_of(action), wait(std::move(begun))),
-               [this, action, since = executor_.now(), promise = std::move(promise)](Result<T> result) mutable {
+               [this, action, since = executor_.now(), operation = health_.strain().begin(work, executor_.now()),
+                promise = std::move(promise)](Result<T> result) mutable {
                  const Instant now = executor_.now();
+                 health_.strain().end(operation, now);
                  health_.note(action, result ? nullptr : &result.error(), now - since, now);
                  promise.set(std::move(result));
                });

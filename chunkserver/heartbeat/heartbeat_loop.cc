@@ -12,6 +12,7 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr Duration kRetryMax = 2s;
+constexpr int kLateBeatsMax = 2;
 constexpr std::size_t kDamagesMax = 4096;
 constexpr std::size_t kReasonMax = 256;
 
@@ -228,7 +229,7 @@ Task<> HeartbeatLoop::report_chunks() {
       beat_at = endpoint_.executor().now() + interval_;
       co_await beat_during_report();
     }
-    std::vector<ChunkInfo> held = disks_.page(after, page_);
+    std::vector<ChunkInfo> held = disks_.page_to_report(after, page_);
     bus::ReportChunks page;
     page.server = identity_.server;
     page.session = session_.id();
@@ -305,6 +306,10 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   ask.quarantined_since_ms = disks_.quarantined().oldest();
   ask.paces = latencies_.medians(endpoint_.executor().now());
   ask.progress = disks_.progress();
+  if (delays) ask.delays = delays();
+  const DiskSet::Strain strain = disks_.strain();
+  ask.disk_us = to_us(strain.latency);
+  ask.disk_impaired = strain.impaired;
   ask.wall_ms = std::max<WallMs>(endpoint_.executor().wall_now(), 1);
   return ask;
 }
@@ -325,6 +330,7 @@ Task<bool> HeartbeatLoop::beat() {
   Task<bus::Heartbeat::Reply> asking = endpoint_.call(master(), std::move(ask), options);
   Result<bus::Heartbeat::Reply> reply = co_await unless_taken_over(std::move(asking)).outcome();
   if (taken_over_) co_return false;
+  late_beats_ = !reply && reply.error().code == Code::deadline ? late_beats_ + 1 : 0;
   Result<> followed;
   if (reply && reply->known) followed = co_await follow(*reply).outcome();
   if (!followed) reply = fail(std::move(followed));
@@ -336,6 +342,8 @@ Task<bool> HeartbeatLoop::beat() {
       move_on();
       co_return false;
     }
+    // Registering again would add a full report to the load that has delayed the reply. A new leader announces itself.
+    if (late_beats_ > 0 && late_beats_ <= kLateBeatsMax && endpoint_.bus().is_alive(master().address)) co_return true;
     const bool told = reply.error().code == Code::not_leader && !reply.error().why.empty();
     if (settings_.masters.size() == 1 && !told) co_return true;  // keep the session: this master may answer again
     told ? turn_to(reply.error().why.front().server) : move_on();
@@ -366,6 +374,7 @@ Task<bool> HeartbeatLoop::beat() {
     log::info("address_changed", {{"before", told_}, {"now", host()}});
     co_return false;
   }
+  if (disks_.update_hung()) changed_ = true;
   if (!std::exchange(changed_, false)) co_return true;
   // The master accepts a new full report only in a new session.
   session_.begin_anew(SessionId::random(endpoint_.random()));

@@ -94,6 +94,8 @@ class HeartbeatLoop final : public MasterLink {
   std::function<void()> on_new_epoch;
   // Called when a master has answered as the leader.
   std::function<void(const bus::Address&)> on_leader;
+  // Supplies Heartbeat::delays; may be empty.
+  std::function<std::vector<bus::Heartbeat::Delay>()> delays;
 
  private:
   Task<> join();
@@ -150,6 +152,7 @@ class HeartbeatLoop final : public MasterLink {
   bus::AdaptiveTimeout call_time_{3s, 12s}, beat_time_{1s, 4s};
   std::size_t page_ = 4096;
   std::deque<bus::ReportDamage> damages_;
+  int late_beats_ = 0;  // in a row
   PeerLatencies latencies_;
   struct {
     std::int64_t ms = 0;

@@ -57,9 +57,6 @@ class PeerLatencies {
     std::nth_element(all.begin(), middle, all.end());
     return *middle;
   }
-  static std::uint64_t to_us(Duration one) {
-    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(one).count());
-  }
 
   std::map<ServerId, std::deque<Sample>> peers_;
 };

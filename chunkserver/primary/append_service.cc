@@ -59,7 +59,7 @@ Task<AppendService::Batch> AppendService::gather(bus::AppendChunk ask, RequestId
     batch.bytes = std::move(ask.payload);
     batch.wire = std::move(ask.crcs);
   } else {
-    StagedBytes staged = co_await staged_bytes(staging_, id, ask.handle, 0, size, until);
+    StagedBytes staged = co_await pushes_.receive(id, ask.handle, 0, size, until);
     batch.bytes = std::move(staged.bytes);
     batch.wire = std::move(staged.checksums);
   }
@@ -97,6 +97,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
   question.asked_ms = ask.asked_ms;
   Executor& executor = endpoint_.executor();
   const Instant until = std::min(executor.now() + order_.settings().data_wait, caller.deadline);
+  DelayedChunks::Request request(order_.delays(), ask.handle, id);
   std::optional<Batch> batch;
   PrimaryOrder::Chunk chunk;
   while (true) {
@@ -182,7 +183,9 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     co_await fail(Code::invalid_argument, "chunk {}: this request id was used for another append", ask.handle);
   }
   co_await order_.done(chunk, write);
+  request.succeeded(write->at_disk);
   bus::AppendChunk::Reply reply{ordered.index, ordered.offset, write->length, false};
+  reply.load = pushes_.load(write->at_disk, chunk->others);
   if (co_await order_.synced_with_order(chunk, write)) reply.synced = ordered.serial;
   co_return reply;
 }

@@ -23,8 +23,8 @@ namespace gfs::chunkserver {
 
 class AppendService {
  public:
-  AppendService(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, PrimaryOrder& order, MasterLink& master)
-      : endpoint_(endpoint), disks_(disks), staging_(staging), order_(order), master_(master) {}
+  AppendService(bus::Endpoint& endpoint, DiskSet& disks, PushService& pushes, PrimaryOrder& order, MasterLink& master)
+      : endpoint_(endpoint), disks_(disks), pushes_(pushes), order_(order), master_(master) {}
 
   Task<bus::AppendChunk::Reply> append(bus::AppendChunk ask, bus::Caller caller);
   // An order of the master.
@@ -56,7 +56,7 @@ class AppendService {
 
   bus::Endpoint& endpoint_;
   DiskSet& disks_;
-  Staging& staging_;
+  PushService& pushes_;
   PrimaryOrder& order_;
   MasterLink& master_;
   SingleFlight<Key> imports_, seals_;

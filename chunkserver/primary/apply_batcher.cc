@@ -5,12 +5,6 @@
 
 namespace gfs::chunkserver {
 
-namespace {
-
-constexpr Duration kLongest = 1min;  // for bytes over a slow connection
-
-}  // namespace
-
 Task<bus::ApplyWrite::Reply> ApplyBatcher::apply(Member to, bus::ApplyWrite ask) {
   Promise<bus::ApplyWrite::Reply> promise;
   Future<bus::ApplyWrite::Reply> reply = promise.future();
@@ -44,8 +38,6 @@ Task<> ApplyBatcher::send(Member to, std::vector<Order> orders) {
   bus::CallOptions options;
   options.deadline = deadline_;
   options.receiver = to.server;
-  const bool with_bytes = std::ranges::any_of(sent, [](const Order& order) { return !order.ask.payload.empty(); });
-  if (with_bytes) options.longest = kLongest;
   if (sent.size() == 1) {
     Result<bus::ApplyWrite::Reply> reply =
         co_await endpoint_.call(bus::Peer::at(to.address), std::move(sent.front().ask), options).outcome();
@@ -75,7 +67,8 @@ Task<> ApplyBatcher::send(Member to, std::vector<Order> orders) {
     } else if (reply->codes[i] != 0) {
       sent[i].reply.set(fail(Error{static_cast<Code>(reply->codes[i]), std::move(reply->texts[i]), {}}));
     } else {
-      sent[i].reply.set(bus::ApplyWrite::Reply{serials[i], reply->lengths[i], (reply->synced >> i & 1) != 0});
+      sent[i].reply.set(bus::ApplyWrite::Reply{serials[i], reply->lengths[i], (reply->synced >> i & 1) != 0,
+                                               reply->push_us, reply->disk_us});
     }
   }
 }

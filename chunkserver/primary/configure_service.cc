@@ -11,8 +11,8 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr std::size_t kMembersMax = 8;
-constexpr Duration kStepTime = 1s;   // one try to prepare or to adopt
-constexpr Duration kCopyTime = 30s;  // one try to resync: up to a whole chunk
+constexpr Duration kStepTime = 1s;   // without progress, to prepare or to adopt
+constexpr Duration kCopyTime = 30s;  // the same for a resync; an older member reports no progress
 // The master must learn which member failed while it still waits. A copy that made no progress in this time will not
 // succeed.
 constexpr Duration kCopyAgain = 10s;

@@ -36,12 +36,14 @@ struct OrderedWrite {
     bool confirmed = false;
     bool synced = false;
     bool under_way = false;
+    bool silent = false;  // its latest attempt got no reply
     std::optional<Error> refused;
   };
   std::vector<Confirmation> members;  // in the order of PrimaryChunk::others; the last one is this server
   std::uint64_t before = 0;           // length of the chunk when everything ordered before is applied
   std::uint64_t length = 0;           // and after this mutation
   Instant since;
+  Duration at_disk{};     // the longest time that a member's disk took
   bool unnamed = false;   // as in bus::WriteChunk
   bool refused = false;   // a member has refused it and may not have applied it since
   bool answered = false;  // to the client; with ack=primary this may be before all members have it

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "bus/departure.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -16,6 +15,13 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr int kPushTries = 100;
+constexpr Duration kLatePause = 20ms;
+
+std::shared_ptr<OrderedWrite> first_unconfirmed(const PrimaryChunk& chunk, std::size_t member) {
+  const auto first =
+      std::ranges::find_if(chunk.pending, [member](const auto& one) { return !one.second->members[member].confirmed; });
+  return first == chunk.pending.end() ? nullptr : first->second;
+}
 
 // Errors that a member reports about itself. The master need not weigh one server's word against another's.
 bool reports_itself(Code code) {
@@ -36,11 +42,13 @@ bool reports_itself(Code code) {
 
 }  // namespace
 
-PrimaryOrder::PrimaryOrder(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, Replica& replica,
-                           Session& session, MasterLink& master, ServerId self, WriteSettings settings)
+PrimaryOrder::PrimaryOrder(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, PushService& pushes,
+                           Replica& replica, Session& session, MasterLink& master, ServerId self,
+                           WriteSettings settings)
     : endpoint_(endpoint),
       disks_(disks),
       staging_(staging),
+      pushes_(pushes),
       replica_(replica),
       session_(session),
       master_(master),
@@ -189,6 +197,7 @@ Task<> PrimaryOrder::apply_here(Chunk chunk, std::shared_ptr<OrderedWrite> write
   if (length) {
     note_latency(timer);
     write->length = *length;
+    write->at_disk = std::max(write->at_disk, endpoint_.executor().now() - write->since);
     if (write->mutation.sync_follows) {
       Promise<bool> synced;
       write->synced_here.emplace(synced.future());
@@ -229,26 +238,28 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
   const bus::Member other = chunk->others[member];
   bool with_bytes = write->delivery != Delivery::pushed;
   std::optional<Error> error;
-  for (int attempt = 0; attempt < settings_.tries; ++attempt) {
+  for (int attempt = 0; attempt < settings_.tries;) {
     bus::ApplyWrite ask = order_for(*chunk, *write, with_bytes);
     const Instant ordered = endpoint_.executor().now();
     const ApplyTimer timer(loads_, other.server, ask.size, ordered);
     Result<bus::ApplyWrite::Reply> reply =
         co_await batcher_.apply({other.control, other.server}, std::move(ask)).outcome();
     counted.hops.add(endpoint_.executor().now() - ordered);
-    if (reply || reply.error().code == Code::deadline) note_latency(timer);
+    write->members[member].silent = !reply && reply.error().code == Code::deadline;
+    if (write->members[member].silent) note_latency(timer);
+    if (reply) note_latency(timer, from_us(reply->push_us));
     if (write->members[member].confirmed) co_return;
     if (reply) {
       write->members[member].synced = reply->synced;
+      write->at_disk = std::max(write->at_disk, from_us(reply->disk_us));
       confirmed_through(chunk, write->mutation.serial, member);
       co_return;
     }
     error = std::move(reply).error();
     const Code code = error->code;
+    if ((code != Code::missing_data || !with_bytes) && co_await wait_if_late(chunk, write, member, code)) continue;
+    ++attempt;
     if (code == Code::missing_data) {
-      // Over a slow connection this server may still be forwarding them.
-      const bus::Departure departure(endpoint_.bus(), other.data);
-      if (!with_bytes && co_await departure.over(endpoint_.executor(), settings_.try_time)) continue;
       PROBE("a secondary lacked pushed bytes and got them with the order");
       with_bytes = write->mutation.bytes.size() <= kFragmentMax;  // the largest payload of a control message
       if (!with_bytes) co_await push_again(other, write);
@@ -258,11 +269,33 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
       co_await endpoint_.executor().sleep(endpoint_.random().jitter(20ms));
     } else if (code != Code::deadline && code != Code::expired) {
       break;  // a definite refusal, or the member cannot be reached
-    } else if (attempt > 0 && write->mutation.bytes.size() <= kFragmentMax) {
+    } else if (attempt > 1 && write->mutation.bytes.size() <= kFragmentMax && !pushes_.in_transit(write->mutation.id)) {
       with_bytes = true;  // over a long link, the answer missing_data arrives only after the deadline
     }
   }
   if (!write->members[member].confirmed) refused(chunk, *write, member, std::move(*error));
+}
+
+Task<bool> PrimaryOrder::wait_if_late(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member, Code code) {
+  Executor& executor = endpoint_.executor();
+  if (code == Code::missing_data) {
+    const bool too_soon_to_know = executor.now() - write->since < settings_.data_wait * 2 / 3;
+    if (!too_soon_to_know && !pushes_.in_transit(write->mutation.id)) co_return false;
+    co_await executor.sleep(kLatePause);
+    co_return true;
+  }
+  if (code != Code::out_of_order) co_return false;
+  const std::shared_ptr<OrderedWrite> first = first_unconfirmed(*chunk, member);
+  if (!first || first->mutation.serial >= write->mutation.serial) co_return false;
+  while (first->members[member].under_way) co_await executor.sleep(kLatePause);
+  co_return first->members[member].confirmed;
+}
+
+bool PrimaryOrder::members_answer(ChunkHandle handle) const {
+  const auto found = chunks_.find(handle);
+  if (found == chunks_.end() || found->second->pending.empty()) return true;
+  return std::ranges::none_of(found->second->pending.begin()->second->members,
+                              [](const OrderedWrite::Confirmation& one) { return one.silent && !one.confirmed; });
 }
 
 // Pushes a large append again, in parts.
@@ -278,7 +311,7 @@ Task<> PrimaryOrder::push_again(bus::Member member, std::shared_ptr<OrderedWrite
     part.crcs = wire_checksums(at, part.payload);
     for (int attempt = 0; attempt < kPushTries; ++attempt) {
       bus::PushFragment copy = part;
-      if (endpoint_.push(member.data, std::move(copy), member.server)) break;
+      if (pushes_.forward(member.data, member.server, std::move(copy))) break;
       co_await endpoint_.executor().sleep(5ms);  // the queue is full; it drains
     }
   }
@@ -417,9 +450,8 @@ Task<> PrimaryOrder::retry_until_applied(Chunk chunk) {
 bool PrimaryOrder::waits_for_earlier(const PrimaryChunk& chunk, const OrderedWrite& write, std::size_t member,
                                      Code code) {
   if (code != Code::out_of_order && code != Code::deadline) return false;
-  const auto first = std::ranges::find_if(
-      chunk.pending, [member](const auto& pending) { return !pending.second->members[member].confirmed; });
-  return first != chunk.pending.end() && first->first < write.mutation.serial;
+  const std::shared_ptr<OrderedWrite> first = first_unconfirmed(chunk, member);
+  return first && first->mutation.serial < write.mutation.serial;
 }
 
 void PrimaryOrder::report_failure(Chunk chunk, std::size_t member, Instant since, const Error& error) {

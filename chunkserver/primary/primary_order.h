@@ -34,7 +34,9 @@
 #include "chunkserver/heartbeat/session.h"
 #include "chunkserver/primary/apply_batcher.h"
 #include "chunkserver/primary/apply_timer.h"
+#include "chunkserver/primary/delayed_chunks.h"
 #include "chunkserver/primary/primary_chunk.h"
+#include "chunkserver/replica/push_service.h"
 #include "chunkserver/replica/replica.h"
 #include "chunkserver/replica/staging.h"
 
@@ -42,7 +44,7 @@ namespace gfs::chunkserver {
 
 struct WriteSettings {
   Duration data_wait = 1s;
-  Duration try_time = 1s;  // for one ApplyWrite
+  Duration try_time = 1s;  // for one ApplyWrite, without progress
   int tries = 3;
   Duration push_within = 10s;        // a member that lacks a mutation's bytes for longer is reported
   std::size_t pending_max = 256;     // of one chunk
@@ -63,8 +65,8 @@ class PrimaryOrder {
  public:
   using Chunk = std::shared_ptr<PrimaryChunk>;
 
-  PrimaryOrder(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, Replica& replica, Session& session,
-               MasterLink& master, ServerId self, WriteSettings settings);
+  PrimaryOrder(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, PushService& pushes, Replica& replica,
+               Session& session, MasterLink& master, ServerId self, WriteSettings settings);
   ~PrimaryOrder();
   PrimaryOrder(const PrimaryOrder&) = delete;
   PrimaryOrder& operator=(const PrimaryOrder&) = delete;
@@ -135,16 +137,23 @@ class PrimaryOrder {
   // Called for each mutation that was acknowledged to a client (for tests); may be empty.
   std::function<void(ChunkHandle, Version, Serial, RequestId)> on_acknowledged;
 
+  // False while a mutation of the chunk waits for a member that does not answer.
+  bool members_answer(ChunkHandle handle) const;
+  DelayedChunks& delays() { return delays_; }
+
   const WriteSettings& settings() const { return settings_; }
   std::string name_of(const PrimaryChunk& chunk, std::size_t member) const;
 
  private:
-  void note_latency(const ApplyTimer& timer) {
-    master_.note_latency(timer.member(), timer.share(endpoint_.executor().now()));
+  // The wait for pushed bytes does not count, because an earlier member of the chain may have caused it.
+  void note_latency(const ApplyTimer& timer, Duration for_push = {}) {
+    master_.note_latency(timer.member(), timer.share(endpoint_.executor().now() - for_push));
   }
   void drive(Chunk chunk, std::shared_ptr<OrderedWrite> write);
   Task<> apply_here(Chunk chunk, std::shared_ptr<OrderedWrite> write);
   Task<> apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member);
+  // Whether a member refused a mutation only because its bytes or an earlier mutation are late. Waits a little then.
+  Task<bool> wait_if_late(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member, Code code);
   Task<> push_again(bus::Member member, std::shared_ptr<OrderedWrite> write);
   bus::ApplyWrite order_for(const PrimaryChunk& chunk, const OrderedWrite& write, bool with_bytes) const;
   void confirmed_through(const Chunk& chunk, Serial serial, std::size_t member);
@@ -172,6 +181,7 @@ class PrimaryOrder {
   bus::Endpoint& endpoint_;
   DiskSet& disks_;
   Staging& staging_;
+  PushService& pushes_;
   Replica& replica_;
   Session& session_;
   MasterLink& master_;
@@ -187,6 +197,7 @@ class PrimaryOrder {
   Instant stalled_{};  // when the last pause was detected
   TimerId watch_ = 0;
   const std::shared_ptr<ApplyTimer::Loads> loads_ = std::make_shared<ApplyTimer::Loads>();
+  DelayedChunks delays_{endpoint_.executor(), [this](RequestId id) { return pushes_.in_transit(id); }};
   ApplyBatcher batcher_;
   SingleFlight<std::pair<ChunkHandle, Version>, Version> handovers_;
   TaskGroup tasks_;

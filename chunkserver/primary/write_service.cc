@@ -98,6 +98,7 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
     co_await fail(Code::invalid_argument, "chunk {}: a write of {} bytes at {}", ask.handle, ask.size, ask.offset);
   }
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  DelayedChunks::Request request(order_.delays(), ask.handle, id);
   raise_floor(*chunk, id.client, ask.floor);
   std::optional<bus::WriteChunk::Reply> before = co_await recorded(*chunk, id, ask);
   if (before) co_return *before;
@@ -108,7 +109,8 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
     const Unordered unordered(executor, chunk, id.client, ask.offset);
     StagedBytes staged = co_await bytes_of(ask, id, until);
     if (ask.more || ask.sync) co_await gather(chunk, ask.more);
-    while (unordered.overtakes() && executor.now() < until) {
+    const Instant overtakes_at = executor.now() + order_.settings().data_wait;
+    while (unordered.overtakes() && executor.now() < overtakes_at) {
       PROBE("a write waited for an earlier part");
       co_await chunk->unordered_left.wait();
     }
@@ -139,14 +141,16 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
   std::shared_ptr<OrderedWrite> write = chunk->pending.at(chunk->pending_ids.at(id));
   co_await same(ask.handle, ask, write->mutation.offset, write->mutation.bytes.size(), write->mutation.digest);
   co_await order_.done(chunk, write);
+  request.succeeded(write->at_disk);
   const bool synced = co_await order_.synced_with_order(chunk, write);
-  co_return bus::WriteChunk::Reply{write->mutation.serial, write->length, synced, true};
+  co_return bus::WriteChunk::Reply{write->mutation.serial, write->length, synced, true,
+                                   pushes_.load(write->at_disk, chunk->others)};
 }
 
 Task<StagedBytes> WriteService::bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until) {
   StagedBytes staged;
   if (ask.payload.empty()) {
-    staged = co_await staged_bytes(staging_, id, ask.handle, ask.offset, ask.size, until);
+    staged = co_await pushes_.receive(id, ask.handle, ask.offset, ask.size, until);
   } else {
     co_await verify_wire(ask.offset, ask.payload, ask.crcs);
     staged.bytes = ask.payload;
@@ -173,6 +177,8 @@ Task<> WriteService::gather(PrimaryOrder::Chunk chunk, bool more) {
 
 Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller caller) {
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  DelayedChunks::Request request(order_.delays(), ask.handle);
+  const Duration timeout = caller.deadline - endpoint_.executor().now();
   co_await order_.check_current(chunk);
   const Serial through = chunk->last;
   const std::uint64_t end = chunk->end;  // later mutations may be synced here, but not on every member
@@ -181,7 +187,7 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
   std::vector<Task<>> syncs;
   for (const bus::Member& other : chunk->others) {
     bus::SyncReplica there{ask.handle, ask.version, through};
-    syncs.push_back(sync_there(other, std::move(there), caller.deadline));
+    syncs.push_back(sync_there(other, std::move(there), timeout));
   }
   Task<std::vector<Result<>>> all = all_of(std::move(syncs));
   TaskGroup group;
@@ -201,6 +207,7 @@ Task<bus::SyncChunk::Reply> WriteService::sync(bus::SyncChunk ask, bus::Caller c
                 {{name, there[i].error().text()}}};
     co_await fail(std::move(error));
   }
+  request.succeeded();
   // Only a writer reports its changes to the master after a sync.
   if (caller.role != bus::kMaster) order_.note_synced(*chunk, through);
   co_return reply;
@@ -214,6 +221,8 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
     co_await fail(Code::invalid_argument, "chunk {}: {} bytes cannot be added to a pack", ask.handle, size);
   co_await verify_wire(0, ask.payload, ask.crcs);
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  DelayedChunks::Request request(order_.delays(), ask.handle);
+  const Duration timeout = caller.deadline - endpoint_.executor().now();
   co_await order_.readable_around(chunk, chunk->end, size);
   co_await order_.check_current(chunk);
   co_await order_.retry_refused(chunk);
@@ -235,16 +244,18 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
   const std::shared_ptr<OrderedWrite> write =
       co_await order_.order(chunk, std::move(mutation), std::move(wire), Delivery::attached);
   co_await order_.done(chunk, write);
+  request.succeeded(write->at_disk);
   if (!co_await order_.synced_with_order(chunk, write)) {
     const bus::SyncChunk all{ask.handle, chunk->version};
+    caller.deadline = endpoint_.executor().now() + timeout;  // the write was progress
     (void)co_await sync(all, std::move(caller));
   }
   co_return bus::AddToPack::Reply{offset};
 }
 
-Task<> WriteService::sync_there(bus::Member member, bus::SyncReplica ask, Instant deadline) {
+Task<> WriteService::sync_there(bus::Member member, bus::SyncReplica ask, Duration timeout) {
   bus::CallOptions options;
-  options.deadline = std::max<Duration>(deadline - endpoint_.executor().now(), 1ms) * 9 / 10;
+  options.deadline = std::max<Duration>(timeout, 1ms) * 9 / 10;
   options.receiver = member.server;
   (void)co_await endpoint_.call(bus::Peer::at(member.control), std::move(ask), options);
 }

@@ -22,8 +22,8 @@ namespace gfs::chunkserver {
 
 class WriteService {
  public:
-  WriteService(bus::Endpoint& endpoint, DiskSet& disks, Staging& staging, PrimaryOrder& order)
-      : endpoint_(endpoint), disks_(disks), staging_(staging), order_(order) {}
+  WriteService(bus::Endpoint& endpoint, DiskSet& disks, PushService& pushes, PrimaryOrder& order)
+      : endpoint_(endpoint), disks_(disks), pushes_(pushes), order_(order) {}
 
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
@@ -37,11 +37,11 @@ class WriteService {
   void raise_floor(PrimaryChunk& chunk, ClientId client, std::uint64_t floor) const;
   Task<StagedBytes> bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until);
   Task<> gather(PrimaryOrder::Chunk chunk, bool more);
-  Task<> sync_there(bus::Member member, bus::SyncReplica ask, Instant deadline);
+  Task<> sync_there(bus::Member member, bus::SyncReplica ask, Duration timeout);
 
   bus::Endpoint& endpoint_;
   DiskSet& disks_;
-  Staging& staging_;
+  PushService& pushes_;
   PrimaryOrder& order_;
 };
 

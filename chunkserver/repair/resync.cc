@@ -15,7 +15,6 @@ namespace {
 
 constexpr Duration kInspectTime = 5s;
 constexpr Duration kFetchTime = 5s;
-constexpr Duration kFetchLongest = 10min;  // over a slow connection
 constexpr int kTries = 2;
 constexpr Duration kGatheredKept = 10min;
 constexpr std::uint32_t kRunMax = kFragmentMax / kBlockSize;
@@ -196,10 +195,32 @@ Task<bool> Resync::endangered(ChunkHandle handle) {
 
 // `fetching` lives in the frame of copy(), which awaits all fetches.
 Task<> Resync::fetch(Fetching* fetching, Run run) {
+  const Semaphore::Held running = co_await fetching->runs.take(1);
+  co_await pace(fetching, std::min<std::uint64_t>(std::uint64_t{run.count} * kBlockSize,
+                                                  fetching->length - std::uint64_t{run.first} * kBlockSize));
+  Executor& executor = endpoint_.executor();
+  const bool ahead = fetching->version.value == 0;
+  CopyWindow& window = ahead && pace_.yield_rate() > 0 ? background_ : urgent_;
+  for (std::uint32_t most = run.count; run.count > 0;) {
+    const CopyWindow::Slot slot = co_await window.take(std::min(most, run.count));
+    const Instant begun = executor.now();
+    const Run part{run.first, slot.blocks};
+    Result<> done = co_await transfer(fetching, part).outcome();
+    if (!done && (fetching->failed || done.error().code != Code::corrupt)) co_await std::move(done);
+    // A copy in advance skips blocks that its source cannot read: another source may have them when a version begins.
+    if (!done && std::exchange(most, 1) > 1) continue;
+    run = {run.first + part.count, run.count - part.count};
+    const Duration took = executor.now() - begun;
+    const Duration round_trip = endpoint_.bus().distance(fetching->source.control);
+    window.note(slot, took, round_trip);
+    const Duration pause = pace_.pause_after(took - 3 * round_trip, executor.now());
+    if (ahead && !fetching->endangered && pause > Duration::zero()) co_await executor.sleep(pause);
+  }
+}
+
+Task<> Resync::transfer(Fetching* fetching, Run run) {
   const ChunkHandle handle = fetching->handle;
   const std::uint64_t begin = std::uint64_t{run.first} * kBlockSize;
-  co_await pace(fetching, std::min<std::uint64_t>(std::uint64_t{run.count} * kBlockSize, fetching->length - begin));
-  Semaphore::Held slot = co_await fetches_.take(1);
   for (int attempt = 1;; ++attempt) {
     // The whole copy has failed: leave the slots to other copies.
     if (fetching->failed) co_await fail(Code::cancelled, "chunk {}: another part of it could not be copied", handle);
@@ -216,18 +237,9 @@ Task<> Resync::fetch(Fetching* fetching, Run run) {
     bus::CallOptions options;
     options.deadline = kFetchTime;
     options.receiver = fetching->source.server;
-    options.longest = kFetchLongest;
     Result<bus::ReadReplica::Reply> got =
         co_await endpoint_.call(bus::Peer::at(fetching->source.control), std::move(ask), options).outcome();
-    // A copy in advance skips blocks that its source cannot read: another source may have them when a version begins.
-    if (!got && got.error().code == Code::corrupt && fetching->version.value == 0) {
-      slot.release();
-      for (std::uint32_t i = 0; run.count > 1 && i < run.count; ++i) {
-        const Run one{run.first + i, 1};
-        co_await fetch(fetching, one);
-      }
-      co_return;
-    }
+    if (!got && got.error().code == Code::corrupt && fetching->version.value == 0) co_await fail(got.error());
     // The fault is the source's: it has reported it, and the sender of the order will name another source.
     if (!got && got.error().code == Code::corrupt)
       got = fail(Code::unavailable, "{}: {}", fetching->source.control, got.error().message);

@@ -27,6 +27,7 @@
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/disks/disk_set.h"
 #include "chunkserver/heartbeat/master_link.h"
+#include "chunkserver/repair/copy_window.h"
 #include "chunkserver/replica/background_pace.h"
 
 namespace gfs::chunkserver {
@@ -75,6 +76,7 @@ class Resync {
     std::uint64_t copied = 0;
     bool failed = false;
     Semaphore turn{1};  // held while a fetch waits for its turn
+    Semaphore runs{4};  // in progress; otherwise all of them would queue up before those of another copy
   };
   // While it lives, blocks are gathered. If they are not installed it notes them at its end, too: another copy may have
   // been installed meanwhile, which forgets them.
@@ -102,13 +104,16 @@ class Resync {
   // not yield to clients.
   Task<bool> endangered(ChunkHandle handle);
   Task<> fetch(Fetching* fetching, Run run);
+  // An error sets `failed`, except for blocks that the source of a copy in advance cannot read (corrupt).
+  Task<> transfer(Fetching* fetching, Run run);
 
   bus::Endpoint& endpoint_;
   DiskSet& disks_;
   MasterLink& master_;
   BackgroundPace& pace_;
   std::map<ChunkHandle, Instant> gathered_;  // copies that are not installed, and when they were last worked on
-  Semaphore fetches_{4};                     // of all copies together: at most 4 MiB on their way
+  CopyWindow background_{kFragmentMax, BackgroundPace::kDelay};
+  CopyWindow urgent_{4 * kFragmentMax, 250ms};  // for the copies that writers wait for
   SingleFlight<Key, bus::MakeEqual::Reply> copies_;
 };
 

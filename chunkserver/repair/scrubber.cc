@@ -147,6 +147,7 @@ Task<bool> Scrubber::step() {
 Task<> Scrubber::read_all(ChunkHandle handle) {
   const WallMs pass = cursor_.begun;
   for (std::uint32_t first = 0;;) {
+    const Instant begun = endpoint_.executor().now();
     Result<VerifiedPart> part = co_await disks_.store_of(handle).reads().verify_part(handle, first).outcome();
     if (!part) {
       // The chunk is gone, or cannot be read, which the store has reported.
@@ -165,6 +166,9 @@ Task<> Scrubber::read_all(ChunkHandle handle) {
       PROBE("the scrubber found a bad block");
       ++cursor_.bad;
     }
+    const Instant now = endpoint_.executor().now();
+    if (const Duration pause = pace_.pause_after(now - begun, now); pause > Duration::zero())
+      co_await endpoint_.executor().sleep(pause);
     co_await pace(std::max<std::uint64_t>(part->bytes, kBlockSize));
     if (bad) co_return;  // the repair reads the rest
     first = part->next;

@@ -28,6 +28,7 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, durable);
   const auto [length, in_doubt] = co_await visible_length(held, ask.synced, end);
   const std::uint64_t size = ask.offset >= length ? 0 : std::min(ask.size, length - ask.offset);
+  const Instant begun = endpoint_.executor().now();
   Result<ReadBytes> got = co_await disks_.store_of(ask.handle).reads().read(ask.handle, ask.offset, size).outcome();
   if (!got) {
     if (got.error().code == Code::corrupt) ++counted.bad_reads;
@@ -42,6 +43,7 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   reply.version = got->version;
   reply.sealed = held.sealed && !in_doubt;
   reply.in_doubt = in_doubt;
+  reply.disk_us = to_us(endpoint_.executor().now() - begun);
   reply.payload = std::move(got->bytes);
   co_return reply;
 }

@@ -147,13 +147,18 @@ Task<bus::ApplyWrite::Reply> Replica::apply_write(bus::ApplyWrite ask, bus::Call
   mutation.time_ms = MUTANT("expire_by_own_clock") ? executor_.wall_now() : ask.time_ms;
   mutation.in_order = in_order;
   mutation.sync_follows = ask.sync;
-  const Duration left = caller.deadline - executor_.now();
+  const Instant begun = executor_.now();
+  const Duration left = caller.deadline - begun;
   co_await gather(&mutation, &ask, executor_.now() + std::min(settings_.data_wait, left * 3 / 4));
   // Answered in time, the primary knows which order is missing here, and does not take this server for dead.
   const Instant until = executor_.now() + std::min(settings_.order_wait, (caller.deadline - executor_.now()) * 3 / 4);
+  if (in_order) co_await wait_for_turn(ask.handle, ask.version, ask.serial, until);
+  const Instant gathered = executor_.now();
   reply.length = co_await apply(std::move(mutation), until, StagedFor::secondary);
   // If this does not sync, a SyncReplica follows, which has more time and reports a failure.
   if (ask.sync) reply.synced = co_await disks_.store_of(ask.handle).syncs().sync_if_quick(ask.handle);
+  reply.push_us = to_us(gathered - begun);
+  reply.disk_us = to_us(executor_.now() - gathered);
   co_return reply;
 }
 
@@ -177,6 +182,8 @@ Task<bus::ApplyBatch::Reply> Replica::apply_batch(bus::ApplyBatch ask, bus::Call
   bus::ApplyBatch::Reply reply;
   for (Result<bus::ApplyWrite::Reply>& one : applied) {
     if (one && one->synced) reply.synced |= std::uint64_t{1} << reply.lengths.size();
+    if (one) reply.push_us = std::max(reply.push_us, one->push_us);
+    if (one) reply.disk_us = std::max(reply.disk_us, one->disk_us);
     reply.lengths.push_back(one ? one->length : 0);
     reply.codes.push_back(one ? 0 : static_cast<std::uint16_t>(one.error().code));
     reply.texts.push_back(one ? "" : one.error().message);

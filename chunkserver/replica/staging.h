@@ -56,6 +56,7 @@ class Staging {
   void release(RequestId id);
 
   std::uint64_t bytes() const { return bytes_; }
+  std::uint64_t bytes_max() const { return bytes_max_; }
   std::size_t count() const { return entries_.size(); }
 
  private:

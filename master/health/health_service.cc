@@ -76,7 +76,7 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   facts.unreachable = from_.servers.unreachable(info.server, now);
   facts.full = facts.state == "up" && server->space.full();
   facts.nearly_full = facts.state == "up" && !facts.full && server->space.nearly_full();
-  facts.slow = from_.servers.paces().slow(info.server, now);
+  facts.slow = from_.servers.too_slow(info.server, now);
   facts.flapping = server->flaps(now);
   return facts;
 }

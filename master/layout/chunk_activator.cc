@@ -36,7 +36,19 @@ Task<> ChunkActivator::add_member(ChunkHandle handle, ServerId learner) {
   co_await activate(handle);
 }
 
+Task<> ChunkActivator::drop_impaired(ChunkHandle handle) {
+  if (!servers_.impaired().any(now())) co_return;
+  written_.note(handle, now());
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (!chunk) co_return;
+  std::optional<Situation> without = health_.without_impaired(handle, *chunk);
+  if (!without) co_return;
+  PROBE("writers continue without an impaired member");
+  (void)co_await reconfigurer_.change(handle, *chunk, *std::move(without)).outcome();  // else they stay slow
+}
+
 Task<> ChunkActivator::make_writable(ChunkHandle handle, Version failed) {
+  co_await drop_impaired(handle);
   co_await make_ready(handle, failed, false);
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (chunk && !must_be_frozen(handle, *chunk)) opened_(chunk->inode);
@@ -185,17 +197,24 @@ Task<bus::Configure::Reply> ChunkActivator::order_while_members_stay(ChunkHandle
   Promise<bus::Configure::Reply> promise;
   Future<bus::Configure::Reply> answer = promise.future();
   TaskGroup group;
-  group.spawn(wait_for_loss(chunk.configuration.members),
+  group.spawn(wait_for_loss(handle, chunk.configuration),
               [&promise](Result<>) { promise.set(fail(Code::cancelled, "a member went away meanwhile")); });
   group.spawn(orders_.configure(handle, std::move(chunk), frozen),
               [&promise](Result<bus::Configure::Reply> result) { promise.set(std::move(result)); });
   co_return co_await std::move(answer);
 }
 
-Task<> ChunkActivator::wait_for_loss(std::vector<ServerId> members) {
+Task<> ChunkActivator::wait_for_loss(ChunkHandle handle, Configuration configuration) {
+  std::vector<ServerId>& members = configuration.members;
   auto lost = [&](ServerId server) { return servers_.overdue(server, now()); };
   std::erase_if(members, lost);
-  while (std::ranges::none_of(members, lost)) co_await executor_.sleep(kLook);
+  while (std::ranges::none_of(members, lost)) {
+    co_await executor_.sleep(kLook);
+    if (!servers_.impaired().any(now())) continue;
+    if (configuration.unwritten) co_await drop_impaired(handle);  // only a writer activates such a chunk
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    if (!chunk || chunk->configuration.version != configuration.version) co_return;
+  }
 }
 
 // A primary that restarted never resumes its version: the same members get the next one. If that does not help, further
@@ -223,7 +242,7 @@ void ChunkActivator::note_inactive(ChunkHandle handle, Version version) {
 bool ChunkActivator::keeps_failing(ChunkHandle handle, Version failed) {
   if (failed.value == 0) return false;
   Failure& failure = failed_[handle];
-  if (failure.version != failed) failure = {failed, now()};
+  if (failure.version != failed || health_.is_busy(handle)) failure = {failed, now()};
   if (now() - failure.since < suspect_after_) return false;
   failed_.erase(handle);
   return true;

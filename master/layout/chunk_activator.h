@@ -53,6 +53,11 @@ class ChunkActivator {
   // Adds a member, which joins, and makes that configuration active.
   Task<> add_member(ChunkHandle handle, ServerId learner);
 
+  // For a chunk that has writers: logs a configuration without its impaired members, if it can spare them.
+  Task<> drop_impaired(ChunkHandle handle);
+  // Whether that was asked for so recently that an impaired server should not join.
+  bool has_writers(ChunkHandle handle) const { return written_.contains(handle, now()); }
+
   // Active and open for writes; or active and frozen. Returns early if the other one is needed by now, or the chunk
   // is gone, so the caller must look again. The file may have another chunk in its place.
   Task<> make_writable(ChunkHandle handle, Version failed = {});
@@ -109,7 +114,7 @@ class ChunkActivator {
   Task<bool> order(ChunkHandle handle, Chunk chunk);
   // cancelled: a member went away meanwhile, so another configuration may be better.
   Task<bus::Configure::Reply> order_while_members_stay(ChunkHandle handle, Chunk chunk, bool frozen);
-  Task<> wait_for_loss(std::vector<ServerId> members);
+  Task<> wait_for_loss(ChunkHandle handle, Configuration configuration);
   // The next version with the same members: once for each attempt, with growing pauses while it does not help.
   Task<> renew_after_conflict(ChunkHandle handle, Version version);
   void note_inactive(ChunkHandle handle, Version version);
@@ -137,6 +142,7 @@ class ChunkActivator {
   std::map<ChunkHandle, Failure> failed_;      // clients could not use it, since when
   std::map<ChunkHandle, Renewal> renewals_;    // since it was active last
   std::map<ChunkHandle, Version> open_packs_;  // OpenPacks closes each one
+  RecentChunks written_{45s};                  // a writer locates its chunk again every 30 s
   SingleFlight<ChunkHandle> attempts_;
 };
 

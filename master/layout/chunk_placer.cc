@@ -10,9 +10,10 @@ namespace gfs::master {
 
 Task<> ChunkPlacer::allocate(InodeId file, std::uint32_t index) {
   const Inode* found = co_await state_.names().file(file);
-  std::vector<ServerId> members = choose({}, found->replicas, {});
-  std::size_t needed = minimum(file, found->replicas);
+  const std::size_t needed = minimum(file, found->replicas);
+  std::vector<ServerId> members = choose({}, found->replicas, {}, needed, streams_.count(state_, file, now()));
   if (members.size() < needed) co_await fail(no_place(needed, members.size()));
+  streams_.note_placed(file, index, members, now());
   AllocateChunkOp op{file, index, next_handle(), members, members.front()};
   for (ServerId member : members) servers_.placed(member);
   Result<Decision> allocated = co_await journal_.commit(std::move(op)).outcome();
@@ -77,7 +78,7 @@ std::vector<ServerId> ChunkPlacer::learners(const Situation& situation) {
   const std::size_t wanted = situation.unwritten ? situation.goal : situation.minimum;
   if (avoid.empty() || kept.size() >= wanted) return {};
   if (situation.unwritten) chosen.clear();
-  std::vector<ServerId> others = choose(kept, wanted - kept.size(), avoid);
+  std::vector<ServerId> others = choose(kept, wanted - kept.size(), avoid, situation.minimum);
   for (ServerId server : others) servers_.placed(server);
   chosen.insert(chosen.end(), others.begin(), others.end());
   return chosen;
@@ -97,7 +98,7 @@ ServerId ChunkPlacer::learner_for(ChunkHandle handle, const Chunk& chunk, const 
   for (const auto& [id, server] : servers_.all()) {
     if (can_rejoin(id, handle, chunk, avoid)) return id;
   }
-  const std::vector<ServerId> others = choose(chunk.configuration.members, 1, avoid);
+  const std::vector<ServerId> others = choose(chunk.configuration.members, 1, avoid, SIZE_MAX);
   return others.empty() ? ServerId{} : others.front();
 }
 
@@ -114,35 +115,38 @@ bool ChunkPlacer::can_join(ServerId id, const Chunk& chunk, const std::vector<Se
 }
 
 std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, std::size_t copies,
-                                          const std::vector<ServerId>& avoid) {
-  std::vector<Candidate> candidates, avoided;
+                                          const std::vector<ServerId>& avoid, std::size_t needed,
+                                          std::map<ServerId, std::uint32_t> streams) {
+  std::vector<Candidate> candidates, avoided, impaired;
   PlacementWish wish;
-  wish.copies = copies;
   wish.room = settings_.room;
   const WallMs time = state_.time_at(now());
   const bool new_chunk = present.empty() && avoid.empty();
   for (const auto& [id, server] : servers_.all()) {
     auto known = state_.servers().find(id);
     if (known == state_.servers().end()) continue;
-    Candidate candidate{id, known->second.rack, server.capacity, server.free, server.recent};
+    Candidate candidate{id, known->second.rack, server.capacity, server.free, server.recent, streams[id]};
     if (std::find(present.begin(), present.end(), id) != present.end()) {
       wish.present.push_back(candidate);
     } else if (servers_.up(id, now()) && std::find(avoid.begin(), avoid.end(), id) == avoid.end() &&
                !state_.directives().spared(id, time)) {
       const bool roomy = server.space.takes_replicas(now());
       if (!roomy && !new_chunk) continue;
-      (!roomy || servers_.avoided(id, now()) ? avoided : candidates).push_back(std::move(candidate));
+      std::vector<Candidate>& usual = !roomy || servers_.avoided(id, now()) ? avoided : candidates;
+      (servers_.impaired().contains(id, now()) ? impaired : usual).push_back(std::move(candidate));
     }
   }
-  std::vector<ServerId> chosen = place(candidates, wish, endpoint_.random());
-  if (chosen.size() == copies || avoided.empty()) return chosen;
-  // A server that comes and goes, or is slow, is better than none.
-  for (Candidate& one : candidates) {
-    if (std::find(chosen.begin(), chosen.end(), one.server) != chosen.end()) wish.present.push_back(std::move(one));
-  }
-  wish.copies -= chosen.size();
-  std::vector<ServerId> more = place(std::move(avoided), wish, endpoint_.random());
-  chosen.insert(chosen.end(), more.begin(), more.end());
+  std::vector<ServerId> chosen;
+  const auto take = [&](const std::vector<Candidate>& from, std::size_t up_to) {
+    wish.copies = up_to - std::min(up_to, chosen.size());
+    for (const ServerId server : place(from, wish, endpoint_.random())) {
+      chosen.push_back(server);
+      wish.present.push_back(*std::ranges::find(from, server, &Candidate::server));
+    }
+  };
+  take(candidates, copies);
+  take(avoided, copies);  // a server that comes and goes, or is somewhat slow, is better than none
+  take(impaired, std::min(copies, std::max({needed, ImpairedServers::kMembersLeast, present.size()}) - present.size()));
   return chosen;
 }
 

@@ -14,6 +14,7 @@
 #include "master/journal/journal.h"
 #include "master/layout/decision_log.h"
 #include "master/layout/planning/configuration_planner.h"
+#include "master/layout/write_streams.h"
 #include "master/servers/server_table.h"
 
 namespace gfs::master {
@@ -38,6 +39,8 @@ class ChunkPlacer {
   // Logs a new chunk of the file. Does nothing if another task was faster: the caller looks again.
   // not_found, is_a_directory, not_enough_servers.
   Task<> allocate(InodeId file, std::uint32_t index);
+  // The writers of this file have to wait.
+  void note_busy(InodeId file) { streams_.note_busy(file, now()); }
   // A handle that no chunk ever had.
   ChunkHandle next_handle();
 
@@ -56,8 +59,10 @@ class ChunkPlacer {
 
  private:
   Instant now() const { return endpoint_.executor().now(); }
+  // Impaired servers are taken only until the chunk has `needed` members, or two.
   std::vector<ServerId> choose(const std::vector<ServerId>& present, std::size_t copies,
-                               const std::vector<ServerId>& avoid);
+                               const std::vector<ServerId>& avoid, std::size_t needed,
+                               std::map<ServerId, std::uint32_t> streams = {});
   // not_enough_servers: why a new chunk has no place. Names the servers that are full.
   Error no_place(std::size_t needed, std::size_t found) const;
   // The server is up, has room, is no member, and no operator excluded it.
@@ -73,6 +78,7 @@ class ChunkPlacer {
 
   // State.
   ChunkHandle last_given_;
+  WriteStreams streams_;
 };
 
 }  // namespace gfs::master

@@ -324,6 +324,9 @@ bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle,
   }
   if (std::ranges::none_of(layout.members, &bus::Member::up))
     layout.members.insert(layout.members.end(), unsound.begin(), unsound.end());
+  // Readers of every version try such a member last.
+  for (bus::Member& member : layout.members)
+    member.up = member.up && !servers_.impaired().contains(member.server, endpoint_.executor().now());
   // After a new log epoch began, the members may hold more than the table knows.
   if (configuration.settled != configuration.version && !layout_.restores.is_restoring(handle, chunk))
     layout.settled = configuration.settled;

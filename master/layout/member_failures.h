@@ -50,6 +50,7 @@ class MemberFailures {
   FailureReports& reports_;
   Reconfigurer& reconfigurer_;
   Executor& executor_;
+  RecentChunks moved_{1min};  // at the request of a client
 };
 
 }  // namespace gfs::master

@@ -30,6 +30,22 @@ Situation MemberHealth::situation(ChunkHandle handle, const Chunk& chunk) {
   return situation;
 }
 
+std::optional<Situation> MemberHealth::without_impaired(ChunkHandle handle, const Chunk& chunk) {
+  const auto is_impaired = [this](ServerId server) { return servers_.impaired().contains(server, now()); };
+  if (std::ranges::none_of(chunk.configuration.members, is_impaired)) return std::nullopt;
+  Situation without = situation(handle, chunk);
+  std::size_t healthy = 0;
+  for (MemberStatus& member : without.members) {
+    if (is_impaired(member.server)) {
+      member.standing = Standing::failing;
+      member.why = servers_.impaired().why(member.server, now());
+    }
+    healthy += member.counts && member.up && member.standing == Standing::sound ? 1 : 0;
+  }
+  if (healthy < std::max(ImpairedServers::kMembersLeast, without.minimum)) return std::nullopt;
+  return without;
+}
+
 bool MemberHealth::counts(ServerId server, ChunkHandle handle, const Configuration& configuration) const {
   if (!configuration.joins(server) || MUTANT("forget_joining")) return true;
   const Held* held = servers_.held(server, handle);
@@ -98,7 +114,7 @@ MemberStatus MemberHealth::status(ServerId server, ChunkHandle handle, const Con
   status.rack = known->second.rack;
   const Server* present = servers_.find(server);
   const bool roomy = present == nullptr || present->space.takes_replicas(now());
-  status.slow = !roomy || servers_.paces().slow(server, now());
+  status.slow = !roomy || servers_.paces().slow(server, now()) || servers_.impaired().contains(server, now());
   auto leaving = leaving_.find(handle);
   status.leaving = state_.directives().drains(server) || (leaving != leaving_.end() && leaving->second == server);
   if (servers_.overdue(server, now())) {

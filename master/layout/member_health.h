@@ -14,6 +14,7 @@
 #include "bus/messages/types.h"
 #include "master/layout/chunk_placer.h"
 #include "master/layout/planning/configuration_planner.h"
+#include "master/layout/recent_chunks.h"
 #include "master/servers/server_table.h"
 #include "master/state/state.h"
 
@@ -47,6 +48,12 @@ class MemberHealth {
   bool keeps_failing(ServerId server, ChunkHandle handle) const;
   void forget_failures(ChunkHandle handle);
   void forget_failures(ChunkHandle handle, ServerId server) { failures_.erase({handle, server}); }
+
+  // The chunk's primary has reported that its writes are slow, but advance.
+  void note_busy(ChunkHandle handle) { busy_.note(handle, now()); }
+  bool is_busy(ChunkHandle handle) const { return busy_.contains(handle, now()); }
+  // The situation in which the chunk's impaired members go. Nothing: it has none, or too few others that are healthy.
+  std::optional<Situation> without_impaired(ChunkHandle handle, const Chunk& chunk);
 
   // While it lives, the chunk leaves that server as far as others can take its place.
   class Leaving {
@@ -89,6 +96,7 @@ class MemberHealth {
   std::map<std::pair<ChunkHandle, ServerId>, Failures> failures_;
   std::map<ChunkHandle, Instant> in_doubt_;  // since when only members in doubt are here
   std::map<ChunkHandle, ServerId> leaving_;  // by `Leaving`
+  RecentChunks busy_{10s};
 };
 
 }  // namespace gfs::master

@@ -103,7 +103,8 @@ Result<ServerId> CopyOrders::source_for(ChunkHandle handle, const Chunk& chunk, 
     const bool damaged = replica == ServerTable::Replica::damaged;
     if (!servers_.up(member, now()) || configuration.joins(member) || (replica != ServerTable::Replica::ok && !damaged))
       continue;
-    const Load load{damaged, failed_lately(member), out_of(member), member == configuration.primary};
+    const Load load{damaged, failed_lately(member) || servers_.impaired().contains(member, now()), out_of(member),
+                    member == configuration.primary};
     if (least && *least <= load) continue;
     least = load;
     source = member;

@@ -133,11 +133,17 @@ Task<> RepairLoop::copy(ChunkHandle handle) {
         handle, fmt::format("the servers that could take a copy are busy with {} others", copies_.under_way())));
   }
   if (target.nil()) co_await fail(Code::not_enough_servers, "chunk {}: no server can take one more copy", handle);
+  const auto would_delay_writers = [&] {
+    return servers_.impaired().contains(target, now()) && layout_.activator.has_writers(handle);
+  };
+  const std::string too_slow = fmt::format("it is being written to, and server {} is too slow for that", target);
+  if (would_delay_writers()) co_await fail(postpone(handle, too_slow));
   const Result<ServerId> source = copies_.source_for(handle, *chunk, target);
   if (!source && source.error().code == Code::overloaded) co_await fail(postpone(handle, source.error().message));
   const ServerId from = co_await source;
   const bool doubted = copies_.failed_lately(from);
   const Result<std::uint64_t> copied = co_await copies_.copy(handle, from, target).outcome();
+  if (copied && would_delay_writers()) co_await fail(postpone(handle, too_slow));
   Result<> joined;
   if (copied) joined = co_await layout_.activator.add_member(handle, target).outcome();
   if (copied && joined) {

@@ -239,6 +239,7 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
   const Instant now = endpoint_->executor().now();
   reply.known = servers_.heartbeat(ask, caller.peer.route, now);
   if (reply.known) ++counted.leases_extended;
+  if (reply.known && beat_observer_) beat_observer_(ask);
   if (ask.wall_ms > 0) servers_.note_clock(ask.server, ask.wall_ms - endpoint_->executor().wall_now());
   if (reply.known) (void)co_await disks_.note(ask.server, ask.progress, now).outcome();
   fill_position(reply);

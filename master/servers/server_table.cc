@@ -50,6 +50,7 @@ void ServerTable::remove(ServerId server) {
   if (removed_.size() > kRemovedMax) removed_.pop_front();
   servers_.erase(server);
   paces_.forget(server);
+  impaired_.forget(server);
 }
 
 std::optional<Instant> ServerTable::answered_last(ServerId server) const {
@@ -131,6 +132,7 @@ bool ServerTable::heartbeat(const bus::Heartbeat& beat, std::string route, Insta
   }
   server->recent = 0;
   paces_.report(beat.server, beat.paces, now);
+  impaired_.note_disk(beat.server, from_us(beat.disk_us), beat.disk_impaired, now);
   server->left = beat.leaving;
   if (beat.leaving) server->end(beat.session);
   return beat.leaving || reports(*server, now);
@@ -325,7 +327,11 @@ std::size_t ServerTable::holdings() const {
 
 bool ServerTable::avoided(ServerId id, Instant now) const {
   const Server* server = find(id);
-  return server != nullptr && (server->unsteady(now) || paces_.slow(id, now));
+  return server != nullptr && (server->unsteady(now) || paces_.slow(id, now) || impaired_.contains(id, now));
+}
+
+bool ServerTable::too_slow(ServerId server, Instant now) const {
+  return paces_.very_slow(server, now) || (impaired_.contains(server, now) && up(server, now));
 }
 
 bool ServerTable::up(ServerId id, Instant now) const {

@@ -29,6 +29,7 @@
 #include "base/sorted_map.h"
 #include "base/time.h"
 #include "bus/messages/cluster/chunkserver_master.h"
+#include "master/servers/impaired/impaired_servers.h"
 #include "master/servers/loss_detector.h"
 #include "master/servers/refused_servers.h"
 #include "master/servers/server_space.h"
@@ -164,6 +165,10 @@ class ServerTable {
   void note_tick(Instant now);
   // Which servers are slow, by the reports of primaries.
   const SlowServerTracker& paces() const { return paces_; }
+  ImpairedServers& impaired() { return impaired_; }
+  const ImpairedServers& impaired() const { return impaired_; }
+  // Whether the server is slow enough for a health warning.
+  bool too_slow(ServerId server, Instant now) const;
   // Servers that ask to register, and may not.
   RefusedServers& refused() { return refused_; }
   const RefusedServers& refused() const { return refused_; }
@@ -216,6 +221,7 @@ class ServerTable {
   const LossClocks clocks_;
   const std::uint64_t chunk_size_;
   SlowServerTracker paces_;
+  ImpairedServers impaired_;
   RefusedServers refused_;
   std::optional<Instant> ticked_;
   std::map<ServerId, Server> servers_;

@@ -86,8 +86,7 @@ void SlowServerTracker::update(std::size_t up, Instant now) {
   }
   std::sort(found.rbegin(), found.rend());
   const std::size_t most = std::max<std::size_t>(up / 4, 1);
-  std::size_t count = 0;
-  for (const auto& [server, one] : slow_) count += now < one.until;
+  std::size_t count = count_slow(now);
   for (const auto& [times, server] : found) {
     if (!slow(server, now) && count++ >= most) continue;
     auto [at, first] = slow_.try_emplace(server);

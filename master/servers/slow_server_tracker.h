@@ -26,8 +26,9 @@ class SlowServerTracker {
  public:
   static constexpr double kTimes = 5;         // times what the others take
   static constexpr Duration kNoticed = 20ms;  // less does not matter
-  static constexpr Duration kFor = 10s;       // before it counts
-  static constexpr Duration kFresh = 10s;     // a report
+  static constexpr Duration kVerySlow = 750ms;
+  static constexpr Duration kFor = 10s;    // before it counts
+  static constexpr Duration kFresh = 10s;  // a report
   static constexpr Duration kHoldFirst = 1min, kHoldMost = 30min;
   static constexpr Duration kForgotten = 1h;  // after its last slow period
 
@@ -40,6 +41,10 @@ class SlowServerTracker {
   bool slow(ServerId server, Instant now) const {
     auto found = slow_.find(server);
     return found != slow_.end() && now < found->second.until;
+  }
+  // Slower than any healthy disk explains. An SD card beside SSDs is avoided, but is no reason for a warning.
+  bool very_slow(ServerId server, Instant now) const {
+    return slow(server, now) && slow_.at(server).finding.us >= to_us(kVerySlow);
   }
   std::size_t count_slow(Instant now) const;
   // For people; empty: it is not slow.

@@ -148,7 +148,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   for (const auto& [name, up] : racks) {
     if (reply.racks.size() < kRacksMax) reply.racks.push_back({name, up});
   }
-  reply.slow = static_cast<std::uint32_t>(servers_.paces().count_slow(now()));
+  reply.slow = static_cast<std::uint32_t>(
+      std::ranges::count_if(servers_.all(), [this](const auto& one) { return servers_.too_slow(one.first, now()); }));
   reply.files = state_.names().files();
   reply.directories = state_.names().directories();
   const ChunkCounts& chunks = census_.counts(now());

@@ -297,7 +297,8 @@ TEST_F(EndpointTest, ACallLastsWhileItsAnswerOrThoseBeforeItCome) {
     EXPECT_EQ(reply->payload.size(), 1u << 20);
   }
   ReadChunk ask{{1}, {1}, 0, 1 << 20};
-  Result<ReadChunk::Reply> hurried = world_.run(client->endpoint.call(kServer, std::move(ask), CallOptions{5s}));
+  Result<ReadChunk::Reply> hurried =
+      world_.run(client->endpoint.call(kServer, std::move(ask), CallOptions{.deadline = 5s, .longest = 5s}));
   ASSERT_FALSE(hurried.has_value());
   EXPECT_EQ(hurried.error().code, Code::deadline);
 }

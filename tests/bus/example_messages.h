@@ -27,6 +27,7 @@
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/gossip.h"
+#include "bus/messages/cluster/link_test.h"
 #include "bus/messages/cluster/log_seen.h"
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/new_server.h"
@@ -37,6 +38,7 @@
 #include "bus/messages/given_up.h"
 #include "bus/messages/keys.h"
 #include "bus/messages/monitoring.h"
+#include "bus/messages/progress.h"
 
 namespace gfs::bus {
 
@@ -210,7 +212,7 @@ void each_example_message(Visit&& visit) {
 
   visit("chunk.push", PushFragment{request, handle, 65536, 2, crcs, {"tcp://127.0.0.1:7521"}, {server}, {}});
   visit("chunk.write", WriteChunk{handle, version, 65536, 100000, 0xdeadbeef, 70, false, false, {}, {}, true});
-  visit("chunk.write.reply", WriteChunk::Reply{serial, 165536});
+  visit("chunk.write.reply", WriteChunk::Reply{serial, 165536, false, false, {1500, 3, 1 << 20, 200}});
   visit("chunk.read", ReadChunk{handle, version, 65536, 100000, true});
   visit("chunk.read.reply", ReadChunk::Reply{crcs, 165536, version, true, {}});
   visit("chunk.sync", SyncChunk{handle, version});
@@ -744,6 +746,13 @@ void each_example_message(Visit&& visit) {
   visit("master.list_objects", ListObjects{"/a", "b/", "b/c", true, 100});
   visit("master.list_objects.reply", ListObjects::Reply{{{"b/c", expected, 70000, 1767225600123, "etag", 2}}, "b/d"});
   visit("master.report_gateway", ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000});
+
+  visit("bus.in_progress", InProgress{{7, 300}});
+  visit("replica.forwarding", Forwarding{{request}});
+  visit("server.test_link", TestLink{layout.members});
+  visit("server.test_link.reply", TestLink::Reply{1250000});
+  visit("server.exchange_bytes", ExchangeBytes{8192, {}});
+  visit("server.exchange_bytes.reply", ExchangeBytes::Reply{8192, {}});
 }
 
 }  // namespace gfs::bus

@@ -25,13 +25,13 @@ class Connection {
       while (bytes > 0 && (under_way_.empty() || waiting_ + pace_.piece() <= pace_.window())) {
         const std::uint64_t size = std::min(bytes, pace_.piece());
         free_ = std::max(free_, now_ + 1ms) + Duration(1s) * size / rate_;
-        under_way_.push_back({Pace::Leg(pace_, size, now_), free_ + round_trip_, size});
+        under_way_.push_back({Pace::Leg(pace_, size), now_, free_ + round_trip_, size});
         waiting_ += size;
         bytes -= size;
       }
       Piece& first = under_way_.front();
       now_ = std::max(now_, first.there);
-      first.leg.arrived(now_, 4 * round_trip_);
+      first.leg.arrived({now_ - first.sent, round_trip_}, now_);
       widest_ = std::max(widest_, pace_.window());
       waiting_ -= first.size;
       under_way_.pop_front();
@@ -41,7 +41,7 @@ class Connection {
  private:
   struct Piece {
     Pace::Leg leg;
-    Instant there;
+    Instant sent, there;
     std::uint64_t size;
   };
 
@@ -55,48 +55,48 @@ class Connection {
 };
 
 TEST(PaceTest, AFastConnectionKeepsTheWholeWindow) {
-  std::uint64_t spare = 16 * kMiB;
-  Pace pace(4 * kMiB, spare);
+  SharedWindows shared{.spare = 16 * kMiB};
+  Pace pace(Pace::For::reads, 4 * kMiB, shared);
   EXPECT_EQ(pace.piece(), kMiB);
   Connection(pace, 100 * kMiB).carry(100 * kMiB);
   EXPECT_EQ(pace.window(), 4 * kMiB);
   EXPECT_EQ(pace.piece(), kMiB);
 }
 
-TEST(PaceTest, TheWindowIsWhatASlowConnectionCarriesInASecond) {
+TEST(PaceTest, ASlowConnectionGetsAShortQueueAndAFewPieces) {
   for (const std::uint64_t rate : {kMiB, kMiB / 4, kMiB / 10}) {
-    std::uint64_t spare = 16 * kMiB;
-    Pace pace(4 * kMiB, spare);
+    SharedWindows shared{.spare = 16 * kMiB};
+    Pace pace(Pace::For::reads, 4 * kMiB, shared);
     Connection(pace, rate).carry(20 * kMiB);
-    EXPECT_GE(pace.window(), rate / 3) << rate;
-    EXPECT_LE(pace.window(), rate * 5 / 4) << rate;
+    EXPECT_GE(pace.window(), 4 * kBlockSize) << rate;
+    EXPECT_LE(pace.window(), rate / 5 + 4 * kBlockSize) << rate;
     EXPECT_GE(pace.piece(), kBlockSize);
     EXPECT_EQ(pace.piece() % kBlockSize, 0u);
   }
 }
 
 TEST(PaceTest, TheWindowGrowsAgainWithinAFewRounds) {
-  std::uint64_t spare = 16 * kMiB;
-  Pace pace(4 * kMiB, spare);
+  SharedWindows shared{.spare = 16 * kMiB};
+  Pace pace(Pace::For::reads, 4 * kMiB, shared);
   Connection(pace, kMiB / 10).carry(10 * kMiB);
   Connection(pace, 100 * kMiB).carry(8 * kMiB);
   EXPECT_EQ(pace.window(), 4 * kMiB);
 }
 
 TEST(PaceTest, TheWindowFillsALongLinkAndIsReturnedAfterwards) {
-  std::uint64_t spare = 16 * kMiB;
-  Pace pace(4 * kMiB, spare);
+  SharedWindows shared{.spare = 16 * kMiB};
+  Pace pace(Pace::For::reads, 4 * kMiB, shared);
   Connection connection(pace, 100 * kMiB, 80ms);
   connection.carry(1000 * kMiB);
   EXPECT_LT(connection.took(), 11s);
   EXPECT_EQ(connection.widest(), 12 * kMiB);
   EXPECT_EQ(pace.window(), 4 * kMiB);
-  EXPECT_EQ(spare, 16 * kMiB);
+  EXPECT_EQ(shared.spare, 16 * kMiB);
 }
 
 TEST(PaceTest, TheWindowGrowsOnlyAsFarAsTheLinkAndTheBudgetAllow) {
-  std::uint64_t spare = kMiB;
-  Pace pace(4 * kMiB, spare);
+  SharedWindows shared{.spare = kMiB};
+  Pace pace(Pace::For::reads, 4 * kMiB, shared);
   Connection slow(pace, 20 * kMiB, 20ms);
   slow.carry(100 * kMiB);
   EXPECT_EQ(slow.widest(), 4 * kMiB);
@@ -106,11 +106,57 @@ TEST(PaceTest, TheWindowGrowsOnlyAsFarAsTheLinkAndTheBudgetAllow) {
 }
 
 TEST(PaceTest, ASmallReadFromASlowDiskChangesNothing) {
-  std::uint64_t spare = 16 * kMiB;
-  Pace pace(4 * kMiB, spare);
+  SharedWindows shared{.spare = 16 * kMiB};
+  Pace pace(Pace::For::reads, 4 * kMiB, shared);
   const Instant begun{};
-  Pace::Leg(pace, 4096, begun).arrived(begun + 3s);
+  Pace::Leg(pace, 4096).arrived({3s}, begun + 3s);
   EXPECT_EQ(pace.window(), 4 * kMiB);
+}
+
+// Completes one piece of a full window, many times.
+void repeat(Pace& pace, const Pace::Completion& completion) {
+  for (int i = 0; i < 30; ++i) {
+    const Pace::Leg earlier(pace, std::max(pace.window(), pace.piece() + 1) - pace.piece());
+    Pace::Leg(pace, pace.piece()).arrived(completion, {});
+  }
+}
+
+TEST(PaceTest, ASlowDiskShrinksTheWindowButNotThePieces) {
+  SharedWindows shared;
+  Pace pace(Pace::For::writes, 8 * kMiB, shared);
+  repeat(pace, {2s, {}, {.disk_us = 1'999'000, .writers = 1}});
+  EXPECT_LE(pace.window(), kMiB);
+  EXPECT_EQ(pace.piece(), kMiB);
+  EXPECT_FALSE(pace.is_congested());
+}
+
+TEST(PaceTest, ManyWritersOnAFullLinkSendOneSmallPieceEach) {
+  SharedWindows shared;
+  Pace pace(Pace::For::writes, 8 * kMiB, shared);
+  repeat(pace, {400ms, {}, {.writers = 64}});
+  EXPECT_EQ(pace.window(), kBlockSize / 2);
+  EXPECT_TRUE(pace.is_congested());
+  EXPECT_TRUE(pace.has_room(kMiB)) << "an atomic write is never held back for its size";
+}
+
+TEST(PaceTest, AWriterStaysWithinItsShareOfTheStagingArea) {
+  SharedWindows shared;
+  Pace pace(Pace::For::writes, 8 * kMiB, shared);
+  repeat(pace, {1ms, {}, {.writers = 32, .window = kMiB / 2}});
+  EXPECT_EQ(pace.window(), kMiB / 2);
+  EXPECT_EQ(pace.piece(), kMiB / 2);
+}
+
+TEST(PaceTest, ANewFileStartsWithARecentMeasurement) {
+  SharedWindows shared;
+  Pace first(Pace::For::writes, 8 * kMiB, shared), second(Pace::For::writes, 8 * kMiB, shared);
+  first.resume({});
+  EXPECT_EQ(first.window(), Pace::kFirstWrites);
+  repeat(first, {1ms});
+  second.resume(Instant{1s});
+  EXPECT_EQ(second.window(), 8 * kMiB);
+  second.resume(Instant{1min});
+  EXPECT_EQ(second.window(), Pace::kFirstWrites);
 }
 
 }  // namespace

@@ -433,6 +433,7 @@ TEST_F(Writing, SyncReportsAnAppendThatWasSentInPart) {
   for (bool half_fits : {true, false}) {
     has(some_bytes(half_fits ? kChunk - (1 << 19) : kChunk - (1 << 20)));
     auto file = open();
+    ASSERT_TRUE(run(file->write(0, Bytes::of(some_bytes(1 << 19))))) << "this opens the window";
     std::optional<Result<>> written, appended;
     TaskGroup group;
     servers[0].faults["write"] = {{Code::ok, false, true}};

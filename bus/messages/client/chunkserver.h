@@ -26,9 +26,18 @@ struct PushFragment {
   GFS_FIELDS(id, handle, offset, part, crcs, chain, servers);
 };
 
+// What a writer needs for flow control. Older servers leave all of it 0.
+struct WriteLoad {
+  std::uint64_t disk_us = 0;        // how long the mutation waited for the slowest member's disk
+  std::uint32_t writers = 0;        // that have pushed bytes to the primary's server in the last second
+  std::uint64_t window = 0;         // the bytes that the server can stage for each of them
+  std::uint64_t round_trip_us = 0;  // from the primary to the most distant member, on an idle network
+  GFS_FIELDS(disk_us, writers, window, round_trip_us);
+};
+
 // To the primary, right after the push: give the fragment with this RequestId (in the envelope) its place in the order,
 // and apply it on every member. A repeat joins the write that runs, or gets its answer again.
-//   missing_data: the bytes have not arrived; push them again under the same id
+//   missing_data: no member is forwarding the bytes; unless they are still leaving, push them again under the same id
 //   not_primary, stale_version, lease_lost: ask the master for the new primary
 //   replica_failed: some member did not confirm; the write may have happened
 //   invalid_argument: this id had other content before
@@ -38,13 +47,15 @@ struct PushFragment {
 struct WriteChunk {
   static constexpr std::string_view kind = "chunk.write";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.part = Places::Part{handle, offset, offset + size, true}}; }
   struct Reply {
     Serial serial;
     std::uint64_t length = 0;    // of the chunk, after this write
     bool synced = false;         // this write and all with lower serials are on every member's disk
     bool takes_payload = false;  // this server accepts the bytes in the request, instead of a push
-    GFS_FIELDS(serial, length, synced, takes_payload);
+    WriteLoad load = {};
+    GFS_FIELDS(serial, length, synced, takes_payload, load);
   };
   ChunkHandle handle;
   Version version;
@@ -82,6 +93,7 @@ struct WriteChunk {
 struct AppendChunk {
   static constexpr std::string_view kind = "chunk.append";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.part = Places::Part{.handle = handle, .changes = true}}; }
   struct Reply {
     std::uint32_t index = 0;   // chunk number in the file; for a repeat it may be an earlier chunk than the one asked
@@ -90,7 +102,8 @@ struct AppendChunk {
     bool repeat = false;       // the batch had been applied before
     std::uint32_t other_size = 0;  // of a file job's first result, if this repeat has other content
     Serial synced = {};            // with `sync`: the serial of this append, if it is on every member's disk; else 0
-    GFS_FIELDS(index, offset, length, repeat, other_size, synced);
+    WriteLoad load = {};
+    GFS_FIELDS(index, offset, length, repeat, other_size, synced, load);
   };
   ChunkHandle handle;
   Version version;
@@ -110,6 +123,7 @@ struct AppendChunk {
 struct InspectChunk {
   static constexpr std::string_view kind = "chunk.inspect";
   static constexpr Roles senders = kAnyClient | kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   // The reply describes the whole chunk, so a ticket for a part of a pack is not enough.
   Places places() const { return {.part = Places::Part{handle, 0, UINT64_MAX, records}}; }
   struct Reply {
@@ -140,6 +154,7 @@ struct InspectChunk {
 struct ReadChunk {
   static constexpr std::string_view kind = "chunk.read";
   static constexpr Roles senders = kAnyClient | kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.part = Places::Part{handle, offset, offset + size}}; }
   struct Reply {
     std::vector<std::uint32_t> crcs;  // of the pieces of [offset, offset + payload size)
@@ -147,8 +162,9 @@ struct ReadChunk {
     Version version;
     bool sealed = false;
     Bytes payload;
-    bool in_doubt = false;  // `length` is only the request's `synced`; more bytes may have been acknowledged
-    GFS_FIELDS(crcs, length, version, sealed, in_doubt);
+    bool in_doubt = false;      // `length` is only the request's `synced`; more bytes may have been acknowledged
+    std::uint64_t disk_us = 0;  // how long the read waited for the disk
+    GFS_FIELDS(crcs, length, version, sealed, in_doubt, disk_us);
   };
   ChunkHandle handle;
   Version version;
@@ -166,6 +182,7 @@ struct ReadChunk {
 struct SyncChunk {
   static constexpr std::string_view kind = "chunk.sync";
   static constexpr Roles senders = kWriters | kMaster;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return Places::of_chunk(handle); }
   struct Reply {
     std::uint64_t length = 0;
@@ -185,6 +202,7 @@ struct SyncChunk {
 struct ChunkLength {
   static constexpr std::string_view kind = "chunk.length";
   static constexpr Roles senders = kAnyClient | kMaster;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return Places::of_chunk(handle); }
   struct Reply {
     std::uint64_t length = 0;  // as far as it is committed

@@ -19,6 +19,7 @@ struct StatInode {
 struct TruncateInode {
   static constexpr std::string_view kind = "master.truncate_inode";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.inodes = {inode}}; }
   using Reply = FileInfo;
   InodeId inode;

@@ -225,6 +225,7 @@ struct LocateForRead {
 struct LocateForWrite {
   static constexpr std::string_view kind = "master.locate_for_write";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.inodes = {inode}}; }
   using Reply = ChunkLayout;
   InodeId inode;
@@ -247,6 +248,7 @@ struct LocateForWrite {
 struct LocateForAppend {
   static constexpr std::string_view kind = "master.locate_for_append";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.inodes = {inode}}; }
   struct Reply {
     ChunkLayout layout;
@@ -265,6 +267,7 @@ struct LocateForAppend {
 struct Truncate {
   static constexpr std::string_view kind = "master.truncate";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.at = {path}}; }
   using Reply = FileInfo;
   std::string path;

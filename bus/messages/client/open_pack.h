@@ -19,6 +19,7 @@ namespace gfs::bus {
 struct OpenPack {
   static constexpr std::string_view kind = "master.open_pack";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return file.value == 0 ? Places{.below = {path}} : Places{.inodes = {file}}; }
   struct Reply {
     InodeId pack;
@@ -42,6 +43,7 @@ struct OpenPack {
 struct AddToPack {
   static constexpr std::string_view kind = "chunk.add_to_pack";
   static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.part = Places::Part{.handle = handle, .changes = true}}; }
   struct Reply {
     std::uint64_t offset = 0;  // of the first byte, in the chunk

@@ -139,6 +139,7 @@ struct CompareTrees {
 struct MakeReadable {
   static constexpr std::string_view kind = "master.make_readable";
   static constexpr Roles senders = kAnyClient;
+  static constexpr Duration longest = kLongestCall;
   Places places() const { return {.inodes = {inode}}; }
   using Reply = Done;
   InodeId inode;

@@ -31,6 +31,7 @@ struct ReplicaState {
 struct PrepareVersion {
   static constexpr std::string_view kind = "replica.prepare";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     bool held = false;  // false: it has no replica of this chunk
     ReplicaState state;
@@ -53,6 +54,7 @@ struct PrepareVersion {
 struct MakeEqual {
   static constexpr std::string_view kind = "replica.make_equal";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCopy;
   struct Reply {
     ReplicaState state;
     std::uint64_t copied = 0;  // bytes
@@ -74,6 +76,7 @@ struct MakeEqual {
 struct AdoptVersion {
   static constexpr std::string_view kind = "replica.adopt";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     std::uint64_t length = 0;
     GFS_FIELDS(length);
@@ -92,6 +95,7 @@ struct AdoptVersion {
 struct ReadReplica {
   static constexpr std::string_view kind = "replica.read";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     std::vector<std::uint32_t> crcs;  // of the pieces
     std::uint64_t length = 0;
@@ -121,11 +125,13 @@ enum class MutationKind : std::uint8_t {
 struct ApplyWrite {
   static constexpr std::string_view kind = "replica.apply";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     Serial serial;
     std::uint64_t length = 0;
-    bool synced = false;  // everything up to `serial` is on the member's disk
-    GFS_FIELDS(serial, length, synced);
+    bool synced = false;                     // everything up to `serial` is on the member's disk
+    std::uint64_t push_us = 0, disk_us = 0;  // how long it waited for the pushed bytes, and then for the disk
+    GFS_FIELDS(serial, length, synced, push_us, disk_us);
   };
   ChunkHandle handle;
   Version version;
@@ -152,12 +158,14 @@ struct ApplyWrite {
 struct ApplyBatch {
   static constexpr std::string_view kind = "replica.apply_batch";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
-    std::vector<std::uint64_t> lengths;  // as in ApplyWrite::Reply, by order
-    std::vector<std::uint16_t> codes;    // 0: applied
-    std::vector<std::string> texts;      // of the errors
-    std::uint64_t synced = 0;            // bit i: ApplyWrite::Reply::synced of order i
-    GFS_FIELDS(lengths, codes, texts, synced);
+    std::vector<std::uint64_t> lengths;      // as in ApplyWrite::Reply, by order
+    std::vector<std::uint16_t> codes;        // 0: applied
+    std::vector<std::string> texts;          // of the errors
+    std::uint64_t synced = 0;                // bit i: ApplyWrite::Reply::synced of order i
+    std::uint64_t push_us = 0, disk_us = 0;  // the longest of any order
+    GFS_FIELDS(lengths, codes, texts, synced, push_us, disk_us);
   };
   std::vector<ApplyWrite> orders;    // at most 64
   std::vector<std::uint32_t> sizes;  // bytes of each order in the payload; 0: they are staged, or there are none
@@ -169,6 +177,7 @@ struct ApplyBatch {
 struct SyncReplica {
   static constexpr std::string_view kind = "replica.sync";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     std::uint64_t length = 0;
     GFS_FIELDS(length);
@@ -196,6 +205,7 @@ struct Committed {
 struct AskCommitted {
   static constexpr std::string_view kind = "replica.ask_committed";
   static constexpr Roles senders = kChunkserver;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     Serial serial;
     bool has_length = false;   // `length` is given: older servers leave it out
@@ -205,6 +215,15 @@ struct AskCommitted {
   ChunkHandle handle;
   Version version;
   GFS_FIELDS(handle, version);
+};
+
+// Member -> primary, as a cast: the sender is still forwarding the bytes of these requests, so they are not lost.
+struct Forwarding {
+  static constexpr std::string_view kind = "replica.forwarding";
+  static constexpr Roles senders = kChunkserver;
+  using Reply = Done;
+  std::vector<RequestId> ids;
+  GFS_FIELDS(ids);
 };
 
 }  // namespace gfs::bus

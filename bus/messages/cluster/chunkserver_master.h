@@ -83,6 +83,14 @@ struct Heartbeat {
     std::uint64_t us = 0;
     GFS_FIELDS(server, us);
   };
+  // A chunk of which the sender is the primary, and whose writers have had to wait since the last heartbeat.
+  struct Delay {
+    ChunkHandle handle;
+    bool advances = false;  // its mutations complete, or their bytes are moving
+    bool network = false;   // they have waited for something other than a disk
+    GFS_FIELDS(handle, advances, network);
+  };
+  static constexpr std::size_t kDelaysMax = 64;
   ServerId server;
   SessionId session;
   std::uint64_t capacity = 0, used = 0, free = 0, chunks = 0;
@@ -97,8 +105,11 @@ struct Heartbeat {
   std::vector<DiskInfo> disks;
   std::vector<DiskProgress> progress;
   std::int64_t wall_ms = 0;  // the server's wall clock; 0: not told
+  std::vector<Delay> delays = {};
+  std::uint64_t disk_us = 0;   // how long operations on its slowest disk take at present
+  bool disk_impaired = false;  // the load does not explain that time
   GFS_FIELDS(server, session, capacity, used, free, chunks, leaving, seen, quarantined, quarantined_bytes,
-             quarantined_since_ms, paces, disks, progress, wall_ms);
+             quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired);
 };
 
 // Reports one page of the replicas on the server, by handle; idempotent. After the last page the master knows that
@@ -183,6 +194,7 @@ struct ChunkSealed {
 struct SealChunk {
   static constexpr std::string_view kind = "server.seal_chunk";
   static constexpr Roles senders = kMaster;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     std::uint64_t length = 0;
     GFS_FIELDS(length);
@@ -199,6 +211,7 @@ struct SealChunk {
 struct TruncateChunk {
   static constexpr std::string_view kind = "server.truncate_chunk";
   static constexpr Roles senders = kMaster;
+  static constexpr Duration longest = kLongestCall;
   using Reply = Done;
   ChunkHandle handle;
   Version version;
@@ -213,6 +226,7 @@ struct TruncateChunk {
 struct ExtendChunk {
   static constexpr std::string_view kind = "server.extend_chunk";
   static constexpr Roles senders = kMaster;
+  static constexpr Duration longest = kLongestCall;
   using Reply = Done;
   ChunkHandle handle;
   Version version;
@@ -226,6 +240,7 @@ struct ExtendChunk {
 struct CloneChunk {
   static constexpr std::string_view kind = "server.clone_chunk";
   static constexpr Roles senders = kMaster;
+  static constexpr Duration longest = kLongestCopy;
   struct Reply {
     std::uint64_t copied = 0;  // bytes, this time
     GFS_FIELDS(copied);
@@ -247,6 +262,7 @@ struct CloneChunk {
 struct CopyChunk {
   static constexpr std::string_view kind = "server.copy_chunk";
   static constexpr Roles senders = kMaster;
+  static constexpr Duration longest = kLongestCall;
   struct Reply {
     std::uint64_t length = 0;
     std::uint32_t digest = 0;  // as in ReplicaState
@@ -341,6 +357,7 @@ struct ReleaseChunk {
 struct Configure {
   static constexpr std::string_view kind = "server.configure";
   static constexpr Roles senders = kMaster;
+  static constexpr Duration longest = kLongestCopy;
   struct Reply {
     std::uint64_t length = 0;
     std::vector<ServerId> damaged;  // members with bad blocks when it became active, as no member had good ones

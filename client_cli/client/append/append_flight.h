@@ -5,7 +5,6 @@
 #pragma once
 
 #include "base/runtime/wait_list.h"
-#include "bus/departure.h"
 #include "client_cli/client/append/appender.h"
 
 namespace gfs::client {
@@ -27,11 +26,12 @@ struct FileAppender::Flight {
   ServerId unreachable;                  // the master is asked to check this server
   std::uint64_t previous = 0;            // of the latest try
   unsigned first_hop = 0;
-  bool along = false;                       // the request carries the bytes, because pushing them failed
-  std::optional<bus::Departure> departure;  // of the pushed bytes
-  bool arriving = false;                    // the bytes have left since the last try: they need not be pushed again
-  std::optional<std::uint64_t> offset;      // in the file, of a conditional append
-  WaitList<> landed;                        // the batch has an outcome
+  bool along = false;   // the request carries the bytes: they are few, or pushing them failed
+  ChunkVersion staged;  // its members have got the bytes, which need not be pushed again
+  Instant sent;         // when the bytes were last sent
+  std::optional<Pace::Leg> leg;
+  std::optional<std::uint64_t> offset;  // in the file, of a conditional append
+  WaitList<> landed;                    // the batch has an outcome
 
   ChunkAt chunk(const FileInfo& info) const { return {info.inode, at->layout.index, info.path}; }
 };

@@ -8,6 +8,7 @@
 // Pure. Owned by FileAppender; one thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <vector>
@@ -38,7 +39,11 @@ class AppendQueue {
   static constexpr std::size_t kRecordsMax = 65536;
   static constexpr std::uint64_t kBytesMax = 256ull << 20;
 
-  explicit AppendQueue(std::uint64_t batch_bytes) : batch_bytes_(batch_bytes) {}
+  explicit AppendQueue(std::uint64_t batch_bytes) : batch_bytes_max_(batch_bytes), batch_bytes_(batch_bytes) {}
+
+  // Makes the next batches smaller than `batch_bytes`, for flow control.
+  void limit_batches(std::uint64_t bytes) { batch_bytes_ = std::min(bytes, batch_bytes_max_); }
+  std::uint64_t bytes() const { return bytes_; }
 
   // `alone`: never in a batch with others. overloaded: too much waits already, and the record was not added.
   Result<Future<Appended>> push(std::uint64_t sequence, Bytes record, bool alone, Instant deadline);
@@ -62,7 +67,8 @@ class AppendQueue {
   // The number of records in the next batch, and their bytes.
   std::pair<std::size_t, std::uint64_t> next() const;
 
-  const std::uint64_t batch_bytes_;
+  const std::uint64_t batch_bytes_max_;
+  std::uint64_t batch_bytes_;
   std::deque<Waiting> waiting_;
   std::uint64_t bytes_ = 0;  // of all waiting records
 };

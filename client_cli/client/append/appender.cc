@@ -11,6 +11,8 @@ namespace gfs::client {
 
 namespace {
 
+// The primary sends inline bytes to each secondary, so its link would be the limit.
+constexpr std::uint64_t kCongestedInlineMax = 16 << 10;
 constexpr std::string_view kAppended = "the earlier records were appended";
 
 }  // namespace
@@ -94,7 +96,9 @@ void FileAppender::pump() {
   // After a restore, the servers may still accept appends to a chunk that the file has lost.
   if (std::exchange(losses_, unsynced_->losses()) != unsynced_->losses()) target_.reset();
   while (!queue_.empty() && flights_.size() < in_flight_max_) {
-    if (bytes_in_flight_ > 0 && bytes_in_flight_ + queue_.next_size() > context_.settings.window) return;
+    pace_.resume(context_.executor.now());
+    queue_.limit_batches(pace_.piece_of(queue_.bytes()));
+    if (!pace_.has_room(queue_.next_size())) return;
     if (!flights_.empty() && batches_ + 1 - flights_.front()->number >= kRememberedBatches) return;
     Instant now = context_.executor.now();
     if (!flights_.empty() && !queue_.full() && now < last_start_ + linger()) {
@@ -121,7 +125,8 @@ void FileAppender::pump() {
     flight->started = now;
     context_.master.note_request(flight->id);
     taken_ += flight->batch.sizes.size();
-    bytes_in_flight_ += flight->batch.bytes.size();
+    flight->leg.emplace(pace_, flight->batch.bytes.size());
+    flight->along = flight->batch.bytes.size() <= (pace_.is_congested() ? kCongestedInlineMax : kAppendInlineMax);
     flights_.push_back(flight);
     const trace::Scope scope(flight->batch.span);
     group_.spawn(fly(std::move(flight)));
@@ -145,7 +150,7 @@ Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
 
 void FileAppender::land(Flight& flight, Result<Landed> result) {
   AppendBatch& batch = flight.batch;
-  bytes_in_flight_ -= batch.bytes.size();
+  flight.leg.reset();
   std::shared_ptr<Flight> kept;
   for (auto at = flights_.begin(); at != flights_.end(); ++at) {
     if (at->get() != &flight) continue;
@@ -194,16 +199,8 @@ Task<> FileAppender::settled(std::uint64_t last) {
 
 Task<> FileAppender::sync() {
   Instant deadline = context_.deadline();
-  const std::uint64_t last = given_;
-  for (bool waiting = true; waiting;) {
-    Task<> all = settled(last);
-    std::string what = "sync of " + info_.path;
-    Result<> ended = co_await with_deadline(context_.executor, deadline, std::move(what), std::move(all)).outcome();
-    const Instant later = landed_at_ + context_.settings.deadline;
-    waiting = !ended && later > deadline;
-    deadline = std::max(deadline, later);
-    if (!waiting) co_await std::move(ended);
-  }
+  co_await settled(given_);  // each batch ends at its deadline unless it makes progress
+  deadline = std::max(deadline, landed_at_ + context_.settings.deadline);
   Result<> synced = co_await unsynced_->sync_and_report(deadline).outcome();
   if (!synced) co_await fail(after_effects(std::move(synced).error(), kAppended));
 }

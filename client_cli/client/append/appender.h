@@ -34,6 +34,7 @@
 #include "bus/messages/client/chunkserver.h"
 #include "client_cli/client/append/append_queue.h"
 #include "client_cli/client/cluster/context.h"
+#include "client_cli/client/io/pace.h"
 #include "client_cli/client/io/unsynced_writes.h"
 
 namespace gfs::client {
@@ -91,7 +92,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   Task<Landed> tries(std::shared_ptr<Flight> flight);
   // One try at the primary. Ends early if the chunk gets a newer version meanwhile.
   Task<bus::AppendChunk::Reply> ask(std::shared_ptr<Flight> flight, bus::Member primary, bus::AppendChunk question);
-  Task<> replaced(std::shared_ptr<Flight> flight, ServerId primary);
+  Task<> replaced(std::shared_ptr<Flight> flight, bus::Member primary);
   // Finds the layout for the next try: of the chunk that was asked before, until that one has said that it does not
   // have the batch; else of the file's last chunk.
   Task<> locate(std::shared_ptr<Flight> flight);
@@ -123,12 +124,12 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   std::uint64_t next_sequence_;
   std::uint64_t sync_after_ = 0;
   AppendQueue queue_;
+  Pace pace_{Pace::For::writes, context_.settings.window, context_.windows};
   std::deque<std::uint64_t> offsets_;             // append_at(): of the records in the queue
   std::uint64_t given_ = 0;                       // records put into the queue so far
   std::uint64_t taken_ = 0;                       // records taken out of it
   std::uint64_t batches_ = 0;                     // made so far
   std::vector<std::shared_ptr<Flight>> flights_;  // in the order in which they started
-  std::uint64_t bytes_in_flight_ = 0;
   Instant last_start_;
   Instant landed_at_{};   // the latest batch that was appended
   Duration usual_ = 1ms;  // smoothed time from sending a batch to its answer, without failed tries

@@ -13,8 +13,6 @@ namespace {
 
 constexpr Duration kLookAfter = 1s;  // between two questions to the master about a primary that has not answered
 
-Task<> until(Future<void> future) { co_await std::move(future); }
-
 }  // namespace
 
 Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
@@ -34,10 +32,12 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       question.size = std::exchange(question.sizes, {}).front();
       question.at = *flight->offset;
     }
-    if (batch.bytes.size() <= kAppendInlineMax || flight->along) {
+    const bool is_staged = std::exchange(flight->staged, {}) == version_of(flight->at->layout);
+    if (!is_staged) flight->sent = context_.executor.now();
+    if (flight->along) {
       question.crcs = batch.crcs;
       question.payload = batch.bytes;
-    } else if (!std::exchange(flight->arriving, false)) {
+    } else if (!is_staged) {
       Result<> pushed = co_await push_parts(flight).outcome();
       if (!pushed) {
         Error not_pushed = std::move(pushed).error();
@@ -49,21 +49,24 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
     question.previous = flight->previous = earlier == nullptr ? 0 : earlier->id.sequence;
     question.sync = batch.first == sync_after_ && batch.bytes.size() <= kHintedWriteMax;
     question.asked_ms = *flight->asked_ms;
+    const Instant asked = context_.executor.now();
     Result<bus::AppendChunk::Reply> reply = co_await ask(flight, *primary, std::move(question)).outcome();
     if (reply) {
       if (reply->offset > context_.master.chunk_size() - batch.bytes.size()) {
         co_await fail(Code::internal, "chunk {}: the primary says that it appended {} bytes at {}",
                       flight->at->layout.handle, batch.bytes.size(), reply->offset);
       }
+      const Instant now = context_.executor.now();
+      const Duration round_trip = context_.endpoint.bus().distance(primary->control);
+      flight->leg->arrived({now - flight->sent, round_trip, reply->load, batch.sizes.size() == 1}, now);
       co_return Landed{*reply, flight->at->layout.handle, flight->at->layout.index};
     }
-    if (reply.error().code == Code::missing_data && flight->departure) {
-      // Over a slow connection they take longer than the primary waits.
-      const bus::Departure departure = *flight->departure;
-      flight->arriving = co_await departure.over(context_.executor, context_.settings.call_deadline);
-      if (flight->arriving) flight->batch.deadline = context_.after_progress(flight->batch.deadline);
-      if (flight->arriving) continue;
-    }
+    const Code code = reply.error().code;
+    flight->batch.deadline = context_.extended(batch.deadline, asked, bus::AppendChunk::kind);
+    const bool late =
+        code == Code::missing_data && co_await is_on_its_way(&context_, flight->id, asked, &flight->batch.deadline);
+    if (late || keeps_pushed_bytes(code)) flight->staged = version_of(flight->at->layout);
+    if (late) continue;
     flight->attempts.failed_with_effect(server_text(*primary), reply.error());
     Error refused = std::move(reply).error();
     co_await recover(flight, std::move(refused), primary->server);
@@ -73,7 +76,7 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
 Task<bus::AppendChunk::Reply> FileAppender::ask(std::shared_ptr<Flight> flight, bus::Member primary,
                                                 bus::AppendChunk question) {
   const bool repeat = std::exchange(flight->bound, true);
-  bus::CallOptions options = context_.data_try(flight->batch.deadline, flight->id);
+  bus::CallOptions options = context_.one_try(flight->batch.deadline, flight->id);
   options.ticket = flight->at->layout.ticket;
   if (repeat && MUTANT("retry_with_new_id")) options.request = context_.master.next_request();
   std::optional<Promise<bus::AppendChunk::Reply>> promise(std::in_place);
@@ -90,7 +93,7 @@ Task<bus::AppendChunk::Reply> FileAppender::ask(std::shared_ptr<Flight> flight, 
   // A timer that can be cancelled: that of sleep() would wake the loop once for every append.
   const ScopedTimer overdue(context_.executor, context_.executor.now() + kLookAfter, [&, span = trace::current] {
     const trace::Scope scope(span);
-    group.spawn(replaced(flight, primary.server), [&end, &primary](Result<>) {
+    group.spawn(replaced(flight, primary), [&end, &primary](Result<>) {
       end(fail(Code::lost_link, "{} did not answer, and the chunk has a newer version", server_text(primary)));
     });
   });
@@ -99,10 +102,15 @@ Task<bus::AppendChunk::Reply> FileAppender::ask(std::shared_ptr<Flight> flight, 
 
 // The master gets heartbeats from the servers, so it may replace a primary before the primary's answer is overdue here.
 // The question does a slow primary no harm: the master replaces it only if its heartbeats are missing, too.
-Task<> FileAppender::replaced(std::shared_ptr<Flight> flight, ServerId primary) {
+Task<> FileAppender::replaced(std::shared_ptr<Flight> flight, bus::Member primary) {
   const bus::ChunkLayout layout = flight->at->layout;
   while (true) {
-    bus::LocateForAppend question{info_.inode, Version{}, primary};
+    const Instant silent_from = context_.endpoint.last_heard(bus::Peer::at(primary.control)) + kLookAfter;
+    if (context_.executor.now() < silent_from) {
+      co_await context_.executor.sleep_until(silent_from);
+      continue;
+    }
+    bus::LocateForAppend question{info_.inode, Version{}, primary.server};
     std::string what = "checking the primary of " + info_.path;
     Result<bus::LocateForAppend::Reply> there =
         co_await context_.master.change_aside(std::move(question), std::move(what), flight->batch.deadline).outcome();
@@ -114,6 +122,7 @@ Task<> FileAppender::replaced(std::shared_ptr<Flight> flight, ServerId primary) 
 
 Task<> FileAppender::locate(std::shared_ptr<Flight> flight) {
   const ChunkVersion before = flight->at ? version_of(flight->at->layout) : ChunkVersion{};
+  const Instant asked = context_.executor.now();
   Result<> located;
   if (flight->bound) located = co_await locate_again(flight).outcome();
   bool gone_on = !located && located.error().code == Code::sealed;
@@ -128,6 +137,8 @@ Task<> FileAppender::locate(std::shared_ptr<Flight> flight) {
     flight->attempts.failed("master", located.error());
     co_await fail(flight->attempts.give_up(located.error()));
   }
+  flight->batch.deadline = context_.extended(flight->batch.deadline, asked,
+                                             flight->bound ? bus::LocateForWrite::kind : bus::LocateForAppend::kind);
   if (version_of(flight->at->layout) > before) flight->in_a_row.forward();
 }
 
@@ -187,7 +198,9 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
     auto flight = context_.locating_to_append.join({info_.inode, failed}, std::move(asking));
     std::string waiting = what;
     Result<bus::LocateForAppend::Reply> reply =
-        co_await with_deadline(context_.executor, deadline, std::move(waiting), std::move(flight.landing)).outcome();
+        co_await context_
+            .await_master(std::move(flight.landing), bus::LocateForAppend::kind, std::move(waiting), deadline)
+            .outcome();
     if (!reply) {
       if (context_.may_fly_again(flight.own, reply.error().code, deadline)) continue;
       co_await fail(std::move(reply));
@@ -226,7 +239,7 @@ Task<> FileAppender::push_parts(std::shared_ptr<Flight> flight) {
     part.crcs.assign(first, first + static_cast<std::ptrdiff_t>(pieces));
     offset += part.payload.size();
     while (true) {
-      Result<> pushed = push(context_.endpoint, chain, part);
+      Result<> pushed = push(context_, chain, part);
       if (pushed) break;
       Duration wait = backoff.next(context_.random);
       // A long record fills the queue to the first member; the rest follows as the queue drains.
@@ -240,7 +253,6 @@ Task<> FileAppender::push_parts(std::shared_ptr<Flight> flight) {
       co_await fail(std::move(pushed));
     }
   }
-  flight->departure.emplace(context_.endpoint.bus(), chain.front().data);
 }
 
 Task<> FileAppender::recover(std::shared_ptr<Flight> flight, Error error, ServerId server) {
@@ -290,10 +302,8 @@ Task<> FileAppender::recover(std::shared_ptr<Flight> flight, Error error, Server
   // Whatever the outcome of the earlier one is, this one may be sent after it.
   for (const std::shared_ptr<Flight>& earlier : flights_) {
     if (earlier->id.sequence != flight->previous || earlier == flight) continue;
-    Task<> waiting = until(earlier->landed.wait());
-    (void)co_await with_deadline(context_.executor, flight->batch.deadline, "waiting for the previous append",
-                                 std::move(waiting))
-        .outcome();
+    co_await earlier->landed.wait();  // it ends at its deadline unless it makes progress
+    flight->batch.deadline = std::max(flight->batch.deadline, landed_at_ + context_.settings.deadline);
     break;
   }
   if (context_.executor.now() >= flight->batch.deadline) co_await fail(flight->attempts.give_up(error));

@@ -41,14 +41,18 @@ Context::Context(Executor& executor_given, Random& random_given, bus::Bus& bus, 
 
 std::vector<bus::Member> Context::members_for(InodeId file, const bus::ChunkLayout& layout) {
   const bus::Bus& bus = endpoint.bus();
-  const auto is_near = [&](const bus::Member& one) {
-    return bus.round_trip_to(one.control).value_or(bus.round_trip()) < kLongLink;
-  };
+  const auto is_near = [&](const bus::Member& one) { return bus.distance(one.control) < kLongLink; };
   std::vector<bus::Member> members = layout.packed || std::ranges::any_of(layout.members, is_near)
                                          ? replicas.order(layout, executor.now())
                                          : replicas.order_for_file(layout, file, executor.now());
   if (settings.keys && !members.empty()) local_servers.note_use(members.front());
   return members;
+}
+
+Task<> Context::until_stalled(std::string_view kind) {
+  const Duration timeout = std::min(settings.call_deadline, settings.deadline);
+  while (endpoint.last_progress(kind) + timeout > executor.now())
+    co_await executor.sleep_until(endpoint.last_progress(kind) + timeout);
 }
 
 Duration Context::network_time(const bus::Member& member) {

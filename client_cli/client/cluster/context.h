@@ -7,8 +7,10 @@
 
 #include "base/random.h"
 #include "base/runtime/executor.h"
+#include "base/runtime/scoped_timer.h"
 #include "base/runtime/single_flight.h"
 #include "bus/endpoint.h"
+#include "bus/flow/push_tracker.h"
 #include "bus/security/key_watch.h"
 #include "client_cli/client/cluster/hedge_clock.h"
 #include "client_cli/client/cluster/job_attempts.h"
@@ -16,6 +18,7 @@
 #include "client_cli/client/cluster/local_servers.h"
 #include "client_cli/client/cluster/master_client.h"
 #include "client_cli/client/cluster/replica_choice.h"
+#include "client_cli/client/cluster/shared_windows.h"
 #include "client_cli/client/cluster/write_floors.h"
 #include "client_cli/client/settings.h"
 
@@ -41,12 +44,26 @@ struct Context {
   bus::CallOptions one_try(Instant deadline, RequestId request = {}) const {
     return {std::min(settings.call_deadline, deadline - executor.now()), request};
   }
-  // The same for a call with much data: over a slow connection it lasts while the data moves.
-  bus::CallOptions data_try(Instant deadline, RequestId request = {}) const {
-    bus::CallOptions options = one_try(deadline, request);
-    options.longest = kDataTime;
-    return options;
+  // Extends `deadline` by the time since `begun` in which calls of this kind were progressing. Each attempt still uses up
+  // some of the time, so a server that reports progress and then fails cannot keep an operation alive.
+  Instant extended(Instant deadline, Instant begun, std::string_view kind) const {
+    const Instant from = begun + std::min(settings.call_deadline, settings.deadline / 4);
+    return deadline + (std::max(endpoint.last_progress(kind), from) - from);
   }
+  // Waits for a shared request to the master until the deadline, and beyond it for as long as it makes progress.
+  template <class T>
+  Task<T> await_master(Task<T> landing, std::string_view kind, std::string what, Instant deadline) {
+    Promise<T> promise;
+    Future<T> result = promise.future();
+    TaskGroup group;
+    group.spawn(std::move(landing), [&promise](Result<T> landed) { promise.set(std::move(landed)); });
+    const ScopedTimer timer(executor, deadline, [&] {
+      group.spawn(until_stalled(kind),
+                  [&](Result<>) { promise.set(fail(Code::deadline, "{}: no answer in time", what)); });
+    });
+    co_return co_await std::move(result);
+  }
+  Task<> until_stalled(std::string_view kind);
   // `deadline`, or later: there has been progress.
   Instant after_progress(Instant deadline) const { return std::max(deadline, executor.now() + settings.deadline); }
   Instant deadline() const { return executor.now() + settings.deadline; }
@@ -67,7 +84,6 @@ struct Context {
   }
 
   static constexpr std::size_t kLayoutsMax = 16384;  // about 1 KiB each with keys
-  static constexpr Duration kDataTime = 10min;       // for 1 MiB
 
   const Settings settings;
   Executor& executor;
@@ -82,8 +98,9 @@ struct Context {
   HedgeClock hedges;
   WriteFloors floors;
   JobAttempts jobs;
-  std::map<InodeId, bus::LockHolder> lock_holders;   // the files that a mount writes to under a lock
-  std::uint64_t spare_window = 2 * settings.window;  // what the windows of all files may still grow by (Pace)
+  std::map<InodeId, bus::LockHolder> lock_holders;  // the files that a mount writes to under a lock
+  SharedWindows windows{.spare = 2 * settings.window};
+  bus::PushTracker pushes{executor, endpoint.bus()};
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.
   SingleFlight<std::tuple<InodeId, std::uint32_t, LayoutCache::Question>, bus::ChunkLayout> locating_to_read;

@@ -32,17 +32,35 @@ std::vector<bus::Member> ReplicaChoice::order_for_file(const bus::ChunkLayout& l
   return ranked(members, now);
 }
 
-std::vector<bus::Member> ReplicaChoice::ranked(const std::vector<bus::Member>& members, Instant now) const {
-  auto rank = [&](const bus::Member& member) {
-    auto is_in = [&](const Until& servers) {
-      auto found = servers.find(member.server);
-      return found != servers.end() && found->second > now;
-    };
-    const bool unwell = !member.up || is_in(avoided_);
-    return (unwell ? 4 : is_in(slow_) ? 2 : 0) + (is_local_(member.control) ? 0 : 1);
+void ReplicaChoice::spread(std::vector<bus::Member>& members, Instant now) const {
+  if (now >= spread_until_ || members.empty()) return;
+  const auto best = std::ranges::min_element(members, {}, [&](const bus::Member& member) {
+    const auto latest = latest_.find(member.server);
+    const auto reads = static_cast<int>(reading_.count(member.server));
+    // A server that has not been measured recently gets one read.
+    const bool known = latest != latest_.end() && now < latest->second.valid_until;
+    return std::pair(rank(member, now), known ? (reads + 1) * latest->second.took : reads * kSpreadFor);
+  });
+  std::rotate(members.begin(), best, best + 1);
+}
+
+void ReplicaChoice::note_read(ServerId server, Duration took, Instant now) {
+  if (now >= spread_until_) return latest_.clear();
+  latest_[server] = {took, now + kSpreadFor};
+}
+
+int ReplicaChoice::rank(const bus::Member& member, Instant now) const {
+  auto is_in = [&](const Until& servers) {
+    auto found = servers.find(member.server);
+    return found != servers.end() && found->second > now;
   };
+  const bool unwell = !member.up || is_in(avoided_);
+  return (unwell ? 4 : is_in(slow_) ? 2 : 0) + (is_local_(member.control) ? 0 : 1);
+}
+
+std::vector<bus::Member> ReplicaChoice::ranked(const std::vector<bus::Member>& members, Instant now) const {
   std::vector<std::pair<int, std::size_t>> ranks;
-  for (const bus::Member& member : members) ranks.emplace_back(rank(member), ranks.size());
+  for (const bus::Member& member : members) ranks.emplace_back(rank(member, now), ranks.size());
   std::ranges::sort(ranks);
   std::vector<bus::Member> ordered;
   for (const auto& [its_rank, position] : ranks) ordered.push_back(members[position]);

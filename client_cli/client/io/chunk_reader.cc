@@ -15,9 +15,10 @@ namespace gfs::client {
 
 namespace {
 
-constexpr std::uint32_t kPage = 16;          // layouts asked for at a time, for a read
-constexpr std::uint32_t kPageBack = 256;     // and when searching backwards for the last byte
-constexpr Duration kLookAgain = 1s;          // at a file that is followed and does not grow
+constexpr std::uint32_t kPage = 16;       // layouts asked for at a time, for a read
+constexpr std::uint32_t kPageBack = 256;  // and when searching backwards for the last byte
+constexpr Duration kLookAgain = 1s;       // at a file that is followed and does not grow
+constexpr std::uint64_t kHedgedUnprobedMax = 32 << 10;
 constexpr Duration kLengthDeadline = 500ms;  // of one try to learn a chunk's length
 
 bus::ChunkLayout hole_at(std::uint32_t index, std::uint64_t file_size, std::uint64_t chunk_size) {
@@ -93,13 +94,16 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
     bool only_old_layout = false, unsure = false;
     std::optional<Error> open;  // of a replica that may have the bytes but could not answer now
     std::vector<bus::Member> members = context_.members_for(at.inode, *layout);
+    context_.replicas.spread(members, context_.executor.now());
     const bool bad = std::erase_if(members, [&](const bus::Member& one) { return damaged.contains(one.server); }) > 0;
     if (bad) last = {Code::corrupt, fmt::format("chunk {}: every replica that answers is damaged", layout->handle), {}};
     while (!members.empty() && context_.executor.now() < deadline) {
       std::optional<bus::Member> second;
       if (members.size() > 1) second = members[1];
+      const Instant asked = context_.executor.now();
       std::vector<Tried> tries =
           co_await read_hedged(members.front(), std::move(second), at, *layout, offset, size, deadline);
+      deadline = context_.extended(deadline, asked, bus::ReadChunk::kind);
       for (Tried& one : tries) {
         std::erase_if(members, [&](const bus::Member& other) { return other.server == one.member.server; });
         if (one.got) {
@@ -189,25 +193,23 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
     tried.push_back({std::move(first), std::move(got)});
     co_return tried;
   }
+  const ReplicaChoice::Read counted(context_.replicas, first.server);
   Race<Committed> race;
   TaskGroup group;  // cancels the read that was overtaken
   group.spawn(read_from(first, at, layout, offset, size, deadline),
               [&race](Result<Committed> got) { race.end(race.first, std::move(got)); });
-  const Instant begun = context_.executor.now();
-  const Duration after = std::max(context_.hedges.after(), context_.network_time(first));
-  bus::Bus::Traffic seen;
-  // While its bytes are coming, another replica's would only take the same way.
-  for (bool coming = true; coming && !race.over();) {
-    const Instant patience = std::min(deadline, context_.executor.now() + after);
-    Task<> first_alone = Race<Committed>::wait(&race);
-    (void)co_await with_deadline(context_.executor, patience, "the first replica", std::move(first_alone)).outcome();
-    coming = context_.executor.now() < deadline && context_.endpoint.coming(first.control, begun, after, seen);
-  }
-  if (!race.over() && context_.hedges.take()) {
+  const auto hedge = [&, span = trace::current](Result<>) {
+    const trace::Scope scope(span);
+    if (race.over() || !context_.hedges.take(size)) return;
     race.both = true;
     group.spawn(read_from(*second, at, layout, offset, size, deadline),
                 [&race](Result<Committed> got) { race.end(race.second, std::move(got)); });
-  }
+  };
+  const Duration after = std::max(context_.hedges.after(), context_.network_time(first));
+  const ScopedTimer slow(context_.executor, context_.executor.now() + after, [&, span = trace::current] {
+    const trace::Scope scope(span);
+    group.spawn(until_overdue(first.control, after, size, read_from(*second, at, layout, offset, 1, deadline)), hedge);
+  });
   co_await Race<Committed>::wait(&race);
   const bool overtaken = !race.first && race.second && *race.second;
   if (race.both) context_.meter.note_hedge(overtaken);
@@ -219,6 +221,19 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
   if (race.second) tried.push_back({std::move(*second), std::move(*race.second)});
   if (race.first) tried.push_back({std::move(first), std::move(*race.first)});
   co_return tried;
+}
+
+Task<> ChunkReader::until_overdue(bus::Address first, Duration waited, std::uint64_t size, Task<Committed> probe) {
+  Executor& executor = context_.executor;
+  const Instant slow_since = executor.now();  // a server may answer the reads from before this in any order
+  bus::Bus::Traffic seen;
+  while (context_.endpoint.coming(first, slow_since, waited, seen)) co_await executor.sleep(waited);
+  if (size <= kHedgedUnprobedMax || !context_.hedges.allows(size)) co_return;
+  const Instant asked = executor.now();
+  (void)co_await std::move(probe).outcome();
+  const Duration probed = executor.now() - asked;
+  co_await executor.sleep(3 * probed);
+  while (context_.endpoint.coming(first, slow_since, waited, seen)) co_await executor.sleep(waited + 4 * probed);
 }
 
 Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt at, bus::ChunkLayout layout,
@@ -240,7 +255,7 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
     }
   };
   Cancelled cancelled{context_.endpoint, member.control};
-  bus::CallOptions options = context_.data_try(deadline);
+  bus::CallOptions options = context_.one_try(deadline);
   options.ticket = layout.ticket;
   Result<bus::ReadChunk::Reply> reply =
       co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
@@ -250,7 +265,9 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
     co_await fail(std::move(reply));
   }
   context_.replicas.worked(member.server);
-  context_.hedges.note(context_.executor.now() - begun);
+  const Duration took = context_.executor.now() - begun;
+  context_.replicas.note_read(member.server, took, context_.executor.now());
+  context_.hedges.note(took, reply->payload.size());
   if (reply->payload.size() > size) {
     co_await fail(Code::malformed, "got {} bytes where {} were asked for", reply->payload.size(), size);
   }
@@ -263,8 +280,13 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
   if (reply->sealed && !layout.sealed) {
     context_.layouts.note_sealed(at.inode, at.index, version_of(layout), reply->length);
   }
-  co_return Committed{std::move(reply->payload), reply->sealed, layout.handle, std::max(layout.version, reply->version),
-                      reply->in_doubt};
+  co_return Committed{
+      .bytes = std::move(reply->payload),
+      .sealed = reply->sealed,
+      .handle = layout.handle,
+      .version = std::max(layout.version, reply->version),
+      .in_doubt = reply->in_doubt,
+      .completion = Pace::Completion{took, context_.endpoint.bus().distance(member.control), {reply->disk_us}}};
 }
 
 Task<Bytes> ChunkReader::read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size) {

@@ -21,6 +21,7 @@
 
 #include "base/bytes.h"
 #include "client_cli/client/cluster/context.h"
+#include "client_cli/client/io/pace.h"
 
 namespace gfs::client {
 
@@ -38,12 +39,13 @@ class ChunkReader {
   // Only committed bytes: fewer than `size` where the chunk ends.
   struct Committed {
     Bytes bytes;
-    bool sealed = false;        // the chunk takes no more bytes: the rest of its range is a gap
-    ChunkHandle handle;         // 0: there was no chunk
-    Version version;            // of the replica that answered
-    bool in_doubt = false;      // the replica vouches only for synced bytes
-    bool hole = false;          // there was no chunk, and the range lay within the file
-    bus::Stamp loss_stamp = 0;  // of the file, if read_filled() has found its end
+    bool sealed = false;                              // the chunk takes no more bytes: the rest of its range is a gap
+    ChunkHandle handle;                               // 0: there was no chunk
+    Version version;                                  // of the replica that answered
+    bool in_doubt = false;                            // the replica vouches only for synced bytes
+    bool hole = false;                                // there was no chunk, and the range lay within the file
+    bus::Stamp loss_stamp = 0;                        // of the file, if read_filled() has found its end
+    std::optional<Pace::Completion> completion = {};  // if a replica was asked
   };
   Task<Committed> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
     return context_.meter.measure(Meter::Op::read, try_read(std::move(at), offset, size, deadline));
@@ -131,6 +133,9 @@ class ChunkReader {
   Task<std::vector<Tried>> read_hedged(bus::Member first, std::optional<bus::Member> second, ChunkAt at,
                                        bus::ChunkLayout layout, std::uint64_t offset, std::uint64_t size,
                                        Instant deadline);
+  // Ends when a slow read should be hedged. That is not while its reply may be arriving. A large read also waits four
+  // times as long as `probe`, a tiny read from the other replica, because that one may be just as busy.
+  Task<> until_overdue(bus::Address first, Duration waited, std::uint64_t size, Task<Committed> probe);
   Task<Committed> read_from(bus::Member member, ChunkAt at, bus::ChunkLayout layout, std::uint64_t offset,
                             std::uint64_t size, Instant deadline);
   // Checks that a reply about `layout` from a replica with `version` is about this file's chunk; else stale_version.

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/mutant.h"
-#include "bus/departure.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/io/push.h"
 
@@ -15,9 +14,11 @@ Task<> until_cleared(WriteFloors::Wanted& wanted) {
   while (wanted.must_wait()) co_await wanted.cleared();
 }
 
-Acknowledged acknowledged_by(const bus::ChunkLayout& layout, const bus::WriteChunk::Reply& reply) {
+Acknowledged acknowledged_by(const bus::ChunkLayout& layout, const bus::WriteChunk::Reply& reply,
+                             Pace::Completion completion) {
   Acknowledged by = Acknowledged::by(layout);
   by.serial = reply.serial;
+  by.completion = completion;
   if (reply.synced) by.synced_length = reply.length;
   return by;
 }
@@ -79,6 +80,8 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
   Operation operation{at, deadline,
                       Attempts(fmt::format("write of {} bytes at {} of {}", bytes.size(), offset, at.text()))};
   operation.keeps_description = hint == SyncHint::before_naming;
+  ChunkVersion staged;  // whose members have got the bytes
+  Instant sent;
   while (true) {
     bus::Member primary = co_await next_primary(operation);
     std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
@@ -86,7 +89,9 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     fragment.handle = operation.layout.handle;
     const bool carries =
         hint != SyncHint::none && hint != SyncHint::before_naming && taking_payloads_.contains(primary.server);
-    Result<> pushed = carries ? Result<>() : push(context_.endpoint, chain, fragment);
+    const bool is_staged = std::exchange(staged, {}) == version_of(operation.layout);
+    if (!is_staged) sent = context_.executor.now();
+    Result<> pushed = carries || is_staged ? Result<>() : push(context_, chain, fragment);
     if (!pushed) {
       operation.attempts.failed(server_text(chain.front()), pushed.error());
       ++operation.first_hop;
@@ -94,8 +99,6 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       co_await recover(operation, std::move(not_pushed), chain.front().server);
       continue;
     }
-    std::optional<bus::Departure> departure;
-    if (bytes.size() >= kBlockSize && !carries) departure.emplace(context_.endpoint.bus(), chain.front().data);
     Result<bus::WriteChunk::Reply> written;
     for (bool again = true; again;) {
       const std::uint64_t floor = MUTANT("floor_never_raised") ? 0 : wanted.floor();
@@ -108,18 +111,22 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
         order.payload = bytes;
       }
       bus::Peer to = bus::Peer::at(primary.control);
-      bus::CallOptions options =
-          carries ? context_.data_try(operation.deadline, id) : context_.one_try(operation.deadline, id);
+      bus::CallOptions options = context_.one_try(operation.deadline, id);
       options.ticket = operation.layout.ticket;
       wanted.sent();
+      const Instant asked = context_.executor.now();
       written = co_await context_.endpoint.call(std::move(to), std::move(order), options).outcome();
-      again = !written && written.error().code == Code::missing_data && departure;
-      // The bytes are not there because the connection is slow. Pushing them again would make it slower.
-      if (again) again = co_await departure->over(context_.executor, context_.settings.call_deadline);
-      if (again) operation.deadline = context_.after_progress(operation.deadline);
+      if (written) break;
+      operation.deadline = context_.extended(operation.deadline, asked, bus::WriteChunk::kind);
+      again = written.error().code == Code::missing_data &&
+              co_await is_on_its_way(&context_, id, asked, &operation.deadline);
     }
     if (written && written->takes_payload) taking_payloads_.insert(primary.server);
-    if (written) co_return acknowledged_by(operation.layout, *written);
+    if (written)
+      co_return acknowledged_by(
+          operation.layout, *written,
+          {context_.executor.now() - sent, context_.endpoint.bus().distance(primary.control), written->load});
+    if (!carries && keeps_pushed_bytes(written.error().code)) staged = version_of(operation.layout);
     taking_payloads_.erase(primary.server);  // its upgrade may have been rolled back
     operation.attempts.failed_with_effect(server_text(primary), written.error());
     Error refused = std::move(written).error();
@@ -140,7 +147,7 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
     if (!known || version_of(*known) <= operation.failed) {
       // Locating the chunk for writing would create it again if it was truncated away, and copy it if it is shared.
       Result<std::optional<bus::ChunkLayout>> there =
-          co_await look(at, deadline, version != nullptr ? &version->loss_stamp : nullptr).outcome();
+          co_await look(at, operation.deadline, version != nullptr ? &version->loss_stamp : nullptr).outcome();
       if (!there) {
         operation.attempts.failed("master", there.error());
         co_await fail(operation.attempts.give_up(there.error()));
@@ -153,12 +160,14 @@ Task<std::optional<std::uint64_t>> ChunkWriter::try_sync(ChunkAt at, ChunkHandle
     bus::Member primary = to_read ? *primary_of(operation.layout) : co_await next_primary(operation);
     bus::SyncChunk ask{operation.layout.handle, operation.layout.version};
     bus::Peer to = bus::Peer::at(primary.control);
-    bus::CallOptions options = context_.one_try(deadline);
+    const Instant asked = context_.executor.now();
+    bus::CallOptions options = context_.one_try(operation.deadline);
     options.ticket = operation.layout.ticket;
     Result<bus::SyncChunk::Reply> synced =
         co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
     if (synced && version != nullptr) *version = Acknowledged::by(operation.layout);
     if (synced) co_return synced->length;
+    operation.deadline = context_.extended(operation.deadline, asked, bus::SyncChunk::kind);
     operation.attempts.failed_with_effect(server_text(primary), synced.error());
     Error refused = std::move(synced).error();
     co_await recover(operation, std::move(refused), primary.server);
@@ -182,6 +191,7 @@ Task<std::optional<bus::ChunkLayout>> ChunkWriter::look(ChunkAt at, Instant dead
 
 Task<bus::Member> ChunkWriter::next_primary(Operation& operation) {
   while (true) {
+    const Instant asked = context_.executor.now();
     Result<bus::ChunkLayout> located = co_await locate(operation.at, operation.failed, operation.unreachable,
                                                        operation.deadline, operation.keeps_description)
                                            .outcome();
@@ -189,6 +199,7 @@ Task<bus::Member> ChunkWriter::next_primary(Operation& operation) {
       operation.attempts.failed("master", located.error());
       co_await fail(operation.attempts.give_up(located.error()));
     }
+    operation.deadline = context_.extended(operation.deadline, asked, bus::LocateForWrite::kind);
     if (version_of(*located) > version_of(operation.layout)) operation.in_a_row.forward();
     operation.layout = std::move(*located);
     operation.failed = {};
@@ -243,7 +254,8 @@ Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, Serv
     auto flight = context_.locating_to_write.join({at.inode, at.index, failed}, std::move(asking));
     std::string what = "locating " + at.text();
     Result<bus::ChunkLayout> located =
-        co_await with_deadline(context_.executor, deadline, std::move(what), std::move(flight.landing)).outcome();
+        co_await context_.await_master(std::move(flight.landing), bus::LocateForWrite::kind, std::move(what), deadline)
+            .outcome();
     if (located || !context_.may_fly_again(flight.own, located.error().code, deadline)) co_return std::move(located);
   }
 }

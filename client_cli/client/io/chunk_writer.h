@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "client_cli/client/cluster/context.h"
 #include "client_cli/client/io/chunk_reader.h"
+#include "client_cli/client/io/pace.h"
 
 namespace gfs::client {
 
@@ -38,6 +39,7 @@ struct Acknowledged : ChunkVersion {
   bus::Stamp loss_stamp = 0;
   Serial serial = {};                               // of the mutation; 0: unknown
   std::optional<std::uint64_t> synced_length = {};  // of the chunk, if it was synced together with the mutation
+  Pace::Completion completion = {};                 // of a write
   static Acknowledged by(const bus::ChunkLayout& layout) { return {version_of(layout), layout.loss_stamp}; }
 };
 

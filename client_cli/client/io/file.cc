@@ -11,20 +11,9 @@ namespace gfs::client {
 
 namespace {
 
-constexpr Duration kKeepEvery = 10min;  // the master keeps an unfinished file for an hour
-// The round trips that a window should cover. A write passes the chain, the primary and the secondaries, and a new chunk
-// has to be located and activated first.
-constexpr int kReadRoundTrips = 4, kWriteRoundTrips = 12;
+constexpr Duration kKeepEvery = 10min;        // the master keeps an unfinished file for an hour
 constexpr std::size_t kConcurrentSyncs = 16;  // chunks, in sync_all()
 constexpr std::string_view kWritten = "the earlier data was written";
-
-std::vector<Error> errors_of(std::vector<Result<>> results) {
-  std::vector<Error> errors;
-  for (Result<>& result : results) {
-    if (!result) errors.push_back(std::move(result).error());
-  }
-  return errors;
-}
 
 }  // namespace
 
@@ -41,9 +30,8 @@ OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, F
       loss_stamp_(end.loss_stamp),
       unsynced_(context, writer, info_, purpose != For::writing && purpose != For::writing_new),
       held_(purpose == For::writing_unfinished ? PackWriter::kFileMax : 0),
-      reading_(kReadsMax * kFragmentMax, context.spare_window),
-      writing_(context.settings.window, context.spare_window),
-      window_(context.settings.window),
+      reading_(Pace::For::reads, kReadsMax * kFragmentMax, context.windows),
+      writing_(Pace::For::writes, context.settings.window, context.windows),
       ahead_(context.master.chunk_size(), context.settings.read_ahead, reading_,
              [this](std::uint64_t offset, std::uint64_t size) {
                return read_piece(offset, size, Gaps::skipped, context_.deadline());
@@ -78,6 +66,7 @@ Task<Bytes> OpenFile::read(std::uint64_t offset, std::uint64_t size) {
   if (size <= std::min(kFragmentMax, chunk_size - offset % chunk_size)) {
     co_return co_await read_piece(offset, size, Gaps::zeros, context_.deadline());
   }
+  reading_.resume(context_.executor.now());
   Range range{offset, std::string(size, '\0')};
   std::vector<Task<>> reads;
   for (std::uint64_t i = 0; i < std::max(kReadsMax, reading_.window() / kFragmentMax); ++i)
@@ -105,6 +94,7 @@ Task<> OpenFile::read_pieces(Range* range) {
 
 Task<Bytes> OpenFile::next() {
   co_await check_open();
+  reading_.resume(context_.executor.now());
   co_return co_await ahead_.next(size_);
 }
 
@@ -164,15 +154,19 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
 
 Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps gaps, Instant deadline) {
   if (!held_.content().empty()) co_await write_held();
-  std::string what = "waiting for earlier reads of " + info_.path;
   // Where the window has grown, each piece takes as much less of it.
   const std::uint64_t share = kReadsMax * kFragmentMax / std::max(kReadsMax, reading_.window() / kFragmentMax);
-  Semaphore::Held slot = co_await take_from(reads_, share, std::move(what), deadline);
+  Semaphore::Held slot = co_await reads_.take(share);
+  deadline = moved_on(deadline);
+  if (context_.executor.now() >= deadline)
+    co_await fail(Code::deadline, "waiting for earlier reads of {}: no answer in time", info_.path);
   std::uint64_t chunk_size = context_.master.chunk_size();
   ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
-  Pace::Leg leg(reading_, size, context_.executor.now());
+  const Pace::Leg leg(reading_, size);
   ChunkReader::Committed got = co_await reader_.read_filled(std::move(at), offset % chunk_size, size, deadline);
-  leg.arrived(context_.executor.now(), kReadRoundTrips * context_.endpoint.bus().round_trip());
+  advanced_ = context_.executor.now();
+  if (got.completion) leg.arrived(*got.completion, advanced_);
+  if (reading_.is_congested()) context_.replicas.note_congestion(advanced_);
   in_doubt_ = in_doubt_ || got.in_doubt;
   if (got.sealed) co_return gaps == Gaps::zeros ? extended(std::move(got.bytes), size) : std::move(got.bytes);
   const bool may_be_loss = got.loss_stamp > std::max(loss_stamp_, bus::stamp_of(1, 0));
@@ -212,14 +206,26 @@ Task<> OpenFile::write_held() {
 }
 
 Task<> OpenFile::write_to_chunks(std::uint64_t offset, Bytes bytes, SyncHint hint) {
-  Instant deadline = context_.deadline();
-  std::vector<Task<>> writes;
-  for (const Fragment& fragment : cut(offset, bytes.size(), context_.master.chunk_size(), context_.settings.fragment)) {
-    writes.push_back(write_when_room(fragment, offset, bytes.slice(fragment.from, fragment.size), deadline, hint));
+  const InFlight::Ticket ticket = in_flight_.begin();
+  const Instant deadline = context_.deadline();
+  std::vector<Error> errors;
+  std::size_t parts = 0;
+  TaskGroup writes;
+  Semaphore::Held turn = co_await write_turn_.take(1);
+  for (std::uint64_t sent = 0; sent < bytes.size();) {
+    ++parts;
+    Result<Admitted> next = co_await admit(offset + sent, bytes.slice(sent), deadline).outcome();
+    if (!next) {
+      errors.push_back(std::move(next).error());
+      break;
+    }
+    sent += next->bytes.size();
+    writes.spawn(write_fragment(std::move(*next), in_flight_.begin(), hint), [&errors](Result<> written) {
+      if (!written) errors.push_back(std::move(written).error());
+    });
   }
-  std::vector<Result<>> results = co_await all_of(std::move(writes));
-  std::size_t parts = results.size();
-  std::vector<Error> errors = errors_of(std::move(results));
+  turn.release();
+  co_await writes.idle();
   if (errors.empty()) co_return;
   std::size_t failed = errors.size();
   Error error = joined(std::move(errors));
@@ -238,20 +244,21 @@ Task<> OpenFile::append(Bytes bytes) {
   const Result<bool> held = co_await hold(start, bytes).outcome();
   if (held && *held) co_return;
   if (!held) append_error_ = held.error();
-  for (const Fragment& fragment : cut(start, bytes.size(), context_.master.chunk_size(), context_.settings.fragment)) {
-    if (append_error_) co_await fail(Error(*append_error_));
-    Result<Semaphore::Held> room = co_await take_window(fragment.size, context_.deadline()).outcome();
-    if (append_error_) co_await fail(Error(*append_error_));
-    // Nothing was sent yet.
-    if (!room && fragment.from == 0) co_await fail(Code::overloaded, "{}", room.error().message);
-    if (!room) {
-      append_error_ = std::move(room).error();
-      append_error_->message += fmt::format("; {} of {} bytes of an append were sent", fragment.from, bytes.size());
-      co_await fail(Error(*append_error_));
+  const Semaphore::Held write_turn = co_await write_turn_.take(1);
+  for (std::uint64_t sent = 0; sent < bytes.size() && !append_error_;) {
+    Result<Admitted> next = co_await admit(start + sent, bytes.slice(sent), context_.deadline()).outcome();
+    if (append_error_) break;
+    if (!next && sent == 0) co_await fail(std::move(next));
+    if (!next) {
+      append_error_ =
+          Error{Code::deadline,
+                fmt::format("{}; {} of {} bytes of an append were sent", next.error().message, sent, bytes.size()),
+                {}};
+      break;
     }
-    append_at_ = start + fragment.from + fragment.size;
-    Task<> writing = write_fragment(fragment, start, bytes.slice(fragment.from, fragment.size), context_.deadline(),
-                                    std::move(*room), in_flight_.begin());
+    sent += next->bytes.size();
+    append_at_ = start + sent;
+    Task<> writing = write_fragment(std::move(*next), in_flight_.begin(), SyncHint::none);
     group_.spawn<void>(std::move(writing), [this](Result<> written) {
       if (!written && !append_error_) append_error_ = std::move(written).error();
     });
@@ -270,53 +277,46 @@ Task<> OpenFile::skip(std::uint64_t size) {
 }
 
 Instant OpenFile::moved_on(Instant deadline) const {
-  const Instant later = wrote_ + context_.settings.deadline;
+  const Instant later = advanced_ + context_.settings.deadline;
   return later > deadline + context_.settings.deadline / 5 ? later : deadline;
 }
 
-// Where the window has shrunk, each byte takes as much more of it, and less where it has grown.
-Task<Semaphore::Held> OpenFile::take_window(std::uint64_t size, Instant deadline) {
-  const std::uint64_t whole = context_.settings.window;
-  const double share = static_cast<double>(whole) / static_cast<double>(writing_.window());
-  const std::uint64_t amount = std::min(whole, static_cast<std::uint64_t>(static_cast<double>(size) * share));
+// The wait needs no timer. The writes in flight began earlier, and each ends at its deadline unless it makes progress.
+Task<OpenFile::Admitted> OpenFile::admit(std::uint64_t offset, Bytes rest, Instant deadline) {
+  const bool extends_mounted = purpose_ == For::writing_mounted && offset >= size_;
+  const bool atomic = purpose_ != For::writing_unfinished && purpose_ != For::writing_hidden && !extends_mounted;
+  writing_.resume(context_.executor.now());
   while (true) {
-    std::string what = "waiting for earlier writes to " + info_.path;
-    Result<Semaphore::Held> room = co_await take_from(window_, amount, std::move(what), deadline).outcome();
-    const Instant before = std::exchange(deadline, moved_on(deadline));
-    if (room || deadline == before) co_return std::move(room);
+    deadline = moved_on(deadline);
+    if (context_.executor.now() >= deadline)
+      co_await fail(Code::overloaded, "waiting for earlier writes to {}: no answer in time", info_.path);
+    const bool whole = atomic || rest.size() <= kHintedWriteMax;
+    const std::uint64_t most =
+        std::min(context_.settings.fragment, whole ? kFragmentMax : writing_.piece_of(rest.size()));
+    const std::uint64_t size = std::min<std::uint64_t>(rest.size(), most < kBlockSize ? most : 2 * most);
+    const Fragment first = cut(offset, size, context_.master.chunk_size(), std::max(most, kBlockSize)).front();
+    if (writing_.has_room(first.size))
+      co_return Admitted{first,    offset + first.size,   rest.slice(0, first.size), atomic,
+                         deadline, {writing_, first.size}};
+    co_await in_flight_.next_end();
   }
 }
 
-Task<Semaphore::Held> OpenFile::take_from(Semaphore& from, std::uint64_t amount, std::string what, Instant deadline) {
-  Task<Semaphore::Held> taking = from.take(amount);
-  if (from.available() >= amount && from.waiting() == 0) co_return co_await std::move(taking);
-  co_return co_await with_deadline(context_.executor, deadline, std::move(what), std::move(taking));
-}
-
-Task<> OpenFile::write_when_room(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline,
-                                 SyncHint hint) {
-  InFlight::Ticket ticket = in_flight_.begin();
-  Result<Semaphore::Held> room = co_await take_window(bytes.size(), deadline).outcome();
-  if (!room) co_await fail(Code::overloaded, "{}", room.error().message);  // nothing was sent
-  deadline = moved_on(deadline);
-  co_await write_fragment(fragment, offset, std::move(bytes), deadline, std::move(*room), std::move(ticket), hint);
-}
-
-Task<> OpenFile::write_fragment(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline,
-                                Semaphore::Held room, InFlight::Ticket ticket, SyncHint hint) {
-  Semaphore::Held held = std::move(room);
-  InFlight::Ticket running = std::move(ticket);
-  std::uint64_t end = offset + fragment.from + bytes.size();
-  Pace::Leg leg(writing_, bytes.size(), context_.executor.now());
-  const std::uint32_t crc = crc32c(bytes.span());  // now, while the bytes are in the CPU's cache
+Task<> OpenFile::write_fragment(Admitted admitted, InFlight::Ticket ticket, SyncHint hint) {
+  // Parameters would last as long as the finished task. The ticket wakes admit(), so it must end last.
+  const InFlight::Ticket running = std::move(ticket);
+  const Admitted write = std::move(admitted);
+  const Fragment& fragment = write.fragment;
+  const std::uint32_t crc = crc32c(write.bytes.span());  // now, while the bytes are in the CPU's cache
   if (purpose_ == For::writing_unfinished) hint = SyncHint::before_naming;
   Acknowledged by;
-  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, bytes, deadline, &by, hint);
-  unsynced_.note_write(fragment.chunk, by, fragment.offset, {bytes.size(), crc});
-  wrote_ = context_.executor.now();
-  leg.arrived(wrote_, kWriteRoundTrips * context_.endpoint.bus().round_trip());
+  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, write.bytes, write.deadline, &by, hint);
+  unsynced_.note_write(fragment.chunk, by, fragment.offset, {fragment.size, crc});
+  advanced_ = context_.executor.now();
+  by.completion.atomic = write.atomic;
+  write.leg.arrived(by.completion, advanced_);
   ++writes_;
-  size_ = std::max(size_, end);
+  size_ = std::max(size_, write.end);
 }
 
 Task<> OpenFile::sync() {
@@ -376,20 +376,11 @@ Task<> OpenFile::truncate(std::uint64_t size) {
 
 Task<OpenFile::Forced> OpenFile::force() {
   if (!append_error_) co_await write_held();
-  Forced forced{.deadline = context_.deadline()};
-  const std::uint64_t last = in_flight_.last();
-  for (bool waiting = true; waiting;) {
-    Task<> settled = in_flight_.settled(last);
-    std::string what = "sync of " + info_.path;
-    Result<> ended =
-        co_await with_deadline(context_.executor, forced.deadline, std::move(what), std::move(settled)).outcome();
-    const Instant before = std::exchange(forced.deadline, moved_on(forced.deadline));
-    waiting = !ended && forced.deadline != before;
-    if (!waiting) co_await std::move(ended);
-  }
+  const Instant deadline = context_.deadline();
+  co_await in_flight_.settled(in_flight_.last());
   if (append_error_) co_await fail(Error(*append_error_));
   co_await unsynced_.check(0);
-  Result<Forced> synced = co_await unsynced_.sync(forced.deadline).outcome();
+  Result<Forced> synced = co_await unsynced_.sync(moved_on(deadline)).outcome();
   if (!synced) co_await fail(after_effects(std::move(synced).error(), kWritten));
   co_return std::move(synced);
 }

@@ -33,6 +33,8 @@ class InFlight {
     return {this, last_};
   }
 
+  // Waits until any operation ends.
+  Future<void> next_end() { return ended_.wait(); }
   // The number of the latest operation.
   std::uint64_t last() const { return last_; }
   // Done when every operation up to this number has ended.

@@ -1,8 +1,10 @@
 // OpenFile: the File an application holds. It splits ranges at chunk and fragment borders, bounds the bytes in flight,
 // and remembers which chunks sync() must force to disk.
 //
-// * All writes together have at most Settings::window bytes in flight, all reads kReadsMax pieces of 1 MiB. Over a slow
-//   connection both are less, and over a long and fast one they are more (Pace).
+// * All writes together have at most Settings::window bytes in flight, all reads kReadsMax pieces of 1 MiB. Under load both
+//   are less, and over a long and fast connection they are more (Pace).
+// * A fragment is atomic, so Pace makes fragments smaller only where no other writer can tell: in a file that has no name
+//   yet, and where a mount extends a file.
 // * The deadline of an operation moves on with each part that is done.
 // * If append() fails to write some bytes, the next append() returns the error, and so does every later sync() and
 //   close(): the file has a gap there, so nothing after it may count as safe. The outcome is that of these bytes.
@@ -114,13 +116,20 @@ class OpenFile final : public File {
   // A range that is being read by several tasks.
   struct Range;
   Task<> read_pieces(Range* range);
-  // The deadline of an operation that waits for writes: later, if one of them ended well lately.
+  // The deadline of an operation that has waited for earlier ones: later, if one of them has succeeded recently.
   Instant moved_on(Instant deadline) const;
-  Task<Semaphore::Held> take_window(std::uint64_t size, Instant deadline);
-  Task<Semaphore::Held> take_from(Semaphore& from, std::uint64_t amount, std::string what, Instant deadline);
-  Task<> write_when_room(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline, SyncHint hint);
-  Task<> write_fragment(Fragment fragment, std::uint64_t offset, Bytes bytes, Instant deadline, Semaphore::Held room,
-                        InFlight::Ticket ticket, SyncHint hint = SyncHint::none);
+  // A fragment that has its place in the window.
+  struct Admitted {
+    Fragment fragment;
+    std::uint64_t end = 0;  // in the file
+    Bytes bytes;
+    bool atomic = true;
+    Instant deadline;
+    Pace::Leg leg;
+  };
+  // Waits until the first fragment of these bytes may be sent. overloaded: the earlier writes have used up its time.
+  Task<Admitted> admit(std::uint64_t offset, Bytes rest, Instant deadline);
+  Task<> write_fragment(Admitted admitted, InFlight::Ticket ticket, SyncHint hint);
 
   static constexpr std::uint64_t kReadsMax = 4;  // pieces of one file being read at a time
 
@@ -136,7 +145,7 @@ class OpenFile final : public File {
   std::uint64_t size_;  // as far as known
   std::uint64_t append_at_;
   std::uint64_t writes_ = 0;                             // acknowledged
-  Instant wrote_{};                                      // the latest of them
+  Instant advanced_{};                                   // when a read or write last succeeded
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
   bool in_doubt_;
   bus::Stamp loss_stamp_;  // when the size was found; 0: unknown
@@ -147,7 +156,7 @@ class OpenFile final : public File {
   Semaphore held_turn_{1};
   Pace reading_;
   Pace writing_;
-  Semaphore window_;
+  Semaphore write_turn_{1};  // keeps the fragments of concurrent writes in order
   Semaphore append_turn_{1};
   Semaphore reads_{kReadsMax * kFragmentMax};
   InFlight in_flight_;

@@ -1,94 +1,103 @@
-// Pace: an adaptive window for the bytes of a file in flight, which keeps the queueing delay to about a second.
+// Pace: flow control for the reads, writes or appends of one file. It sets the bytes in flight and the size of a piece.
 //
-// A fast connection always has `most` bytes in flight. If a piece takes longer than a second, the window shrinks to the
-// amount that was transferred in a second, which may be small on a shared link. While pieces complete quickly, the
-// window grows by the size of each piece, and so doubles with each round trip.
+// A piece completes when the last replica has it, so its time covers every queue on the way. The servers report the part
+// that it spent at a disk. Two windows keep the queues short, and the smaller one counts:
 //
-// Over a long link, `most` may be less than the bandwidth-delay product. The window then grows to what the connection
-// carries while one piece completes its round trips, up to three times `most`. It borrows the difference from a budget
-// that all files of the client share, and returns it when no bytes are in flight.
+//   network and CPU   kNetworkTime, because heartbeats and small requests wait in the same queues. Pieces shrink with it
+//   disk              kDiskTime. Pieces stay large, because small ones would make a slow disk slower
 //
-// Pure. Owned by OpenFile; one thread.
+// A file may always have one piece in flight, and normally at most `most` bytes. Over a long link, that may be less than
+// the bandwidth-delay product. The limit then grows up to threefold. It borrows the difference from a budget that all
+// files of the client share, and returns it when no bytes are in flight.
+//
+// Pure: time is an argument. One thread.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 
 #include "base/time.h"
+#include "bus/flow/adaptive_window.h"
+#include "bus/messages/client/chunkserver.h"
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/cluster/shared_windows.h"
 
 namespace gfs::client {
 
 class Pace {
  public:
-  static constexpr Duration kSlow = 1s;
-
+  static constexpr Duration kNetworkTime = 70ms, kDiskTime = 500ms;
   static constexpr std::uint64_t kGrowthMax = 3;
+  // Many writers may start at the same moment, and servers must hold all that they send. A reader starts with one
+  // whole fragment, so that a file of that size takes one request.
+  static constexpr std::uint64_t kFirstWrites = 256 << 10;
 
-  // `spare`, the shared budget, outlives the pace.
-  Pace(std::uint64_t most, std::uint64_t& spare) : most_(most), spare_(spare), window_(most) {}
+  enum class For : std::uint8_t { reads, writes };
+  // `shared` outlives the pace.
+  Pace(For purpose, std::uint64_t most, SharedWindows& shared);
   Pace(const Pace&) = delete;
   Pace& operator=(const Pace&) = delete;
-  ~Pace() { resize(most_); }
+  ~Pace() { set_limit(most_); }
 
-  std::uint64_t window() const { return window_; }
-  // The size of a piece: a quarter of the window in whole blocks, so that several are in flight and show progress.
-  std::uint64_t piece() const { return std::clamp(window_ / 4 / kBlockSize * kBlockSize, kBlockSize, kFragmentMax); }
+  // Call this before a piece starts. After a pause, the file continues with what the client's other files have measured.
+  void resume(Instant now);
+
+  std::uint64_t window() const;
+  std::uint64_t piece() const;
+  // The size of the next piece of `rest` bytes. A little more than a piece is not worth another round trip.
+  std::uint64_t piece_of(std::uint64_t rest) const;
+  bool has_room(std::uint64_t size) const { return in_flight_ == 0 || in_flight_ + size <= window(); }
+  // Whether the network was the limit for the latest piece.
+  bool is_congested() const { return congested_; }
+
+  struct Completion {
+    Duration took{};
+    Duration round_trip{};  // to the server, on an idle network
+    bus::WriteLoad load = {};
+    bool atomic = false;  // the piece could not have been smaller
+  };
 
   // Counts its bytes as in flight until it is destroyed. It must not outlive the Pace.
   class Leg {
    public:
-    Leg(Pace& pace, std::uint64_t size, Instant now)
-        : pace_(&pace), size_(size), volume_(pace.in_flight_ += size), begun_(now) {}
+    Leg(Pace& pace, std::uint64_t size) : pace_(&pace), size_(size), volume_(pace.begin(size)) {}
     Leg(Leg&& other) noexcept
-        : pace_(std::exchange(other.pace_, nullptr)),
-          size_(other.size_),
-          volume_(other.volume_),
-          begun_(other.begun_) {}
+        : pace_(std::exchange(other.pace_, nullptr)), size_(other.size_), volume_(other.volume_) {}
     Leg& operator=(Leg&&) = delete;
     ~Leg() {
       if (pace_ != nullptr) pace_->end(size_);
     }
-    // `latency`: how long a piece takes because of the distance alone, with a margin.
-    void arrived(Instant now, Duration latency = {}) const { pace_->note(size_, volume_, now - begun_, latency); }
+    void arrived(const Completion& completion, Instant now) const {
+      pace_->note({size_, volume_, completion.took}, completion, now);
+    }
 
    private:
     Pace* pace_;
     std::uint64_t size_;
-    std::uint64_t volume_;  // all bytes in flight when this piece started, including itself
-    Instant begun_;
+    std::uint64_t volume_;
   };
 
  private:
-  void note(std::uint64_t size, std::uint64_t volume, Duration took, Duration latency) {
-    const auto carried_in = [&](Duration time) {
-      return static_cast<std::uint64_t>(static_cast<double>(volume) * to_seconds(time) /
-                                        to_seconds(std::max<Duration>(took, 1us)));
-    };
-    if (took < kSlow / 2) {
-      const std::uint64_t wanted = std::clamp(carried_in(std::min(latency, kSlow / 2)), most_, kGrowthMax * most_);
-      resize(std::clamp(wanted, window_ - std::min(window_, size), window_ + size));
-    } else if (took > kSlow && volume >= window_ / 4) {  // a smaller volume does not measure the bandwidth
-      resize(std::clamp(carried_in(kSlow), kBlockSize, window_));
-    }
-  }
+  std::uint64_t begin(std::uint64_t size);
+  void end(std::uint64_t size);
+  void note(const bus::AdaptiveWindow::Sample& sample, const Completion& completion, Instant now);
+  void set_limit(std::uint64_t wanted);
 
-  void end(std::uint64_t size) {
-    in_flight_ -= size;
-    if (in_flight_ == 0) resize(std::min(window_, most_));
-  }
-
-  void resize(std::uint64_t wanted) {
-    spare_ += window_ - std::min(window_, most_);
-    window_ = std::min(wanted, most_ + spare_);
-    spare_ -= window_ - std::min(window_, most_);
-  }
-
+  // Set once.
+  const bool writes_;
   const std::uint64_t most_;
+  const std::uint64_t widest_;  // of the two windows
   std::uint64_t& spare_;
-  std::uint64_t window_;
+  SharedWindows::Direction& shared_;
+
+  // State.
+  bus::AdaptiveWindow network_, disk_;
+  std::uint64_t limit_;  // `most_` and what was borrowed
+  bus::WriteLoad load_;
   std::uint64_t in_flight_ = 0;
+  Instant valid_until_{};
+  bool congested_ = false;
+  bool first_read_ = false;  // no read has been measured yet
 };
 
 }  // namespace gfs::client

@@ -198,7 +198,7 @@ Task<std::uint64_t> PackWriter::send(std::shared_ptr<Pack> pack, Bytes bytes) {
   const bus::ChunkLayout layout = pack->open.layout;
   const bus::Member primary = co_await primary_of(layout);
   bus::AddToPack ask{layout.handle, layout.version, piece_checksums(0, bytes), bytes};
-  bus::CallOptions options = context_.data_try(context_.deadline());
+  bus::CallOptions options = context_.one_try(context_.deadline());
   options.ticket = layout.ticket;
   options.receiver = primary.server;
   bus::Peer to = bus::Peer::at(primary.control);

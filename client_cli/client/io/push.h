@@ -4,12 +4,22 @@
 
 #include <vector>
 
-#include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
+#include "client_cli/client/cluster/context.h"
 
 namespace gfs::client {
 
 // `chain` is in the order the bytes travel. Errors name the first member.
-Result<> push(bus::Endpoint& endpoint, const std::vector<bus::Member>& chain, bus::PushFragment fragment);
+Result<> push(Context& context, const std::vector<bus::Member>& chain, bus::PushFragment fragment);
+
+// After missing_data: returns true if the bytes are only late, so that the request should be repeated without them.
+// `deadline` moves on if they make progress, and outlives the task.
+Task<bool> is_on_its_way(Context* context, RequestId id, Instant asked, Instant* deadline);
+
+// Whether the members still have the pushed bytes after a request for them has failed with this code.
+inline bool keeps_pushed_bytes(Code code) {
+  return code == Code::deadline || code == Code::overloaded || code == Code::out_of_sequence ||
+         code == Code::replica_failed;
+}
 
 }  // namespace gfs::client

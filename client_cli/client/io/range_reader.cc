@@ -63,8 +63,8 @@ struct RangeReader::Stream {
   std::map<std::uint64_t, Bytes> pieces;  // adjacent, up to `end`
   std::uint64_t end;
   bool interrupted = false;  // a read has failed or was cancelled, so a piece may be missing
-  std::uint64_t spare = 0;
-  Pace pace{kStreamAhead, spare};
+  SharedWindows windows;
+  Pace pace{Pace::For::reads, kStreamAhead, windows};
   Semaphore turn{1};
   ReadAhead ahead;
 };

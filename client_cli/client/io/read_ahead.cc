@@ -36,7 +36,7 @@ Task<Bytes> ReadAhead::next(std::uint64_t end) {
     Piece piece = std::move(pieces_.front());
     pieces_.pop_front();
     bytes_ -= piece.size;
-    fill(end);
+    if (piece.size < pace_.window()) fill(end);
     Result<Bytes> bytes = co_await std::move(piece.bytes).outcome();
     if (!bytes) {
       seek(std::min(position_, piece.offset));

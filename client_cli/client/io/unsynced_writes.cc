@@ -60,7 +60,9 @@ Task<UnsyncedWrites::Synced> UnsyncedWrites::sync(Instant deadline) {
     syncs.push_back(sync_chunk(index, chunk, deadline));
     chunk.last.synced_length.reset();  // a later attempt needs the length of its own time
   }
+  const Instant begun = context_.executor.now();
   const std::vector<Result<std::uint64_t>> lengths = co_await all_of(std::move(syncs));
+  synced.deadline = context_.extended(deadline, begun, bus::SyncChunk::kind);
   co_await check(losses);
   std::vector<Error> errors;
   auto next = lengths.begin();
@@ -118,7 +120,7 @@ Task<> UnsyncedWrites::report(bus::SetSize ask, Instant deadline) {
 
 Task<> UnsyncedWrites::sync_and_report(Instant deadline) {
   const Synced synced = co_await sync(deadline);
-  if (synced.size > 0) co_await report({inode_, synced.size, true, bus::SetSize::kNowhere}, deadline);
+  if (synced.size > 0) co_await report({inode_, synced.size, true, bus::SetSize::kNowhere}, synced.deadline);
   reported(synced);
 }
 

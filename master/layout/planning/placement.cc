@@ -1,18 +1,21 @@
 #include "master/layout/planning/placement.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 
 namespace gfs::master {
 
 namespace {
 
+constexpr double kLessPerStream = 32;
+
 // The share of the disk that is free, less what was placed there since the figure was taken.
 double weight_of(const Candidate& one, std::uint64_t room) {
   double expected = static_cast<double>(one.recent) * static_cast<double>(room);
   double free = std::max(static_cast<double>(one.free) - expected, static_cast<double>(room));
   double share = one.capacity == 0 ? 1.0 : free / static_cast<double>(one.capacity);
-  return share / static_cast<double>(1 + one.recent);
+  return share / static_cast<double>(1 + one.recent) / std::pow(kLessPerStream, one.streams);
 }
 
 }  // namespace

@@ -2,7 +2,8 @@
 //
 // Different racks come first. Among the servers of a rack, those with more free space are more likely, and those that
 // got fewer chunks since their last heartbeat, as the reported free space is that old. Chance makes equal servers
-// share. A server without room never gets a chunk.
+// share. A server that is receiving more chunks than others is much less likely, because its link would hold up all of
+// them. A server without room never gets a chunk.
 //
 // Pure, but for the random source.
 #pragma once
@@ -22,6 +23,7 @@ struct Candidate {
   std::uint64_t capacity = 0;
   std::uint64_t free = 0;
   std::uint64_t recent = 0;
+  std::uint32_t streams = 0;  // new chunks that it is receiving
 };
 
 struct PlacementWish {

@@ -85,9 +85,6 @@ class Testbed:
     def sent(self) -> int:
         return sum(link.sent() for link in self.links.values())
 
-    def received(self) -> int:
-        return sum(link.received() for link in self.links.values())
-
     def start_client(self, command: Sequence[object], source: Path = Path(os.devnull)) -> Client:
         self.clients.append(Client(command, source, self.directory / f"client-{len(self.clients)}.log"))
         return self.clients[-1]

@@ -1,0 +1,85 @@
+#include "chunkserver/heartbeat/link_test_service.h"
+
+#include <algorithm>
+
+#include "base/runtime/scoped_timer.h"
+
+namespace gfs::chunkserver {
+
+namespace {
+
+constexpr Duration kLinkTestTime = 1s;             // for each direction, unless ...
+constexpr std::uint64_t kLinkTestBytes = 2 << 20;  // ... this much has moved sooner
+constexpr std::uint32_t kFirstExchange = 8 << 10;
+constexpr Duration kExchangeQueueing = 50ms;  // exchanges grow until they take this much longer than the quickest
+constexpr int kExchangesPerPeer = 2;
+
+Bytes filler(std::uint32_t size) { return Bytes::of(std::string(size, '\0')); }
+
+}  // namespace
+
+struct LinkTestService::Run {
+  Direction direction;
+  bus::BusCounters before;
+  std::uint64_t in_flight = 0;
+  Promise<void> ended = {};
+};
+
+Task<bus::TestLink::Reply> LinkTestService::test(bus::TestLink ask, bus::Caller) {
+  if (ask.peers.size() != 2) co_await fail(Code::invalid_argument, "a link test with {} peers", ask.peers.size());
+  // This also keeps the handshakes out of the measurement.
+  for (const bus::Member& peer : ask.peers) (void)co_await exchange_with(peer, Direction::in, 0);
+  const std::uint64_t in = co_await measure(ask.peers, Direction::in);
+  const std::uint64_t out = co_await measure(ask.peers, Direction::out);
+  co_return bus::TestLink::Reply{std::min(in, out)};
+}
+
+Task<bus::ExchangeBytes::Reply> LinkTestService::exchange(bus::ExchangeBytes ask, bus::Caller) {
+  if (ask.size > bus::ExchangeBytes::kSizeMax) co_await fail(Code::too_large, "an exchange of {} bytes", ask.size);
+  co_return bus::ExchangeBytes::Reply{static_cast<std::uint32_t>(ask.payload.size()), filler(ask.size)};
+}
+
+Task<std::uint64_t> LinkTestService::measure(std::vector<bus::Member> peers, Direction direction) {
+  Executor& executor = endpoint_.executor();
+  const Instant begun = executor.now();
+  Run run{direction, endpoint_.bus().counters()};
+  Future<void> ended = run.ended.future();
+  const ScopedTimer timer(executor, begun + kLinkTestTime, [&run] { run.ended.set({}); });
+  TaskGroup group;
+  for (const bus::Member& peer : peers) {
+    for (int i = 0; i < kExchangesPerPeer; ++i)
+      group.spawn(fill(&run, peer), [&run](Result<> filled) { run.ended.set(std::move(filled)); });
+  }
+  co_await std::move(ended);
+  co_return carried(run) * 1'000'000 / std::max<std::uint64_t>(to_us(executor.now() - begun), 1);
+}
+
+Task<> LinkTestService::fill(Run* run, bus::Member peer) {
+  Duration quickest = kLinkTestTime;
+  for (std::uint32_t size = kFirstExchange; carried(*run) < kLinkTestBytes;) {
+    const Instant sent = endpoint_.executor().now();
+    run->in_flight += size;
+    (void)co_await exchange_with(peer, run->direction, size);
+    run->in_flight -= size;
+    const Duration took = endpoint_.executor().now() - sent;
+    quickest = std::min(quickest, took);
+    if (took < quickest + kExchangeQueueing) size = std::min(2 * size, bus::ExchangeBytes::kSizeMax);
+  }
+}
+
+Task<bus::ExchangeBytes::Reply> LinkTestService::exchange_with(const bus::Member& peer, Direction direction,
+                                                               std::uint32_t size) {
+  bus::ExchangeBytes ask =
+      direction == Direction::in ? bus::ExchangeBytes{size, {}} : bus::ExchangeBytes{0, filler(size)};
+  return endpoint_.call(bus::Peer::at(peer.control), std::move(ask), {.receiver = peer.server});
+}
+
+// The bus counts a message as sent when it is queued.
+std::uint64_t LinkTestService::carried(const Run& run) const {
+  const bus::BusCounters now = endpoint_.bus().counters();
+  if (run.direction == Direction::in) return now.bytes_received - run.before.bytes_received;
+  const std::uint64_t sent = now.bytes_sent - run.before.bytes_sent;
+  return sent - std::min(sent, run.in_flight);
+}
+
+}  // namespace gfs::chunkserver

@@ -1,0 +1,72 @@
+#include "master/servers/impaired/impaired_servers.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/log.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr Duration kDiskReportValid = 10s;
+constexpr Duration kRelapseWithin = 10min;
+constexpr int kRelapsesMax = 6;
+
+}  // namespace
+
+void ImpairedServers::note_disk(ServerId server, Duration latency, bool impaired, Instant now) {
+  disks_[server] = {latency, now};
+  if (!impaired) return;
+  std::vector<Duration> others;
+  for (const auto& [other, disk] : disks_) {
+    if (other != server && now < disk.at + kDiskReportValid) others.push_back(disk.latency);
+  }
+  std::ranges::sort(others);
+  if (others.empty() || latency < kDiskTimes * others[others.size() / 2]) return;
+  impair(server, kDiskHold, fmt::format("its disk takes {} ms for an operation", to_ms(latency)), now);
+}
+
+std::optional<ImpairedServers::Link> ImpairedServers::slow_link(Links links) {
+  std::ranges::sort(links, {}, &Link::rate);
+  const bool slow = links[0].rate < kSlowLink && links[1].rate > kLinkTimes * links[0].rate;
+  return slow ? std::optional(links[0]) : std::nullopt;
+}
+
+void ImpairedServers::note_slow_link(Link link, Instant now) {
+  impair(link.server, kLinkHold, fmt::format("its network link carries only {} kbit/s", link.rate * 8 / 1000), now);
+}
+
+void ImpairedServers::forget(ServerId server) {
+  disks_.erase(server);
+  verdicts_.erase(server);
+}
+
+bool ImpairedServers::contains(ServerId server, Instant now) const {
+  const auto found = verdicts_.find(server);
+  return found != verdicts_.end() && now < found->second.until;
+}
+
+std::string ImpairedServers::why(ServerId server, Instant now) const {
+  return contains(server, now) ? verdicts_.at(server).why : std::string();
+}
+
+std::size_t ImpairedServers::count(Instant now) const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(verdicts_, [now](const auto& one) { return now < one.second.until; }));
+}
+
+void ImpairedServers::impair(ServerId server, Duration hold, std::string why, Instant now) {
+  const bool begins = !contains(server, now);
+  if (begins && count(now) >= std::max<std::size_t>(disks_.size() / 4, 1)) return;
+  const auto [place, first] = verdicts_.try_emplace(server);
+  Verdict& verdict = place->second;
+  if (begins) {
+    verdict.relapses = first || now > verdict.until + kRelapseWithin ? 0 : std::min(verdict.relapses + 1, kRelapsesMax);
+    log::warn("server_impaired", {{"server", server}, {"why", why}});
+  }
+  verdict.until = std::max(verdict.until, now + std::min(hold * (1 << verdict.relapses), kHoldMost));
+  verdict.why = std::move(why);
+}
+
+}  // namespace gfs::master
