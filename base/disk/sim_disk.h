@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "base/disk/disk.h"
+#include "base/disk/sim_device.h"
 #include "base/disk/sim_platter.h"
 #include "base/random.h"
 #include "base/runtime/sim_executor.h"
@@ -55,6 +56,10 @@ class SimDisk {
 
   void set_faults(const Faults& faults) { faults_ = faults; }
   const Faults& faults() const { return faults_; }
+  // The speed and the queue, which have no limits by default. The latencies of the faults are added to their time.
+  SimDevice& device() { return *device_; }
+  // Puts this disk on the device of `owner`, before it is mounted. Contents, space and faults stay separate.
+  void share_device(const SimDisk& owner) { device_ = owner.device_; }
   // Writes beyond it fail with no_space.
   void set_capacity(std::uint64_t bytes) { platter_.set_capacity(bytes); }
   std::uint64_t used() const { return platter_.used(); }
@@ -88,6 +93,7 @@ class SimDisk {
   SimExecutor& world_;
   Random random_;
   Faults faults_;
+  std::shared_ptr<SimDevice> device_ = std::make_shared<SimDevice>(world_);
   SimPlatter platter_;
   std::string boot_id_;
   std::vector<SimMount*> mounts_;

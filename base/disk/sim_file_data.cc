@@ -102,6 +102,13 @@ void SimFileData::set_cached(std::uint64_t offset, std::uint64_t size, bool cach
   for (std::uint64_t number = (offset + kPage - 1) / kPage; number < end / kPage; ++number) uncached_.insert(number);
 }
 
+std::uint64_t SimFileData::uncached(std::uint64_t offset, std::uint64_t size) const {
+  if (offset >= size_ || size == 0) return 0;
+  const std::uint64_t last = offset + std::min(size, size_ - offset) - 1;
+  return kPage *
+         static_cast<std::uint64_t>(uncached_.upper_bound(last / kPage) - uncached_.lower_bound(offset / kPage));
+}
+
 void SimFileData::share(const SimFileData& source, std::uint64_t size) {
   pages_.reserve((size + kPage - 1) / kPage);
   for (std::uint64_t number = 0; number * kPage < size; ++number) {

@@ -22,7 +22,7 @@ class SimDiskLock final : public DiskLock {
   const std::uint64_t number_;
 };
 
-void SimMount::start(std::unique_ptr<Operation> operation, std::uint64_t direct) {
+void SimMount::start(std::unique_ptr<Operation> operation, Transfer transfer) {
   const SimDisk::Faults& faults = disk_.faults_;
   Duration latency = faults.latency_min;
   if (faults.latency_max > faults.latency_min) {
@@ -31,12 +31,18 @@ void SimMount::start(std::unique_ptr<Operation> operation, std::uint64_t direct)
   }
   if (operation->kind == Kind::sync && faults.sync_max > Duration::zero()) latency += random().jitter(faults.sync_max);
   if (operation->kind == Kind::sync) latency += faults.sync_fixed;
-  latency += faults.direct_per_mib * static_cast<Duration::rep>(direct) / (1 << 20);
+  if (transfer.direct_write) latency += faults.direct_per_mib * static_cast<Duration::rep>(transfer.bytes) / (1 << 20);
+  const bool flush = operation->kind == Kind::sync;
   std::uint64_t number = ++last_number_;
   in_flight_.emplace(number, std::move(operation));
-  node_.after(latency, [mount = weak_from_this(), number] {
-    if (std::shared_ptr<SimMount> living = mount.lock()) living->finish(number);
-  });
+  Callback served = [mount = weak_from_this(), number, latency] {
+    const std::shared_ptr<SimMount> self = mount.lock();
+    if (!self || !self->alive_) return;
+    self->node_.after(latency, [mount, number] {
+      if (std::shared_ptr<SimMount> living = mount.lock()) living->finish(number);
+    });
+  };
+  disk_.device().submit(queue_, {transfer.bytes, flush, std::move(served)});
 }
 
 void SimMount::finish(std::uint64_t number) {
@@ -67,6 +73,7 @@ Future<void> SimMount::sync_file(std::string path, SimPlatter::NodePointer node)
   bool fails = error > 0 && random().chance(error);
   bool at_once = !fails && random().chance(0.5);
   if (at_once && alive_ && !disk_.faults_.fail_all) node->data.sync();
+  const std::uint64_t dirty = std::exchange(node->dirty, 0);
   Work<void> work = [this, path, node = std::move(node), fails, at_once](bool) -> Result<> {
     if (fails) {
       node->data.sync_failed(random());
@@ -75,7 +82,7 @@ Future<void> SimMount::sync_file(std::string path, SimPlatter::NodePointer node)
     if (!at_once) node->data.sync();
     return {};
   };
-  return begin<void>(Kind::sync, std::move(path), std::move(work));
+  return begin<void>(Kind::sync, std::move(path), std::move(work), {.bytes = dirty});
 }
 
 Result<> SimMount::sync_directory(const std::string& path) {
@@ -89,6 +96,7 @@ void SimMount::end() {
   std::vector<std::unique_ptr<Operation>> left;
   for (auto& [number, operation] : in_flight_) left.push_back(std::move(operation));
   in_flight_.clear();
+  queue_->waiting.clear();
   random().shuffle(left);
   for (std::unique_ptr<Operation>& operation : left) {
     bool matters = operation->kind == Kind::write || operation->kind == Kind::change || operation->kind == Kind::sync;
@@ -129,21 +137,21 @@ class SimFile final : public File {
       node->data.set_cached(offset, size, true);
       return Bytes::of(node->data.read(offset, size));
     };
-    return mount_->begin<Bytes>(Kind::read, path_, std::move(work));
+    return mount_->begin<Bytes>(Kind::read, path_, std::move(work), {.bytes = node_->data.uncached(offset, size)});
   }
 
   Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) override {
     SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
       return Bytes::of(node->data.read(offset, size));
     };
-    return mount_->begin<Bytes>(Kind::read, path_, std::move(work));
+    return mount_->begin<Bytes>(Kind::read, path_, std::move(work), {.bytes = stored(offset, size)});
   }
 
   Future<Bytes> read_stored(std::uint64_t offset, std::size_t size) override {
     SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
       return Bytes::of(node->data.read_stored(offset, size));
     };
-    return mount_->begin<Bytes>(Kind::read, path_, std::move(work));
+    return mount_->begin<Bytes>(Kind::read, path_, std::move(work), {.bytes = stored(offset, size)});
   }
 
   Future<void> write(std::uint64_t offset, Bytes bytes) override { return put(offset, std::move(bytes), false); }
@@ -171,17 +179,27 @@ class SimFile final : public File {
     return mount_->begin<std::uint64_t>(Kind::look, path_, std::move(work));
   }
 
-  // Without effect: a power cut may keep or lose unsynced bytes anyway.
+  // It only takes time: a power cut may keep or lose unsynced bytes anyway.
   Future<void> write_back() override {
-    return mount_->begin<void>(Kind::write, path_, [](bool) -> Result<> { return {}; });
+    return mount_->begin<void>(Kind::write, path_, [](bool) -> Result<> { return {}; },
+                               {.bytes = std::exchange(node_->dirty, 0)});
   }
 
  private:
   static constexpr std::uint64_t kSizeMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
+  // Beyond this, the kernel slows a writer to the speed of the device.
+  static constexpr std::uint64_t kDirtyMax = 16 << 20;
+
+  // Returns how many bytes of this range exist.
+  std::uint64_t stored(std::uint64_t offset, std::uint64_t size) const {
+    return std::min(size, node_->data.size() - std::min(offset, node_->data.size()));
+  }
 
   Future<void> put(std::uint64_t offset, Bytes bytes, bool direct) {
     SimMount* mount = mount_.get();
-    const std::uint64_t to_device = direct ? bytes.size() : 0;
+    const std::uint64_t buffered = direct ? 0 : std::min<std::uint64_t>(bytes.size(), kDirtyMax - node_->dirty);
+    node_->dirty += buffered;
+    const SimMount::Transfer to_device{bytes.size() - buffered, direct};
     auto work = [mount, node = node_, path = path_, writable = writable_, offset, bytes = std::move(bytes),
                  direct](bool part) -> Result<> {
       if (!writable) return fail(Code::read_only, "{} was opened for reading", path);

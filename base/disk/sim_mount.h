@@ -1,7 +1,8 @@
 // SimMount: one life of a process on a SimDisk, with its operations in flight.
 //
-// An operation takes effect when it completes, after the disk's latency (a sync: when it is called or when it
-// completes). If the process dies before, each operation happens or not, and a write may happen in part.
+// An operation takes effect when it completes, after its time at the SimDevice and the disk's latency (a sync: when it
+// is called or when it completes). If the process dies before, each operation happens or not, and a write may happen in
+// part.
 //
 // Shared by the Disk and its Files, which may outlive it. One thread.
 #pragma once
@@ -29,9 +30,13 @@ class SimMount : public std::enable_shared_from_this<SimMount> {
   SimMount(const SimMount&) = delete;
   SimMount& operator=(const SimMount&) = delete;
 
-  // `direct`: the bytes that the operation writes to the device, which takes time.
+  // The bytes that an operation moves to or from the device, which takes time.
+  struct Transfer {
+    std::uint64_t bytes;
+    bool direct_write;
+  };
   template <class T>
-  Future<T> begin(Kind kind, std::string path, Work<T> work, std::uint64_t direct = 0);
+  Future<T> begin(Kind kind, std::string path, Work<T> work, Transfer transfer = {});
   Future<void> sync_file(std::string path, SimPlatter::NodePointer node);
   Result<> sync_directory(const std::string& path);
   // The process or its machine dies.
@@ -71,27 +76,28 @@ class SimMount : public std::enable_shared_from_this<SimMount> {
     Promise<T> promise;
   };
 
-  void start(std::unique_ptr<Operation> operation, std::uint64_t direct);
+  void start(std::unique_ptr<Operation> operation, Transfer transfer);
   void finish(std::uint64_t number);
   // The injected error for this operation, if any.
   Result<> fault(Operation& operation);
 
   SimDisk& disk_;
   Executor& node_;
+  const std::shared_ptr<SimDevice::Queue> queue_ = std::make_shared<SimDevice::Queue>();
   bool alive_ = true;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, std::unique_ptr<Operation>> in_flight_;
 };
 
 template <class T>
-Future<T> SimMount::begin(Kind kind, std::string path, Work<T> work, std::uint64_t direct) {
+Future<T> SimMount::begin(Kind kind, std::string path, Work<T> work, Transfer transfer) {
   auto operation = std::make_unique<OperationOf<T>>();
   operation->kind = kind;
   operation->path = std::move(path);
   operation->work = std::move(work);
   Future<T> future = operation->promise.future();
   if (alive_) {
-    start(std::move(operation), direct);
+    start(std::move(operation), transfer);
   } else {
     operation->promise.set(fail(Code::shutting_down, "the simulated process that used {} is dead", operation->path));
   }

@@ -43,6 +43,8 @@ class SimFileData {
   void write(std::uint64_t offset, std::string_view bytes);
   // Records that a direct write has removed these bytes from the page cache, or that a buffered read has loaded them.
   void set_cached(std::uint64_t offset, std::uint64_t size, bool cached);
+  // Returns the size of the pages in this range that are not in the page cache.
+  std::uint64_t uncached(std::uint64_t offset, std::uint64_t size) const;
   // As write(0, source.read(0, size)) into an empty file, without a copy of the bytes.
   void share(const SimFileData& source, std::uint64_t size);
   void truncate(std::uint64_t size);
@@ -83,6 +85,7 @@ class SimPlatter {
     std::map<std::string, NodePointer> durable;  // of a directory
     bool linked = true;                          // it has a name, so it counts as used space
     std::uint64_t settled = 0;                   // number of the last power cut that it went through
+    std::uint64_t dirty = 0;                     // buffered bytes that have not yet cost the device any time
   };
 
   SimPlatter();
