@@ -44,11 +44,15 @@ SimBus::SimBus(SimNetwork& network, Executor& node, std::string host, BusLimits 
       node_(node),
       host_(std::move(host)),
       host_hash_(crc32c(host_)),
+      hardware_(network.hardware(host_)),
       limits_(limits),
       process_(network.add(this)),
       address_(host_) {}
 
-SimBus::~SimBus() { network_.remove(process_); }
+SimBus::~SimBus() {
+  for_each_connection([](SimNetwork::ProcessId, SimNetwork::Connection& connection) { connection.close(); });
+  network_.remove(process_);
+}
 
 // ---- listening
 
@@ -118,12 +122,14 @@ Result<> SimBus::send(const Peer& to, Frames frames) {
   return count_sent(send_routed(to.route, std::move(frames)), size);
 }
 
-Result<> SimBus::send_dialled(const Address& to, Frames frames) {
+Result<> SimBus::send_dialled(const Address& to, Frames frames, std::uint64_t number) {
+  const std::size_t size = frames.size();
   auto dialling = dialling_.find(to);
   if (dialling != dialling_.end()) {
     if (dialling->second.waiting >= limits_.queue_max)
       return fail(Code::overloaded, "{}: too many messages are waiting", to);
     ++dialling->second.waiting;
+    dialling->second.given += size;
     if (dialling->second.waits_for_key) dialling->second.held.push_back(std::move(frames));
     return {};
   }
@@ -132,36 +138,38 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames) {
     Result<> checked = check_address(to);
     if (!checked) return checked;
     if (keys_ != nullptr && keys_->waits_for(to)) {
-      dialling_[to] = {++last_link_, 1, true, {std::move(frames)}};
+      dialling_[to] = {++last_link_, 1, true, {std::move(frames)}, size};
       wait_for_key(to);
       return {};
     }
     SimBus* listener = network_.listener(network_.control_, host_, to);
     if (listener == nullptr) {
-      refuse_dial(to, network_.delay() * 2, {true, std::string(kRefused), Cause::connection_refused});
+      refuse_dial(to, size, network_.delay() * 2, {true, std::string(kRefused), Cause::connection_refused});
       return {};
     }
     if (network_.is_silent(*this, listener->host_)) {
-      refuse_dial(to, kDialTimeout, {true, "no answer to the dial"});
+      refuse_dial(to, size, kDialTimeout, {true, "no answer to the dial"});
       return {};
     }
     Duration handshake = network_.resends(1s, 2);
     if (handshake >= kDialTimeout) {
-      refuse_dial(to, kDialTimeout, {true, "no answer to the dial"});
+      refuse_dial(to, size, kDialTimeout, {true, "no answer to the dial"});
       return {};
     }
     auto [for_keys, refusal] = shake_hands(to, *listener);
     handshake += for_keys;
     if (refusal) {
-      refuse_dial(to, handshake, *std::move(refusal));
+      refuse_dial(to, size, handshake, *std::move(refusal));
       return {};
     }
     ++counters_.connections;
-    found = links_.emplace(to, Link{++last_link_, listener->process_, listener->host_, 0, false}).first;
-    links_by_number_.emplace(last_link_, &*found);
-    if (handshake > 0s)
-      network_.lanes_[{process_, last_link_, listener->process_, SimNetwork::Lane::Kind::there}] =
-          network_.world_.now() + handshake;
+    if (number == 0) number = ++last_link_;
+    const SimNetwork::Connection connection = network_.connect(*this, *listener);
+    const int round_trips = keys_ != nullptr ? 4 : 2;
+    handshake += round_trips * (connection.there->queue_delay() + connection.back->queue_delay());
+    if (handshake > 0s) connection.there->begin_at(network_.world_.now() + handshake);
+    found = links_.emplace(to, Link{number, listener->process_, listener->host_, connection}).first;
+    links_by_number_.emplace(number, &*found);
   }
   Link& link = found->second;
   if (link.on_the_way >= limits_.queue_max) return fail(Code::overloaded, "{}: too many messages are waiting", to);
@@ -169,20 +177,21 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames) {
   SimBus* target = network_.find(link.target);
   if (target == nullptr) return {};  // it has just ended; on_link_lost() follows
   SimNetwork::Lane lane{process_, link.number, link.target, SimNetwork::Lane::Kind::there};
-  link.on_the_way += network_.carry(
-      lane, *this, *target, std::move(frames), [&network = network_](const SimNetwork::Lane& there, Frames arrived) {
-        SimBus* sender = network.find(there.dialler);
-        auto* live = sender == nullptr ? nullptr : sender->link_by_number(there.link);
-        if (live != nullptr) --live->second.on_the_way;
-        SimBus* bus = network.find(there.listener);
-        if (bus != nullptr && !bus->identify(arrived)) {
-          if (live != nullptr) sender->lose_link(Address(live->first), "the connection was closed");
-          return;
-        }
-        Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());
-        if (receiver != nullptr)
-          receiver->on_message(Peer::on(route_of(there.dialler, there.link)), std::move(arrived));
-      });
+  link.on_the_way +=
+      network_.carry(lane, *link.connection.there, *this, *target, std::move(frames),
+                     [&network = network_](const SimNetwork::Lane& there, Frames arrived) {
+                       SimBus* sender = network.find(there.dialler);
+                       auto* live = sender == nullptr ? nullptr : sender->link_by_number(there.link);
+                       if (live != nullptr) --live->second.on_the_way;
+                       SimBus* bus = network.find(there.listener);
+                       if (bus != nullptr && !bus->identify(arrived)) {
+                         if (live != nullptr) sender->lose_link(Address(live->first), "the connection was closed");
+                         return;
+                       }
+                       Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());
+                       if (receiver != nullptr)
+                         receiver->on_message(Peer::on(route_of(there.dialler, there.link)), std::move(arrived));
+                     });
   return {};
 }
 
@@ -196,7 +205,7 @@ Result<> SimBus::send_routed(const std::string& route, Frames frames) {
     return fail(Code::unreachable, "{}: its key is not authorized", Peer::on(route).text());
   if (network_.is_silent(*this, dialler->host_)) dialler->watch_silence(link->first);
   SimNetwork::Lane lane{process, number, process_, SimNetwork::Lane::Kind::back};
-  network_.carry(lane, *this, *dialler, std::move(frames),
+  network_.carry(lane, *link->second.connection.back, *this, *dialler, std::move(frames),
                  [&network = network_](const SimNetwork::Lane& back, Frames arrived) {
                    SimBus* bus = network.find(back.dialler);
                    const auto* live = bus == nullptr ? nullptr : bus->link_by_number(back.link);
@@ -217,38 +226,13 @@ Result<> SimBus::push(const Address& to, Frames frames) {
   return count_sent(send_pushed(to, std::move(frames)), size);
 }
 
-Result<> SimBus::send_pushed(const Address& to, Frames frames) {
-  SimBus* target = network_.listener(network_.data_, host_, to);
-  if (target == nullptr) return {};  // push() may lose messages silently
-  if (keys_ != nullptr && keys_->waits_for(to)) {
-    node_.after(10ms, [&network = network_, process = process_, to, frames = std::move(frames)] {
-      if (SimBus* bus = network.find(process)) (void)bus->send_pushed(to, frames);
-    });
-    return {};
-  }
-  if (std::optional<LinkLoss> refusal = shake_hands(to, *target).second) {
-    (void)refusals_.judge(to, *std::move(refusal), keys_, network_.world_.now());
-    return {};
-  }
-  std::size_t& on_the_way = pushed_[to];
-  if (on_the_way >= limits_.data_queue_max) return fail(Code::overloaded, "{}: its queue is full", to);
-  SimNetwork::Lane lane{process_, 0, target->process_, SimNetwork::Lane::Kind::data};
-  on_the_way += network_.carry(lane, *this, *target, std::move(frames),
-                               [&network = network_, to](const SimNetwork::Lane& data, Frames arrived) {
-                                 if (SimBus* sender = network.find(data.dialler)) {
-                                   auto pushed = sender->pushed_.find(to);
-                                   if (--pushed->second == 0) sender->pushed_.erase(pushed);
-                                 }
-                                 SimBus* bus = network.find(data.listener);
-                                 Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());
-                                 if (receiver != nullptr && bus->identify(arrived))
-                                   receiver->on_data(std::move(arrived));
-                               });
-  if (on_the_way == 0) pushed_.erase(to);
-  return {};
-}
-
 // ---- connections
+
+void SimBus::for_each_connection(const std::function<void(SimNetwork::ProcessId, SimNetwork::Connection&)>& visit) {
+  for (auto& [address, link] : links_) visit(link.target, link.connection);
+  for (auto& [address, link] : data_links_) visit(link.target, link.connection);
+  for (auto& [subscriber, connection] : subscribers_) visit(subscriber, connection);
+}
 
 std::pair<const Address, SimBus::Link>* SimBus::link_by_number(std::uint64_t link) {
   auto found = links_by_number_.find(link);
@@ -258,12 +242,13 @@ std::pair<const Address, SimBus::Link>* SimBus::link_by_number(std::uint64_t lin
 void SimBus::forget_link(const Address& to) {
   auto found = links_.find(to);
   if (found == links_.end()) return;
+  found->second.connection.close();
   links_by_number_.erase(found->second.number);
   links_.erase(found);
 }
 
-void SimBus::refuse_dial(const Address& to, Duration after, LinkLoss why) {
-  dialling_[to] = {++last_link_, 1};
+void SimBus::refuse_dial(const Address& to, std::size_t size, Duration after, LinkLoss why) {
+  dialling_[to] = {.number = ++last_link_, .waiting = 1, .given = size};
   auto refuse = [&network = network_, process = process_, number = last_link_, to, why = std::move(why)] {
     SimBus* bus = network.find(process);
     if (bus == nullptr) return;
@@ -306,6 +291,11 @@ void SimBus::lose_link(const Address& to, const std::string& reason) {
 }
 
 void SimBus::on_target_ended(SimNetwork::ProcessId target) {
+  for_each_connection([target](SimNetwork::ProcessId peer, SimNetwork::Connection& connection) {
+    if (peer == target) connection.close();
+  });
+  std::erase_if(data_links_, [target](const auto& link) { return link.second.target == target; });
+  subscribers_.erase(target);
   for (const auto& [address, link] : links_) {
     if (link.target != target) continue;
     network_.world_.after(network_.delay(),
@@ -357,47 +347,38 @@ bool SimBus::is_alive(const Address& to) const {
   return link != links_.end() && !link->second.gone && !network_.is_silent(*this, link->second.target_host);
 }
 
+bool SimBus::is_own_host(const Address& address) {
+  const SimBus* listener = network_.listener(network_.control_, host_, address);
+  return listener != nullptr && listener->hardware_.card == hardware_.card;
+}
+
 Bus::Traffic SimBus::traffic(const Address& to) const {
-  using Lane = SimNetwork::Lane;
-  Lane there{process_, 0, 0, Lane::Kind::data};
-  auto link = links_.find(to);
-  if (link != links_.end()) {
-    there = {process_, link->second.number, link->second.target, Lane::Kind::there};
-  } else if (const SimBus* target = network_.listener(network_.data_, host_, to)) {
-    there.listener = target->process_;
-  } else {
-    return {};
-  }
-  Lane back = there;
-  back.kind = Lane::Kind::back;
-  Traffic traffic;
-  traffic.link = there.link != 0 ? there.link : there.listener;
-  traffic.quiet = Duration::max();
-  if (auto slow = network_.slow_.find(there); slow != network_.slow_.end()) {
-    traffic.given = slow->second.given;
-    traffic.left = network_.passed(there);
-    traffic.waiting = traffic.given - traffic.left;
-  }
-  if (auto slow = network_.slow_.find(back); there.link != 0 && slow != network_.slow_.end()) {
-    traffic.come = network_.passed(back);
-    traffic.quiet = std::max(Duration::zero(), network_.world_.now() - slow->second.free);
-  }
+  if (const auto link = links_.find(to); link != links_.end())
+    return link->second.connection.traffic(link->second.number, limits_.ping_dialled);
+  if (const auto dial = dialling_.find(to); dial != dialling_.end())
+    return {.link = dial->second.number,
+            .given = dial->second.given,
+            .waiting = dial->second.given,
+            .quiet = Duration::max()};
+  const auto link = data_links_.find(to);
+  if (link == data_links_.end()) return {};
+  Traffic traffic = link->second.connection.traffic(link->second.number, limits_.ping_dialled);
+  traffic.given += link->second.held_bytes;
+  traffic.waiting += link->second.held_bytes;
   return traffic;
 }
 
 bool SimBus::crowded(const Peer& to) {
   const auto [process, number] = parse_route(to.route);
-  const SimNetwork::Lane lane{process, number, process_, SimNetwork::Lane::Kind::back};
-  auto slow = network_.slow_.find(lane);
-  if (slow == network_.slow_.end() || slow->second.free <= network_.world_.now()) return false;
-  if (std::exchange(slow->second.asked, true)) return true;
-  network_.world_.at(slow->second.free, [&network = network_, lane, to] {
-    auto found = network.slow_.find(lane);
-    if (found != network.slow_.end()) found->second.asked = false;
-    SimBus* bus = network.find(lane.listener);
-    if (bus != nullptr && bus->receiver_ != nullptr) bus->receiver_->on_room(to);
+  SimBus* dialler = network_.find(process);
+  const auto* link = dialler == nullptr ? nullptr : dialler->link_by_number(number);
+  if (link == nullptr) return false;
+  return link->second.connection.back->crowded([&network = network_, mark = host_hash_, listener = process_, to] {
+    network.on_host(mark, [&network, listener, to] {
+      SimBus* bus = network.find(listener);
+      if (bus != nullptr && bus->receiver_ != nullptr) bus->receiver_->on_room(to);
+    });
   });
-  return true;
 }
 
 // ---- events
@@ -412,8 +393,10 @@ Result<> SimBus::publish(std::string topic, Frames frames) {
     SimBus* target = network_.find(subscription.subscriber);
     if (target == nullptr || !sent.insert(subscription.subscriber).second) continue;
     SimNetwork::Lane lane{process_, 0, subscription.subscriber, SimNetwork::Lane::Kind::events};
+    SimNetwork::Connection& connection = subscribers_[subscription.subscriber];
+    if (!connection.there) connection = network_.connect(*this, *target);
     network_.carry(
-        lane, *this, *target, frames,
+        lane, *connection.there, *this, *target, frames,
         [&network = network_, from = listening_.events, topic](const SimNetwork::Lane& events, Frames arrived) {
           SimBus* bus = network.find(events.listener);
           Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());

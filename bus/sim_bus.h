@@ -14,8 +14,8 @@
 // As on real machines, tcp://127.0.0.1:PORT is another listener on each host, and a node that listens on
 // tcp://0.0.0.0:PORT is dialled at tcp://HOST:PORT.
 //
-// A host with a rate has a slow network card: it carries one message at a time in each direction, of all connections
-// together, and the receiver's end can tell how much of it has come (Bus::traffic).
+// Each host has a network card (bus/sim_links.h) and a CPU (base/runtime/sim_cpu.h), which have no limits by default.
+// bus/sim_stream.h describes how a message passes them.
 //
 // Owned by a test or the simulator; outlives its buses. One thread.
 #pragma once
@@ -36,6 +36,7 @@
 #include "base/runtime/sim_executor.h"
 #include "bus/bus.h"
 #include "bus/security/refusals.h"
+#include "bus/sim_stream.h"
 
 namespace gfs::bus {
 
@@ -63,19 +64,32 @@ class SimNetwork {
 
   // From the next message on.
   void set_faults(Faults faults) { faults_ = faults; }
-  // One direction. Messages on the way still arrive.
-  void block(const std::string& from, const std::string& to) { blocked_.emplace(from, to); }
-  void unblock(const std::string& from, const std::string& to) { blocked_.erase({from, to}); }
-  // Bytes per second into the host, and as many out of it. 0: no limit.
-  void set_rate(const std::string& host, std::uint64_t rate) {
-    rate == 0 ? void(rates_.erase(host)) : void(rates_[host] = rate);
-  }
+  // One direction. Messages that have passed the network cards still arrive, and the other queued messages wait.
+  void block(const std::string& from, const std::string& to);
+  void unblock(const std::string& from, const std::string& to);
   // Unblocks everything and removes the faults of set_faults(); delays stay.
   void clear_faults();
 
   // Stops the processes of the host: no message reaches them until resume(). The caller stops their executors.
   void pause(const std::string& host);
+  // As pause(), but the host's kernel moves no bytes either.
+  void power_off(const std::string& host);
   void resume(const std::string& host);
+
+  // Sets the hardware of the hosts that have not been used yet.
+  void set_default_speeds(SimLinks::Speed link, SimCpu::Speed cpu);
+  void set_link(const std::string& host, SimLinks::Speed speed) { links_.set_speed(*hardware(host).card, speed); }
+  // Bytes per second into the host, and as many out of it. 0: no limit.
+  void set_rate(const std::string& host, std::uint64_t rate) {
+    set_link(host, {rate, hardware(host).card->speed.queue});
+  }
+  void set_cpu(const std::string& host, SimCpu::Speed speed) { hardware(host).cpu.set_speed(speed); }
+  // Puts `host` on the machine of `owner`: its new connections use that card, and traffic between the two is free.
+  void share_link(const std::string& host, const std::string& owner) { hardware(host).card = hardware(owner).card; }
+  // The bytes that have passed the host's card, and those that all cards have sent.
+  std::uint64_t bytes_sent(const std::string& host) { return hardware(host).card->out.bytes; }
+  std::uint64_t bytes_received(const std::string& host) { return hardware(host).card->in.bytes; }
+  std::uint64_t bytes_on_wire() const;
 
   // Additional faults for single messages, chosen by their content. An empty function removes them.
   struct Odds {
@@ -110,9 +124,6 @@ class SimNetwork {
     Kind kind = Kind::there;
     auto operator<=>(const Lane&) const = default;
   };
-  struct LaneHash {
-    std::size_t operator()(const Lane& lane) const;
-  };
   using Arrive = std::function<void(const Lane&, Frames)>;
   // A message on its way.
   struct Delivery {
@@ -127,19 +138,21 @@ class SimNetwork {
     std::map<Lane, std::size_t> bytes;
   };
 
-  // What one direction of a connection has carried over slow network cards.
-  struct Slow {
-    struct Passage {
-      Instant begin, end;
-      std::size_t size = 0;
-    };
-    std::deque<Passage> passing;
-    std::uint64_t given = 0;
-    std::uint64_t passed = 0;  // before those in `passing`
-    Instant free{};            // when the last one has passed
-    bool asked = false;        // for on_room()
+  // The two streams of a connection. Only pings come back on a data or event connection.
+  struct Connection {
+    std::shared_ptr<SimStream> there, back;
+    bool established = false;  // both ends have been able to answer
+    void close() const;
+    bool is_open() const { return there->state() == SimStream::State::open && back->state() == SimStream::State::open; }
+    Bus::Traffic traffic(std::uint64_t number, Duration ping) const;
   };
 
+  SimHost& hardware(const std::string& host);
+  Connection connect(const SimBus& dialler, const SimBus& listener);
+  // Applies blocks, pauses and power failures to a connection, or to those of a host (null: of all hosts).
+  void update(Connection& connection) const;
+  void update_connections(const SimHost* host);
+  SimStream::State state_of(const SimStream& stream) const;
   ProcessId add(SimBus* bus);
   void remove(ProcessId process);
   SimBus* find(ProcessId process) const;  // null: it has ended, or never existed
@@ -162,14 +175,11 @@ class SimNetwork {
   Duration delay();
   // The time that sending `packets` again takes, if all must arrive one after the other.
   Duration resends(Duration first, int packets);
-  // When a message that is sent now has passed the network cards of both hosts.
-  Instant pass(const Lane& lane, const std::string& from, const std::string& to, std::size_t size);
-  // How much has passed in this direction until now, parts of messages included.
-  std::uint64_t passed(const Lane& lane);
   // Closes the connection after kSilence, as its dialler would.
   void give_up(const Lane& lane);
   // Sends one message, and decides whether it is lost or repeated, and when it arrives. Returns the number of arrivals.
-  std::size_t carry(const Lane& lane, const SimBus& from, const SimBus& to, Frames frames, Arrive arrive);
+  std::size_t carry(const Lane& lane, SimStream& stream, const SimBus& from, const SimBus& to, Frames frames,
+                    Arrive arrive);
   void deliver(Delivery delivery);
   void trace(std::uint64_t what, const SimBus& from, const SimBus& to, const Frames& frames);
   void mix(std::uint64_t value);
@@ -187,10 +197,10 @@ class SimNetwork {
   std::set<std::pair<std::string, std::string>> blocked_;
   std::map<std::uint32_t, PausedHost> paused_;  // by host mark
   MessageFaults message_faults_;
-  std::unordered_map<Lane, Instant, LaneHash> lanes_;  // last arrival
-  std::map<std::string, std::uint64_t> rates_;
-  std::map<std::pair<std::string, bool>, Instant> cards_;  // when they are free, by host; true: out of it
-  std::map<Lane, Slow> slow_;
+  SimLinks::Speed default_link_;
+  SimCpu::Speed default_cpu_;
+  std::map<std::string, SimHost> hosts_;
+  SimLinks links_;
   std::set<Subscription> subscriptions_;
 };
 
@@ -205,6 +215,7 @@ class SimBus final : public Bus {
   Result<> send(const Peer& to, Frames frames) override;
   Result<> push(const Address& to, Frames frames) override;
   Duration round_trip() const override { return 2 * network_.faults_.delay_min; }
+  bool is_own_host(const Address& address) override;
   Result<> publish(std::string topic, Frames frames) override;
   Result<> subscribe(const Address& publisher, std::string prefix) override;
   Result<> unsubscribe(const Address& publisher, std::string prefix) override;
@@ -237,9 +248,19 @@ class SimBus final : public Bus {
     std::uint64_t number = 0;
     SimNetwork::ProcessId target = 0;
     std::string target_host;
+    SimNetwork::Connection connection;
     std::size_t on_the_way = 0;
     bool watched = false;  // a silence timer runs
     bool gone = false;     // lost, but this paused process does not know it yet
+  };
+  // A connection to a data address.
+  struct DataLink {
+    std::uint64_t number = 0;
+    SimNetwork::ProcessId target = 0;
+    SimNetwork::Connection connection;
+    std::size_t on_the_way = 0;
+    std::uint64_t held_bytes = 0;  // they wait for the key of the address
+    bool watched = false;          // a silence timer runs
   };
   // An attempt that will fail: there is no listener, or the connection is blocked.
   struct Dialling {
@@ -247,13 +268,23 @@ class SimBus final : public Bus {
     std::size_t waiting = 0;
     bool waits_for_key = false;     // then it may still succeed, ...
     std::vector<Frames> held = {};  // ... and these are sent
+    std::uint64_t given = 0;
   };
 
   Result<> check(const Frames& frames) const;
   Result<> count_sent(Result<> sent, std::size_t size);
-  Result<> send_dialled(const Address& to, Frames frames);
+  // `number` is for a connection that this call creates; 0: the next free number.
+  Result<> send_dialled(const Address& to, Frames frames, std::uint64_t number = 0);
   Result<> send_routed(const std::string& route, Frames frames);
   Result<> send_pushed(const Address& to, Frames frames);
+  // Returns the connection to this address, which is created if there is none.
+  DataLink& data_link_to(const Address& to, const SimBus& target);
+  // Null if the connection or its process is gone.
+  static DataLink* find_data_link(SimBus* bus, const Address& to, std::uint64_t number);
+  void close_data_link(const Address& to);
+  // Closes the connection if its peer is silent now and after kSilence.
+  void watch_data_link(const Address& to, DataLink& link);
+  void for_each_connection(const std::function<void(SimNetwork::ProcessId target, SimNetwork::Connection&)>& visit);
   // Null if the connection is gone.
   std::pair<const Address, Link>* link_by_number(std::uint64_t link);
   void forget_link(const Address& to);
@@ -265,7 +296,7 @@ class SimBus final : public Bus {
   std::pair<Duration, std::optional<LinkLoss>> shake_hands(const Address& to, const SimBus& listener);
   // Sets the sender as this process knows it. False: its key is not accepted any more.
   bool identify(Frames& frames) const;
-  void refuse_dial(const Address& to, Duration after, LinkLoss why);
+  void refuse_dial(const Address& to, std::size_t size, Duration after, LinkLoss why);
   void watch_silence(const Address& to);
   void lose_link(const Address& to, const std::string& reason);
   void on_target_ended(SimNetwork::ProcessId target);
@@ -276,6 +307,7 @@ class SimBus final : public Bus {
   Executor& node_;
   const std::string host_;
   const std::uint32_t host_hash_;  // for the trace
+  SimHost& hardware_;
   const BusLimits limits_;
   const SimNetwork::ProcessId process_;
   Receiver* receiver_ = nullptr;
@@ -291,7 +323,8 @@ class SimBus final : public Bus {
   std::map<Address, Link> links_;
   std::unordered_map<std::uint64_t, std::pair<const Address, Link>*> links_by_number_;  // links_ by number
   std::map<Address, Dialling> dialling_;
-  std::map<Address, std::size_t> pushed_;  // on the way to data addresses
+  std::map<Address, DataLink> data_links_;
+  std::map<SimNetwork::ProcessId, SimNetwork::Connection> subscribers_;
   BusCounters counters_;
 };
 

@@ -38,7 +38,7 @@ void SimBus::wait_for_key(const Address& to) {
     if (bus->keys_->waits_for(to)) return bus->wait_for_key(to);
     std::vector<Frames> held = std::move(found->second.held);
     bus->dialling_.erase(found);
-    for (Frames& frames : held) (void)bus->send_dialled(to, std::move(frames));
+    for (Frames& frames : held) (void)bus->send_dialled(to, std::move(frames), number);
   });
 }
 

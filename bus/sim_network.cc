@@ -9,29 +9,85 @@ namespace {
 
 enum Traced : std::uint64_t { kDelivered = 1, kLost = 2, kBlocked = 3 };
 
-// Bytes that the sockets of both ends can buffer for one direction of a connection.
-constexpr std::size_t kSocketBytes = 4 << 20;
-
-// Smaller messages go between the packets of larger ones.
-constexpr std::size_t kPackets = 16 << 10;
-
 }  // namespace
 
-std::size_t SimNetwork::LaneHash::operator()(const Lane& lane) const {
-  std::uint64_t mixed = lane.dialler;
-  for (const std::uint64_t part : {lane.link, lane.listener, static_cast<std::uint64_t>(lane.kind)})
-    mixed = (mixed ^ mixed >> 32) * 0x9e3779b97f4a7c15 + part;
-  return mixed ^ mixed >> 32;
+SimNetwork::SimNetwork(SimExecutor& world, std::uint64_t seed) : world_(world), random_(seed), links_(world) {}
+
+void SimNetwork::block(const std::string& from, const std::string& to) {
+  if (blocked_.emplace(from, to).second) update_connections(&hardware(from));
 }
 
-SimNetwork::SimNetwork(SimExecutor& world, std::uint64_t seed) : world_(world), random_(seed) {}
+void SimNetwork::unblock(const std::string& from, const std::string& to) {
+  if (blocked_.erase({from, to}) > 0) update_connections(&hardware(from));
+}
 
 void SimNetwork::clear_faults() {
   blocked_.clear();
+  update_connections(nullptr);
   faults_.loss = 0;
   faults_.resent = 0;
   faults_.repeat = 0;
   faults_.late = 0;
+}
+
+void SimNetwork::set_default_speeds(SimLinks::Speed link, SimCpu::Speed cpu) {
+  default_link_ = link;
+  default_cpu_ = cpu;
+}
+
+std::uint64_t SimNetwork::bytes_on_wire() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, host] : hosts_) bytes += host.own_card.out.bytes;
+  return bytes;
+}
+
+void SimNetwork::Connection::close() const {
+  there->close();
+  back->close();
+}
+
+Bus::Traffic SimNetwork::Connection::traffic(std::uint64_t number, Duration ping) const {
+  const std::uint64_t left = there->received();
+  return {number, there->given(), there->given() - left, left, back->received(), back->quiet(ping)};
+}
+
+SimHost& SimNetwork::hardware(const std::string& host) {
+  return hosts_.try_emplace(host, world_, host, default_link_, default_cpu_).first->second;
+}
+
+SimNetwork::Connection SimNetwork::connect(const SimBus& dialler, const SimBus& listener) {
+  Connection connection{std::make_shared<SimStream>(world_, links_, dialler.hardware_, listener.hardware_),
+                        std::make_shared<SimStream>(world_, links_, listener.hardware_, dialler.hardware_)};
+  update(connection);
+  return connection;
+}
+
+void SimNetwork::update(Connection& connection) const {
+  using State = SimStream::State;
+  const State there = state_of(*connection.there), back = state_of(*connection.back);
+  if (there == State::open && back == State::open) connection.established = true;
+  connection.there->set_state(connection.established ? there : State::cut);
+  connection.back->set_state(connection.established ? back : State::cut);
+}
+
+void SimNetwork::update_connections(const SimHost* host) {
+  for (SimBus* bus : processes_) {
+    if (bus == nullptr) continue;
+    bus->for_each_connection([&](ProcessId, Connection& connection) {
+      if (host == nullptr || host == &bus->hardware_ || host == &connection.there->target()) update(connection);
+    });
+    for (auto& [address, link] : bus->data_links_) bus->watch_data_link(address, link);
+    for (const auto& [address, link] : bus->links_) {
+      if (link.connection.there->is_stalled() || link.connection.back->is_stalled()) bus->watch_silence(address);
+    }
+  }
+}
+
+SimStream::State SimNetwork::state_of(const SimStream& stream) const {
+  const SimHost &source = stream.source(), &target = stream.target();
+  if (!source.powered || !target.powered || is_blocked(source.name, target.name)) return SimStream::State::cut;
+  const bool paused = is_paused(crc32c(source.name)) || is_paused(crc32c(target.name));
+  return paused ? SimStream::State::paused : SimStream::State::open;
 }
 
 SimNetwork::ProcessId SimNetwork::add(SimBus* bus) {
@@ -45,10 +101,6 @@ void SimNetwork::remove(ProcessId process) {
     std::erase_if(*listeners, [process](const auto& at) { return at.second == process; });
   std::erase_if(subscriptions_,
                 [process](const Subscription& subscription) { return subscription.subscriber == process; });
-  std::erase_if(
-      lanes_, [process](const auto& lane) { return lane.first.dialler == process || lane.first.listener == process; });
-  std::erase_if(
-      slow_, [process](const auto& lane) { return lane.first.dialler == process || lane.first.listener == process; });
   for (SimBus* bus : processes_) {
     if (bus != nullptr) bus->on_target_ended(process);
   }
@@ -85,39 +137,6 @@ Duration SimNetwork::resends(Duration first, int packets) {
   return all;
 }
 
-Instant SimNetwork::pass(const Lane& lane, const std::string& from, const std::string& to, std::size_t size) {
-  if (size < kPackets) return world_.now();
-  // Connections share a card packet by packet: each message is on its way from the beginning.
-  Slow::Passage passage{world_.now(), world_.now(), size};
-  for (const auto& [host, out] : {std::pair(from, true), std::pair(to, false)}) {
-    auto rate = rates_.find(host);
-    if (rate == rates_.end()) continue;
-    Instant& free = cards_[{host, out}];
-    const Duration takes = Duration(1s) * static_cast<std::int64_t>(size) / static_cast<std::int64_t>(rate->second);
-    passage.end = free = std::max(passage.end, free) + takes;
-  }
-  if (passage.end == world_.now()) return passage.end;
-  Slow& slow = slow_[lane];
-  slow.given += size;
-  slow.free = passage.end;
-  slow.passing.push_back(passage);
-  return passage.end;
-}
-
-std::uint64_t SimNetwork::passed(const Lane& lane) {
-  Slow& slow = slow_.at(lane);
-  const Instant now = world_.now();
-  while (!slow.passing.empty() && slow.passing.front().end <= now) {
-    slow.passed += slow.passing.front().size;
-    slow.passing.pop_front();
-  }
-  if (slow.passing.empty() || slow.passing.front().begin >= now) return slow.passed;
-  const Slow::Passage& first = slow.passing.front();
-  const double share =
-      static_cast<double>((now - first.begin).count()) / static_cast<double>((first.end - first.begin).count());
-  return slow.passed + static_cast<std::uint64_t>(share * static_cast<double>(first.size));
-}
-
 void SimNetwork::give_up(const Lane& lane) {
   world_.after(kSilence, [this, lane] {
     SimBus* bus = find(lane.dialler);
@@ -137,6 +156,13 @@ void SimNetwork::pause(const std::string& host) {
       if (bus->host_ == host || link.target_host == host) bus->watch_silence(address);
     }
   }
+  update_connections(&hardware(host));
+}
+
+void SimNetwork::power_off(const std::string& host) {
+  hardware(host).powered = false;
+  update_connections(&hardware(host));
+  pause(host);
 }
 
 void SimNetwork::resume(const std::string& host) {
@@ -146,6 +172,8 @@ void SimNetwork::resume(const std::string& host) {
   world_.post([held = std::move(paused.mapped().held)] {
     for (const std::function<void()>& action : held) action();
   });
+  hardware(host).powered = true;
+  update_connections(&hardware(host));
 }
 
 bool SimNetwork::is_silent(const SimBus& one, const std::string& other) const {
@@ -161,10 +189,13 @@ void SimNetwork::on_host(std::uint32_t mark, std::function<void()> action) {
   }
 }
 
-std::size_t SimNetwork::carry(const Lane& lane, const SimBus& from, const SimBus& to, Frames frames, Arrive arrive) {
+std::size_t SimNetwork::carry(const Lane& lane, SimStream& stream, const SimBus& from, const SimBus& to, Frames frames,
+                              Arrive arrive) {
+  const std::size_t size = frames.size();
   if (is_blocked(from.host_, to.host_)) {
     ++counters_.blocked;
     trace(kBlocked, from, to, frames);
+    stream.skip(size);
     return 0;
   }
   Odds odds;
@@ -172,37 +203,39 @@ std::size_t SimNetwork::carry(const Lane& lane, const SimBus& from, const SimBus
   if ((faults_.loss > 0 && random_.chance(faults_.loss)) || (odds.loss > 0 && random_.chance(odds.loss))) {
     ++counters_.lost;
     trace(kLost, from, to, frames);
+    stream.skip(size);
     return 0;
   }
   // Both processes may have ended when it arrives.
   Delivery delivery{lane, from.host_hash_, to.host_hash_, std::move(frames), std::move(arrive)};
   if ((faults_.late > 0 && random_.chance(faults_.late)) || (odds.late > 0 && random_.chance(odds.late))) {
     ++counters_.late;
+    stream.skip(size);
     const auto most = static_cast<std::uint64_t>(faults_.late_max.count());
     world_.after(Duration(static_cast<std::int64_t>(random_.below(most))),
                  [this, delivery = std::move(delivery)]() mutable { deliver(std::move(delivery)); });
     return 1;
   }
-  Instant& last = lanes_[lane];
-  Instant when = std::max(world_.now() + delay() + odds.delay + resends(200ms, 1), last + 1ns);
-  if (faults_.resent > 0 && when - world_.now() > kSilence) {
+  const Duration latency = delay() + odds.delay + resends(200ms, 1);
+  if (faults_.resent > 0 && std::max(latency, stream.last_arrival() - world_.now()) > kSilence) {
     ++counters_.lost;
     mix(kLost);
-    mix(delivery.frames.size());
+    mix(size);
     give_up(lane);
+    stream.skip(size);
     return 0;
   }
-  if (!rates_.empty()) when = std::max(when, pass(lane, from.host_, to.host_, delivery.frames.size()) + delay());
-  last = when;
   const bool repeat =
       (faults_.repeat > 0 && random_.chance(faults_.repeat)) || (odds.repeat > 0 && random_.chance(odds.repeat));
   if (!repeat) {
-    world_.at(when, [this, delivery = std::move(delivery)]() mutable { deliver(std::move(delivery)); });
+    stream.send(size, latency, [this, delivery = std::move(delivery)]() mutable { deliver(std::move(delivery)); });
     return 1;
   }
   ++counters_.repeated;
-  world_.at(when + delay() * 4, [this, delivery]() mutable { deliver(std::move(delivery)); });
-  world_.at(when, [this, delivery = std::move(delivery)]() mutable { deliver(std::move(delivery)); });
+  stream.send(size, latency, [this, gap = delay() * 4, delivery = std::move(delivery)]() mutable {
+    world_.after(gap, [this, delivery]() mutable { deliver(std::move(delivery)); });
+    deliver(std::move(delivery));
+  });
   return 2;
 }
 
@@ -213,7 +246,7 @@ void SimNetwork::deliver(Delivery delivery) {
     bytes += delivery.frames.size();
     // The senders' queues limit the other lanes.
     const bool answers = delivery.lane.kind == Lane::Kind::back || delivery.lane.kind == Lane::Kind::events;
-    if (answers && bytes > kSocketBytes) {
+    if (answers && bytes > SimStream::kSocketBytes) {
       ++counters_.lost;
     } else {
       paused.held.emplace_back([this, delivery = std::move(delivery)]() mutable { deliver(std::move(delivery)); });
