@@ -47,8 +47,7 @@ void SimNetwork::Connection::close() const {
 }
 
 Bus::Traffic SimNetwork::Connection::traffic(std::uint64_t number, Duration ping) const {
-  const std::uint64_t left = there->received();
-  return {number, there->given(), there->given() - left, left, back->received(), back->quiet(ping)};
+  return {number, there->given(), there->waiting(), there->received(), back->received(), back->quiet(ping)};
 }
 
 SimHost& SimNetwork::hardware(const std::string& host) {

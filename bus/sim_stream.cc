@@ -29,12 +29,16 @@ void SimStream::send(std::size_t size, Duration latency, Callback deliver) {
   source_.cpu.handle(sending_, size, [self = shared_from_this()] { self->transmit(); });
 }
 
-void SimStream::skip(std::size_t size) { skipped_ += size; }
+void SimStream::skip(std::size_t size) {
+  skipped_ += size;
+  if (state_ == State::cut) skipped_while_cut_ += size;
+}
 
 void SimStream::set_state(State state) {
   if (state == state_) return;
   if (is_receiving()) last_received_ = world_.now();
   state_ = state;
+  skipped_while_cut_ = 0;
   if (state == State::open) {
     position_max_ = received_max_ = UINT64_MAX;
     silent_since_ = Instant::max();
@@ -66,7 +70,7 @@ std::uint64_t SimStream::received() const {
   std::uint64_t bytes = arrived_;
   if (!messages_.empty() && messages_.front().first_byte <= world_.now())
     bytes = std::min(links_.position(flow_), messages_.front().end - 1);
-  return std::max(received_at_close_, std::min(std::min(bytes, consumed_ + window_) + skipped_, received_max_));
+  return std::max(received_at_close_, std::min({bytes, consumed_ + window_, received_max_}));
 }
 
 Duration SimStream::quiet(Duration ping) const {

@@ -47,7 +47,8 @@ class SimStream : public std::enable_shared_from_this<SimStream> {
 
   // `deliver` is never called within this call.
   void send(std::size_t size, Duration latency, Callback deliver);
-  // Counts a message that a fault takes out of the stream.
+  // Counts a message that a fault takes out of the stream. It is never received, so that a link that drops large messages
+  // shows no progress, and it counts as waiting only while the stream is cut.
   void skip(std::size_t size);
   // No message arrives before the handshake has ended.
   void begin_at(Instant when) { begins_ = last_arrival_ = when; }
@@ -58,6 +59,7 @@ class SimStream : public std::enable_shared_from_this<SimStream> {
   bool crowded(Callback on_room);
 
   std::uint64_t given() const { return sent_ + skipped_; }
+  std::uint64_t waiting() const { return sent_ - received() + skipped_while_cut_; }
   // The bytes that have reached the receiver's kernel, including part of a message.
   std::uint64_t received() const;
   // Returns the time since bytes were last received, if the sender also pings at this interval.
@@ -97,7 +99,8 @@ class SimStream : public std::enable_shared_from_this<SimStream> {
   std::deque<Message> messages_;  // that have not arrived
   std::size_t transmitted_ = 0;   // how many of them have left the sender's CPU,
   std::size_t propagating_ = 0;   // and how many have passed the cards
-  std::uint64_t sent_ = 0, arrived_ = 0, consumed_ = 0, skipped_ = 0;
+  std::uint64_t sent_ = 0, arrived_ = 0, consumed_ = 0;
+  std::uint64_t skipped_ = 0, skipped_while_cut_ = 0;
   std::uint64_t received_at_close_ = 0;
   std::uint64_t window_ = kSocketBytes;  // holds at least one message
   State state_ = State::open;

@@ -185,6 +185,11 @@ TEST_P(SimTrafficTest, NothingMovesInABlockedDirection) {
   EXPECT_EQ(after_ten_megabytes().waiting, 10 * kMillion);
 }
 
+TEST_P(SimTrafficTest, LostMessagesAreNoProgress) {
+  network.set_faults({.loss = 1});
+  EXPECT_EQ(after_ten_megabytes().left, 100u);
+}
+
 TEST_P(SimTrafficTest, NothingMovesWithoutPower) {
   network.power_off("b");
   const Bus::Traffic traffic = after_ten_megabytes();
