@@ -178,7 +178,7 @@ Result<> SimBus::send_dialled(const Address& to, Frames frames, std::uint64_t nu
   if (target == nullptr) return {};  // it has just ended; on_link_lost() follows
   SimNetwork::Lane lane{process_, link.number, link.target, SimNetwork::Lane::Kind::there};
   link.on_the_way +=
-      network_.carry(lane, *link.connection.there, *this, *target, std::move(frames),
+      network_.carry(lane, link.connection, *this, *target, std::move(frames),
                      [&network = network_](const SimNetwork::Lane& there, Frames arrived) {
                        SimBus* sender = network.find(there.dialler);
                        auto* live = sender == nullptr ? nullptr : sender->link_by_number(there.link);
@@ -205,7 +205,7 @@ Result<> SimBus::send_routed(const std::string& route, Frames frames) {
     return fail(Code::unreachable, "{}: its key is not authorized", Peer::on(route).text());
   if (network_.is_silent(*this, dialler->host_)) dialler->watch_silence(link->first);
   SimNetwork::Lane lane{process, number, process_, SimNetwork::Lane::Kind::back};
-  network_.carry(lane, *link->second.connection.back, *this, *dialler, std::move(frames),
+  network_.carry(lane, link->second.connection, *this, *dialler, std::move(frames),
                  [&network = network_](const SimNetwork::Lane& back, Frames arrived) {
                    SimBus* bus = network.find(back.dialler);
                    const auto* live = bus == nullptr ? nullptr : bus->link_by_number(back.link);
@@ -396,7 +396,7 @@ Result<> SimBus::publish(std::string topic, Frames frames) {
     SimNetwork::Connection& connection = subscribers_[subscription.subscriber];
     if (!connection.there) connection = network_.connect(*this, *target);
     network_.carry(
-        lane, *connection.there, *this, *target, frames,
+        lane, connection, *this, *target, frames,
         [&network = network_, from = listening_.events, topic](const SimNetwork::Lane& events, Frames arrived) {
           SimBus* bus = network.find(events.listener);
           Receiver* receiver = bus == nullptr ? nullptr : bus->receiving(arrived.size());

@@ -97,6 +97,9 @@ class SimNetwork {
     double repeat = 0;
     double late = 0;
     Duration delay{};  // added for this message and for all later ones on its connection
+    // If the message is lost, TCP's retransmissions would be lost too. Later messages still arrive, but Bus::traffic()
+    // shows no progress on the connection for 6 s.
+    bool black_hole = false;
   };
   using MessageFaults = std::function<Odds(const std::string& from, const std::string& to, const Frames&)>;
   void set_message_faults(MessageFaults faults) { message_faults_ = std::move(faults); }
@@ -178,7 +181,7 @@ class SimNetwork {
   // Closes the connection after kSilence, as its dialler would.
   void give_up(const Lane& lane);
   // Sends one message, and decides whether it is lost or repeated, and when it arrives. Returns the number of arrivals.
-  std::size_t carry(const Lane& lane, SimStream& stream, const SimBus& from, const SimBus& to, Frames frames,
+  std::size_t carry(const Lane& lane, const Connection& connection, const SimBus& from, const SimBus& to, Frames frames,
                     Arrive arrive);
   void deliver(Delivery delivery);
   void trace(std::uint64_t what, const SimBus& from, const SimBus& to, const Frames& frames);

@@ -44,7 +44,7 @@ Result<> SimBus::send_pushed(const Address& to, Frames frames) {
     if (receiver != nullptr && bus->identify(arrived)) receiver->on_data(std::move(arrived));
   };
   const SimNetwork::Lane lane{process_, link.number, link.target, SimNetwork::Lane::Kind::data};
-  link.on_the_way += network_.carry(lane, *link.connection.there, *this, *target, std::move(frames), arrive);
+  link.on_the_way += network_.carry(lane, link.connection, *this, *target, std::move(frames), arrive);
   return {};
 }
 

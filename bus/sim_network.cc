@@ -188,8 +188,9 @@ void SimNetwork::on_host(std::uint32_t mark, std::function<void()> action) {
   }
 }
 
-std::size_t SimNetwork::carry(const Lane& lane, SimStream& stream, const SimBus& from, const SimBus& to, Frames frames,
-                              Arrive arrive) {
+std::size_t SimNetwork::carry(const Lane& lane, const Connection& connection, const SimBus& from, const SimBus& to,
+                              Frames frames, Arrive arrive) {
+  SimStream& stream = lane.kind == Lane::Kind::back ? *connection.back : *connection.there;
   const std::size_t size = frames.size();
   if (is_blocked(from.host_, to.host_)) {
     ++counters_.blocked;
@@ -202,6 +203,10 @@ std::size_t SimNetwork::carry(const Lane& lane, SimStream& stream, const SimBus&
   if ((faults_.loss > 0 && random_.chance(faults_.loss)) || (odds.loss > 0 && random_.chance(odds.loss))) {
     ++counters_.lost;
     trace(kLost, from, to, frames);
+    if (odds.black_hole) {
+      connection.there->freeze_counts(world_.now() + kSilence);
+      connection.back->freeze_counts(world_.now() + kSilence);
+    }
     stream.skip(size);
     return 0;
   }

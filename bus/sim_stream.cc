@@ -34,6 +34,11 @@ void SimStream::skip(std::size_t size) {
   if (state_ == State::cut) skipped_while_cut_ += size;
 }
 
+void SimStream::freeze_counts(Instant until) {
+  received_at_freeze_ = received();
+  frozen_until_ = until;
+}
+
 void SimStream::set_state(State state) {
   if (state == state_) return;
   if (is_receiving()) last_received_ = world_.now();
@@ -67,6 +72,7 @@ bool SimStream::crowded(Callback on_room) {
 }
 
 std::uint64_t SimStream::received() const {
+  if (world_.now() < frozen_until_) return received_at_freeze_;
   std::uint64_t bytes = arrived_;
   if (!messages_.empty() && messages_.front().first_byte <= world_.now())
     bytes = std::min(links_.position(flow_), messages_.front().end - 1);

@@ -50,6 +50,8 @@ class SimStream : public std::enable_shared_from_this<SimStream> {
   // Counts a message that a fault takes out of the stream. It is never received, so that a link that drops large messages
   // shows no progress, and it counts as waiting only while the stream is cut.
   void skip(std::size_t size);
+  // received() keeps its present value until then, although messages still arrive.
+  void freeze_counts(Instant until);
   // No message arrives before the handshake has ended.
   void begin_at(Instant when) { begins_ = last_arrival_ = when; }
   void set_state(State state);
@@ -101,12 +103,12 @@ class SimStream : public std::enable_shared_from_this<SimStream> {
   std::size_t propagating_ = 0;   // and how many have passed the cards
   std::uint64_t sent_ = 0, arrived_ = 0, consumed_ = 0;
   std::uint64_t skipped_ = 0, skipped_while_cut_ = 0;
-  std::uint64_t received_at_close_ = 0;
+  std::uint64_t received_at_close_ = 0, received_at_freeze_ = 0;
   std::uint64_t window_ = kSocketBytes;  // holds at least one message
   State state_ = State::open;
   std::uint64_t position_max_ = UINT64_MAX, received_max_ = UINT64_MAX;  // while it is not open
   const Instant opened_;
-  Instant begins_{}, last_arrival_{}, last_received_{};
+  Instant begins_{}, last_arrival_{}, last_received_{}, frozen_until_{};
   Instant silent_since_ = Instant::max();
   Callback on_room_;
 };

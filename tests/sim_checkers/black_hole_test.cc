@@ -21,7 +21,7 @@ struct BlackHole : ClusterTest {
     network.set_message_faults([one, other](const std::string& from, const std::string& to, const bus::Frames& frames) {
       const auto is = [](const std::string& host, const std::string& name) { return name.empty() || host == name; };
       const bool there = (is(from, one) && is(to, other)) || (is(from, other) && is(to, one));
-      return bus::SimNetwork::Odds{.loss = there && frames.size() > kPasses ? 1.0 : 0.0};
+      return bus::SimNetwork::Odds{.loss = there && frames.size() > kPasses ? 1.0 : 0.0, .black_hole = true};
     });
   }
   // Writes files of 100 KiB, one after the other.
