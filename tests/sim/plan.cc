@@ -27,6 +27,20 @@ void choose_masters(Plan& plan, int masters, bool may_replace, bool always) {
   if (may_replace && plan.masters == kMastersMax && (replace || always)) plan.faults.insert("replace_master");
 }
 
+// The shorter times that a seed can choose are below the defaults, and are meant for fast hardware.
+void use_default_times(Plan& plan) {
+  plan.lease = 60s;
+  plan.heartbeat = plan.data_wait = 1s;
+  plan.deadline = 30s;
+}
+
+void choose_capacity(Plan& plan, bool may_be_tight) {
+  Random random(plan.seed ^ 0xca9ac1775eed0001);
+  const bool tight = random.below(5) == 0 && may_be_tight;
+  plan.capacity = tight ? tight_capacity(random) : generous_capacity(random);
+  if (tight) use_default_times(plan);
+}
+
 }  // namespace
 
 Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults, bool exactly, std::string mutant,
@@ -117,6 +131,7 @@ void choose_deployment(Plan& plan, const Deployment& fixed) {
   // A master that is still joining cannot prove its identity, so a client that knows no other master fails.
   if (plan.keys && plan.has("replace_master")) plan.one_address = false;
   plan.limited_client = random.chance(0.5) && plan.keys;
+  if (fixed.finite) choose_capacity(plan, fixed.slow.value_or(true));
   if (!fixed.slow.value_or(random.chance(plan.site ? 0.4 : 0.25))) return;
   const auto up_to = [&random](Duration most) {
     const auto count = static_cast<double>(most.count());
@@ -125,10 +140,7 @@ void choose_deployment(Plan& plan, const Deployment& fixed) {
   const std::uint64_t slow_parts = random.below(3);
   if (slow_parts != 0) plan.sync = up_to(500ms);
   if (slow_parts != 1) plan.round_trip = up_to(600ms);
-  // The shorter times that a seed can choose are below the defaults, and are meant for fast hardware.
-  plan.lease = 60s;
-  plan.heartbeat = plan.data_wait = 1s;
-  plan.deadline = 30s;
+  use_default_times(plan);
 }
 
 Result<std::set<std::string>> parse_faults(const std::string& text) {
@@ -147,8 +159,8 @@ Result<std::set<std::string>> parse_faults(const std::string& text) {
 }
 
 std::string Plan::text() const {
-  const std::string deployment =
-      fmt::format("{}, syncs {} ms, round trips {} ms", keys ? "keys" : "no keys", to_ms(sync), to_ms(round_trip));
+  const std::string deployment = fmt::format("{}, syncs {} ms, round trips {} ms, {}", keys ? "keys" : "no keys",
+                                             to_ms(sync), to_ms(round_trip), capacity.text());
   if (site) return fmt::format("seed {}: site, {}{}", seed, deployment, mutant.empty() ? "" : "; mutant " + mutant);
   std::string out = fmt::format(
       "seed {}: faults [{}] every {:.1f} s down {:.1f} s loss {:.4f} repeat {:.4f} late {:.5f}/{:.4f} slow {:.3f} "

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "tests/sim/cluster/capacity.h"
 
 namespace gfs::sim {
 
@@ -46,11 +47,14 @@ struct Plan {
   bool mirror = false;               // the mirror simulation runs (mirror/mirror_run.h)
   bool mount = false;                // the mount simulation runs (mount/mount_run.h)
   bool guarantees = false;           // the guarantees simulation runs (guarantees/guarantees_run.h)
+  bool load = false;                 // the load simulation runs (load/load_run.h), and takes `procedures` as its traits
   std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
   bool keys = false;
-  bool limited_client = false;  // the key of the last client is restricted to the directory of the data files
-  Duration sync{};              // the longest sync on slow disks; 0: the disks are fast
-  Duration round_trip{};        // the longest round trip on a slow network; 0: the network is fast
+  bool limited_client = false;    // the key of the last client is restricted to the directory of the data files
+  Duration sync{};                // the longest sync on slow disks; 0: the disks are fast
+  Duration round_trip{};          // the longest round trip on a slow network; 0: the network is fast
+  Capacity capacity;              // of every machine
+  bool default_settings = false;  // of the settings below, the daemons get only staging_max and log_reserve
   int masters = 1;
   bool one_address = false;  // clients and chunkservers are told the first master only
   int chunkservers = kChunkservers;
@@ -133,6 +137,7 @@ Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults,
 // The parts of a deployment that options can fix. The seed chooses those that are empty.
 struct Deployment {
   std::optional<bool> site, keys, slow;
+  bool finite = false;  // the seed draws a capacity, which is never tight if `slow` is false
 };
 // Chooses between the two simulations, keys and hardware. Without it, a plan has no keys and fast hardware.
 void choose_deployment(Plan& plan, const Deployment& fixed);

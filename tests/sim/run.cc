@@ -270,6 +270,7 @@ RunResult run(const Plan& plan) {
   SimExecutor world;
   bus::SimNetwork network(world, plan.seed * 31 + 17);
   network.set_faults(healthy_network(plan));
+  network.set_default_speeds(plan.capacity.link, plan.capacity.cpu);
   Shared shared(plan);
   SerialChecker serials(shared.history);
   PrimaryChecker primaries(shared.history);

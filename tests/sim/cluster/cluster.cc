@@ -24,6 +24,39 @@ void set_on_acknowledged(Settings& settings, Hook hook) {
   if constexpr (requires { settings.on_acknowledged; }) settings.on_acknowledged = std::move(hook);
 }
 
+void apply_plan(const Plan& plan, master::Settings& settings) {
+  settings.log_segment = plan.log_segment;
+  settings.checkpoint_after = plan.checkpoint_after;
+  settings.trash = plan.trash;
+  if (plan.events_kept > 0) settings.events_kept = settings.events_kept_for_cursors = plan.events_kept;
+  settings.chunk_size = plan.chunk_size;
+  settings.cut_max = plan.cut_max;
+  settings.snapshot_step = plan.snapshot_step;
+  settings.let_go_every = 3s;
+  settings.collect_after = plan.collect_after;
+  settings.lease = plan.lease;
+  settings.heartbeat = plan.heartbeat;
+  settings.suspect_after = plan.heartbeat * 3;
+  settings.lost_after = plan.heartbeat * 10;
+  // Short, so that repairs happen during the faults.
+  settings.repair_after = plan.heartbeat * 2;
+  settings.repair_after_leaving = plan.heartbeat * 10;
+  settings.mass_loss_pause = plan.heartbeat * 15;
+}
+
+void apply_plan(const Plan& plan, int number, chunkserver::Settings& settings) {
+  settings.rack = "r" + std::to_string(number % plan.racks);
+  settings.chunk_size = plan.chunk_size;
+  settings.journal_segment = plan.journal_segment;
+  settings.data_wait = plan.data_wait;
+  settings.quarantine_time = plan.quarantine_time;
+  settings.collect_limit = plan.collect_limit;
+  settings.scrub_pass = plan.has("disk") ? 30s : 0s;
+  settings.disk_errors_max = 0;                        // injected read errors must not retire the disk
+  if (plan.seed % 4 != 0) settings.direct_io_min = 1;  // the workloads have few large aligned writes
+  if (plan.seed % 2 == 0) settings.commit_marks = 2;   // then they are forgotten all the time
+}
+
 }  // namespace
 
 std::string master_host(int number) { return number == 0 ? "master" : "master" + std::to_string(number); }
@@ -86,6 +119,7 @@ Cluster::Cluster(SimExecutor& world, bus::SimNetwork& network, const Plan& plan)
     machine.clock = clock_of(plan, machine.host);
     machine.disk = std::make_unique<SimDisk>(world, plan.seed * 1000003 + 2 + static_cast<std::uint64_t>(i));
     machine.disk->set_faults(healthy_disk(plan));
+    machine.disk->device().set_speed(plan.capacity.disk);
     if (plan.disk_capacity > 0) machine.disk->set_capacity(plan.disk_capacity);
     servers_.push_back(std::move(machine));
   }
@@ -99,6 +133,7 @@ Cluster::~Cluster() {
 void Cluster::give_disk(Machine& machine, std::uint64_t seed) {
   machine.disk = std::make_unique<SimDisk>(world_, plan_.seed * 1000003 + seed);
   machine.disk->set_faults({.latency_max = plan_.master_disk, .sync_max = plan_.sync});
+  machine.disk->device().set_speed(plan_.capacity.disk);
   machine.log = std::make_unique<KeptLog>(*machine.disk);
   ++machine.disks;
 }
@@ -177,24 +212,8 @@ void Cluster::run_master(int number) {
                  machine.keys);
     life.keys->configure(settings);
   }
-  settings.log_segment = plan_.log_segment;
-  settings.checkpoint_after = plan_.checkpoint_after;
-  settings.trash = plan_.trash;
-  if (plan_.events_kept > 0) settings.events_kept = settings.events_kept_for_cursors = plan_.events_kept;
   settings.log_reserve = plan_.log_reserve;
-  settings.chunk_size = plan_.chunk_size;
-  settings.cut_max = plan_.cut_max;
-  settings.snapshot_step = plan_.snapshot_step;
-  settings.let_go_every = 3s;
-  settings.collect_after = plan_.collect_after;
-  settings.lease = plan_.lease;
-  settings.heartbeat = plan_.heartbeat;
-  settings.suspect_after = plan_.heartbeat * 3;
-  settings.lost_after = plan_.heartbeat * 10;
-  // Short, so that repairs happen during the faults.
-  settings.repair_after = plan_.heartbeat * 2;
-  settings.repair_after_leaving = plan_.heartbeat * 10;
-  settings.mass_loss_pause = plan_.heartbeat * 15;
+  if (!plan_.default_settings) apply_plan(plan_, settings);
   if (number == 0) settings.adopt_epoch = std::exchange(adopt_epoch, std::nullopt);
   settings.on_server_state = on_server_state;
   settings.on_lead = [this, machine = fmt::format("{} with disk {}", machine.host, machine.disks)](std::uint64_t term) {
@@ -245,17 +264,12 @@ void Cluster::run_chunkserver(int number) {
   settings.listen.control = "tcp://" + host + ":7510";
   settings.listen.data = "tcp://" + host + ":7511";
   settings.gossip = *bus::gossip_at(settings.listen.control);
-  settings.rack = "r" + std::to_string(number % plan_.racks);
-  settings.chunk_size = plan_.chunk_size;
-  settings.journal_segment = plan_.journal_segment;
   settings.staging_max = plan_.staging_max;
-  settings.data_wait = plan_.data_wait;
-  settings.quarantine_time = plan_.quarantine_time;
-  settings.collect_limit = plan_.collect_limit;
-  settings.scrub_pass = plan_.has("disk") ? 30s : 0s;
-  settings.disk_errors_max = 0;                         // injected read errors must not retire the disk
-  if (plan_.seed % 4 != 0) settings.direct_io_min = 1;  // the workloads have few large aligned writes
-  if (plan_.seed % 2 == 0) settings.commit_marks = 2;   // then they are forgotten all the time
+  if (plan_.default_settings) {
+    settings.name = machine.host;
+  } else {
+    apply_plan(plan_, number, settings);
+  }
   settings.on_collected = [this](ServerId server, ChunkHandle handle, Version version, bool orphan,
                                  std::uint64_t index) {
     if (on_collected) on_collected(server, handle, version, orphan, index);

@@ -58,6 +58,8 @@ Daemon::Daemon(Site& site, Machine& machine, bus::Role role, std::string name)
       random_(site.plan().seed * 1000003 + crc32c(name_)),
       disk_(site.world(), random_.next()) {
   disk_.set_faults(healthy_disk(site.plan()));
+  if (Daemon* neighbour = is_master() ? machine.server : machine.master) disk_.share_device(neighbour->disk_);
+  disk_.device().set_speed(site.plan().capacity.disk);
 }
 
 Daemon::~Daemon() = default;

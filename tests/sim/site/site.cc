@@ -42,10 +42,13 @@ std::vector<Daemon*> Machine::daemons() const {
 Site::Site(SimExecutor& world, bus::SimNetwork& network, const Plan& plan)
     : world_(world), network_(network), plan_(plan) {}
 
-std::string Site::next_name() { return fmt::format("pi{}", ++names_); }
+void Site::give_name(Machine& machine) {
+  machine.name = fmt::format("pi{}", ++names_);
+  network_.share_link(machine.host(bus::kMaster), machine.host(bus::kChunkserver));
+}
 
 Machine& Site::add_machine() {
-  machines_.emplace_back().name = next_name();
+  give_name(machines_.emplace_back());
   return machines_.back();
 }
 
@@ -67,7 +70,7 @@ void Site::power_off(Machine& machine) {
 // A connection to a paused host hangs only if a process listens there.
 void Site::silence(Machine& machine) {
   for (const bus::Role role : {bus::kMaster, bus::kChunkserver}) {
-    network_.pause(machine.host(role));
+    network_.power_off(machine.host(role));
     for (int port = first_port(role); port < first_port(role) + kPortsOfDaemon; ++port) {
       auto listener = std::make_unique<bus::SimBus>(network_, world_, machine.host(role));
       if (listener->listen({fmt::format("tcp://{}:{}", machine.name, port), {}, {}}))
@@ -95,7 +98,8 @@ void Site::renumber(Machine& machine) {
   }
   silence(machine);
   std::ranges::move(std::exchange(machine.silent_ports, {}), std::back_inserter(abandoned_ports_));
-  const std::string before = std::exchange(machine.name, next_name());
+  const std::string before = machine.name;
+  give_name(machine);
   note(fmt::format("{} is {} now", before, machine.name));
 }
 

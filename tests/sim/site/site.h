@@ -77,7 +77,7 @@ class Site {
   std::string procedure = "setup";  // that the operator is performing
 
  private:
-  std::string next_name();
+  void give_name(Machine& machine);
   void silence(Machine& machine);
 
   SimExecutor& world_;

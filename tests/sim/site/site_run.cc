@@ -68,6 +68,7 @@ RunResult run_site(const Plan& plan) {
   SimExecutor world;
   bus::SimNetwork network(world, plan.seed * 31 + 17);
   network.set_faults(healthy_network(plan));
+  network.set_default_speeds(plan.capacity.link, plan.capacity.cpu);
   Site site(world, network, plan);
   Users users(site);
   Operator op(site, users);
