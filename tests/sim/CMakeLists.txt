@@ -40,6 +40,9 @@ set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)
 add_test(NAME sim_guarantees COMMAND gfs-sim --guarantees --seed 1 --seeds 12 --minutes 1)
 set_tests_properties(sim_guarantees PROPERTIES TIMEOUT 600)
 
+add_test(NAME sim_load COMMAND gfs-sim --load --seed 1 --seeds 10)
+set_tests_properties(sim_load PROPERTIES TIMEOUT 600)
+
 # Races that ordinary seeds rarely reach. The settings of their mutants provoke them.
 foreach(mutant mount_opens_replaced_file mount_read_outlasts_lease)
   add_test(NAME sim_without_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --minutes 1 --mutant ${mutant} --control)

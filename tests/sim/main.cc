@@ -6,11 +6,13 @@
 //   gfs-sim --mirror --seed N --minutes M [--seeds K] [--jobs J] [--keys on|off] [--probes] [--verbose]
 //   gfs-sim --mount --seed N --minutes M [the same options as the first form, except --masters]
 //   gfs-sim --guarantees --seed N --minutes M [the same options as the first form, except --faults and --masters]
+//   gfs-sim --load [--traits LIST] --seed N [--seeds K] [--jobs J] [--keys on|off] [--mutant NAME] [--verbose]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
 //   gfs-sim --scenario rack|newcomer|drain|gray --seed N [--seeds K]        (--story is the same)
 //   gfs-sim --list-mutants
 //
-// Exit codes: 0 clean; 1 a checker failed (stderr has its name and the replay command; no later seed runs); 2 usage.
+// Exit codes: 0 clean; 1 a checker failed (stderr has its name and the replay command; no later seed runs, except with
+// --keep-going); 2 usage.
 // The last line of stdout is "trace hash <16 hex digits>", of the last seed that ran.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -25,6 +27,8 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "tests/sim/guarantees/guarantees_run.h"
+#include "tests/sim/load/load_plan.h"
+#include "tests/sim/load/load_run.h"
 #include "tests/sim/mirror/mirror_run.h"
 #include "tests/sim/mount/mount_run.h"
 #include "tests/sim/mutants.h"
@@ -51,6 +55,9 @@ struct Options {
   bool mirror = false;
   bool mount = false;
   bool guarantees = false;
+  bool load = false;
+  std::vector<std::string> traits;
+  bool keep_going = false;
   std::vector<std::string> procedures;
   bool aging = false;
   bool objects = false;
@@ -76,6 +83,8 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   }
   std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : options.mount ? " --mount" : "";
   if (options.guarantees) deployment = " --guarantees";
+  if (options.load) deployment = " --load";
+  if (!options.traits.empty()) deployment += fmt::format(" --traits {}", fmt::join(options.traits, ","));
   if (options.aging) deployment += " --aging";
   if (options.objects) deployment += " --objects";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
@@ -108,6 +117,8 @@ gfs::sim::Deployment deployment_of(const Options& options) {
   if (options.site || !options.faults.empty() || options.masters != 0) fixed.site = options.site;
   if (options.mount) fixed.site = false;
   if (options.guarantees) fixed.site = true;
+  if (options.load) fixed.keys = true;
+  fixed.finite = options.mutant.empty() && !options.mirror && !options.mount && !options.guarantees;
   if (!options.keys.empty()) fixed.keys = options.keys == "on";
   if (!options.hardware.empty()) fixed.slow = options.hardware == "slow";
   return fixed;
@@ -124,14 +135,17 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   plan.mirror = options.mirror;
   plan.mount = options.mount;
   plan.guarantees = options.guarantees;
+  plan.load = options.load;
   if (options.aging) plan.procedures = {"aging"};
   if (options.objects) plan.procedures = {"objects"};
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
+  if (!options.traits.empty()) plan.procedures = {options.traits.begin(), options.traits.end()};
   if (options.control) plan.mutant.clear();
-  if (options.verbose && !plan.mirror && !plan.mount) fmt::print(stderr, "{}\n", plan.text());
-  gfs::sim::RunResult run = plan.mirror       ? gfs::sim::run_mirror(plan)
+  if (options.verbose && !plan.mirror && !plan.mount && !plan.load) fmt::print(stderr, "{}\n", plan.text());
+  gfs::sim::RunResult run = plan.load         ? gfs::sim::run_load(plan)
+                            : plan.mirror     ? gfs::sim::run_mirror(plan)
                             : plan.mount      ? gfs::sim::run_mount(plan)
                             : plan.guarantees ? gfs::sim::guarantees::run(plan)
                             : plan.site       ? gfs::sim::run_site(plan)
@@ -182,7 +196,8 @@ int run_all(const Options& options, const std::set<std::string>& faults, bool ex
     ++failed;
     for (const std::string& violation : result.violations) fmt::print(stderr, "checker {}\n", violation);
     fmt::print(stderr, "{}", replay_of(options, result.seed));
-    return options.liveness;  // its figures need all seeds
+    if (result.violations.front().starts_with("crash:")) return false;  // the rest of its batch is lost
+    return options.keep_going || options.liveness;                      // the figures of liveness need all seeds
   };
   gfs::sim::run_seeds(options.seeds, run, report);
   const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
@@ -235,6 +250,13 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember({"on", "off"}));
   app.add_option("--hardware", options.hardware, "The speed of disks and network; by default each seed chooses")
       ->check(CLI::IsMember({"fast", "slow"}));
+  app.add_flag("--load", options.load, "Run only the load simulation: clients overload a cluster that has no faults")
+      ->excludes("--site", "--mirror", "--mount", "--guarantees", "--faults", "--masters", "--hardware");
+  app.add_option("--traits", options.traits, "With --load: the hardware and workloads that the seed chooses from")
+      ->delimiter(',')
+      ->check(CLI::IsMember(gfs::sim::load_traits()))
+      ->needs("--load");
+  app.add_flag("--keep-going", options.keep_going, "Continue after a seed that fails a checker");
   app.add_option("--mutant", options.mutant, "A deliberate bug to switch on")->check([](const std::string& name) {
     return gfs::sim::find_mutant(name) != nullptr ? "" : name + " is not one of --list-mutants";
   });
