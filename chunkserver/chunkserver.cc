@@ -62,6 +62,7 @@ struct ChunkServer::Parts {
     Replica replica;
     PushService pushes;
     PrimaryOrder order;
+    ReservationService reservations;
     WriteService writes;
     AppendService appends;
     WrittenReports written;
@@ -172,8 +173,9 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
              }),
       order(parts.endpoint, parts.store, parts.staging, pushes, replica, session, heartbeats, identity.server,
             parts.write_settings()),
-      writes(parts.endpoint, parts.store, pushes, order),
-      appends(parts.endpoint, parts.store, pushes, order, heartbeats),
+      reservations(parts.executor, parts.staging, pushes, order),
+      writes(parts.endpoint, parts.store, pushes, reservations, order),
+      appends(parts.endpoint, parts.store, pushes, reservations, order, heartbeats),
       written(parts.executor, order, heartbeats),
       copies(parts.endpoint, parts.store, heartbeats, pace),
       configures(parts.endpoint, parts.store, replica, copies, order, identity.server),
@@ -248,6 +250,7 @@ Task<> ChunkServer::Parts::start() {
   tasks.spawn(services->quarantine.run());
   tasks.spawn(services->scrubber.run());
   tasks.spawn(services->repairer.run());
+  tasks.spawn(services->link_tests.run());
   tasks.spawn(services->written.run());
 }
 
@@ -304,6 +307,8 @@ void ChunkServer::Parts::serve(ServerId self) {
                                to.heartbeats.master_says());
     });
   }
+  to.scrubber.is_mutating =
+      to.inspections.is_mutating = [&to](ChunkHandle handle) { return to.order.is_mutating(handle); };
   to.heartbeats.delays = [&to] { return to.order.delays().take(); };
   // Every other wait of a handler has a timeout of its own.
   endpoint.set_progress_check(
@@ -325,6 +330,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   to.node.serve();
   endpoint.serve<&Scrubber::status>(to.scrubber);
   endpoint.serve<&Scrubber::control>(to.scrubber);
+  endpoint.serve<&ReservationService::reserve>(to.reservations);
   endpoint.serve<&WriteService::write>(to.writes);
   endpoint.serve<&WriteService::sync>(to.writes);
   endpoint.serve<&WriteService::add_to_pack>(to.writes);

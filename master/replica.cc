@@ -239,7 +239,8 @@ Task<> Replica::recover() {
                                        settings.election_timeout_max,
                                        settings.suspect_after + settings.heartbeat,
                                        settings.measure_heap};
-  const RaftDriver::Parts parts{endpoint, votes, log, state, recent, *entries, checkpoints, events, environment.disk};
+  const RaftDriver::Parts parts{endpoint,         votes,     log, state, recent, *entries, checkpoints, events,
+                                environment.disk, disk_watch};
   group = std::make_unique<RaftDriver>(parts, for_group, callbacks, place, std::move(rest));
 }
 

@@ -44,6 +44,7 @@ class PushTracker {
   void note_moving(RequestId id);
 
   State state(RequestId id) const;
+  bool any_moving() const { return !moving_.empty(); }
   // Whether this fragment is known to be waiting for a connection that moves.
   bool is_sending(const Address& to, const Push& push) const;
 

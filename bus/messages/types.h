@@ -17,7 +17,7 @@ namespace gfs::bus {
 // A request that waits for bulk data or for a chunkserver's disk declares one of these as `longest`. Its deadline then
 // limits only the time without progress (CallOptions::longest).
 inline constexpr Duration kLongestCall = 10min;
-inline constexpr Duration kLongestCopy = 1h;  // a whole chunk may be copied first
+inline constexpr Duration kLongestCopy = 1h;  // a whole chunk, or as much of other data, may be sent first
 
 // Where a node can be dialled: "tcp://host:port", "ipc://path" or "inproc://name".
 using Address = std::string;

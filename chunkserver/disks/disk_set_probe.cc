@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "chunkserver/disks/disk_set.h"
 
@@ -199,9 +200,9 @@ bool DiskSet::update_hung() {
 }
 
 Task<> DiskSet::measure_space() {
+  const Instant until = executor_.now() + (MUTANT("heartbeat_waits_for_disk") ? 1h : kMeasureWait);
   Task<> measuring = measuring_.join(0, measure_first()).landing;
-  Result<> measured =
-      co_await with_deadline(executor_, executor_.now() + kMeasureWait, "", std::move(measuring)).outcome();
+  Result<> measured = co_await with_deadline(executor_, until, "", std::move(measuring)).outcome();
   if (!measured && measured.error().code != Code::deadline) co_await std::move(measured);
 }
 

@@ -306,7 +306,6 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   ask.quarantined_since_ms = disks_.quarantined().oldest();
   ask.paces = latencies_.medians(endpoint_.executor().now());
   ask.progress = disks_.progress();
-  if (delays) ask.delays = delays();
   const DiskSet::Strain strain = disks_.strain();
   ask.disk_us = to_us(strain.latency);
   ask.disk_impaired = strain.impaired;
@@ -324,6 +323,7 @@ Task<bool> HeartbeatLoop::beat() {
   last_beat_ = endpoint_.executor().now();
   (void)co_await disks_.measure_space().outcome();  // on failure the old figures stay
   bus::Heartbeat ask = heartbeat();
+  if (delays) ask.delays = delays();
   bus::CallOptions options;
   options.deadline = std::max(interval_, beat_time_.get());  // one lost heartbeat must not make the next one late
   const Instant sent = endpoint_.executor().now();

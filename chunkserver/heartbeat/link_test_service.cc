@@ -13,17 +13,27 @@ constexpr std::uint64_t kLinkTestBytes = 2 << 20;  // ... this much has moved so
 constexpr std::uint32_t kFirstExchange = 8 << 10;
 constexpr Duration kExchangeQueueing = 50ms;  // exchanges grow until they take this much longer than the quickest
 constexpr int kExchangesPerPeer = 2;
+constexpr Duration kTrafficPeriod = 15s;  // the bus counts only whole messages, and one can take seconds
 
 Bytes filler(std::uint32_t size) { return Bytes::of(std::string(size, '\0')); }
 
 }  // namespace
 
-struct LinkTestService::Run {
+struct LinkTestService::Test {
   Direction direction;
-  bus::BusCounters before;
-  std::uint64_t in_flight = 0;
+  std::uint64_t bytes = 0;
   Promise<void> ended = {};
 };
+
+Task<> LinkTestService::run() {
+  while (true) {
+    const bus::BusCounters before = endpoint_.bus().counters();
+    co_await endpoint_.executor().sleep(kTrafficPeriod);
+    const bus::BusCounters after = endpoint_.bus().counters();
+    recent_rate_ = std::max(after.bytes_sent - before.bytes_sent, after.bytes_received - before.bytes_received) /
+                   (kTrafficPeriod / 1s);
+  }
+}
 
 Task<bus::TestLink::Reply> LinkTestService::test(bus::TestLink ask, bus::Caller) {
   if (ask.peers.size() != 2) co_await fail(Code::invalid_argument, "a link test with {} peers", ask.peers.size());
@@ -31,7 +41,7 @@ Task<bus::TestLink::Reply> LinkTestService::test(bus::TestLink ask, bus::Caller)
   for (const bus::Member& peer : ask.peers) (void)co_await exchange_with(peer, Direction::in, 0);
   const std::uint64_t in = co_await measure(ask.peers, Direction::in);
   const std::uint64_t out = co_await measure(ask.peers, Direction::out);
-  co_return bus::TestLink::Reply{std::min(in, out)};
+  co_return bus::TestLink::Reply{std::max(std::min(in, out), recent_rate_)};
 }
 
 Task<bus::ExchangeBytes::Reply> LinkTestService::exchange(bus::ExchangeBytes ask, bus::Caller) {
@@ -42,25 +52,24 @@ Task<bus::ExchangeBytes::Reply> LinkTestService::exchange(bus::ExchangeBytes ask
 Task<std::uint64_t> LinkTestService::measure(std::vector<bus::Member> peers, Direction direction) {
   Executor& executor = endpoint_.executor();
   const Instant begun = executor.now();
-  Run run{direction, endpoint_.bus().counters()};
-  Future<void> ended = run.ended.future();
-  const ScopedTimer timer(executor, begun + kLinkTestTime, [&run] { run.ended.set({}); });
+  Test test{direction};
+  Future<void> ended = test.ended.future();
+  const ScopedTimer timer(executor, begun + kLinkTestTime, [&test] { test.ended.set({}); });
   TaskGroup group;
   for (const bus::Member& peer : peers) {
     for (int i = 0; i < kExchangesPerPeer; ++i)
-      group.spawn(fill(&run, peer), [&run](Result<> filled) { run.ended.set(std::move(filled)); });
+      group.spawn(fill(&test, peer), [&test](Result<> filled) { test.ended.set(std::move(filled)); });
   }
   co_await std::move(ended);
-  co_return carried(run) * 1'000'000 / std::max<std::uint64_t>(to_us(executor.now() - begun), 1);
+  co_return test.bytes * 1'000'000 / std::max<std::uint64_t>(to_us(executor.now() - begun), 1);
 }
 
-Task<> LinkTestService::fill(Run* run, bus::Member peer) {
+Task<> LinkTestService::fill(Test* test, bus::Member peer) {
   Duration quickest = kLinkTestTime;
-  for (std::uint32_t size = kFirstExchange; carried(*run) < kLinkTestBytes;) {
+  for (std::uint32_t size = kFirstExchange; test->bytes < kLinkTestBytes;) {
     const Instant sent = endpoint_.executor().now();
-    run->in_flight += size;
-    (void)co_await exchange_with(peer, run->direction, size);
-    run->in_flight -= size;
+    (void)co_await exchange_with(peer, test->direction, size);
+    test->bytes += size;
     const Duration took = endpoint_.executor().now() - sent;
     quickest = std::min(quickest, took);
     if (took < quickest + kExchangeQueueing) size = std::min(2 * size, bus::ExchangeBytes::kSizeMax);
@@ -72,14 +81,6 @@ Task<bus::ExchangeBytes::Reply> LinkTestService::exchange_with(const bus::Member
   bus::ExchangeBytes ask =
       direction == Direction::in ? bus::ExchangeBytes{size, {}} : bus::ExchangeBytes{0, filler(size)};
   return endpoint_.call(bus::Peer::at(peer.control), std::move(ask), {.receiver = peer.server});
-}
-
-// The bus counts a message as sent when it is queued.
-std::uint64_t LinkTestService::carried(const Run& run) const {
-  const bus::BusCounters now = endpoint_.bus().counters();
-  if (run.direction == Direction::in) return now.bytes_received - run.before.bytes_received;
-  const std::uint64_t sent = now.bytes_sent - run.before.bytes_sent;
-  return sent - std::min(sent, run.in_flight);
 }
 
 }  // namespace gfs::chunkserver

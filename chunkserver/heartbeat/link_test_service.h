@@ -1,7 +1,7 @@
 // LinkTestService: measures this server's network link when the master suspects it.
 //
 // The server fills its link in one direction and then in the other, with two peers at a time so that one slow peer does
-// not matter. All of its traffic counts, so a link that is busy measures as fast as an idle one.
+// not matter. A busy link leaves little for the test, so the result is at least the rate of the recent traffic.
 //
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
@@ -17,20 +17,22 @@ class LinkTestService {
  public:
   explicit LinkTestService(bus::Endpoint& endpoint) : endpoint_(endpoint) {}
 
+  // Samples the traffic until it is cancelled.
+  Task<> run();
   Task<bus::TestLink::Reply> test(bus::TestLink ask, bus::Caller caller);
   Task<bus::ExchangeBytes::Reply> exchange(bus::ExchangeBytes ask, bus::Caller caller);
 
  private:
   enum class Direction : std::uint8_t { in, out };
-  struct Run;
+  struct Test;
 
   // Returns bytes per second.
   Task<std::uint64_t> measure(std::vector<bus::Member> peers, Direction direction);
-  Task<> fill(Run* run, bus::Member peer);
+  Task<> fill(Test* test, bus::Member peer);
   Task<bus::ExchangeBytes::Reply> exchange_with(const bus::Member& peer, Direction direction, std::uint32_t size);
-  std::uint64_t carried(const Run& run) const;
 
   bus::Endpoint& endpoint_;
+  std::uint64_t recent_rate_ = 0;  // in the busier direction
 };
 
 }  // namespace gfs::chunkserver

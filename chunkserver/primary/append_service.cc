@@ -73,7 +73,9 @@ Task<AppendService::Batch> AppendService::gather(bus::AppendChunk ask, RequestId
 Task<bus::AppendChunk::Reply> AppendService::append(bus::AppendChunk ask, bus::Caller caller) {
   if (ask.size > 0) ask.sizes = {ask.size};
   const std::size_t records = ask.sizes.size();
+  const RequestId id = caller.request;
   Result<bus::AppendChunk::Reply> reply = co_await append_once(std::move(ask), std::move(caller)).outcome();
+  reservations_.note_ended(id, reply ? Code::ok : reply.error().code);
   if (reply) {
     (reply->repeat ? counted.repeated : counted.appended) += records;
     if (reply->repeat) ++counted.replayed_appends;

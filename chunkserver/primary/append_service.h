@@ -18,13 +18,20 @@
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/heartbeat/master_link.h"
 #include "chunkserver/primary/primary_order.h"
+#include "chunkserver/primary/reservation_service.h"
 
 namespace gfs::chunkserver {
 
 class AppendService {
  public:
-  AppendService(bus::Endpoint& endpoint, DiskSet& disks, PushService& pushes, PrimaryOrder& order, MasterLink& master)
-      : endpoint_(endpoint), disks_(disks), pushes_(pushes), order_(order), master_(master) {}
+  AppendService(bus::Endpoint& endpoint, DiskSet& disks, PushService& pushes, ReservationService& reservations,
+                PrimaryOrder& order, MasterLink& master)
+      : endpoint_(endpoint),
+        disks_(disks),
+        pushes_(pushes),
+        reservations_(reservations),
+        order_(order),
+        master_(master) {}
 
   Task<bus::AppendChunk::Reply> append(bus::AppendChunk ask, bus::Caller caller);
   // An order of the master.
@@ -57,6 +64,7 @@ class AppendService {
   bus::Endpoint& endpoint_;
   DiskSet& disks_;
   PushService& pushes_;
+  ReservationService& reservations_;
   PrimaryOrder& order_;
   MasterLink& master_;
   SingleFlight<Key> imports_, seals_;

@@ -16,6 +16,7 @@ namespace {
 
 constexpr int kPushTries = 100;
 constexpr Duration kLatePause = 20ms;
+constexpr std::uint64_t kResentBlindlyMax = 16 << 10;
 
 std::shared_ptr<OrderedWrite> first_unconfirmed(const PrimaryChunk& chunk, std::size_t member) {
   const auto first =
@@ -250,6 +251,7 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
     if (reply) note_latency(timer, from_us(reply->push_us));
     if (write->members[member].confirmed) co_return;
     if (reply) {
+      if (attempt == 0 && !with_bytes) pushes_.note_wait(ordered - write->since + from_us(reply->push_us));
       write->members[member].synced = reply->synced;
       write->at_disk = std::max(write->at_disk, from_us(reply->disk_us));
       confirmed_through(chunk, write->mutation.serial, member);
@@ -269,8 +271,9 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
       co_await endpoint_.executor().sleep(endpoint_.random().jitter(20ms));
     } else if (code != Code::deadline && code != Code::expired) {
       break;  // a definite refusal, or the member cannot be reached
-    } else if (attempt > 1 && write->mutation.bytes.size() <= kFragmentMax && !pushes_.in_transit(write->mutation.id)) {
-      with_bytes = true;  // over a long link, the answer missing_data arrives only after the deadline
+    } else if (write->mutation.bytes.size() > kResentBlindlyMax &&
+               write->mutation.what != MutationKind::import_records) {
+      with_bytes = false;  // they are probably in the member's queue; if not, it replies missing_data
     }
   }
   if (!write->members[member].confirmed) refused(chunk, *write, member, std::move(*error));
@@ -279,8 +282,9 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
 Task<bool> PrimaryOrder::wait_if_late(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member, Code code) {
   Executor& executor = endpoint_.executor();
   if (code == Code::missing_data) {
-    const bool too_soon_to_know = executor.now() - write->since < settings_.data_wait * 2 / 3;
-    if (!too_soon_to_know && !pushes_.in_transit(write->mutation.id)) co_return false;
+    const Duration waited = executor.now() - write->since;
+    const bool too_soon_to_know = write->delivery == Delivery::pushed && waited < settings_.data_wait * 2 / 3;
+    if (!too_soon_to_know && !pushes_.may_still_arrive(write->mutation.id, waited)) co_return false;
     co_await executor.sleep(kLatePause);
     co_return true;
   }
@@ -289,6 +293,11 @@ Task<bool> PrimaryOrder::wait_if_late(Chunk chunk, std::shared_ptr<OrderedWrite>
   if (!first || first->mutation.serial >= write->mutation.serial) co_return false;
   while (first->members[member].under_way) co_await executor.sleep(kLatePause);
   co_return first->members[member].confirmed;
+}
+
+bool PrimaryOrder::is_mutating(ChunkHandle handle) const {
+  const auto found = chunks_.find(handle);
+  return found != chunks_.end() && !found->second->pending.empty() && !found->second->pending.begin()->second->refused;
 }
 
 bool PrimaryOrder::members_answer(ChunkHandle handle) const {

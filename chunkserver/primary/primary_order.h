@@ -139,6 +139,8 @@ class PrimaryOrder {
 
   // False while a mutation of the chunk waits for a member that does not answer.
   bool members_answer(ChunkHandle handle) const;
+  // Whether a mutation is on its way to some members, so that they may differ.
+  bool is_mutating(ChunkHandle handle) const;
   DelayedChunks& delays() { return delays_; }
 
   const WriteSettings& settings() const { return settings_; }

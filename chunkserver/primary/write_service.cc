@@ -93,6 +93,13 @@ Result<> WriteService::may_begin(const bus::WriteChunk& ask, const PrimaryChunk&
 
 Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Caller caller) {
   const RequestId id = caller.request;
+  Result<bus::WriteChunk::Reply> reply = co_await write_once(std::move(ask), std::move(caller)).outcome();
+  reservations_.note_ended(id, reply ? Code::ok : reply.error().code);
+  co_return std::move(reply);
+}
+
+Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::Caller caller) {
+  const RequestId id = caller.request;
   if (id.client.nil()) co_await fail(Code::invalid_argument, "chunk {}: a write without a request id", ask.handle);
   if (ask.size == 0 || ask.size > kFragmentMax || ask.offset > order_.settings().chunk_size - ask.size) {
     co_await fail(Code::invalid_argument, "chunk {}: a write of {} bytes at {}", ask.handle, ask.size, ask.offset);

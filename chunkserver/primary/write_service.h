@@ -17,13 +17,15 @@
 #include "bus/messages/client/open_pack.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/primary/primary_order.h"
+#include "chunkserver/primary/reservation_service.h"
 
 namespace gfs::chunkserver {
 
 class WriteService {
  public:
-  WriteService(bus::Endpoint& endpoint, DiskSet& disks, PushService& pushes, PrimaryOrder& order)
-      : endpoint_(endpoint), disks_(disks), pushes_(pushes), order_(order) {}
+  WriteService(bus::Endpoint& endpoint, DiskSet& disks, PushService& pushes, ReservationService& reservations,
+               PrimaryOrder& order)
+      : endpoint_(endpoint), disks_(disks), pushes_(pushes), reservations_(reservations), order_(order) {}
 
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
@@ -35,6 +37,7 @@ class WriteService {
  private:
   Result<> may_begin(const bus::WriteChunk& ask, const PrimaryChunk& chunk, const RequestId& id) const;
   void raise_floor(PrimaryChunk& chunk, ClientId client, std::uint64_t floor) const;
+  Task<bus::WriteChunk::Reply> write_once(bus::WriteChunk ask, bus::Caller caller);
   Task<StagedBytes> bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until);
   Task<> gather(PrimaryOrder::Chunk chunk, bool more);
   Task<> sync_there(bus::Member member, bus::SyncReplica ask, Duration timeout);
@@ -42,6 +45,7 @@ class WriteService {
   bus::Endpoint& endpoint_;
   DiskSet& disks_;
   PushService& pushes_;
+  ReservationService& reservations_;
   PrimaryOrder& order_;
 };
 

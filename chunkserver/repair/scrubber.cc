@@ -182,6 +182,7 @@ Task<> Scrubber::read_all(ChunkHandle handle) {
 
 Task<std::optional<Scrubber::Difference>> Scrubber::difference(ChunkHandle handle) {
   const bus::ReplicaState here = co_await disks_.store_of(handle).reads().state(handle);
+  if (is_mutating(handle)) co_return std::nullopt;
   bus::FindChunk::Reply found = co_await master_.find_chunk(handle);
   Difference seen;
   seen.own = {here.version, here.serial, here.digest};
@@ -197,6 +198,7 @@ Task<std::optional<Scrubber::Difference>> Scrubber::difference(ChunkHandle handl
     options.deadline = kAskTime;
     options.receiver = holder.server;
     bus::InspectChunk::Reply there = co_await endpoint_.call(bus::Peer::at(holder.address), std::move(ask), options);
+    if (there.mutating) co_return std::nullopt;
     const std::uint32_t digest = state_digest(there.length, there.sealed, there.checksums, there.records_digest);
     seen.others.push_back({there.version, there.serial, digest});
   }

@@ -59,6 +59,9 @@ class Scrubber {
   // Since the last pass ended, or the first one began.
   Duration unverified_for() const;
 
+  // PrimaryOrder::is_mutating().
+  std::function<bool(ChunkHandle)> is_mutating = [](ChunkHandle) { return false; };
+
  private:
   WallMs wall() const { return endpoint_.executor().wall_now(); }
   Task<> load();
@@ -80,7 +83,7 @@ class Scrubber {
     std::vector<Content> others;
   };
   Task<> compare(ChunkHandle handle);
-  // Nothing: no member differs, or there is none to compare with.
+  // Nothing: no member differs, mutations are on their way, or there is none to compare with.
   Task<std::optional<Difference>> difference(ChunkHandle handle);
   Task<> pace(std::uint64_t bytes);
   std::uint64_t rate() const;

@@ -41,6 +41,7 @@ Task<bus::InspectChunk::Reply> InspectService::inspect(bus::InspectChunk ask, bu
     reply.suspect = now->suspect;
     reply.damaged = now->damaged;
     reply.distrusted = now->distrusted;
+    reply.mutating = is_mutating(ask.handle);
     reply.records_digest = records.digest();
     if (ask.records) reply.payload = Bytes::of(records.encode());
     if (reply.hashes.size() != reply.checksums.size()) reply.hashes.clear();

@@ -22,6 +22,9 @@ class InspectService {
   Task<bus::ReadReplica::Reply> read(bus::ReadReplica ask, bus::Caller caller);
   Task<bus::ReadOrphan::Reply> read_orphan(bus::ReadOrphan ask, bus::Caller caller);
 
+  // PrimaryOrder::is_mutating().
+  std::function<bool(ChunkHandle)> is_mutating = [](ChunkHandle) { return false; };
+
  private:
   DiskSet& disks_;
   ServerId self_;

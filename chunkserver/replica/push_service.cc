@@ -109,10 +109,12 @@ Task<bus::Done> PushService::forwarding(bus::Forwarding ask, bus::Caller) {
 
 Task<StagedBytes> PushService::receive(RequestId id, ChunkHandle handle, std::uint64_t offset, std::uint64_t size,
                                        Instant until) {
+  const Instant begun = endpoint_.executor().now();
   while (true) {
     Result<StagedBytes> staged = co_await staged_bytes(staging_, id, handle, offset, size, until).outcome();
     const Instant now = endpoint_.executor().now();
-    if (staged || now < until || !in_transit(id)) co_return std::move(staged);
+    if (staged) note_wait(now - begun);
+    if (staged || now < until || !may_still_arrive(id, now - begun)) co_return std::move(staged);
     PROBE("a primary waited for bytes that a member was forwarding");
     until = now + kTransitCheck;
   }

@@ -9,6 +9,7 @@
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
 
+#include "bus/adaptive_timeout.h"
 #include "bus/endpoint.h"
 #include "bus/flow/push_tracker.h"
 #include "bus/messages/client/chunkserver.h"
@@ -33,7 +34,11 @@ class PushService {
   Task<bus::Done> forwarding(bus::Forwarding ask, bus::Caller caller);
   // Whether this server or another member is forwarding the bytes.
   bool in_transit(RequestId id) const { return tracker_.state(id) != bus::PushTracker::State::gone; }
-  // Like staged_bytes(), but waits beyond `until` while the bytes are in transit.
+  bool is_congested() const { return tracker_.any_moving(); }
+  // Bytes that wait for a busy CPU are visible to no sender. So a member also gets twice as long as recent pushes took.
+  void note_wait(Duration took) { usual_wait_.answered(took); }
+  bool may_still_arrive(RequestId id, Duration waited) const { return waited < usual_wait_.get() || in_transit(id); }
+  // Like staged_bytes(), but waits beyond `until` while the bytes may still arrive.
   Task<StagedBytes> receive(RequestId id, ChunkHandle handle, std::uint64_t offset, std::uint64_t size, Instant until);
   // Does nothing if the same fragment is still being sent to that address.
   Result<> forward(const bus::Address& to, ServerId receiver, bus::PushFragment fragment);
@@ -47,6 +52,7 @@ class PushService {
   const PrimaryOf primary_of_;
   bus::PushTracker tracker_;
   RecentWriters writers_;
+  bus::AdaptiveTimeout usual_wait_{0s, 4s};
 };
 
 }  // namespace gfs::chunkserver

@@ -149,7 +149,9 @@ Task<bus::ApplyWrite::Reply> Replica::apply_write(bus::ApplyWrite ask, bus::Call
   mutation.sync_follows = ask.sync;
   const Instant begun = executor_.now();
   const Duration left = caller.deadline - begun;
-  co_await gather(&mutation, &ask, executor_.now() + std::min(settings_.data_wait, left * 3 / 4));
+  // A repeat joins the mutation that is being applied, and needs no bytes.
+  if (!in_order || orders_of(held).order.turn_of(ask.serial) != WriteOrder::Turn::under_way)
+    co_await gather(&mutation, &ask, executor_.now() + std::min(settings_.data_wait, left * 3 / 4));
   // Answered in time, the primary knows which order is missing here, and does not take this server for dead.
   const Instant until = executor_.now() + std::min(settings_.order_wait, (caller.deadline - executor_.now()) * 3 / 4);
   if (in_order) co_await wait_for_turn(ask.handle, ask.version, ask.serial, until);
@@ -209,6 +211,7 @@ Task<> Replica::gather(Mutation* mutation, const bus::ApplyWrite* ask, Instant u
     mutation->bytes = ask->payload;
     crcs = ask->crcs;
   } else {
+    staging_.expect(ask->id);
     StagedBytes staged =
         co_await staged_bytes(staging_, ask->id, ask->handle, append ? 0 : ask->offset, ask->size, until);
     mutation->bytes = std::move(staged.bytes);

@@ -11,7 +11,7 @@ namespace gfs::chunkserver {
 
 namespace {
 
-constexpr std::size_t kReleasedMax = 4096;
+constexpr std::size_t kReleasedMax = 4096, kExpectedMax = 4096;
 constexpr Duration kNeedless = 3s;  // an order names its bytes sooner, unless its client has gone to another chunk
 
 }  // namespace
@@ -40,7 +40,7 @@ Result<> Staging::put(RequestId id, std::uint32_t part, StagedFragment fragment)
     erase(found);
   }
   const std::uint64_t size = fragment.bytes.size();
-  if (size > bytes_max_ - bytes_ && !make_room(key, size)) {
+  if (bytes_ + size > bytes_max_ && !make_room(key, size)) {
     return fail(Code::overloaded, "staging is full: {} of {} bytes wait for their orders", bytes_, bytes_max_);
   }
   bytes_ += size;
@@ -55,23 +55,24 @@ Result<> Staging::put(RequestId id, std::uint32_t part, StagedFragment fragment)
 // Otherwise appends that wait for an earlier one could keep its bytes out. Theirs are pushed again.
 bool Staging::make_room(const Key& key, std::uint64_t size) {
   const std::size_t before = entries_.size();
+  const bool expected = is_expected(key.first);
   auto next = entries_.upper_bound({RequestId{key.first.client, ~std::uint64_t{0}}, ~std::uint32_t{0}});
-  while (size > bytes_max_ - bytes_ && next != entries_.begin()) {
+  while (bytes_ + size > bytes_max_ && next != entries_.begin()) {
     const auto last = std::prev(next);
     if (last->first.first.client != key.first.client || last->first.first <= key.first) break;
-    if (last->second.pinned) {
+    if (last->second.pinned || is_expected(last->first.first)) {
       next = last;
     } else {
       erase(last);
     }
   }
-  for (auto oldest = by_age_.begin(); size > bytes_max_ - bytes_ && oldest != by_age_.end();) {
-    if (oldest->first + kNeedless > executor_.now()) break;
+  for (auto oldest = by_age_.begin(); bytes_ + size > bytes_max_ && oldest != by_age_.end();) {
+    if (!expected && oldest->first + kNeedless > executor_.now()) break;
     const auto entry = entries_.find((oldest++)->second);
-    if (!entry->second.pinned) erase(entry);
+    if (!entry->second.pinned && !is_expected(entry->first.first)) erase(entry);
   }
   counted.evictions += before - entries_.size();
-  return size <= bytes_max_ - bytes_;
+  return bytes_ + size <= bytes_max_ + (expected ? kAppendMax : 0);
 }
 
 // The table must be up to date before any waiter runs.
@@ -117,6 +118,17 @@ Task<StagedFragment> Staging::wait(RequestId id, std::uint32_t part, ChunkHandle
   }
 }
 
+void Staging::expect(RequestId id) {
+  const Instant now = executor_.now();
+  if (expected_.size() >= kExpectedMax) std::erase_if(expected_, [now](const auto& one) { return one.second <= now; });
+  if (expected_.size() < kExpectedMax) expected_[id] = now + kNeedless;
+}
+
+bool Staging::is_expected(RequestId id) const {
+  const auto found = expected_.find(id);
+  return found != expected_.end() && executor_.now() < found->second;
+}
+
 void Staging::pin(RequestId id) {
   auto it = entries_.lower_bound({id, 0});
   for (; it != entries_.end() && it->first.first == id; ++it) it->second.pinned = true;
@@ -128,6 +140,7 @@ void Staging::unpin(RequestId id) {
 }
 
 void Staging::release(RequestId id) {
+  expected_.erase(id);
   auto it = entries_.lower_bound({id, 0});
   while (it != entries_.end() && it->first.first == id) erase(it++);
   if (!released_.insert(id).second) return;

@@ -7,7 +7,8 @@
 //
 // The total size is limited. A push beyond the limit takes the room of the same client's later requests, whose turn
 // comes after it, then of bytes that no order has named for some seconds; without any, it is refused. Bytes whose order
-// has come (pinned) are never dropped.
+// has come (pinned) are never dropped. Bytes that a primary has ordered (expected) displace any others that are not
+// pinned, and may exceed the limit by one record, because full servers could otherwise wait for each other forever.
 //
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
@@ -49,6 +50,8 @@ class Staging {
   // Waits for the bytes that were pushed for this chunk. An append that met a full chunk has left bytes for that chunk
   // under the same id, and its next push may arrive after its request. missing_data: they have not arrived in time.
   Task<StagedFragment> wait(RequestId id, std::uint32_t part, ChunkHandle handle, Instant until);
+  // The primary has ordered this request, and is waiting for this server.
+  void expect(RequestId id);
   // All parts of the request.
   void pin(RequestId id);
   void unpin(RequestId id);
@@ -72,6 +75,7 @@ class Staging {
   };
 
   bool make_room(const Key& key, std::uint64_t size);
+  bool is_expected(RequestId id) const;
   void wake(Key key);
   void sweep();
   void sweep_later();
@@ -87,6 +91,7 @@ class Staging {
   std::uint64_t last_waiter_ = 0;
   std::unordered_set<RequestId, HashOfId> released_;
   std::deque<RequestId> released_order_;
+  std::map<RequestId, Instant> expected_;  // until when
   std::optional<TimerId> sweep_timer_;
 };
 

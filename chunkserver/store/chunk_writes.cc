@@ -24,7 +24,9 @@ constexpr std::uint64_t kStreamAfter = 256u << 10;  // bytes of a chunk since it
 // between two syncs. Tiny appends are carried anyway, because recovery would read a whole block to check each of them.
 bool worth_carrying(const Chunk& chunk, const Mutation& mutation) {
   if (mutation.sync_follows) return mutation.bytes.size() <= kCarriedForSyncMax;
-  const bool streams = mutation.what == MutationKind::append && mutation.offset > chunk.durable_length + kStreamAfter;
+  const bool extends = mutation.what == MutationKind::append ||
+                       (mutation.what == MutationKind::write && mutation.offset >= chunk.activity->plan_length);
+  const bool streams = extends && mutation.offset >= chunk.durable_length + kStreamAfter;
   return mutation.bytes.size() <= (streams ? kAlwaysCarriedMax : kCarriedMax);
 }
 

@@ -29,6 +29,11 @@ void FollowerProgress::note_servers(MasterId master, std::uint32_t servers) {
   if (const auto follower = followers_.find(master); follower != followers_.end()) follower->second.servers = servers;
 }
 
+void FollowerProgress::note_full(MasterId master, bool full) {
+  if (master == raft_.self()) full_here_ = full;
+  if (const auto follower = followers_.find(master); follower != followers_.end()) follower->second.full = full;
+}
+
 bool FollowerProgress::answers(MasterId master) const {
   if (master == raft_.self()) return true;
   const auto follower = raft_.progress().find(master);
@@ -56,8 +61,12 @@ bool FollowerProgress::any_lagging() const {
 }
 
 std::size_t FollowerProgress::useful(MasterId without) const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(raft_.members().voters, [&](MasterId one) { return one != without && keeps_up(one); }));
+  const auto is_full = [this](MasterId one) {
+    if (MUTANT("lagging_follower_is_spare")) return false;
+    return one == raft_.self() ? full_here_ : followers_.contains(one) && followers_.at(one).full;
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(
+      raft_.members().voters, [&](MasterId one) { return one != without && keeps_up(one) && !is_full(one); }));
 }
 
 std::size_t FollowerProgress::spare() const {

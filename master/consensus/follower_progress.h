@@ -22,6 +22,8 @@ class FollowerProgress {
   void observe();
   // Records how many chunkservers a follower hears from.
   void note_servers(MasterId master, std::uint32_t servers);
+  // A master with a full disk keeps up only until its preallocated log space ends, so it is not useful.
+  void note_full(MasterId master, bool full);
   void forget(MasterId master) { followers_.erase(master); }
 
   // Whether the master answered this leader lately.
@@ -48,6 +50,7 @@ class FollowerProgress {
   struct Follower {
     CatchUp log;
     std::uint32_t servers = 0;
+    bool full = false;
   };
 
   Instant now() const { return executor_.now(); }
@@ -57,6 +60,7 @@ class FollowerProgress {
   const raft::Timing& timing_;
   const Duration election_max_;
   std::map<MasterId, Follower> followers_;
+  bool full_here_ = false;
 };
 
 }  // namespace gfs::master

@@ -183,6 +183,7 @@ void RaftDriver::send(const raft::Message& message, std::vector<std::uint32_t> s
   out.address = settings_.address;
   out.epoch = settings_.epoch;
   out.servers = servers_heard_;
+  out.full = parts_.disk_watch.full();
   if (settings_.measure_heap) out.memory_mib = (settings_.measure_heap().limit + (1 << 20) - 1) >> 20;
   if (message.kind == raft::Message::Kind::ask_vote) out.stamp = now().time_since_epoch().count();
   out.sizes = std::move(sizes);
@@ -267,6 +268,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   watch_loop();
   measure(*heard);
   followers_.note_servers(message.from, message.servers);
+  followers_.note_full(message.from, message.full);
   if (raft_.members().has(message.from)) memory_mib_[message.from] = message.memory_mib;
   align();
   const auto match = [&] {

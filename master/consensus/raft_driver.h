@@ -38,6 +38,7 @@
 #include "master/consensus/vote_file.h"
 #include "master/consensus/witnesses.h"
 #include "master/events/event_log.h"
+#include "master/journal/disk_watch.h"
 #include "master/journal/log_entries.h"
 #include "master/journal/op_log.h"
 
@@ -65,6 +66,7 @@ class RaftDriver final : public OpLog {
     CheckpointStore& checkpoints;
     EventLog& events;
     Disk& disk;
+    const DiskWatch& disk_watch;
   };
   struct Callbacks {
     // Runs in a separate loop iteration; with true, all committed entries are applied.

@@ -41,6 +41,7 @@ void RaftDriver::measure(const raft::Message& message) {
 
 void RaftDriver::watch_progress() {
   followers_.observe();
+  followers_.note_full(raft_.self(), parts_.disk_watch.full());
   if (!raft_.leads()) {
     if (raft_.told().at == Instant{}) return;
     if (!applied_) applied_.emplace(raft_.told().commit, now());

@@ -753,6 +753,8 @@ void each_example_message(Visit&& visit) {
   visit("server.test_link.reply", TestLink::Reply{1250000});
   visit("server.exchange_bytes", ExchangeBytes{8192, {}});
   visit("server.exchange_bytes.reply", ExchangeBytes::Reply{8192, {}});
+  visit("chunk.reserve", ReservePush{handle, version, 1 << 20});
+  visit("chunk.reserve.reply", ReservePush::Reply{true});
 }
 
 }  // namespace gfs::bus

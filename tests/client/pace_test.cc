@@ -147,6 +147,17 @@ TEST(PaceTest, AWriterStaysWithinItsShareOfTheStagingArea) {
   EXPECT_EQ(pace.piece(), kMiB / 2);
 }
 
+TEST(PaceTest, OnlyAPieceFarBeyondTheWindowNeedsAReservation) {
+  SharedWindows shared;
+  Pace pace(Pace::For::writes, 8 * kMiB, shared);
+  pace.resume({});
+  EXPECT_GE(pace.piece_of(300'000), 300'000U) << "a photo takes one request";
+  EXPECT_FALSE(pace.needs_reservation(300'000));
+  EXPECT_TRUE(pace.needs_reservation(kMiB));
+  repeat(pace, {1ms});
+  EXPECT_FALSE(pace.needs_reservation(kMiB));
+}
+
 TEST(PaceTest, ANewFileStartsWithARecentMeasurement) {
   SharedWindows shared;
   Pace first(Pace::For::writes, 8 * kMiB, shared), second(Pace::For::writes, 8 * kMiB, shared);

@@ -30,6 +30,11 @@ void packing(Plan& plan) {
 // No replica can move to another rack, so only the bug can make a member leave.
 void one_server_per_rack(Plan& plan) { plan.racks = plan.chunkservers; }
 
+void overloaded(Plan& plan, const char* bottleneck, const char* work) {
+  plan.load = plan.keys = true;
+  plan.procedures = {bottleneck, work, "heavy", "many_clients", "three_servers", "small_staging"};
+}
+
 void with_mirror(Plan& plan) { plan.mirror = true; }
 
 void mirror_with(Plan& plan, const char* condition) {
@@ -796,6 +801,36 @@ const std::vector<Mutant>& mutants() {
       {"object_change_not_stamped", kMaster, "a restore revives an outdated ETag", "-", {}, restoring_late},
       {"retry_overwrites_part", kClient, "another attempt overwrites an acknowledged part", "-", {}, storing_objects},
       {"complete_with_open_attempt", kClient, "a part can still write to a completed object", "-", {}, storing_objects},
+      {"moving_bytes_resent",
+       kServer,
+       "bytes that are late count as lost",
+       "-",
+       {},
+       [](Plan& plan) { overloaded(plan, "link", "large_records"); }},
+      {"deadlines_ignore_progress",
+       kServer,
+       "a busy member counts as failed",
+       "-",
+       {},
+       [](Plan& plan) { overloaded(plan, "disk", "uploads"); }},
+      {"no_flow_control",
+       kClient,
+       "each file keeps its whole window in flight",
+       "-",
+       {},
+       [](Plan& plan) { overloaded(plan, "link", "uploads"); }},
+      {"heartbeat_waits_for_disk",
+       kServer,
+       "a busy disk delays heartbeats",
+       "-",
+       {},
+       [](Plan& plan) { overloaded(plan, "disk", "uploads"); }},
+      {"window_never_reopens",
+       kClient,
+       "a client stays slow after an overload",
+       "-",
+       {},
+       [](Plan& plan) { overloaded(plan, "link", "uploads"); }},
   };
   return kMutants;
 }

@@ -26,10 +26,28 @@ struct PushFragment {
   GFS_FIELDS(id, handle, offset, part, crcs, chain, servers);
 };
 
+// To the primary, before a push that exceeds its writer's window: waits until the members have room for it. The
+// reservation ends with the write or append that has the same RequestId. It is optional, and changes no data.
+//   not_primary, stale_version, lease_lost: as for WriteChunk
+struct ReservePush {
+  static constexpr std::string_view kind = "chunk.reserve";
+  static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCopy;
+  Places places() const { return {.part = Places::Part{.handle = handle, .changes = true}}; }
+  struct Reply {
+    bool full = false;  // an append of this size will not fit, so its request needs no bytes
+    GFS_FIELDS(full);
+  };
+  ChunkHandle handle;
+  Version version;
+  std::uint64_t size = 0;
+  GFS_FIELDS(handle, version, size);
+};
+
 // What a writer needs for flow control. Older servers leave all of it 0.
 struct WriteLoad {
   std::uint64_t disk_us = 0;        // how long the mutation waited for the slowest member's disk
-  std::uint32_t writers = 0;        // that have pushed bytes to the primary's server in the last second
+  std::uint32_t writers = 0;        // that have pushed bytes to the primary's server recently
   std::uint64_t window = 0;         // the bytes that the server can stage for each of them
   std::uint64_t round_trip_us = 0;  // from the primary to the most distant member, on an idle network
   GFS_FIELDS(disk_us, writers, window, round_trip_us);
@@ -138,8 +156,9 @@ struct InspectChunk {
     std::vector<std::uint64_t> hashes;     // with `verify`: XXH3 per block; none if the chunk changed meanwhile
     std::uint32_t records_digest = 0;      // of the append records
     Bytes payload;                         // with `records`: these records (chunkserver/format/append_records.h)
+    bool mutating = false;  // this is the primary, and members may differ because mutations are on their way
     GFS_FIELDS(version, fence, serial, length, sealed, suspect, damaged, distrusted, checksums, bad, hashes,
-               records_digest);
+               records_digest, mutating);
   };
   ChunkHandle handle;
   bool verify = false;   // read every byte

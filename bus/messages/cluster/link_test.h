@@ -10,7 +10,7 @@ struct TestLink {
   static constexpr std::string_view kind = "server.test_link";
   static constexpr Roles senders = kMaster;
   struct Reply {
-    std::uint64_t rate = 0;  // bytes per second in the slower direction, including the server's other traffic
+    std::uint64_t rate = 0;  // bytes per second in the slower direction, or of the server's recent traffic
     GFS_FIELDS(rate);
   };
   std::vector<Member> peers;  // two

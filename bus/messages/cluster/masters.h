@@ -42,8 +42,9 @@ struct GroupMessage {
   Bytes payload;                     // the entries, one after the other
   std::uint32_t servers = 0;         // chunkservers that the sender hears from
   std::uint64_t memory_mib = 0;      // how large the sender's heap may become; 0: unknown
+  bool full = false;                 // the sender's disk
   GFS_FIELDS(what, from, to, address, epoch, term, trial, handed, granted, index, log_term, at, entries_term, commit,
-             stamp, members, sizes, servers, memory_mib);
+             stamp, members, sizes, servers, memory_mib, full);
 };
 
 // A new master asks to become a member: at first as a learner, and as a voter once it has caught up. Can be repeated.

@@ -33,11 +33,22 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       question.at = *flight->offset;
     }
     const bool is_staged = std::exchange(flight->staged, {}) == version_of(flight->at->layout);
+    Result<bus::ReservePush::Reply> reserved;
+    // A batch behind others must not hold a reservation while they wait for one.
+    if (!is_staged && before(*flight) == nullptr && pace_.needs_reservation(batch.bytes.size()))
+      reserved = co_await reserve(&context_, &flight->at->layout, *primary, flight->id, batch.bytes.size(),
+                                  &flight->batch.deadline)
+                     .outcome();
+    if (!reserved) {
+      flight->attempts.failed(server_text(*primary), reserved.error());
+      co_await recover(flight, reserved.error(), primary->server);
+      continue;
+    }
     if (!is_staged) flight->sent = context_.executor.now();
     if (flight->along) {
       question.crcs = batch.crcs;
       question.payload = batch.bytes;
-    } else if (!is_staged) {
+    } else if (!is_staged && !reserved->full) {
       Result<> pushed = co_await push_parts(flight).outcome();
       if (!pushed) {
         Error not_pushed = std::move(pushed).error();
@@ -65,7 +76,7 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
     flight->batch.deadline = context_.extended(batch.deadline, asked, bus::AppendChunk::kind);
     const bool late =
         code == Code::missing_data && co_await is_on_its_way(&context_, flight->id, asked, &flight->batch.deadline);
-    if (late || keeps_pushed_bytes(code)) flight->staged = version_of(flight->at->layout);
+    if (late || (keeps_pushed_bytes(code) && !reserved->full)) flight->staged = version_of(flight->at->layout);
     if (late) continue;
     flight->attempts.failed_with_effect(server_text(*primary), reply.error());
     Error refused = std::move(reply).error();

@@ -100,6 +100,7 @@ struct Context {
   JobAttempts jobs;
   std::map<InodeId, bus::LockHolder> lock_holders;  // the files that a mount writes to under a lock
   SharedWindows windows{.spare = 2 * settings.window};
+  Instant reserves_again{};  // after a server has turned out not to know ReservePush
   bus::PushTracker pushes{executor, endpoint.bus()};
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.

@@ -50,7 +50,7 @@ Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
 }
 
 Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
-                                         Acknowledged* version, SyncHint hint) {
+                                         Acknowledged* version, SyncHint hint, Turn turn) {
   RequestId id = context_.master.next_request();
   WriteFloors::Wanted wanted(context_.floors, {at.inode, at.index}, id.sequence);
   if (wanted.must_wait()) {
@@ -62,7 +62,7 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
     }
   }
   Result<Acknowledged> written =
-      co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline, hint).outcome();
+      co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline, hint, turn).outcome();
   if (written || written.error().outcome() == Outcome::did_not_happen) wanted.decided();
   const Acknowledged applied = co_await std::move(written);
   if (version != nullptr) *version = applied;
@@ -70,7 +70,7 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
 }
 
 Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
-                                         Bytes bytes, Instant deadline, SyncHint hint) {
+                                         Bytes bytes, Instant deadline, SyncHint hint, Turn turn) {
   bus::PushFragment fragment;
   fragment.id = id;
   fragment.offset = offset;
@@ -90,6 +90,15 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     const bool carries =
         hint != SyncHint::none && hint != SyncHint::before_naming && taking_payloads_.contains(primary.server);
     const bool is_staged = std::exchange(staged, {}) == version_of(operation.layout);
+    if (turn == Turn::reserved && !is_staged) {
+      auto reserved =
+          co_await reserve(&context_, &operation.layout, primary, id, bytes.size(), &operation.deadline).outcome();
+      if (!reserved) {
+        operation.attempts.failed(server_text(primary), reserved.error());
+        co_await recover(operation, reserved.error(), primary.server);
+        continue;
+      }
+    }
     if (!is_staged) sent = context_.executor.now();
     Result<> pushed = carries || is_staged ? Result<>() : push(context_, chain, fragment);
     if (!pushed) {

@@ -51,12 +51,13 @@ class ChunkWriter {
  public:
   explicit ChunkWriter(Context& context) : context_(context) {}
 
+  enum class Turn : std::uint8_t { now, reserved };  // Pace::needs_reservation()
   // At most 1 MiB that ends within the chunk. Done when every member has applied it. Gives the chunk's handle.
   // `version`, if not null, receives the version that acknowledged the write.
   Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
-                          Acknowledged* version = nullptr, SyncHint hint = SyncHint::none) {
+                          Acknowledged* version = nullptr, SyncHint hint = SyncHint::none, Turn turn = Turn::now) {
     return context_.meter.measure(Meter::Op::write,
-                                  try_write(std::move(at), offset, std::move(bytes), deadline, version, hint));
+                                  try_write(std::move(at), offset, std::move(bytes), deadline, version, hint, turn));
   }
   // Done when everything acknowledged so far is on every member's disk: of chunk `written` or, if a copy has replaced
   // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away. `version`, if not null,
@@ -80,10 +81,10 @@ class ChunkWriter {
   struct Operation;
 
   Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, Acknowledged* version,
-                              SyncHint hint);
+                              SyncHint hint, Turn turn);
   Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline, Acknowledged* version);
   Task<Acknowledged> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
-                              Instant deadline, SyncHint hint);
+                              Instant deadline, SyncHint hint, Turn turn);
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.
   Task<bus::Member> next_primary(Operation& operation);
   Task<bus::ChunkLayout> ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,

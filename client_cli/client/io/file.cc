@@ -291,8 +291,8 @@ Task<OpenFile::Admitted> OpenFile::admit(std::uint64_t offset, Bytes rest, Insta
     if (context_.executor.now() >= deadline)
       co_await fail(Code::overloaded, "waiting for earlier writes to {}: no answer in time", info_.path);
     const bool whole = atomic || rest.size() <= kHintedWriteMax;
-    const std::uint64_t most =
-        std::min(context_.settings.fragment, whole ? kFragmentMax : writing_.piece_of(rest.size()));
+    const std::uint64_t most = std::min(context_.settings.fragment,
+                                        whole ? kFragmentMax : std::max(writing_.piece_of(rest.size()), piece_min_));
     const std::uint64_t size = std::min<std::uint64_t>(rest.size(), most < kBlockSize ? most : 2 * most);
     const Fragment first = cut(offset, size, context_.master.chunk_size(), std::max(most, kBlockSize)).front();
     if (writing_.has_room(first.size))
@@ -309,8 +309,9 @@ Task<> OpenFile::write_fragment(Admitted admitted, InFlight::Ticket ticket, Sync
   const Fragment& fragment = write.fragment;
   const std::uint32_t crc = crc32c(write.bytes.span());  // now, while the bytes are in the CPU's cache
   if (purpose_ == For::writing_unfinished) hint = SyncHint::before_naming;
+  const auto turn = writing_.needs_reservation(fragment.size) ? ChunkWriter::Turn::reserved : ChunkWriter::Turn::now;
   Acknowledged by;
-  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, write.bytes, write.deadline, &by, hint);
+  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, write.bytes, write.deadline, &by, hint, turn);
   unsynced_.note_write(fragment.chunk, by, fragment.offset, {fragment.size, crc});
   advanced_ = context_.executor.now();
   by.completion.atomic = write.atomic;

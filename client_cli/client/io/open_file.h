@@ -81,6 +81,9 @@ class OpenFile final : public File {
     closed_ = true;
   }
 
+  // Other writers fill other parts of this unfinished file. A small write into a hole would reach the disks twice.
+  void expect_holes() { piece_min_ = 2 * kBlockSize; }
+
   // For storing an unfinished file in an open pack.
   const HeldBytes& held() const { return held_; }
   void hold_nothing() { held_.stop(); }
@@ -144,6 +147,7 @@ class OpenFile final : public File {
   bool closed_ = false;
   std::uint64_t size_;  // as far as known
   std::uint64_t append_at_;
+  std::uint64_t piece_min_ = 0;
   std::uint64_t writes_ = 0;                             // acknowledged
   Instant advanced_{};                                   // when a read or write last succeeded
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report

@@ -19,6 +19,10 @@ constexpr Duration kCoveredMax = 500ms;
 constexpr std::uint64_t kPipelinePieces = 4;
 constexpr std::uint64_t kDiskPieceMin = 256 << 10;  // from this size on, servers use direct I/O
 
+bool is_stuck([[maybe_unused]] const SharedWindows::Direction& shared) {
+  return MUTANT("window_never_reopens") && shared.measured != 0 && shared.measured < kBlockSize;
+}
+
 }  // namespace
 
 Pace::Pace(For purpose, std::uint64_t most, SharedWindows& shared)
@@ -33,12 +37,13 @@ Pace::Pace(For purpose, std::uint64_t most, SharedWindows& shared)
 
 void Pace::resume(Instant now) {
   if (in_flight_ > 0 || now < valid_until_ || MUTANT("no_flow_control")) return;
-  const bool measured = now < shared_.valid_until;
+  const bool measured = now < shared_.valid_until || is_stuck(shared_);
   const std::uint64_t first = writes_ ? kFirstWrites : kFragmentMax;
-  first_read_ = !writes_ && !measured;
+  unmeasured_ = !measured;
   network_ = {measured ? shared_.measured / (shared_.files + 1) : first, widest_};
   disk_ = {widest_, widest_};
   load_ = {};
+  congested_ = false;
 }
 
 std::uint64_t Pace::window() const {
@@ -46,7 +51,7 @@ std::uint64_t Pace::window() const {
 }
 
 std::uint64_t Pace::piece() const {
-  if (first_read_) return kFragmentMax;
+  if (unmeasured_) return network_.size();
   const std::uint64_t writers = std::max<std::uint64_t>(load_.writers, 1);
   const std::uint64_t for_network = network_.size() / std::max<std::uint64_t>(kPipelinePieces / writers, 2);
   const std::uint64_t for_disk = std::max({disk_.size(), kPipelinePieces * kFragmentMax / writers, kDiskPieceMin});
@@ -57,7 +62,7 @@ std::uint64_t Pace::piece() const {
 }
 
 std::uint64_t Pace::piece_of(std::uint64_t rest) const {
-  const bool whole = in_flight_ == 0 && !congested_ && rest <= 2 * std::min(window(), kFirstWrites);
+  const bool whole = in_flight_ == 0 && !congested_ && rest <= 2 * kFirstWrites && !needs_reservation(rest);
   return whole ? kFragmentMax : piece();
 }
 
@@ -74,9 +79,9 @@ void Pace::end(std::uint64_t size) {
 }
 
 void Pace::note(const bus::AdaptiveWindow::Sample& sample, const Completion& completion, Instant now) {
-  if (sample.volume < bus::AdaptiveWindow::kLeast || MUTANT("no_flow_control")) return;
+  if (sample.volume < bus::AdaptiveWindow::kLeast || MUTANT("no_flow_control") || is_stuck(shared_)) return;
   load_ = completion.load;
-  first_read_ = false;
+  unmeasured_ = false;
   const Duration at_disk = from_us(std::min(load_.disk_us, to_us(sample.took)));
   const Duration round_trip = std::max(completion.round_trip, from_us(load_.round_trip_us));
   const Duration target = kNetworkTime + kPieceRoundTrips * round_trip;

@@ -28,8 +28,8 @@ class Pace {
  public:
   static constexpr Duration kNetworkTime = 70ms, kDiskTime = 500ms;
   static constexpr std::uint64_t kGrowthMax = 3;
-  // Many writers may start at the same moment, and servers must hold all that they send. A reader starts with one
-  // whole fragment, so that a file of that size takes one request.
+  // Many writers may start at the same moment, and servers must hold all that they send. A reader starts with a
+  // whole fragment.
   static constexpr std::uint64_t kFirstWrites = 256 << 10;
 
   enum class For : std::uint8_t { reads, writes };
@@ -47,6 +47,10 @@ class Pace {
   // The size of the next piece of `rest` bytes. A little more than a piece is not worth another round trip.
   std::uint64_t piece_of(std::uint64_t rest) const;
   bool has_room(std::uint64_t size) const { return in_flight_ == 0 || in_flight_ + size <= window(); }
+  // Whether a piece exceeds the window by so much that its writer must wait for its turn at the primary.
+  bool needs_reservation(std::uint64_t size) const {
+    return size > std::max(unmeasured_ ? 2 * window() : window(), kBlockSize);
+  }
   // Whether the network was the limit for the latest piece.
   bool is_congested() const { return congested_; }
 
@@ -97,7 +101,7 @@ class Pace {
   std::uint64_t in_flight_ = 0;
   Instant valid_until_{};
   bool congested_ = false;
-  bool first_read_ = false;  // no read has been measured yet
+  bool unmeasured_ = false;  // the whole window is one piece then
 };
 
 }  // namespace gfs::client

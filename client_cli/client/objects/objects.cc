@@ -53,10 +53,16 @@ Task<> Objects::confirm(Object object) {
 Task<std::shared_ptr<File>> Objects::begin(std::string path, Duration keep) {
   const bus::BeginFile ask{path, 0, to_ms(keep)};
   const FileInfo info = co_await send_change(parts_.context, ask, "create " + path);
-  co_return resume(info.inode, std::move(path));
+  co_return open_unfinished(info.inode, std::move(path));
 }
 
 std::shared_ptr<File> Objects::resume(InodeId inode, std::string path) {
+  std::shared_ptr<OpenFile> file = open_unfinished(inode, std::move(path));
+  file->expect_holes();
+  return file;
+}
+
+std::shared_ptr<OpenFile> Objects::open_unfinished(InodeId inode, std::string path) {
   FileInfo info{.path = std::move(path), .inode = inode};
   auto file = std::make_shared<OpenFile>(parts_.context, parts_.reader, parts_.writer, std::move(info),
                                          OpenFile::For::writing_unfinished);

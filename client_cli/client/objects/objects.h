@@ -9,6 +9,8 @@
 
 namespace gfs::client {
 
+class OpenFile;
+
 struct Object : bus::ListObjects::Entry {
   enum class Kind : std::uint8_t { missing, file, directory, other };
   Kind kind = Kind::missing;
@@ -48,6 +50,8 @@ class Objects {
   Task<> report(bus::ReportGateway ask);
 
  private:
+  std::shared_ptr<OpenFile> open_unfinished(InodeId inode, std::string path);
+
   Task<Object> describe(bus::MountLook ask, std::string path);
 
   Admin::Parts& parts_;

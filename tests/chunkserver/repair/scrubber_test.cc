@@ -6,6 +6,8 @@
 
 #include <set>
 
+#include "bus/address.h"
+#include "bus/host_address.h"
 #include "tests/chunkserver/server_fixture.h"
 
 namespace gfs::chunkserver {
@@ -341,6 +343,18 @@ TEST_F(ScrubTest, StatusTellsThatScrubbingIsOff) {
   start(1, settings);
   EXPECT_TRUE(status(0).off);
   EXPECT_EQ(ask(nodes[0]->control(), bus::ControlScrub{bus::ScrubOrder::start}).error().code, Code::refused);
+}
+
+TEST_F(ScrubTest, AMemberThatWaitsForItsBytesHasLostNothing) {
+  start(3, settings);
+  make({0, 1, 2}, 1);
+  network.set_rate(std::string(bus::host_of(nodes[2]->control())), 30'000);
+  order(2, bus::ScrubOrder::start);
+  const Instant begun = world.now();
+  ASSERT_TRUE(write({0, 1, 2}, 1, kFragmentMax, std::string(kFragmentMax, 'b')));
+  EXPECT_GT(world.now() - begun, 30s);
+  EXPECT_TRUE(pass_ended(2));
+  EXPECT_EQ(status(2).last_differing, 0u);
 }
 
 // The device confirmed the write but kept the old sectors: bytes, checksums and journal are as before.

@@ -33,8 +33,10 @@ LoadCluster::LoadCluster(const Options& options)
     network_.share_link(master_host(i), host(i));
     cluster_.master_disk(i).share_device(cluster_.disk(i));
   }
-  cluster_.on_lead = [this](const std::string&, std::uint64_t term) {
-    note(fmt::format("a new leader began term {}", term));
+  cluster_.on_lead = [this, machines = options.machines](const std::string& leader, std::uint64_t term) {
+    const Duration sync = machines.at(machine_of_.at(leader.substr(0, leader.find(' ')))).disk.per_sync;
+    // A leader on an SD card deliberately hands over to a master with a much faster disk.
+    if (std::exchange(leader_sync_, sync) <= 4 * sync) note(fmt::format("a new leader began term {}", term));
   };
   cluster_.on_server_state = [this](ServerId server, std::string_view state, unsigned) {
     if (state != "up") note(fmt::format("server {} became {}", server, state));

@@ -71,6 +71,7 @@ class LoadCluster {
   bus::SimNetwork network_;
   std::map<std::string, int> machine_of_;  // by host
   std::vector<std::string> incidents_;
+  Duration leader_sync_{};
   Cluster cluster_;
   std::deque<ClientProcess> clients_;
 };

@@ -22,8 +22,9 @@ struct Looked {
   Chunk chunk;
   ChunkComparison found;
   std::uint64_t length = 0;
-  bool moving = false;   // it changed all the time
-  bool refused = false;  // no member was inspected, and at least one rejected the key
+  bool moving = false;    // it changed all the time
+  bool mutating = false;  // its primary is waiting for members
+  bool refused = false;   // no member was inspected, and at least one rejected the key
 };
 
 Task<Looked> look_once(Filesystem& filesystem, Chunk chunk) {
@@ -40,6 +41,7 @@ Task<Looked> look_once(Filesystem& filesystem, Chunk chunk) {
   looked.refused = std::ranges::none_of(held, inspected) && std::ranges::any_of(held, rejected);
   for (std::size_t i = 0; i < held.size(); ++i) {
     if (held[i]) looked.length = std::max(looked.length, held[i]->length);
+    looked.mutating = looked.mutating || (held[i] && held[i]->mutating);
     members.push_back({chunk.members[i].address, std::move(held[i])});
   }
   looked.found = compare(members);
@@ -60,7 +62,7 @@ Task<Looked> look(Executor& executor, Filesystem& filesystem, Chunk chunk, Insta
       co_return std::move(*before);
     }
     const ChunkComparison& found = looked->found;
-    bool moves = !before || found.moving_between(before->found);
+    bool moves = !before || before->mutating || looked->mutating || found.moving_between(before->found);
     if (!found.worth_another_look() || !moves) co_return std::move(*looked);
     looked->moving = true;
     if (looks == kLooksMax || executor.now() + kBetweenLooks >= deadline) co_return std::move(*looked);
