@@ -182,7 +182,7 @@ class Endpoint final : public Bus::Receiver {
 
   // When a call of this kind last made progress while it was waiting; Instant::min() if none has.
   Instant last_progress(std::string_view kind) const { return calls_.last_progress(kind); }
-  // When the peer last sent a reply or notice for a call with `longest`; Instant::min() if it has not.
+  // When the peer last sent a reply or a notice; Instant::min() if it has not.
   Instant last_heard(const Peer& peer) const { return calls_.last_heard(peer); }
 
   // When the oldest call to this peer began that still waits for its answer; of those that began after `after`.

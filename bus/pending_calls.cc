@@ -38,16 +38,12 @@ const PendingCalls::Call* PendingCalls::find(std::uint64_t id) const {
 PendingCalls::Call PendingCalls::take_answered(std::uint64_t id) {
   Call call = std::move(pending_.extract(id).mapped());
   deadlines_.remove(call.deadline);
-  if (call.longest > Duration::zero()) {
-    Heard& heard = note_heard(call.peer, call.begun);
-    heard.answered = heard.at;
-    heard.id = std::max(heard.id, id);
-  }
+  note_reply(call.peer, id, call.begun);
   return call;
 }
 
-void PendingCalls::note_late_reply(const Peer& from, std::uint64_t id) {
-  Heard& heard = note_heard(from, {});
+void PendingCalls::note_reply(const Peer& from, std::uint64_t id, Instant begun) {
+  Heard& heard = note_heard(from, begun);
   heard.answered = heard.at;
   heard.id = std::max(heard.id, id);
 }

@@ -58,7 +58,7 @@ class PendingCalls {
   const Call* find(std::uint64_t id) const;
   // Removes a call whose reply has arrived. The caller ends it.
   Call take_answered(std::uint64_t id);
-  void note_late_reply(const Peer& from, std::uint64_t id);
+  void note_late_reply(const Peer& from, std::uint64_t id) { note_reply(from, id, {}); }
   void note_in_progress(const Peer& from, const std::vector<std::uint64_t>& ids);
   std::size_t size() const { return pending_.size(); }
   std::uint64_t timeouts() const { return timeouts_; }
@@ -77,7 +77,7 @@ class PendingCalls {
   void cancel_stopped() { stopped_.clear(); }
 
  private:
-  // What a peer has said about calls with `longest`.
+  // What a peer has said about the calls to it.
   struct Heard {
     Instant at{};          // its latest reply or notice
     Instant answered{};    // its latest reply
@@ -85,6 +85,7 @@ class PendingCalls {
     Instant begun{};       // the start of the latest call that it has answered or reported
   };
 
+  void note_reply(const Peer& from, std::uint64_t id, Instant begun);
   Heard& note_heard(const Peer& peer, Instant begun);
   void note_progress(std::string_view kind, Instant at);
   void check_connection(Call& call) const;

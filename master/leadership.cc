@@ -7,6 +7,7 @@
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "gossip/gossip_metrics.h"
 #include "master/backup/epoch_confirmation.h"
+#include "master/consensus/machine_name.h"
 #include "master/history_copier.h"
 
 namespace gfs::master {
@@ -366,8 +367,13 @@ void Leadership::take_over() {
 // which servers it has declared lost.
 void Leadership::leave_machine_of(ServerId server) {
   RaftDriver& group = *replica_.group;
-  const bus::Address slow = layout_.health.member(server).control;
-  const auto is_there = [&](MasterId master) { return bus::host_of(group.address_of(master)) == bus::host_of(slow); };
+  const auto slow = state_.servers().find(server);
+  if (slow == state_.servers().end()) return;
+  const auto is_there = [&](MasterId id) {
+    return std::ranges::any_of(state_.masters(), [&](const bus::MasterInfo& master) {
+      return master.id == id && machine_name(state_, master) == slow->second.name;
+    });
+  };
   const MasterId heir = group.followers().best_heir();
   if (heir.value != 0 && is_there(group.raft().self()) && !is_there(heir)) (void)group.hand_over(heir);
 }

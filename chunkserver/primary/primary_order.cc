@@ -238,6 +238,7 @@ bus::ApplyWrite PrimaryOrder::order_for(const PrimaryChunk& chunk, const Ordered
 Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> write, std::size_t member) {
   const bus::Member other = chunk->others[member];
   bool with_bytes = write->delivery != Delivery::pushed;
+  bool sent_in_vain = false;
   std::optional<Error> error;
   for (int attempt = 0; attempt < settings_.tries;) {
     bus::ApplyWrite ask = order_for(*chunk, *write, with_bytes);
@@ -257,9 +258,13 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
       confirmed_through(chunk, write->mutation.serial, member);
       co_return;
     }
-    error = std::move(reply).error();
-    const Code code = error->code;
-    if ((code != Code::missing_data || !with_bytes) && co_await wait_if_late(chunk, write, member, code)) continue;
+    const Code code = reply.error().code;
+    // If bytes that were sent with the order are missing, the cause is that attempt's timeout.
+    if (code != Code::missing_data || !sent_in_vain) error = std::move(reply).error();
+    sent_in_vain = sent_in_vain || (with_bytes && code == Code::deadline);
+    if ((code != Code::missing_data || !(with_bytes || sent_in_vain)) &&
+        co_await wait_if_late(chunk, write, member, code))
+      continue;
     ++attempt;
     if (code == Code::missing_data) {
       PROBE("a secondary lacked pushed bytes and got them with the order");

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kChainMax = 8;
 constexpr std::size_t kAddressMax = 256;
 constexpr std::uint32_t kPartsMax = 16;
-constexpr Duration kForwardGrace = 2s;  // as long as a connection attempt
+constexpr Duration kForwardGrace = 1s;
 constexpr Duration kTransitCheck = 200ms;
 
 Result<> check_bounds(const bus::PushFragment& fragment) {

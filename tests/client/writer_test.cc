@@ -432,8 +432,8 @@ TEST_F(Writing, SyncReportsAnAppendThatWasSentInPart) {
   const std::uint64_t size = 3 << 19;
   for (bool half_fits : {true, false}) {
     has(some_bytes(half_fits ? kChunk - (1 << 19) : kChunk - (1 << 20)));
+    ASSERT_TRUE(run(open()->write(0, Bytes::of(some_bytes(1 << 19))))) << "this opens the window";
     auto file = open();
-    ASSERT_TRUE(run(file->write(0, Bytes::of(some_bytes(1 << 19))))) << "this opens the window";
     std::optional<Result<>> written, appended;
     TaskGroup group;
     servers[0].faults["write"] = {{Code::ok, false, true}};

@@ -17,9 +17,10 @@ struct SickMachine : testing::Test {
     log::set_level(log::Level::off);
     ASSERT_TRUE(cluster.start());
     camera = &cluster.add_client();
-    sick = cluster.daemons().leader();
+    ASSERT_TRUE(world.run(cluster.admin().transfer_lead("cs1")));
     appender = world.run(camera->open_appender("/log")).value();
     write_for(3s);
+    ASSERT_EQ(cluster.daemons().leader(), sick);
   }
 
   // Each round stores a photo and a packed file, and appends a synced record. Returns the time of the slowest round.
@@ -66,7 +67,7 @@ struct SickMachine : testing::Test {
   client::Filesystem* camera = nullptr;
   std::shared_ptr<client::Appender> appender;
   std::vector<Extent> files;
-  int sick = 0;
+  const int sick = 1;
 };
 
 TEST_F(SickMachine, AWornCardGetsItsReplicasInTheBackground) {

@@ -6,8 +6,6 @@
 
 #include <set>
 
-#include "bus/address.h"
-#include "bus/host_address.h"
 #include "tests/chunkserver/server_fixture.h"
 
 namespace gfs::chunkserver {
@@ -348,7 +346,7 @@ TEST_F(ScrubTest, StatusTellsThatScrubbingIsOff) {
 TEST_F(ScrubTest, AMemberThatWaitsForItsBytesHasLostNothing) {
   start(3, settings);
   make({0, 1, 2}, 1);
-  network.set_rate(std::string(bus::host_of(nodes[2]->control())), 30'000);
+  network.set_rate("cs2", 30'000);
   order(2, bus::ScrubOrder::start);
   const Instant begun = world.now();
   ASSERT_TRUE(write({0, 1, 2}, 1, kFragmentMax, std::string(kFragmentMax, 'b')));

@@ -146,12 +146,24 @@ TEST_F(AppendScenario, AppendOf16MiBIsPushedInPartsAndIsAtomic) {
   expect_equal({0, 1, 2});
 }
 
-TEST_F(AppendScenario, AMemberWithFullStagingIsNotTakenForDead) {
+TEST_F(AppendScenario, AMemberWithFullStagingStillGetsOrderedBytes) {
   start(3);
   ASSERT_TRUE(configure(1, {0, 1, 2}, true));
   Settings cramped;
   cramped.staging_max = kFragmentMax - 1;
   restart(1, cramped);
+  const RequestId large = next_request();
+  bus::AppendChunk append = push_parts(large, std::string(2 * kFragmentMax, 'x'), {1, 2});
+  EXPECT_TRUE(world.run(client.call(bus::Peer::at(nodes[0]->control()), std::move(append), {.request = large})));
+  EXPECT_TRUE(master.member_reports.empty());
+}
+
+TEST_F(AppendScenario, AMemberThatGetsNoPushesIsNotTakenForDead) {
+  start(3);
+  ASSERT_TRUE(configure(1, {0, 1, 2}, true));
+  network.set_message_faults([](const std::string&, const std::string& to, const bus::Frames& frames) {
+    return bus::SimNetwork::Odds{.loss = to == "cs1" && frames.size() > kFragmentMax ? 1.0 : 0.0};
+  });
   const RequestId large = next_request();
   bus::CallOptions options;
   options.request = large;
@@ -168,7 +180,7 @@ TEST_F(AppendScenario, AMemberWithFullStagingIsNotTakenForDead) {
   ASSERT_TRUE(until([&] { return done.has_value(); }));
   EXPECT_EQ(done->error().code, Code::replica_failed);
   EXPECT_TRUE(master.member_reports.empty()) << master.member_reports.front().reason;
-  // It will not find room here, ever.
+  // They will never arrive.
   ASSERT_TRUE(until([&] { return !master.member_reports.empty(); }));
   EXPECT_EQ(master.member_reports.front().accused, id_of(1));
   EXPECT_NE(master.member_reports.front().reason.find("have not arrived"), std::string::npos);

@@ -123,6 +123,26 @@ TEST_F(StoreTest, AStreamOfAppendsIsWrittenOnlyOnce) {
   EXPECT_EQ(*read_all(), model + std::string(kSize, 'e'));
 }
 
+TEST_F(StoreTest, TheSmallPiecesOfAnUploadAreWrittenOnlyOnce) {
+  open();
+  ASSERT_TRUE(adopt(kChunk, 1));
+  Random random(1);
+  std::string model;
+  for (std::uint64_t serial = 1; serial <= 80; ++serial) {
+    const std::string text = text_of(random, kBlockSize / 2);
+    Mutation piece = append_of(1, serial, model.size(), text, serial);
+    piece.what = MutationKind::write;
+    ASSERT_TRUE(put(std::move(piece)));
+    model += text;
+  }
+  const auto list = [](Disk& disk) -> Task<std::vector<Disk::Entry>> { co_return co_await disk.list("journal"); };
+  EXPECT_LT(world.run(list(*life->disk)).value().front().size, model.size() / 4);
+  ASSERT_TRUE(sync());
+  platter->power_cut();
+  open();
+  EXPECT_EQ(*read_all(), model);
+}
+
 TEST_F(StoreTest, AppendRecordsSurviveRestarts) {
   open();
   ASSERT_TRUE(adopt(kChunk, 1));

@@ -8,6 +8,7 @@
 #include "base/disk/zero_padding.h"
 #include "base/encoding/crc32c.h"
 #include "bus/listen_address.h"
+#include "bus/machines.h"
 #include "gossip/gossip_service.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/keys/invitations.h"
@@ -180,6 +181,8 @@ Task<> Cluster::get_key(Machine& machine, bus::Role role) {
     if (admin_key_ && !machine.token) {
       ClientProcess admin(world_, network_, "operator", life.random.next(), operator_settings(plan_), admin_key_);
       Invitation invitation{fmt::format("{}-{}", machine.host, machine.disks), role};
+      if (plan_.default_settings && role == bus::kMaster)  // as `machine invite` names it
+        invitation.name = fmt::format("cs{}{}", machine.host.back(), bus::kMasterKeySuffix);
       Result<bus::Token> token = co_await admin.run(invite(admin.filesystem, admin.random, invitation)).outcome();
       if (token) machine.token = std::move(*token);
       co_await life.node.sleep(Duration::zero());  // the node may be paused, unlike the operator
