@@ -309,7 +309,10 @@ void ChunkServer::Parts::serve(ServerId self) {
   }
   to.scrubber.is_mutating =
       to.inspections.is_mutating = [&to](ChunkHandle handle) { return to.order.is_mutating(handle); };
-  to.heartbeats.delays = [&to] { return to.order.delays().take(); };
+  to.heartbeats.add_measurements = [&to](bus::Heartbeat& beat) {
+    beat.delays = to.order.delays().take();
+    beat.link_rate = to.link_tests.recent_result();
+  };
   // Every other wait of a handler has a timeout of its own.
   endpoint.set_progress_check(
       [this, &to](ChunkHandle handle) { return !store.stalled(handle) && to.order.members_answer(handle); });

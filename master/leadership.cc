@@ -363,8 +363,6 @@ void Leadership::take_over() {
   }
 }
 
-// A master stores no chunks. It learns from gossip which members are alive, probes those that seem dead, and broadcasts
-// which servers it has declared lost.
 void Leadership::leave_machine_of(ServerId server) {
   RaftDriver& group = *replica_.group;
   const auto slow = state_.servers().find(server);
@@ -378,6 +376,8 @@ void Leadership::leave_machine_of(ServerId server) {
   if (heir.value != 0 && is_there(group.raft().self()) && !is_there(heir)) (void)group.hand_over(heir);
 }
 
+// A master stores no chunks. It learns from gossip which members are alive, probes those that seem dead, and broadcasts
+// which servers it has declared lost.
 void Leadership::join_gossip(Addresses addresses) {
   gossip::MemberRecord member;
   member.node = node_of(replica_.identity.cluster, replica_.group->raft().self());

@@ -195,6 +195,8 @@ bool DiskSet::update_hung() {
     slot.stack->hung = !slot.stack->hung;
     changed = true;
     log::warn(slot.stack->hung ? "disk_hung" : "disk_answers", {{"directory", slot.given.name}, {"disk", slot.id}});
+    // This lets the other disks take its chunks. Losing the first disk would end the process.
+    if (slot.stack->hung && &slot != &slots_.front()) lose(slot, slot.stack->health.reason(executor_.now()));
   }
   return changed;
 }

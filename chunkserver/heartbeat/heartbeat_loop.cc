@@ -307,7 +307,7 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   ask.paces = latencies_.medians(endpoint_.executor().now());
   ask.progress = disks_.progress();
   const DiskSet::Strain strain = disks_.strain();
-  ask.disk_us = to_us(strain.latency);
+  ask.disk_us = std::max<std::uint64_t>(to_us(strain.latency), 1);  // older servers leave it 0
   ask.disk_impaired = strain.impaired;
   ask.wall_ms = std::max<WallMs>(endpoint_.executor().wall_now(), 1);
   return ask;
@@ -323,7 +323,7 @@ Task<bool> HeartbeatLoop::beat() {
   last_beat_ = endpoint_.executor().now();
   (void)co_await disks_.measure_space().outcome();  // on failure the old figures stay
   bus::Heartbeat ask = heartbeat();
-  if (delays) ask.delays = delays();
+  if (add_measurements) add_measurements(ask);
   bus::CallOptions options;
   options.deadline = std::max(interval_, beat_time_.get());  // one lost heartbeat must not make the next one late
   const Instant sent = endpoint_.executor().now();

@@ -94,8 +94,8 @@ class HeartbeatLoop final : public MasterLink {
   std::function<void()> on_new_epoch;
   // Called when a master has answered as the leader.
   std::function<void(const bus::Address&)> on_leader;
-  // Supplies Heartbeat::delays; may be empty.
-  std::function<std::vector<bus::Heartbeat::Delay>()> delays;
+  // Adds what other services have measured to a heartbeat; may be empty.
+  std::function<void(bus::Heartbeat&)> add_measurements;
 
  private:
   Task<> join();

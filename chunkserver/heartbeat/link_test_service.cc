@@ -13,7 +13,10 @@ constexpr std::uint64_t kLinkTestBytes = 2 << 20;  // ... this much has moved so
 constexpr std::uint32_t kFirstExchange = 8 << 10;
 constexpr Duration kExchangeQueueing = 50ms;  // exchanges grow until they take this much longer than the quickest
 constexpr int kExchangesPerPeer = 2;
-constexpr Duration kTrafficPeriod = 15s;  // the bus counts only whole messages, and one can take seconds
+constexpr Duration kLinkResultValid = 2min;
+// The bus counts only whole messages, and one can take seconds. But the samples must not reach back to before the fault.
+constexpr Duration kTrafficPeriod = 3s;
+constexpr std::size_t kTrafficSamples = 3;
 
 Bytes filler(std::uint32_t size) { return Bytes::of(std::string(size, '\0')); }
 
@@ -27,12 +30,18 @@ struct LinkTestService::Test {
 
 Task<> LinkTestService::run() {
   while (true) {
-    const bus::BusCounters before = endpoint_.bus().counters();
+    if (traffic_.size() == kTrafficSamples) traffic_.pop_front();
+    traffic_.emplace_back(endpoint_.executor().now(), endpoint_.bus().counters());
     co_await endpoint_.executor().sleep(kTrafficPeriod);
-    const bus::BusCounters after = endpoint_.bus().counters();
-    recent_rate_ = std::max(after.bytes_sent - before.bytes_sent, after.bytes_received - before.bytes_received) /
-                   (kTrafficPeriod / 1s);
   }
+}
+
+std::uint64_t LinkTestService::recent_rate() const {
+  if (traffic_.empty()) return 0;
+  const auto& [since, before] = traffic_.front();
+  const bus::BusCounters after = endpoint_.bus().counters();
+  return std::max(after.bytes_sent - before.bytes_sent, after.bytes_received - before.bytes_received) * 1'000'000 /
+         to_us(std::max(endpoint_.executor().now() - since, kTrafficPeriod));
 }
 
 Task<bus::TestLink::Reply> LinkTestService::test(bus::TestLink ask, bus::Caller) {
@@ -41,7 +50,9 @@ Task<bus::TestLink::Reply> LinkTestService::test(bus::TestLink ask, bus::Caller)
   for (const bus::Member& peer : ask.peers) (void)co_await exchange_with(peer, Direction::in, 0);
   const std::uint64_t in = co_await measure(ask.peers, Direction::in);
   const std::uint64_t out = co_await measure(ask.peers, Direction::out);
-  co_return bus::TestLink::Reply{std::max(std::min(in, out), recent_rate_)};
+  result_ = std::max({std::min(in, out), recent_rate(), std::uint64_t{1}});
+  result_until_ = endpoint_.executor().now() + kLinkResultValid;
+  co_return bus::TestLink::Reply{result_};
 }
 
 Task<bus::ExchangeBytes::Reply> LinkTestService::exchange(bus::ExchangeBytes ask, bus::Caller) {

@@ -6,6 +6,8 @@
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
 
+#include <deque>
+#include <utility>
 #include <vector>
 
 #include "bus/endpoint.h"
@@ -21,18 +23,23 @@ class LinkTestService {
   Task<> run();
   Task<bus::TestLink::Reply> test(bus::TestLink ask, bus::Caller caller);
   Task<bus::ExchangeBytes::Reply> exchange(bus::ExchangeBytes ask, bus::Caller caller);
+  // 0 if there was no test recently.
+  std::uint64_t recent_result() const { return endpoint_.executor().now() < result_until_ ? result_ : 0; }
 
  private:
   enum class Direction : std::uint8_t { in, out };
   struct Test;
 
-  // Returns bytes per second.
+  // In the busier direction. Rates are in bytes per second.
+  std::uint64_t recent_rate() const;
   Task<std::uint64_t> measure(std::vector<bus::Member> peers, Direction direction);
   Task<> fill(Test* test, bus::Member peer);
   Task<bus::ExchangeBytes::Reply> exchange_with(const bus::Member& peer, Direction direction, std::uint32_t size);
 
   bus::Endpoint& endpoint_;
-  std::uint64_t recent_rate_ = 0;  // in the busier direction
+  std::deque<std::pair<Instant, bus::BusCounters>> traffic_;
+  std::uint64_t result_ = 0;
+  Instant result_until_{};
 };
 
 }  // namespace gfs::chunkserver

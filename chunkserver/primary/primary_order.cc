@@ -260,7 +260,11 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
     }
     const Code code = reply.error().code;
     // If bytes that were sent with the order are missing, the cause is that attempt's timeout.
-    if (code != Code::missing_data || !sent_in_vain) error = std::move(reply).error();
+    if (code == Code::missing_data && sent_in_vain) {
+      master_.note_latency(other.server, settings_.try_time);
+    } else {
+      error = std::move(reply).error();
+    }
     sent_in_vain = sent_in_vain || (with_bytes && code == Code::deadline);
     if ((code != Code::missing_data || !(with_bytes || sent_in_vain)) &&
         co_await wait_if_late(chunk, write, member, code))

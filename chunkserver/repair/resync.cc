@@ -26,6 +26,12 @@ constexpr Version kLastVersion{std::numeric_limits<std::uint64_t>::max()};
 
 bool may_pass(Code code) { return code == Code::deadline || code == Code::lost_link || code == Code::overloaded; }
 
+// A disk that hangs must not hold up the copies to the server's other disks.
+Task<> release_if_stalled(Executor* executor, const DiskSet* disks, ChunkHandle handle, Semaphore::Held* held) {
+  while (!disks->stalled(handle)) co_await executor->sleep(1s);
+  held->release();
+}
+
 }  // namespace
 
 Task<bus::MakeEqual::Reply> Resync::make_equal(bus::MakeEqual ask, bus::Caller) {
@@ -202,7 +208,9 @@ Task<> Resync::fetch(Fetching* fetching, Run run) {
   const bool ahead = fetching->version.value == 0;
   CopyWindow& window = ahead && pace_.yield_rate() > 0 ? background_ : urgent_;
   for (std::uint32_t most = run.count; run.count > 0;) {
-    const CopyWindow::Slot slot = co_await window.take(std::min(most, run.count));
+    CopyWindow::Slot slot = co_await window.take(std::min(most, run.count));
+    TaskGroup watching;
+    watching.spawn(release_if_stalled(&executor, &disks_, fetching->handle, &slot.held));
     const Instant begun = executor.now();
     const Run part{run.first, slot.blocks};
     Result<> done = co_await transfer(fetching, part).outcome();

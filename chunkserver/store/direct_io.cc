@@ -54,26 +54,31 @@ bool DirectIo::writes_directly(ChunkHandle handle, std::uint64_t offset, std::ui
 }
 
 Task<> DirectIo::write_queued() {
-  while (!queue_.empty()) {
-    std::vector<Write> merged = take_adjacent();
-    const Write& first = merged.front();
-    std::vector<Bytes> parts;
-    parts.reserve(merged.size());
-    for (const Write& one : merged) parts.push_back(one.bytes);
-    Result<> written;
-    if (executor_.now() >= paused_until_) {
-      written = co_await first.file->write_direct(first.offset, std::move(parts)).outcome();
-      const Duration took = executor_.now() - first.queued;
-      if (took > kPatience) paused_until_ = executor_.now() + std::min(took * kPauseTimes, kPauseMax);
-    } else {
-      PROBE("queued direct writes went to the page cache");
-      for (const Write& one : merged) {
-        if (written) written = co_await one.file->write(one.offset, one.bytes).outcome();
-      }
-    }
-    for (Write& one : merged) one.done.set(written);
-  }
+  const auto write_next = [this] {
+    const trace::Scope scope(queue_.front().span);
+    return write_merged(take_adjacent());
+  };
+  while (!queue_.empty()) co_await write_next();
   writing_ = false;
+}
+
+Task<> DirectIo::write_merged(std::vector<Write> merged) {
+  const Write& first = merged.front();
+  std::vector<Bytes> parts;
+  parts.reserve(merged.size());
+  for (const Write& one : merged) parts.push_back(one.bytes);
+  Result<> written;
+  if (executor_.now() >= paused_until_) {
+    written = co_await first.file->write_direct(first.offset, std::move(parts)).outcome();
+    const Duration took = executor_.now() - first.queued;
+    if (took > kPatience) paused_until_ = executor_.now() + std::min(took * kPauseTimes, kPauseMax);
+  } else {
+    PROBE("queued direct writes went to the page cache");
+    for (const Write& one : merged) {
+      if (written) written = co_await one.file->write(one.offset, one.bytes).outcome();
+    }
+  }
+  for (Write& one : merged) one.done.set(written);
 }
 
 // Takes the oldest write from the queue, and the writes that continue it in the same file.

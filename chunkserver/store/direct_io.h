@@ -42,6 +42,7 @@ class DirectIo {
     Bytes bytes;
     Instant queued;
     Promise<void> done;
+    trace::Ref span = trace::current;
   };
   struct Reads {
     Instant last;
@@ -51,6 +52,7 @@ class DirectIo {
   bool is_large(std::uint64_t size) const { return size_min_ != 0 && size >= size_min_; }
   bool writes_directly(ChunkHandle handle, std::uint64_t offset, std::uint64_t size) const;
   Task<> write_queued();
+  Task<> write_merged(std::vector<Write> merged);
   std::vector<Write> take_adjacent();
 
   Executor& executor_;

@@ -30,19 +30,30 @@ Situation MemberHealth::situation(ChunkHandle handle, const Chunk& chunk) {
   return situation;
 }
 
+bool MemberHealth::can_spare_impaired(const Situation& situation) const {
+  const auto healthy = std::ranges::count_if(situation.members, [this](const MemberStatus& one) {
+    return one.counts && one.up && one.standing == Standing::sound && !servers_.impaired().contains(one.server, now());
+  });
+  return static_cast<std::size_t>(healthy) >= std::max(ImpairedServers::kMembersLeast, situation.minimum);
+}
+
 std::optional<Situation> MemberHealth::without_impaired(ChunkHandle handle, const Chunk& chunk) {
   const auto is_impaired = [this](ServerId server) { return servers_.impaired().contains(server, now()); };
   if (std::ranges::none_of(chunk.configuration.members, is_impaired)) return std::nullopt;
   Situation without = situation(handle, chunk);
-  std::size_t healthy = 0;
+  if (!can_spare_impaired(without)) return std::nullopt;
   for (MemberStatus& member : without.members) {
-    if (is_impaired(member.server)) {
+    if (!is_impaired(member.server)) continue;
+    member.why = servers_.impaired().why(member.server, now());
+    // It may have acknowledged writes alone. The others get them when a version with another primary begins.
+    if (without.unwritten || std::ranges::count(without.lone, member.server) == 0) {
       member.standing = Standing::failing;
-      member.why = servers_.impaired().why(member.server, now());
+    } else if (member.server == without.primary) {
+      without.unwanted_primary = member.server;
+    } else {
+      return std::nullopt;
     }
-    healthy += member.counts && member.up && member.standing == Standing::sound ? 1 : 0;
   }
-  if (healthy < std::max(ImpairedServers::kMembersLeast, without.minimum)) return std::nullopt;
   return without;
 }
 

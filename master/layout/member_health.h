@@ -52,6 +52,7 @@ class MemberHealth {
   // The chunk's primary has reported that its writes are slow, but advance.
   void note_busy(ChunkHandle handle) { busy_.note(handle, now()); }
   bool is_busy(ChunkHandle handle) const { return busy_.contains(handle, now()); }
+  bool can_spare_impaired(const Situation& situation) const;
   // The situation in which the chunk's impaired members go. Nothing: it has none, or too few others that are healthy.
   std::optional<Situation> without_impaired(ChunkHandle handle, const Chunk& chunk);
 

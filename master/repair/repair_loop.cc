@@ -112,12 +112,28 @@ Error RepairLoop::postpone(ChunkHandle handle, std::string why) {
   return {Code::overloaded, std::move(why), {}};
 }
 
+void RepairLoop::avoid_impaired(ChunkHandle handle, const Chunk& chunk, std::vector<ServerId>& avoid) {
+  if (!servers_.impaired().any(now())) return;
+  std::vector<ServerId> more = avoid;
+  for (const auto& [id, server] : servers_.all()) {
+    if (servers_.impaired().contains(id, now())) more.push_back(id);
+  }
+  if (!layout_.placer.learner_for(handle, chunk, more).nil()) avoid = std::move(more);
+}
+
+bool RepairLoop::would_delay_writers(ChunkHandle handle, ServerId target) {
+  if (!servers_.impaired().contains(target, now()) || !layout_.activator.has_writers(handle)) return false;
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  return chunk && layout_.health.can_spare_impaired(layout_.health.situation(handle, *chunk));
+}
+
 Task<> RepairLoop::copy(ChunkHandle handle) {
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (!chunk) co_return;
   if (copies_.flow(handle)) co_await fail(postpone(handle, "it is being copied"));
   const std::vector<ServerId> taking = copies_.full();
   std::vector<ServerId> avoid = failed_targets(handle);
+  avoid_impaired(handle, *chunk, avoid);
   const ServerId successor = layout_.placer.successor_of(*chunk, avoid);
   for (ServerId one : taking) {
     if (one == successor)
@@ -133,17 +149,14 @@ Task<> RepairLoop::copy(ChunkHandle handle) {
         handle, fmt::format("the servers that could take a copy are busy with {} others", copies_.under_way())));
   }
   if (target.nil()) co_await fail(Code::not_enough_servers, "chunk {}: no server can take one more copy", handle);
-  const auto would_delay_writers = [&] {
-    return servers_.impaired().contains(target, now()) && layout_.activator.has_writers(handle);
-  };
   const std::string too_slow = fmt::format("it is being written to, and server {} is too slow for that", target);
-  if (would_delay_writers()) co_await fail(postpone(handle, too_slow));
+  if (would_delay_writers(handle, target)) co_await fail(postpone(handle, too_slow));
   const Result<ServerId> source = copies_.source_for(handle, *chunk, target);
   if (!source && source.error().code == Code::overloaded) co_await fail(postpone(handle, source.error().message));
   const ServerId from = co_await source;
   const bool doubted = copies_.failed_lately(from);
   const Result<std::uint64_t> copied = co_await copies_.copy(handle, from, target).outcome();
-  if (copied && would_delay_writers()) co_await fail(postpone(handle, too_slow));
+  if (copied && would_delay_writers(handle, target)) co_await fail(postpone(handle, too_slow));
   Result<> joined;
   if (copied) joined = co_await layout_.activator.add_member(handle, target).outcome();
   if (copied && joined) {

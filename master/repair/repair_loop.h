@@ -49,6 +49,10 @@ class RepairLoop {
   void repaired(ChunkHandle handle, Result<> result);
   // Has a server copy the chunk and then join it.
   Task<> copy(ChunkHandle handle);
+  // Adds the impaired servers to `avoid`, unless no other server could take a copy.
+  void avoid_impaired(ChunkHandle handle, const Chunk& chunk, std::vector<ServerId>& avoid);
+  // Whether the target is impaired, and the chunk's writers can do without it.
+  bool would_delay_writers(ChunkHandle handle, ServerId target);
   // The servers that could do it are busy.
   Error postpone(ChunkHandle handle, std::string why);
   // Why nothing is done for it now. Empty: its turn has come, or its repair is running.

@@ -29,7 +29,7 @@
 #include "base/sorted_map.h"
 #include "base/time.h"
 #include "bus/messages/cluster/chunkserver_master.h"
-#include "master/servers/impaired/impaired_servers.h"
+#include "master/servers/impaired_servers.h"
 #include "master/servers/loss_detector.h"
 #include "master/servers/refused_servers.h"
 #include "master/servers/server_space.h"

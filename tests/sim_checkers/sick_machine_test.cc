@@ -17,7 +17,7 @@ struct SickMachine : testing::Test {
     log::set_level(log::Level::off);
     ASSERT_TRUE(cluster.start());
     camera = &cluster.add_client();
-    ASSERT_TRUE(world.run(cluster.admin().transfer_lead("cs1")));
+    ASSERT_TRUE(world.run(cluster.admin().transfer_lead("tcp://master1:7500")));
     appender = world.run(camera->open_appender("/log")).value();
     write_for(3s);
     ASSERT_EQ(cluster.daemons().leader(), sick);
@@ -102,7 +102,26 @@ TEST_P(SickLink, WritersContinueWithoutIt) {
   expect_recovery();
 }
 
-TEST_F(SickMachine, ItIsUsedAgainWhenAnotherMachineFails) {
+TEST_F(SickMachine, WritesThatItHasAcknowledgedAloneAreKept) {
+  client::Filesystem& local = cluster.add_client({sick, {}});
+  ASSERT_TRUE(world.run(local.set_directory_policy("/", {.ack = std::to_underlying(bus::AckMode::primary)})));
+  cluster.set_link_rate(sick, 4 * kMegabit);
+  TaskGroup writers;
+  for (int i = 0; i < 8; ++i) {  // some of them get the sick machine as their primary
+    files.push_back({fmt::format("/lone{}", i), 0, 8 << 20, files.size()});
+    writers.spawn(write_in_pieces(local, files.back(), {.piece = 256 << 10, .pieces_per_sync = 16}),
+                  [](const Result<>& written) { EXPECT_TRUE(written) << written.error().text(); });
+  }
+  ASSERT_TRUE(world.run_until([&] { return writers.empty(); }, 20min));
+  EXPECT_THAT(codes(), testing::Contains("GFS_SERVERS_SLOW"));
+  EXPECT_TRUE(world.run(verify_extents(cluster.admin(), files)));
+}
+
+struct SickMachineWithMinimum : SickMachine, testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(Members, SickMachineWithMinimum, testing::Values(1, 2));
+
+TEST_P(SickMachineWithMinimum, ItIsUsedAgainWhenAnotherMachineFails) {
+  ASSERT_TRUE(world.run(cluster.admin().set_directory_policy("/", {.minimum_for_writing = GetParam()})));
   cluster.disk(sick).set_speed(kWornCard);
   write_for(40s);
   cluster.set_unplugged((sick + 1) % 3, true);

@@ -34,7 +34,7 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
     "|consensus/state|expiry/state|packs/state|objects/state"
-    " < journal < events servers < keys checkpoint < layout < queues repair recovery < backup < consensus"
+    " < journal < events servers < keys checkpoint < layout < overload queues repair recovery < backup < consensus"
     " < expiry packs < objects < services < health mounts < alerts shadow < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."

@@ -106,10 +106,11 @@ struct Heartbeat {
   std::vector<DiskProgress> progress;
   std::int64_t wall_ms = 0;  // the server's wall clock; 0: not told
   std::vector<Delay> delays = {};
-  std::uint64_t disk_us = 0;   // how long operations on its slowest disk take at present
-  bool disk_impaired = false;  // the load does not explain that time
+  std::uint64_t disk_us = 0;    // how long operations on its slowest disk take at present
+  bool disk_impaired = false;   // the load does not explain that time
+  std::uint64_t link_rate = 0;  // the result of a recent TestLink, for the next leader; 0: none
   GFS_FIELDS(server, session, capacity, used, free, chunks, leaving, seen, quarantined, quarantined_bytes,
-             quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired);
+             quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired, link_rate);
 };
 
 // Reports one page of the replicas on the server, by handle; idempotent. After the last page the master knows that

@@ -60,9 +60,8 @@ Task<UnsyncedWrites::Synced> UnsyncedWrites::sync(Instant deadline) {
     syncs.push_back(sync_chunk(index, chunk, deadline));
     chunk.last.synced_length.reset();  // a later attempt needs the length of its own time
   }
-  const Instant begun = context_.executor.now();
   const std::vector<Result<std::uint64_t>> lengths = co_await all_of(std::move(syncs));
-  synced.deadline = context_.extended(deadline, begun, bus::SyncChunk::kind);
+  if (!lengths.empty()) synced.deadline = context_.after_progress(deadline);
   co_await check(losses);
   std::vector<Error> errors;
   auto next = lengths.begin();

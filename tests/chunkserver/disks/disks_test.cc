@@ -123,6 +123,23 @@ TEST_F(DisksTest, NewChunksGoToTheDiskWithMostRoom) {
   }
 }
 
+TEST_F(DisksTest, AnotherDiskTakesTheChunksOfOneThatHangs) {
+  start_with(1, 2);
+  make_chunks(0, 1, 4);
+  const std::vector<std::uint64_t> stuck = on(0, 1, 4);
+  ASSERT_EQ(stuck.size(), 2u);
+  disk(0, 1).device().hang();
+  ASSERT_TRUE(until_told(1, DiskState::failed, 2min));
+  world.run_for(3s);
+  chunk = ChunkHandle{stuck.front()};
+  ASSERT_TRUE(configure(2, {0}, true) && write({0}, 2, 0, "new"));
+  disk(0, 1).device().release();
+  ASSERT_TRUE(until_told(1, DiskState::ok, 2min));
+  world.run_for(3s);
+  EXPECT_EQ(*read(0, 2), "new");
+  EXPECT_THAT(last_report(), testing::ElementsAre(1, 2, 3, 4));
+}
+
 TEST_F(DisksTest, C10_ServerWithFullDiskReportsItAndServesReads) {
   start_with(1, 1);
   make_chunks(0, 1, 1);

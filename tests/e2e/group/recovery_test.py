@@ -15,8 +15,11 @@ REFUSED = 9
 
 
 def digests(directory):
+    def content(path):  # opening a log removes the zeros that were written ahead of its end
+        return path.read_bytes().rstrip(b"\0" if path.suffix == ".log" else b"")
+
     files = filter(Path.is_file, Path(directory).rglob("*"))
-    return {str(path): hashlib.sha256(path.read_bytes()).hexdigest() for path in files if path.name != "LOCK"}
+    return {str(path): hashlib.sha256(content(path)).hexdigest() for path in files if path.name != "LOCK"}
 
 
 class Recovery(ClusterTest):

@@ -1,5 +1,5 @@
 // ImpairedServers: only a server that is far slower than the others is impaired, and never many of them.
-#include "master/servers/impaired/impaired_servers.h"
+#include "master/servers/impaired_servers.h"
 
 #include <gtest/gtest.h>
 
@@ -31,6 +31,11 @@ class ImpairedServersTest : public testing::Test {
 TEST_F(ImpairedServersTest, EquallySlowDisksImpairNoServer) {
   report(2s, 3s, 4s);
   report(2s, 3s, 4s);
+  EXPECT_FALSE(servers_.any(now_));
+}
+
+TEST_F(ImpairedServersTest, OlderServersDoNotCountAsFast) {
+  report(0s, 0s, 2s);
   EXPECT_FALSE(servers_.any(now_));
 }
 

@@ -1,4 +1,4 @@
-#include "master/servers/impaired/link_tests.h"
+#include "master/overload/link_tests.h"
 
 #include <algorithm>
 
@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kDelayGapMax = 1min;  // between the delays of one episode
 constexpr Duration kConfirmAfter = 5s;
+constexpr Duration kUnconfirmedHold = 30s;
 constexpr Duration kTestLinkTime = 15s;
 
 }  // namespace
@@ -19,21 +20,42 @@ void LinkTests::note_delay(const std::vector<ServerId>& members) {
   if (now() >= delayed_until_) {
     delayed_since_ = now();
     pause_ = kPauseFirst;
+    common_ = members;
   }
   delayed_until_ = now() + kDelayGapMax;
-  if (now() < std::max(delayed_since_ + kDelayedFor, next_search_) || !searching_.empty()) return;
+  std::erase_if(common_, [&members](ServerId one) { return std::ranges::count(members, one) == 0; });
+  const Duration wait = common_.size() == 1 ? kDelayedWithSuspect : kDelayedFor;
+  if (now() < std::max(delayed_since_ + wait, next_search_) || !searching_.empty()) return;
   if (std::ranges::any_of(members, [this](ServerId member) { return followed_.contains(member); })) return;
   next_search_ = now() + pause_;
   pause_ = std::min(2 * pause_, kPauseMost);
   searching_.spawn(search(members));
 }
 
+void LinkTests::note_earlier_result(Link link) {
+  if (has_tested_ || !earlier_rates_.emplace(link.server, link.rate).second) return;
+  std::vector<Link> all;
+  all.reserve(earlier_rates_.size());
+  for (const auto& [server, rate] : earlier_rates_) all.push_back({server, rate});
+  ImpairedServers::Links slowest;
+  if (all.size() < slowest.size()) return;
+  std::ranges::partial_sort_copy(all, slowest, {}, &Link::rate, &Link::rate);
+  const std::optional<Link> slow = ImpairedServers::slow_link(slowest);
+  if (!slow) return;
+  servers_.impaired().note_slow_link(*slow, now(), kUnconfirmedHold);
+  begin_following(slow->server);
+}
+
 Task<> LinkTests::search(std::vector<ServerId> members) {
   const auto first = static_cast<std::ptrdiff_t>(endpoint_.random().below(members.size()));
   std::ranges::rotate(members, members.begin() + first);
   const std::optional<Link> slow = co_await find_slow(std::move(members));
-  if (slow && followed_.insert(slow->server).second)
-    following_.spawn(follow(slow->server), [this, server = slow->server](const Result<>&) { followed_.erase(server); });
+  if (slow) begin_following(slow->server);
+}
+
+void LinkTests::begin_following(ServerId suspect) {
+  if (followed_.insert(suspect).second)
+    following_.spawn(follow(suspect), [this, suspect](const Result<>&) { followed_.erase(suspect); });
 }
 
 Task<> LinkTests::follow(ServerId suspect) {
@@ -48,6 +70,7 @@ Task<> LinkTests::follow(ServerId suspect) {
 }
 
 Task<std::optional<LinkTests::Link>> LinkTests::find_slow(std::vector<ServerId> servers) {
+  has_tested_ = true;
   for (const auto& [id, server] : servers_.all()) {
     if (servers_.up(id, now()) && !followed_.contains(id) && std::ranges::count(servers, id) == 0)
       servers.push_back(id);

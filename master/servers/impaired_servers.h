@@ -27,7 +27,7 @@ class ImpairedServers {
   static constexpr std::uint64_t kSlowLink = 2'000'000;  // bytes per second; a port at 10 Mbit/s is below it
   static constexpr Duration kDiskHold = 15s, kLinkHold = 2min, kHoldMost = 15min;
 
-  // From a heartbeat.
+  // From a heartbeat. A latency of 0 is unknown.
   void note_disk(ServerId server, Duration latency, bool impaired, Instant now);
 
   struct Link {
@@ -37,7 +37,7 @@ class ImpairedServers {
   using Links = std::array<Link, 3>;
   // The one of three measured links that is far too slow, if any.
   static std::optional<Link> slow_link(Links links);
-  void note_slow_link(Link link, Instant now);
+  void note_slow_link(Link link, Instant now, Duration hold = kLinkHold);
   void forget(ServerId server);
 
   bool contains(ServerId server, Instant now) const;

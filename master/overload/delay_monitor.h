@@ -10,7 +10,7 @@
 #include <set>
 
 #include "master/layout/layout.h"
-#include "master/servers/impaired/link_tests.h"
+#include "master/overload/link_tests.h"
 
 namespace gfs::master {
 

@@ -1,4 +1,4 @@
-#include "master/servers/impaired/impaired_servers.h"
+#include "master/servers/impaired_servers.h"
 
 #include <algorithm>
 #include <vector>
@@ -20,7 +20,8 @@ void ImpairedServers::note_disk(ServerId server, Duration latency, bool impaired
   if (!impaired) return;
   std::vector<Duration> others;
   for (const auto& [other, disk] : disks_) {
-    if (other != server && now < disk.at + kDiskReportValid) others.push_back(disk.latency);
+    if (other != server && disk.latency > Duration::zero() && now < disk.at + kDiskReportValid)
+      others.push_back(disk.latency);
   }
   std::ranges::sort(others);
   if (others.empty() || latency < kDiskTimes * others[others.size() / 2]) return;
@@ -33,8 +34,8 @@ std::optional<ImpairedServers::Link> ImpairedServers::slow_link(Links links) {
   return slow ? std::optional(links[0]) : std::nullopt;
 }
 
-void ImpairedServers::note_slow_link(Link link, Instant now) {
-  impair(link.server, kLinkHold, fmt::format("its network link carries only {} kbit/s", link.rate * 8 / 1000), now);
+void ImpairedServers::note_slow_link(Link link, Instant now, Duration hold) {
+  impair(link.server, hold, fmt::format("its network link carries only {} kbit/s", link.rate * 8 / 1000), now);
 }
 
 void ImpairedServers::forget(ServerId server) {

@@ -22,20 +22,24 @@ namespace gfs::master {
 
 class LinkTests {
  public:
-  static constexpr Duration kDelayedFor = 30s, kPauseFirst = 1min, kPauseMost = 4min;
+  static constexpr Duration kPauseFirst = 1min, kPauseMost = 4min;
+  // Before a search. There is a suspect if the delayed chunks have exactly one member in common.
+  static constexpr Duration kDelayedFor = 30s, kDelayedWithSuspect = 10s;
 
+  using Link = ImpairedServers::Link;
   using OnSlow = std::function<void(ServerId)>;
   LinkTests(bus::Endpoint& endpoint, ServerTable& servers, const MemberHealth& health, OnSlow on_slow)
       : endpoint_(endpoint), servers_(servers), health_(health), on_slow_(std::move(on_slow)) {}
 
   // The writers of a chunk with these members are waiting for the network.
   void note_delay(const std::vector<ServerId>& members);
+  // From a heartbeat. A new leader takes over the results of its predecessor's tests.
+  void note_earlier_result(Link link);
 
  private:
-  using Link = ImpairedServers::Link;
-
   Instant now() const { return endpoint_.executor().now(); }
   Task<> search(std::vector<ServerId> members);
+  void begin_following(ServerId suspect);
   Task<> follow(ServerId suspect);
   // Tests the first three of these servers, or adds others.
   Task<std::optional<Link>> find_slow(std::vector<ServerId> servers);
@@ -46,6 +50,9 @@ class LinkTests {
   const OnSlow on_slow_;
 
   Instant delayed_since_{}, delayed_until_{};
+  std::vector<ServerId> common_;  // the members of every chunk that was delayed in that time
+  std::map<ServerId, std::uint64_t> earlier_rates_;
+  bool has_tested_ = false;
   Instant next_search_{};
   Duration pause_ = kPauseFirst;
   std::set<ServerId> followed_;

@@ -1,4 +1,4 @@
-#include "master/servers/impaired/delay_monitor.h"
+#include "master/overload/delay_monitor.h"
 
 #include <algorithm>
 #include <span>
@@ -6,6 +6,7 @@
 namespace gfs::master {
 
 void DelayMonitor::note(const bus::Heartbeat& beat) {
+  if (beat.link_rate != 0) links_.note_earlier_result({beat.server, beat.link_rate});
   const auto holds_up = [this, now = executor_.now()](ServerId member) {
     return servers_.overdue(member, now) || servers_.impaired().contains(member, now);
   };
