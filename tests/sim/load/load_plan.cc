@@ -19,6 +19,7 @@ const Words kBottlenecks = {"link", "link", "link", "link", "link", "disk", "dis
 const Words kClusterSizes = {"three_servers", "three_servers", "three_servers", "more_servers"};
 const Words kStagings = {"default_staging", "default_staging", "default_staging", "small_staging"};
 const Words kRepairs = {"no_repair", "no_repair", "no_repair", "repair"};
+const Words kAckModes = {"ack_all", "ack_all", "ack_all", "ack_all", "ack_all", "ack_all", "ack_primary"};
 const Words kIntensities = {"heavy", "heavy", "heavy", "heavy", "heavy", "light"};
 const Words kClientCounts = {"one_client",   "few_clients",  "few_clients",
                              "many_clients", "many_clients", "many_clients"};
@@ -143,7 +144,7 @@ const std::string& name_of(LoadKind kind) { return kLoadKinds[std::to_underlying
 std::set<std::string> load_traits() {
   std::set<std::string> all;
   for (const Words* words :
-       {&kLoadKinds, &kBottlenecks, &kClusterSizes, &kStagings, &kRepairs, &kIntensities, &kClientCounts})
+       {&kLoadKinds, &kBottlenecks, &kClusterSizes, &kStagings, &kRepairs, &kAckModes, &kIntensities, &kClientCounts})
     all.insert(words->begin(), words->end());
   return all;
 }
@@ -197,6 +198,7 @@ std::string LoadPlan::text() const {
   std::set<std::string> work;
   for (const Client& client : clients) work.insert(name_of(client.kind));
   if (repair_bytes > 0) work.insert("repair");
+  if (ack == bus::AckMode::primary) work.insert("ack_primary");
   const auto local =
       std::ranges::count_if(clients, [](const Client& one) { return one.place.machine != LoadCluster::kOwnMachine; });
   return fmt::format(
@@ -225,6 +227,7 @@ LoadPlan make_load_plan(const Plan& plan) {
   const bool heavy = choose(kIntensities) == "heavy";
   size_jobs(load, heavy ? 1.2 + 2.8 * random.unit() : 0.2 + 0.7 * random.unit());
   if (choose(kRepairs) == "repair") load.repair_bytes = std::min<std::uint64_t>(20 * load.write_rate(), 32 << 20);
+  if (choose(kAckModes) == "ack_primary") load.ack = bus::AckMode::primary;
   return load;
 }
 

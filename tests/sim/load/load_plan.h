@@ -33,6 +33,7 @@ struct LoadPlan {
   Duration period{};
   unsigned rounds = 1;
   std::uint64_t repair_bytes = 0;  // they get a third replica during the overload
+  bus::AckMode ack = bus::AckMode::all;
 
   // The time that the busiest link, disk or CPU needs for all jobs and the repair, if only their bytes take time.
   double ideal_seconds() const;

@@ -24,6 +24,8 @@ OfferedLoad::OfferedLoad(LoadCluster& cluster, const LoadPlan& plan)
 }
 
 Task<> OfferedLoad::prepare() {
+  if (plan_.ack != bus::AckMode::all)
+    co_await cluster_.admin().set_directory_policy("/", {.ack = std::to_underlying(plan_.ack)});
   const auto reader = std::ranges::find(plan_.clients, LoadKind::reads, &LoadPlan::Client::kind);
   if (reader != plan_.clients.end()) co_await create_files(to_read_, reader->piece, 3);
   if (plan_.repair_bytes > 0) co_await create_files(to_repair_, plan_.repair_bytes / plan_.cluster.machines.size(), 2);
