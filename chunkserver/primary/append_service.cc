@@ -188,6 +188,9 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
   request.succeeded(write->at_disk);
   bus::AppendChunk::Reply reply{ordered.index, ordered.offset, write->length, false};
   reply.load = pushes_.load(write->at_disk, chunk->others);
+  // All that is in flight when the chunk becomes full must be sent again, to the next one.
+  const std::uint64_t room = std::max(order_.settings().chunk_size - chunk->end, 4 * kFragmentMax);
+  reply.load.window = std::min(reply.load.window, room / reply.load.writers);
   if (co_await order_.synced_with_order(chunk, write)) reply.synced = ordered.serial;
   co_return reply;
 }
