@@ -1,5 +1,6 @@
 #include "chunkserver/replica/reconcile.h"
 
+#include <algorithm>
 #include <tuple>
 
 namespace gfs::chunkserver {
@@ -7,8 +8,13 @@ namespace gfs::chunkserver {
 namespace {
 
 // The better state has the higher rank.
-auto rank_of(const bus::ReplicaState& state) {
-  return std::tuple(!state.suspect, !state.distrusted, !state.damaged, state.version, state.serial);
+auto rank_of(const bus::ReplicaState& state, const std::vector<MemberState>& members) {
+  const auto agreeing = std::ranges::count_if(members, [&state](const MemberState& one) {
+    return one.held && !one.joining && one.state.version == state.version && one.state.serial == state.serial &&
+           same_content(one.state, state);
+  });
+  return std::tuple(!state.suspect, !state.distrusted, !state.damaged, state.version, state.serial, agreeing,
+                    state.length);
 }
 
 }  // namespace
@@ -18,7 +24,7 @@ Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool sa
   for (std::size_t i = 0; i < members.size(); ++i) {
     const MemberState& member = members[i];
     if (member.joining || !member.held || member.state.version.value == 0) continue;
-    if (!base || rank_of(member.state) > rank_of(members[*base].state)) base = i;
+    if (!base || rank_of(member.state, members) > rank_of(members[*base].state, members)) base = i;
   }
   if (!base) return fail(Code::not_found, "no member that can be the base holds the chunk");
   if (members[*base].state.suspect && !salvage) {

@@ -3,7 +3,8 @@
 // Within a version the members have applied prefixes of the same sequence. So the most advanced member has everything
 // that was acknowledged, and the others catch up with it. A joining member does not count. A member in doubt
 // (`suspect`) may have lost acknowledged bytes: it is chosen only if there is no other and the master allows it
-// (salvage).
+// (salvage). Members at the same position differ only if a disk has lost something. The majority wins then, or else the
+// longer replica.
 //
 // Pure.
 #pragma once

@@ -16,6 +16,7 @@ void Checkpoints::checkpoint_if_due() {
 }
 
 void Checkpoints::begin_checkpoint() {
+  if (checkpointing_) return;
   checkpointing_ = true;
   const trace::Scope untraced({});  // the write that has made it due does not wait for it
   core_.tasks.spawn(checkpoint(), [this](Result<void> done) {

@@ -34,6 +34,7 @@ Task<> Recovery::run() {
     if (chunk->dirty()) store_.chunks_.dirty().insert(handle);
     if (MUTANT("records_not_persisted")) chunk->records = {};
   }
+  co_await remove_empty_segments();
   log::info("store_recovered", {{"chunks", store_.chunks_.count()},
                                 {"settled_chunks", tails_.size()},
                                 {"suspect_chunks", suspects_.size()},
@@ -53,7 +54,7 @@ Task<> Recovery::list_segments() {
       if (entry.size <= kSegmentHeaderSize && never_begun(number->value, header)) {
         // This may be any segment, not only the last one: the journal may continue in the segment before it.
         last_lsn_ = std::max(last_lsn_, number->value - 1);
-        co_await store_.core_.disk.remove(path);
+        empty_[number->value] = true;
         continue;
       }
       segments_.push_back(number->value);
@@ -61,6 +62,20 @@ Task<> Recovery::list_segments() {
     } else {
       log::warn("foreign_file_ignored", {{"path", "journal/" + entry.name}});
     }
+  }
+  for (auto last = empty_.upper_bound(segments_.empty() ? 0 : segments_.back()); last != empty_.end();
+       last = empty_.erase(last))
+    co_await store_.core_.disk.remove(journal_path(last->first));
+}
+
+// Such a file is the only evidence of the loss, so it stays until the doubt is durable.
+Task<> Recovery::remove_empty_segments() {
+  for (const auto& [first, is_missing] : empty_) {
+    if (is_missing) {
+      log::error("journal_damaged", {{"path", journal_path(first)}, {"then", "this disk's replicas are in doubt"}});
+      co_await store_.repairs().doubt_all();
+    }
+    co_await store_.core_.disk.remove(journal_path(first));
   }
 }
 
@@ -77,6 +92,9 @@ Task<> Recovery::read_journal() {
       log::warn("journal_end_torn", {{"path", path}, {"offset", contents.end}});
     last_lsn_ = std::max(last_lsn_, first - 1);
     if (!contents.entries.empty()) last_lsn_ = std::max(last_lsn_, contents.entries.back().lsn);
+    for (auto& [empty, is_missing] : empty_) {
+      if (first < empty && !contents.entries.empty() && contents.entries.back().lsn >= empty) is_missing = false;
+    }
     // Even without records it says that an older program has run. So it stays, and no new segment takes its name.
     if (!contents.marks_synced) last_lsn_ = std::max(last_lsn_, first);
     if (i + 1 == segments_.size()) {
@@ -117,6 +135,7 @@ void Recovery::take(SegmentContents contents) {
       Chunk* chunk = take_change(install->handle, entry.lsn, install->previous, contents.this_boot);
       if (chunk == nullptr) continue;
       chunk->damaged = chunk->distrusted = chunk->suspect = false;
+      incomplete_.erase(chunk->handle);
       if (contents.this_boot) changed_earlier_.erase(chunk->handle);
       tails_[install->handle].push_back({entry.lsn, std::move(*install)});
     } else if (auto* durable = std::get_if<DurableRecord>(&entry.record)) {
@@ -180,6 +199,7 @@ Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool thi
   Chunk* found = store_.chunks_.look_up(handle);
   if (found == nullptr || lsn <= found->lsn) return nullptr;
   Chunk* chunk = found;
+  if (previous > chunk->lsn) incomplete_.insert(handle);
   std::erase_if(tails_[handle], [previous](const Tail& before) {
     return before.lsn > previous && std::holds_alternative<IntentRecord>(before.record);
   });
@@ -189,6 +209,10 @@ Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool thi
 }
 
 void Recovery::take_doubts() {
+  for (const ChunkHandle handle : incomplete_) {
+    log::write_limited(log::Level::error, "journal_damaged", {{"chunk", handle}, {"then", "its replica is in doubt"}});
+    suspects_.insert(handle);
+  }
   for (const auto& [handle, through] : synced_) {
     Chunk* found = store_.chunks_.look_up(handle);
     if (found != nullptr) found->mark_after = std::max(found->mark_after, through);

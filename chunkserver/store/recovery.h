@@ -26,6 +26,9 @@
 // records. Not if a SyncedRecord covers it: a later change would have left a record. A promise or a fork alone does not count: bytes change only after an adoption or a mutation, which have
 // records, too.
 //
+// A chunk is also in doubt if one of its records builds on a record that is missing. All chunks are if a segment is empty
+// although the next one shows that it had records.
+//
 // Files of copies and forks that did not take effect are removed.
 //
 // A chunk whose metadata file is missing, or fails verification here, is no longer held: the master notices that it is
@@ -92,12 +95,15 @@ class Recovery {
   void apply(Chunk* chunk, Lsn lsn, const IntentRecord& intent);
   Task<> remove_copies();
   Task<> note_suspects();
+  Task<> remove_empty_segments();
 
   ChunkStore& store_;
   Lsn last_lsn_ = 0;
   std::vector<Lsn> segments_;
-  Lsn first_segment_ = 0;  // even if it never really began; 0: there is no segment
-  Lsn unaware_ = 0;        // the last segment written by a program without an index
+  std::map<Lsn, bool> empty_;  // segments before the last one that lack a header, and whether their records are missing
+  std::set<ChunkHandle> incomplete_;  // chunks with a missing record
+  Lsn first_segment_ = 0;             // even if it never really began; 0: there is no segment
+  Lsn unaware_ = 0;                   // the last segment written by a program without an index
   std::vector<MetaFile> metas_;
   std::map<ChunkHandle, std::vector<Tail>> tails_;
   std::map<ChunkHandle, Lsn> durable_;

@@ -21,6 +21,13 @@ struct Row {
   Code code = Code::ok;
 };
 
+TEST(Reconcile, AtTheSamePositionTheMajorityWinsAndThenTheLongerReplica) {
+  const auto of = [](std::uint64_t length) { return MemberState{false, true, {Version{5}, Serial{3}, length}}; };
+  EXPECT_EQ(choose_base({of(1), of(2), of(2)}, false).value(), 1u);
+  EXPECT_EQ(choose_base({of(3), of(2), of(2)}, false).value(), 1u);
+  EXPECT_EQ(choose_base({of(1), of(2)}, false).value(), 1u);
+}
+
 TEST(Reconcile, MostAdvancedMemberThatCountsIsTheBase) {
   const std::vector<Row> rows = {
       {"all equal: the first", {{5, 3}, {5, 3}, {5, 3}}, false, 0},

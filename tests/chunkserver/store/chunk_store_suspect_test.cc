@@ -42,6 +42,27 @@ TEST_F(StoreTest, I05_ChunkIsInDoubtFromPowerCutToResync) {
   }
 }
 
+TEST_F(StoreTest, ALostJournalSegmentPutsItsChunksInDoubt) {
+  for (const bool emptied : {true, false}) {
+    fresh(1);
+    ASSERT_TRUE(adopt(kChunk, 1) && write(1, 0, "monday"));
+    checkpoint_and_reopen();
+    ASSERT_TRUE(write(2, 6, "tuesday") && sync());
+    const std::string segment = journals().back();
+    open();
+    ASSERT_TRUE(adopt(emptied ? ChunkHandle{7} : kChunk, 2));
+    const auto damage = [&]() -> Task<> {
+      co_await life->disk->remove(segment);
+      if (emptied) (void)co_await life->disk->open(segment, Disk::Mode::write);
+    };
+    ASSERT_TRUE(world.run(damage()));
+    for (int start = 0; start < 2; ++start) {
+      open();
+      EXPECT_TRUE(info().suspect) << emptied;
+    }
+  }
+}
+
 TEST_F(StoreTest, ChunkAtRestIsNotInDoubtAfterPowerCut) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     fresh(seed);
