@@ -224,6 +224,16 @@ Task<> Replica::recover() {
                   "the cluster has keys, but this master's key (the file `key` in its directory) is missing; restore "
                   "it from a copy");
   }
+  // A crash in lead_alone() may have removed the vote of a master that has left its group.
+  const bool has_left = identity.epoch > 1 && state.epoch() == identity.epoch && state.masters().empty();
+  if (identity.grouped && !place && !has_left) {
+    if (!settings.recover_alone) {
+      co_await fail(Code::corrupt,
+                    "the file `vote` is missing, but this master belongs to a group. Remove it from the group, empty "
+                    "the directory, and let it join again; if all other masters are lost, use --recover-alone");
+    }
+    place.emplace();
+  }
   if (alone) co_await lead_alone(place, rest);
   if (alone) place.reset();
   (void)events.follow();

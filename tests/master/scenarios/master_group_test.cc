@@ -301,6 +301,24 @@ TEST_F(MasterGroupTest, OneThatIsLeftGoesOnAloneIfItIsTold) {
   EXPECT_TRUE(wait([&] { return voters() == 2; }));
 }
 
+TEST_F(MasterGroupTest, AMemberWithoutItsVoteLeadsAloneOnlyIfItIsTold) {
+  make_group();
+  ASSERT_TRUE(ask(bus::CreateFile{"/kept"}));
+  world.clock.run_for(1s);
+  for (auto& node : nodes) kill(*node);
+  const std::unique_ptr<Disk> disk = nodes[1]->platter.mount(world.clock);
+  ASSERT_TRUE(world.clock.run(remove_if_there(*disk, "vote")));
+  const Result<> started = start(*nodes[1], false);
+  ASSERT_FALSE(started);
+  EXPECT_TRUE(started.error().message.contains("`vote` is missing")) << started.error().text();
+  for (const bool told : {true, false}) {
+    kill(*nodes[1]);
+    recover_alone = told;
+    ASSERT_TRUE(start(*nodes[1], false));
+    EXPECT_TRUE(has(nodes[1]->address, "/kept"));
+  }
+}
+
 TEST_F(MasterGroupTest, AnOlderClientIsServedThroughAFollower) {
   make_group();
   Node& follower = leader() == nodes[0].get() ? *nodes[1] : *nodes[0];
