@@ -571,9 +571,9 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
     if (reply.error().code == Code::not_found) ++without;
     if (reply.error().code == Code::unavailable) unsure = true;
   }
-  // No member has a chunk that was placed and never activated, and no write to it was ever acknowledged. A single
-  // member without the chunk may have lost it; all members together have not.
-  if (!members.empty() && without == members.size()) co_return End{};
+  // The master lists only chunks that have been active, so this one is lost or was just removed. The rest of the file
+  // stays readable, but nobody may take this part for a hole.
+  if (!members.empty() && without == members.size()) co_return End{.in_doubt = true};
   Error unknown{Code::unavailable, fmt::format("no replica of chunk {} reported its length", layout.handle), {}};
   if (unsure) unknown.why.push_back({"chunk " + hex(layout.handle), "its committed length is not known"});
   if (members.empty()) attempts.failed("master", unknown);
