@@ -17,6 +17,7 @@ namespace {
 constexpr int kPushTries = 100;
 constexpr Duration kLatePause = 20ms;
 constexpr std::uint64_t kResentBlindlyMax = 16 << 10;
+constexpr std::uint64_t kStagedAloneMax = 4 << 20;
 
 std::shared_ptr<OrderedWrite> first_unconfirmed(const PrimaryChunk& chunk, std::size_t member) {
   const auto first =
@@ -395,7 +396,8 @@ bool PrimaryOrder::may_acknowledge_alone(const PrimaryChunk& chunk) const {
 
 bool PrimaryOrder::lags(const PrimaryChunk& chunk) const {
   if (chunk.pending.empty()) return false;
-  return chunk.pending.size() > settings_.backlog_max ||
+  // Acknowledged bytes have left their writer's window, so nothing else limits them over all chunks.
+  return chunk.pending.size() > settings_.backlog_max || staging_.bytes() > kStagedAloneMax ||
          endpoint_.executor().now() - chunk.pending.begin()->second->since > settings_.lag_max;
 }
 

@@ -16,7 +16,6 @@ namespace gfs::master {
 namespace {
 
 // A pack is closed when it reaches one of these limits.
-constexpr std::uint64_t kBytesMax = 16 << 20;
 constexpr std::uint64_t kFilesMax = 4096;
 constexpr Duration kOpenMax = 6h;
 
@@ -125,7 +124,14 @@ void OpenPacks::note_stored(InodeId pack, std::uint64_t end) {
   if (found == packs_.end()) return;
   Entry& entry = found->second;
   entry.end = std::max(entry.end, end);
-  if (++entry.files >= kFilesMax || entry.end >= std::min(kBytesMax, state_.chunk_size() / 2)) close(pack);
+  // A full pack still takes the files that are on their way, because they would all have to be sent again.
+  if (entry.end >= bus::OpenPack::kFullAt && is_offered(pack)) open_.erase(entry.lane);
+  if (++entry.files >= kFilesMax || entry.end >= state_.chunk_size() / 2) close(pack);
+}
+
+bool OpenPacks::is_offered(InodeId pack) const {
+  const auto found = open_.find(packs_.at(pack).lane);
+  return found != open_.end() && found->second == pack;
 }
 
 Result<OpenPacks::Scope> OpenPacks::scope_of(std::string_view path, std::uint32_t replicas,
@@ -203,7 +209,7 @@ void OpenPacks::close(InodeId pack) {
   Entry& entry = packs_.at(pack);
   if (entry.closed) return;
   entry.closed = now();
-  open_.erase(entry.lane);
+  if (is_offered(pack)) open_.erase(entry.lane);
   layout_.activator.close_pack(entry.handle);
   log::debug("pack_closed", {{"pack", pack}, {"files", entry.files}, {"bytes", entry.end}});
   group_.spawn(retire(pack));
@@ -223,7 +229,7 @@ Task<> OpenPacks::sweep() {
     co_await endpoint_.executor().sleep(kSweepEvery);
     std::erase_if(packs_, [this](const auto& one) { return now() - one.second.closed.value_or(now()) >= kClosedKept; });
     for (const auto& [pack, entry] : packs_) {
-      if (!entry.closed && !accepts_files(pack, entry)) close(pack);
+      if (!entry.closed && !(is_offered(pack) && accepts_files(pack, entry))) close(pack);
     }
   }
   sweeping_ = false;

@@ -79,6 +79,7 @@ class OpenPacks {
   const Entry* find_usable(InodeId pack, const bus::Caller& caller) const;
   Task<> begin(Lane lane, std::string path);
   Task<ChunkHandle> give_chunk(InodeId pack);
+  bool is_offered(InodeId pack) const;
   void close(InodeId pack);
   // Drops a pack that has no files, and freezes any other.
   Task<> retire(InodeId pack);

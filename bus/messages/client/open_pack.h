@@ -17,6 +17,7 @@ namespace gfs::bus {
 //   refused: there is no pack now; store the file in a chunk of its own
 //   unknown_kind: the master is too old, or the upgrade is not finalized
 struct OpenPack {
+  static constexpr std::uint64_t kFullAt = 16 << 20;  // bytes; the master then offers another pack
   static constexpr std::string_view kind = "master.open_pack";
   static constexpr Roles senders = kWriters;
   static constexpr Duration longest = kLongestCall;

@@ -10,6 +10,7 @@ namespace gfs::client {
 namespace {
 
 constexpr Duration kWindowValid = 10s;
+constexpr Duration kSmallWindowValid = 5min;  // it cannot overload anything, and a slow link needs its small pieces
 // The round trips that a window should cover on a long link. A write passes the chain, the primary and the secondaries,
 // and a new chunk has to be located and activated first.
 constexpr int kReadRoundTrips = 4, kWriteRoundTrips = 12;
@@ -97,7 +98,7 @@ void Pace::note(const bus::AdaptiveWindow::Sample& sample, const Completion& com
 
   valid_until_ = now + kWindowValid;
   shared_.measured = network_.size() * shared_.files;
-  shared_.valid_until = valid_until_;
+  shared_.valid_until = writes_ && shared_.measured <= kFirstWrites ? now + kSmallWindowValid : valid_until_;
 }
 
 void Pace::set_limit(std::uint64_t wanted) {

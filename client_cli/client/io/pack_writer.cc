@@ -173,6 +173,7 @@ Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
     Result<std::uint64_t> offset = co_await std::move(sending).outcome();
     pack->write_time = context_.executor.now() - sent;
     if (!offset) pack->failed = true;
+    if (offset && *offset >= bus::OpenPack::kFullAt) forget(pack->open.pack);
     for (Pack::Waiting& file : batch) {
       file.offset.set(offset);
       if (offset && !MUTANT("batch_shares_offset")) *offset += file.bytes.size();

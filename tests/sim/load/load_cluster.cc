@@ -33,6 +33,7 @@ LoadCluster::LoadCluster(const Options& options)
     network_.share_link(master_host(i), host(i));
     cluster_.master_disk(i).share_device(cluster_.disk(i));
   }
+  leader_sync_ = options.machines.front().disk.per_sync;
   cluster_.on_lead = [this, machines = options.machines](const std::string& leader, std::uint64_t term) {
     const Duration sync = machines.at(machine_of_.at(leader.substr(0, leader.find(' ')))).disk.per_sync;
     // A leader on an SD card deliberately hands over to a master with a much faster disk.
