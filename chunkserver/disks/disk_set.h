@@ -94,6 +94,7 @@ class DiskSet {
   struct Strain {
     Duration latency{};     // of the slowest disk
     bool impaired = false;  // writers are using an impaired disk, or there is no other
+    bool stalled = true;    // no disk answers
   };
   Strain strain() const;
   // Whether a disk has begun or ceased to hang since the last call. The master is not told of a hung disk's replicas.

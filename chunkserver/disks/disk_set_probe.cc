@@ -182,6 +182,7 @@ DiskSet::Strain DiskSet::strain() const {
     const DiskStrain& one = slot.stack->health.strain();
     all.latency = std::max(all.latency, one.latency(now));
     all.impaired = all.impaired || (one.impaired(now) && now < slot.stack->in_use_until);
+    all.stalled = all.stalled && one.stalled(now);
     any_healthy = any_healthy || !one.impaired(now);
   }
   all.impaired = all.impaired || !any_healthy;

@@ -309,6 +309,7 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   const DiskSet::Strain strain = disks_.strain();
   ask.disk_us = std::max<std::uint64_t>(to_us(strain.latency), 1);  // older servers leave it 0
   ask.disk_impaired = strain.impaired;
+  ask.disks_stalled = strain.stalled;
   ask.wall_ms = std::max<WallMs>(endpoint_.executor().wall_now(), 1);
   return ask;
 }

@@ -314,7 +314,9 @@ std::string advice_on_waiting(const HealthFacts& facts) {
 
 // Empty: another failure would stop nothing, or the cluster was built without redundancy.
 std::string margin_of(const HealthFacts& facts) {
-  const std::size_t up = facts.status.up;
+  const auto stalled =
+      static_cast<std::size_t>(std::ranges::count_if(facts.servers, &HealthFacts::Chunkserver::stalled));
+  const std::size_t up = facts.status.up - std::min<std::size_t>(stalled, facts.status.up);
   if (up + facts.status.suspect < facts.needed_for_writing) return "files cannot be written";
   if (has_code(facts, "GFS_MASTERS_NO_SPARE")) return "one more failure stops the cluster";
   if (up == facts.needed_for_writing && up < facts.servers.size()) return "one more failure stops writes";

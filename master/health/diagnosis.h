@@ -31,6 +31,7 @@ struct HealthFacts {
     Silence silence = {};
     bool maint = false, drain = false, unreachable = false;
     bool full = false, nearly_full = false, slow = false, flapping = false;
+    bool stalled = false;                             // none of its disks answers
     std::optional<std::int64_t> clock_ahead_ms = {};  // only if it is far off
     std::vector<bus::DiskInfo> disks = {};
   };

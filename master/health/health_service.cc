@@ -77,6 +77,7 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   facts.full = facts.state == "up" && server->space.full();
   facts.nearly_full = facts.state == "up" && !facts.full && server->space.nearly_full();
   facts.slow = from_.servers.too_slow(info.server, now);
+  facts.stalled = facts.state == "up" && server->disks_stalled;
   facts.flapping = server->flaps(now);
   return facts;
 }

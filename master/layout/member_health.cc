@@ -99,7 +99,9 @@ void MemberHealth::note_failure(ServerId server, ChunkHandle handle, bool final)
 
 bool MemberHealth::keeps_failing(ServerId server, ChunkHandle handle) const {
   auto found = failures_.find({handle, server});
-  return found != failures_.end() && now() - found->second.last <= kFailuresKept * settings_.suspect_after &&
+  // A stalled disk may answer at any moment. Chunks that can do without an impaired server drop it anyway.
+  const int kept = servers_.impaired().contains(server, now()) ? 1 : kFailuresKept;
+  return found != failures_.end() && now() - found->second.last <= kept * settings_.suspect_after &&
          found->second.last - found->second.first >= settings_.suspect_after;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "bus/messages/cluster/link_test.h"
 
 namespace gfs::master {
 
@@ -13,6 +12,7 @@ constexpr Duration kDelayGapMax = 1min;  // between the delays of one episode
 constexpr Duration kConfirmAfter = 5s;
 constexpr Duration kUnconfirmedHold = 30s;
 constexpr Duration kTestLinkTime = 15s;
+constexpr int kTestLinkTries = 3;
 
 }  // namespace
 
@@ -27,6 +27,7 @@ void LinkTests::note_delay(const std::vector<ServerId>& members) {
   const Duration wait = common_.size() == 1 ? kDelayedWithSuspect : kDelayedFor;
   if (now() < std::max(delayed_since_ + wait, next_search_) || !searching_.empty()) return;
   if (std::ranges::any_of(members, [this](ServerId member) { return followed_.contains(member); })) return;
+  if (servers_.count_up(now()) < ImpairedServers::Links().size()) return;
   next_search_ = now() + pause_;
   pause_ = std::min(2 * pause_, kPauseMost);
   searching_.spawn(search(members));
@@ -78,16 +79,24 @@ Task<std::optional<LinkTests::Link>> LinkTests::find_slow(std::vector<ServerId> 
   ImpairedServers::Links links;
   if (servers.size() < links.size()) co_return std::nullopt;
   for (std::size_t i = 0; i < links.size(); ++i) {
-    const Server* server = servers_.find(servers[i]);
-    if (server == nullptr || !server->registered()) co_return std::nullopt;
     bus::TestLink ask{
         {health_.member(servers[(i + 1) % links.size()]), health_.member(servers[(i + 2) % links.size()])}};
-    const bus::CallOptions options{kTestLinkTime};
-    const bus::TestLink::Reply reply = co_await endpoint_.call(bus::Peer::on(server->route), std::move(ask), options);
+    const bus::TestLink::Reply reply = co_await test(servers[i], std::move(ask));
     links.at(i) = {servers[i], reply.rate};
     log::info("link_tested", {{"server", servers[i]}, {"bytes_per_second", reply.rate}});
   }
   co_return ImpairedServers::slow_link(links);
+}
+
+// The test of the leader's own link can delay heartbeats, so that the next server is just registering again.
+Task<bus::TestLink::Reply> LinkTests::test(ServerId id, bus::TestLink ask) {
+  for (int attempt = 1;; ++attempt) {
+    Result<bus::TestLink::Reply> reply = fail(Code::unavailable, "server {} is not registered", id);
+    if (const Server* server = servers_.find(id); server != nullptr && server->registered())
+      reply = co_await endpoint_.call(bus::Peer::on(server->route), ask, {kTestLinkTime}).outcome();
+    if (reply || attempt == kTestLinkTries) co_return std::move(reply);
+    co_await endpoint_.executor().sleep(2s);
+  }
 }
 
 }  // namespace gfs::master

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "bus/endpoint.h"
+#include "bus/messages/cluster/link_test.h"
 #include "master/layout/member_health.h"
 #include "master/servers/server_table.h"
 
@@ -43,6 +44,7 @@ class LinkTests {
   Task<> follow(ServerId suspect);
   // Tests the first three of these servers, or adds others.
   Task<std::optional<Link>> find_slow(std::vector<ServerId> servers);
+  Task<bus::TestLink::Reply> test(ServerId id, bus::TestLink ask);
 
   bus::Endpoint& endpoint_;
   ServerTable& servers_;

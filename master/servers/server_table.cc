@@ -133,6 +133,7 @@ bool ServerTable::heartbeat(const bus::Heartbeat& beat, std::string route, Insta
   server->recent = 0;
   paces_.report(beat.server, beat.paces, now);
   impaired_.note_disk(beat.server, from_us(beat.disk_us), beat.disk_impaired, now);
+  server->disks_stalled = beat.disks_stalled;
   server->left = beat.leaving;
   if (beat.leaving) server->end(beat.session);
   return beat.leaving || reports(*server, now);

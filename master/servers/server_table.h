@@ -58,6 +58,7 @@ struct Server {
   bool believed_dead = false;  // by the gossip
   bool doubted = false;        // a member suspects it
   bool left = false;
+  bool disks_stalled = false;
   bool seen_dead = false;       // its address refused a connection since it was heard
   std::string unreachable;      // why no other server reaches it; empty: they do
   bool named = false;           // it says who it is when it is dialled

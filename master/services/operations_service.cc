@@ -258,7 +258,8 @@ void OperationsService::describe_server(ServerId id, std::vector<std::string>& l
   if (server->seen_dead) lines.push_back("no process listens at its address");
   if (server->believed_dead) lines.push_back("the other members consider it dead");
   if (const std::string why = servers_.impaired().why(id, now()); !why.empty())
-    lines.push_back("it is impaired: " + why + "; writers continue without it, and its replicas are added later");
+    lines.push_back("it is impaired: " + why + "; chunks with enough other replicas are written without it");
+  if (server->disks_stalled) lines.push_back("its disks do not answer");
   if (std::string slow = servers_.paces().why(id, now()); !slow.empty()) lines.push_back(std::move(slow));
   const std::map<ServerId, std::int64_t> clocks = servers_.strange_clocks(now());
   if (auto clock = clocks.find(id); clock != clocks.end())

@@ -88,7 +88,8 @@ class Congestion(unittest.TestCase):
         self.assertEqual(errors, [], self.site.logs())
         self.assertEqual(events, {}, self.site.logs())
         self.assertGreaterEqual(min(received), 1, "a server did not receive all data through its link")
-        self.assertLessEqual(max(received), RECEIVED_MAX, "a server received data repeatedly")
+        if CLIENT_BIN == BIN:  # clients before 0.6.0 resend after fixed timeouts
+            self.assertLessEqual(max(received), RECEIVED_MAX, "a server received data repeatedly")
         for link in self.links:
             link.remove_limit()
         for clip in self.clips:

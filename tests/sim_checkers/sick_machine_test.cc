@@ -91,6 +91,17 @@ TEST_F(SickMachine, AHungDiskIsFailedUntilItAnswers) {
   expect_recovery();
 }
 
+TEST_F(SickMachine, WritersThatNeedAHungDiskContinueWhenItAnswers) {
+  cluster.disk(sick).hang();
+  write_for(14s);
+  cluster.daemons().kill_chunkserver((sick + 1) % 3);
+  TaskGroup writer;
+  writer.spawn(write_round(), [](const Result<>& written) { EXPECT_TRUE(written) << written.error().text(); });
+  world.run_for(18s);
+  cluster.disk(sick).release();
+  EXPECT_TRUE(world.run_until([&] { return writer.empty(); }, 10s));
+}
+
 struct SickLink : SickMachine, testing::WithParamInterface<int> {};
 INSTANTIATE_TEST_SUITE_P(Megabits, SickLink, testing::Values(1, 10));
 

@@ -108,9 +108,11 @@ struct Heartbeat {
   std::vector<Delay> delays = {};
   std::uint64_t disk_us = 0;    // how long operations on its slowest disk take at present
   bool disk_impaired = false;   // the load does not explain that time
+  bool disks_stalled = false;   // none of them answers
   std::uint64_t link_rate = 0;  // the result of a recent TestLink, for the next leader; 0: none
   GFS_FIELDS(server, session, capacity, used, free, chunks, leaving, seen, quarantined, quarantined_bytes,
-             quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired, link_rate);
+             quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired, disks_stalled,
+             link_rate);
 };
 
 // Reports one page of the replicas on the server, by handle; idempotent. After the last page the master knows that

@@ -82,6 +82,12 @@ TEST_F(DiagnosisTest, LostDataIsNeverCalledReadable) {
       "on pi3 has been unreachable for 25 s; 4 of 80 chunks cannot be read; files cannot be written"));
 }
 
+TEST_F(DiagnosisTest, AStalledDiskTakesNoWrites) {
+  stop_server(2);
+  facts.servers[1].stalled = true;
+  EXPECT_TRUE(summary().ends_with("files cannot be written")) << summary();
+}
+
 TEST_F(DiagnosisTest, AnOutageDoesNotHideAnotherCause) {
   stop_master(0);
   facts.servers[1].disks = {{.name = "/mnt/ssd", .state = bus::DiskState::failed}};
