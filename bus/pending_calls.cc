@@ -12,7 +12,7 @@ constexpr int kChecksPerDeadline = 4;
 // An answer to a call that began so much later shows that the earlier one is not delayed by the connection.
 constexpr Duration kOvertaken = 2s;
 
-// Peers with calls that have `longest`.
+// Peers whose latest reply is remembered.
 constexpr std::size_t kHeardMax = 4096;
 
 }  // namespace

@@ -572,7 +572,7 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
     if (reply.error().code == Code::unavailable) unsure = true;
   }
   // The master lists only chunks that have been active, so this one is lost or was just removed. The rest of the file
-  // stays readable, but nobody may take this part for a hole.
+  // stays readable, but callers must not treat this chunk as a hole.
   if (!members.empty() && without == members.size()) co_return End{.in_doubt = true};
   Error unknown{Code::unavailable, fmt::format("no replica of chunk {} reported its length", layout.handle), {}};
   if (unsure) unknown.why.push_back({"chunk " + hex(layout.handle), "its committed length is not known"});
