@@ -38,6 +38,13 @@ bool SimDisk::rot_bit(const std::string& path, std::uint64_t byte_offset, unsign
   return node && !(*node)->is_directory && (*node)->data.rot_bit(byte_offset, bit);
 }
 
+void SimDisk::lose_file(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  const bool lost =
+      platter_.remove(path) && platter_.sync_directory(slash == std::string::npos ? "" : path.substr(0, slash));
+  CHECK(lost, "only an existing file can be lost");
+}
+
 void SimDisk::restore(const SimPlatter::Image& image) {
   CHECK(mounts_.empty(), "a disk is restored while no process uses it");
   platter_.restore(image);
@@ -53,6 +60,12 @@ std::vector<std::string> SimDisk::files() const {
   std::vector<std::string> paths;
   platter_.walk([&](const std::string& path, SimPlatter::Node&) { paths.push_back(path); });
   return paths;
+}
+
+SimPlatter::Node& SimDisk::file_at(const std::string& path) const {
+  const Result<SimPlatter::NodePointer> node = platter_.find(path);
+  CHECK(node && !(*node)->is_directory, "only an existing file can have a fault");
+  return **node;
 }
 
 }  // namespace gfs

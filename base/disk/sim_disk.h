@@ -70,6 +70,12 @@ class SimDisk {
   // is stored. After a direct write, memory has no copy of the byte until a buffered read loads it.
   bool rot_bit(const std::string& path, std::uint64_t byte_offset, unsigned bit);
 
+  // The means of base/disk/sim_file_fault.h. The file must exist, and may be open.
+  void set_content(const std::string& path, std::string_view bytes) { platter_.set_content(file_at(path), bytes); }
+  void lose_file(const std::string& path);
+  void set_errors(const std::string& path, SimPlatter::Errors errors) { file_at(path).errors = errors; }
+  SimPlatter::Errors errors(const std::string& path) const { return file_at(path).errors; }
+
   // Copies all files as processes see them now, and puts such a copy back: the disk goes back in time. Nothing may be
   // mounted then.
   SimPlatter::Image image() const { return platter_.image(); }
@@ -89,6 +95,8 @@ class SimDisk {
     const SimMount* holder = nullptr;
     std::uint64_t number = 0;
   };
+
+  SimPlatter::Node& file_at(const std::string& path) const;
 
   SimExecutor& world_;
   Random random_;

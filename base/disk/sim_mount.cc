@@ -70,7 +70,7 @@ Result<> SimMount::fault(Operation& operation) {
 
 Future<void> SimMount::sync_file(std::string path, SimPlatter::NodePointer node) {
   double error = disk_.faults_.sync_error;
-  bool fails = error > 0 && random().chance(error);
+  bool fails = node->errors.sync || (error > 0 && random().chance(error));
   bool at_once = !fails && random().chance(0.5);
   if (at_once && alive_ && !disk_.faults_.fail_all) node->data.sync();
   const std::uint64_t dirty = std::exchange(node->dirty, 0);
@@ -133,6 +133,7 @@ class SimFile final : public File {
       : mount_(std::move(mount)), node_(std::move(node)), path_(std::move(path)), writable_(writable) {}
 
   Future<Bytes> read(std::uint64_t offset, std::size_t size) override {
+    if (node_->errors.read) return refuse<Bytes>(Kind::read);
     SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
       node->data.set_cached(offset, size, true);
       return Bytes::of(node->data.read(offset, size));
@@ -141,6 +142,7 @@ class SimFile final : public File {
   }
 
   Future<Bytes> read_direct(std::uint64_t offset, std::size_t size) override {
+    if (node_->errors.read) return refuse<Bytes>(Kind::read);
     SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
       return Bytes::of(node->data.read(offset, size));
     };
@@ -148,6 +150,7 @@ class SimFile final : public File {
   }
 
   Future<Bytes> read_stored(std::uint64_t offset, std::size_t size) override {
+    if (node_->errors.read) return refuse<Bytes>(Kind::read);
     SimMount::Work<Bytes> work = [node = node_, offset, size](bool) -> Result<Bytes> {
       return Bytes::of(node->data.read_stored(offset, size));
     };
@@ -195,7 +198,15 @@ class SimFile final : public File {
     return std::min(size, node_->data.size() - std::min(offset, node_->data.size()));
   }
 
+  template <class T>
+  Future<T> refuse(Kind kind) {
+    return mount_->begin<T>(kind, path_, [kind, path = path_](bool) -> Result<T> {
+      return fail(Code::io_error, "cannot {} {}: simulated", kind == Kind::read ? "read" : "write", path);
+    });
+  }
+
   Future<void> put(std::uint64_t offset, Bytes bytes, bool direct) {
+    if (node_->errors.write) return refuse<void>(Kind::write);
     SimMount* mount = mount_.get();
     const std::uint64_t buffered = direct ? 0 : std::min<std::uint64_t>(bytes.size(), kDirtyMax - node_->dirty);
     node_->dirty += buffered;
@@ -270,7 +281,10 @@ class MountedDisk final : public Disk {
   Future<void> clone(std::string source, std::string target) override {
     source = disk_path(source);
     target = disk_path(target);
-    SimMount::Work<void> work = [mount = mount_.get(), source, target](bool part) {
+    SimMount::Work<void> work = [mount = mount_.get(), source, target](bool part) -> Result<> {
+      const Result<SimPlatter::NodePointer> from = mount->platter().find(source), to = mount->platter().find(target);
+      if ((from && (*from)->errors.read) || (to && (*to)->errors.write))
+        return fail(Code::io_error, "cannot clone {} to {}: simulated", source, target);
       return mount->platter().clone(source, target, part, mount->random());
     };
     return mount_->begin<void>(Kind::write, target, std::move(work));

@@ -217,6 +217,13 @@ Result<> SimPlatter::truncate(Node& node, std::uint64_t size) {
   return {};
 }
 
+void SimPlatter::set_content(Node& node, std::string_view bytes) {
+  truncate(node, 0);
+  node.data.write(0, bytes);
+  node.data.sync();
+  if (node.linked) used_ += node.data.allocated();
+}
+
 void SimPlatter::power_cut(Random& random) {
   for (const Change& change : changes_) {
     if (random.chance(0.5)) change.apply();

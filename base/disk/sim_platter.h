@@ -6,7 +6,8 @@
 // The rule: synced data is in both. A power cut picks, by the seed, one of the states that the promises of
 // base/disk/disk.h allow, and makes it the present. It loses as much as they permit.
 //
-// There is no clock here and no injected error: base/disk/sim_disk.h adds both. One thread. Ordered containers only.
+// There is no clock here and no operation gets an injected error: base/disk/sim_disk.h adds both.
+// One thread. Ordered containers only.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -76,6 +77,10 @@ class SimFileData {
 
 class SimPlatter {
  public:
+  // The operations on one file that fail with io_error.
+  struct Errors {
+    bool read = false, write = false, sync = false;
+  };
   struct Node;
   using NodePointer = std::shared_ptr<Node>;
   struct Node {
@@ -86,6 +91,7 @@ class SimPlatter {
     bool linked = true;                          // it has a name, so it counts as used space
     std::uint64_t settled = 0;                   // number of the last power cut that it went through
     std::uint64_t dirty = 0;                     // buffered bytes that have not yet cost the device any time
+    Errors errors;
   };
 
   SimPlatter();
@@ -102,6 +108,8 @@ class SimPlatter {
   // After no_space a part of the bytes may be in the file, as on a real disk.
   Result<> write(Node& node, std::uint64_t offset, std::string_view bytes, Random& random);
   Result<> truncate(Node& node, std::uint64_t size);
+  // Replaces all bytes of a file, durably and regardless of the capacity.
+  void set_content(Node& node, std::string_view bytes);
 
   void power_cut(Random& random);
 

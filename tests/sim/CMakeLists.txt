@@ -43,6 +43,18 @@ set_tests_properties(sim_guarantees PROPERTIES TIMEOUT 600)
 add_test(NAME sim_load COMMAND gfs-sim --load --seed 1 --seeds 10)
 set_tests_properties(sim_load PROPERTIES TIMEOUT 600)
 
+# scripts/campaign runs all cells.
+add_test(NAME sim_matrix COMMAND gfs-sim --matrix --sample 100)
+set_tests_properties(sim_matrix PROPERTIES TIMEOUT 600)
+
+# The scenarios of matrix/directed.h, with and without the bugs that they must find.
+foreach(mutant log_end_not_checked missing_vote_means_alone returning_replica_serves_at_once led_chunks_not_compared)
+  add_test(NAME sim_without_${mutant} COMMAND gfs-sim --seed 1 --seeds 6 --mutant ${mutant} --control)
+  add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --mutant ${mutant})
+  set_tests_properties(sim_without_${mutant} sim_mutant_${mutant} PROPERTIES TIMEOUT 600)
+  set_tests_properties(sim_mutant_${mutant} PROPERTIES PASS_REGULAR_EXPRESSION "checker (durability|group): ")
+endforeach()
+
 # Races that ordinary seeds rarely reach. The settings of their mutants provoke them.
 foreach(mutant mount_opens_replaced_file mount_read_outlasts_lease)
   add_test(NAME sim_without_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --minutes 1 --mutant ${mutant} --control)

@@ -7,6 +7,7 @@
 //   gfs-sim --mount --seed N --minutes M [the same options as the first form, except --masters]
 //   gfs-sim --guarantees --seed N --minutes M [the same options as the first form, except --faults and --masters]
 //   gfs-sim --load [--traits LIST] --seed N [--seeds K] [--jobs J] [--keys on|off] [--mutant NAME] [--verbose]
+//   gfs-sim --matrix [--cells PATTERN] [--sample N] [--seed N] [--jobs J] [--mutant NAME] [--verbose]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
 //   gfs-sim --scenario rack|newcomer|drain|gray --seed N [--seeds K]        (--story is the same)
 //   gfs-sim --list-mutants
@@ -29,6 +30,8 @@
 #include "tests/sim/guarantees/guarantees_run.h"
 #include "tests/sim/load/load_plan.h"
 #include "tests/sim/load/load_run.h"
+#include "tests/sim/matrix/directed.h"
+#include "tests/sim/matrix/matrix_run.h"
 #include "tests/sim/mirror/mirror_run.h"
 #include "tests/sim/mount/mount_run.h"
 #include "tests/sim/mutants.h"
@@ -56,6 +59,9 @@ struct Options {
   bool mount = false;
   bool guarantees = false;
   bool load = false;
+  bool matrix = false;
+  std::string cells = "*";
+  std::size_t sample = 0;
   std::vector<std::string> traits;
   bool keep_going = false;
   std::vector<std::string> procedures;
@@ -145,6 +151,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   if (options.control) plan.mutant.clear();
   if (options.verbose && !plan.mirror && !plan.mount && !plan.load) fmt::print(stderr, "{}\n", plan.text());
   gfs::sim::RunResult run = plan.load         ? gfs::sim::run_load(plan)
+                            : plan.matrix     ? gfs::sim::matrix::run_directed(plan)
                             : plan.mirror     ? gfs::sim::run_mirror(plan)
                             : plan.mount      ? gfs::sim::run_mount(plan)
                             : plan.guarantees ? gfs::sim::guarantees::run(plan)
@@ -273,6 +280,15 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember(gfs::sim::kScenarios));
   app.add_option("--servers", options.servers, "With --liveness: how many chunkservers")->check(CLI::Range(2, 1000));
   app.add_flag("--verbose", options.verbose, "Print each seed's plan and the nodes' logs");
+  app.add_flag("--matrix", options.matrix, "Run the fault matrix: each fault of each file on one of three machines")
+      ->excludes("--site", "--mirror", "--mount", "--guarantees", "--load", "--liveness", "--scenario", "--faults",
+                 "--masters", "--hardware", "--keys", "--seeds", "--control");
+  app.add_option("--cells", options.cells,
+                 "With --matrix: a pattern for FILE:FAULT:ROLE:MOMENT, such as 'master/vote:*'")
+      ->needs("--matrix");
+  app.add_option("--sample", options.sample, "With --matrix: run only this many cells, chosen by the seed")
+      ->check(CLI::Range(1, 1000000))
+      ->needs("--matrix");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -280,7 +296,7 @@ int main(int argc, char** argv) {
   }
   if (options.list_mutants) {
     for (const gfs::sim::Mutant& mutant : gfs::sim::mutants()) {
-      fmt::print("{:<32}{:<14}{:<5}{}\n", mutant.name, mutant.part, mutant.failure, mutant.breaks);
+      fmt::print("{:<32} {:<14}{:<5}{}\n", mutant.name, mutant.part, mutant.failure, mutant.breaks);
     }
     return 0;
   }
@@ -297,5 +313,9 @@ int main(int argc, char** argv) {
     exactly = true;
   }
   gfs::log::set_level(options.verbose ? gfs::log::Level::info : gfs::log::Level::off);
+  if (options.matrix) {
+    return gfs::sim::matrix::run_matrix(
+        {options.seeds.first, options.seeds.jobs, options.cells, options.sample, options.mutant});
+  }
   return run_all(options, *faults, exactly);
 }

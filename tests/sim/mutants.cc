@@ -54,6 +54,14 @@ void guarantees_with(Plan& plan, const std::string& procedure) {
   plan.procedures = {procedure};
 }
 
+void damaged_by(Plan& plan, const std::string& scenario) {
+  plan.site = plan.matrix = true;
+  plan.procedures = {scenario};
+}
+
+void losing_log_end(Plan& plan) { damaged_by(plan, "lost_log_end"); }
+void losing_vote(Plan& plan) { damaged_by(plan, "lost_vote"); }
+void forgetting_writes(Plan& plan) { damaged_by(plan, "forgotten_writes"); }
 void restoring_late(Plan& plan) { guarantees_with(plan, "late_restore"); }
 void expiring(Plan& plan) { guarantees_with(plan, "expiry"); }
 void storing_objects(Plan& plan) { guarantees_with(plan, "objects"); }
@@ -801,6 +809,25 @@ const std::vector<Mutant>& mutants() {
       {"object_change_not_stamped", kMaster, "a restore revives an outdated ETag", "-", {}, restoring_late},
       {"retry_overwrites_part", kClient, "another attempt overwrites an acknowledged part", "-", {}, storing_objects},
       {"complete_with_open_attempt", kClient, "a part can still write to a completed object", "-", {}, storing_objects},
+      {"log_end_not_checked",
+       kMaster,
+       "a master that has lost the end of its log still votes",
+       "-",
+       {},
+       losing_log_end},
+      {"missing_vote_means_alone", kMaster, "a master without its vote file leads alone", "-", {}, losing_vote},
+      {"returning_replica_serves_at_once",
+       kServer,
+       "a replica serves before it is compared",
+       "-",
+       {},
+       forgetting_writes},
+      {"led_chunks_not_compared",
+       kMaster,
+       "chunks whose primary stayed up are not compared",
+       "-",
+       {},
+       forgetting_writes},
       {"moving_bytes_resent",
        kServer,
        "bytes that are late count as lost",

@@ -27,6 +27,12 @@ void choose_masters(Plan& plan, int masters, bool may_replace, bool always) {
   if (may_replace && plan.masters == kMastersMax && (replace || always)) plan.faults.insert("replace_master");
 }
 
+// Also apart from the other draws. Data that only the primary has acknowledged would be lost with its file.
+void choose_file_faults(Plan& plan, bool always) {
+  if (always) plan.lone = 0;
+  if (always || (plan.lone == 0 && Random(plan.seed ^ 0xf11efa175eed0001).chance(0.5))) plan.faults.insert("file");
+}
+
 // The shorter times that a seed can choose are below the defaults, and are meant for fast hardware.
 void use_default_times(Plan& plan) {
   plan.lease = 60s;
@@ -52,6 +58,7 @@ Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults,
   plan.faulty = Duration(static_cast<Duration::rep>(minutes * 60e9));
   const bool none = random.below(10) == 0 && !exactly;
   const bool may_replace = faults.erase("replace_master") > 0 && !none;
+  const bool may_damage_files = faults.erase("file") > 0 && !none;
   for (const std::string& fault : faults) {
     const bool on = random.chance(0.5);
     if (exactly || (on && !none)) plan.faults.insert(fault);
@@ -120,6 +127,7 @@ Plan make_plan(std::uint64_t seed, double minutes, std::set<std::string> faults,
   if (random.below(4) == 0 || !plan.mutant.empty()) plan.snapshots = 0;
   if (random.below(3) == 0 && plan.mutant.empty()) plan.append_kept = plan.chunk_size / 2;
   choose_masters(plan, masters, may_replace, exactly);
+  if (may_damage_files) choose_file_faults(plan, exactly);
   plan.snapshot_step = random.pick(std::vector<std::uint32_t>{1, 2, 5, 2000});
   return plan;
 }
@@ -170,7 +178,7 @@ std::string Plan::text() const {
       slow, to_seconds(delay_max) * 1e3);
   if (has("clock")) out += fmt::format(" drift {:.6f}", clock_drift);
   if (has("lost_grants")) out += fmt::format(" grants lost {:.2f} repeated {:.2f}", grant_loss, grant_repeat);
-  if (has("power_chunkserver") || has("disk") || has("old_disk"))
+  if (has("power_chunkserver") || damages_disks() || has("old_disk"))
     out += many_victims ? " victims: any" : fmt::format(" victim cs{}", victim);
   out += fmt::format(
       "; think {:.0f} ms linger {:.0f} s deadline {:.0f} s names {} writes {} appends {} reads {} kept {} records {} "

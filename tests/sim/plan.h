@@ -35,6 +35,7 @@ inline const std::set<std::string> kFaultClasses = {"loss",
                                                     "clock",
                                                     "disk",
                                                     "old_disk",
+                                                    "file",
                                                     "lost_grants",
                                                     "replace_master"};
 
@@ -43,11 +44,12 @@ inline constexpr int kMastersMax = 3;
 
 struct Plan {
   std::uint64_t seed = 0;
-  bool site = false;                 // the site simulation runs (site/site_run.h), and ignores faults and workload
-  bool mirror = false;               // the mirror simulation runs (mirror/mirror_run.h)
-  bool mount = false;                // the mount simulation runs (mount/mount_run.h)
-  bool guarantees = false;           // the guarantees simulation runs (guarantees/guarantees_run.h)
-  bool load = false;                 // the load simulation runs (load/load_run.h), and takes `procedures` as its traits
+  bool site = false;        // the site simulation runs (site/site_run.h), and ignores faults and workload
+  bool mirror = false;      // the mirror simulation runs (mirror/mirror_run.h)
+  bool mount = false;       // the mount simulation runs (mount/mount_run.h)
+  bool guarantees = false;  // the guarantees simulation runs (guarantees/guarantees_run.h)
+  bool load = false;        // the load simulation runs (load/load_run.h), and takes `procedures` as its traits
+  bool matrix = false;      // the site is that of the fault matrix, and `procedures` may name one of matrix/directed.h
   std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
   bool keys = false;
   bool limited_client = false;    // the key of the last client is restricted to the directory of the data files
@@ -119,6 +121,7 @@ struct Plan {
   std::string mutant;
 
   bool has(const std::string& fault) const { return faults.contains(fault); }
+  bool damages_disks() const { return has("disk") || has("file"); }
   bool ages() const { return guarantees && procedures.contains("aging"); }
   // Whether the run is the guarantees' procedure late_restore.
   bool restores_late() const {

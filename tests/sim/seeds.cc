@@ -75,7 +75,8 @@ class WorkerPool {
  public:
   WorkerPool(const Seeds& seeds, const std::function<SeedResult(std::uint64_t seed)>& run)
       : run_(run), next_(seeds.first), end_(seeds.first + seeds.count), jobs_(seeds.jobs) {
-    batch_ = std::clamp<std::uint64_t>(seeds.count / (4 * std::uint64_t{seeds.jobs}), 1, kBatchMax);
+    batch_ =
+        std::clamp<std::uint64_t>(seeds.count / (4 * std::uint64_t{seeds.jobs}), 1, seeds.isolated ? 1 : kBatchMax);
   }
   ~WorkerPool() {
     for (Worker& worker : workers_) {
@@ -142,7 +143,7 @@ class WorkerPool {
 
 void run_seeds(const Seeds& seeds, const std::function<SeedResult(std::uint64_t seed)>& run,
                const std::function<bool(const SeedResult&)>& report) {
-  if (seeds.jobs <= 1) {
+  if (seeds.jobs <= 1 && !seeds.isolated) {
     for (std::uint64_t seed = seeds.first; seed < seeds.first + seeds.count; ++seed) {
       if (!report(run(seed))) return;
     }

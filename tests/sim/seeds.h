@@ -32,6 +32,7 @@ struct Seeds {
   std::uint64_t first = 1;
   std::uint64_t count = 1;
   unsigned jobs = 1;
+  bool isolated = false;  // each seed gets its own process, and so its own copy of the caller's state
 };
 
 // `run` runs one seed; `report` gets the results in order, and returns false to stop.

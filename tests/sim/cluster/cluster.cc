@@ -19,6 +19,9 @@ namespace {
 
 constexpr std::size_t kDamagedMin = 8 << 10;
 
+// A failed sync ends a process with read_only, because the disk accepts no more writes.
+bool is_disk_error(const Error& error) { return error.code == Code::io_error || error.code == Code::read_only; }
+
 // Not every version of the chunkserver has this hook.
 template <class Settings, class Hook>
 void set_on_acknowledged(Settings& settings, Hook hook) {
@@ -52,7 +55,7 @@ void apply_plan(const Plan& plan, int number, chunkserver::Settings& settings) {
   settings.data_wait = plan.data_wait;
   settings.quarantine_time = plan.quarantine_time;
   settings.collect_limit = plan.collect_limit;
-  settings.scrub_pass = plan.has("disk") ? 30s : 0s;
+  settings.scrub_pass = plan.damages_disks() ? 30s : 0s;
   settings.disk_errors_max = 0;                        // injected read errors must not retire the disk
   if (plan.seed % 4 != 0) settings.direct_io_min = 1;  // the workloads have few large aligned writes
   if (plan.seed % 2 == 0) settings.commit_marks = 2;   // then they are forgotten all the time
@@ -102,6 +105,7 @@ struct Cluster::Life {
   bus::SimBus gossip;
   std::unique_ptr<master::Master> master;
   std::unique_ptr<chunkserver::ChunkServer> server;
+  bool ready = false;
   TaskGroup tasks;
 };
 
@@ -152,9 +156,7 @@ void Cluster::master_started(const std::string& life, const Result<>& result) {
 }
 
 void Cluster::ended(int number, std::uint64_t life, const Error& error) {
-  // A failed sync ends the process, too: it says that the disk takes nothing more.
-  const bool disk = error.code == Code::io_error || error.code == Code::read_only;
-  if (!plan_.has("disk") || !disk) {
+  if (!plan_.damages_disks() || !is_disk_error(error)) {
     broken_.push_back(fmt::format("{}, life {}, gave up: {}", servers_[number].host, life, error.text()));
     return;
   }
@@ -222,7 +224,9 @@ void Cluster::run_master(int number) {
   settings.on_lead = [this, machine = fmt::format("{} with disk {}", machine.host, machine.disks)](std::uint64_t term) {
     if (on_lead) on_lead(machine, term);
   };
-  settings.fatal = [this, life = name_of_life(machine)](const Error& error) {
+  settings.fatal = [this, number, of = machine.lives, life = name_of_life(machine)](const Error& error) {
+    masters_[number].life->ready = false;
+    if (masters_[number].had_bad_file && is_disk_error(error)) return start_again(number, of);
     broken_.push_back(life + ", gave up: " + error.text());
   };
   life.master =
@@ -233,6 +237,9 @@ void Cluster::run_master(int number) {
                        formatted_ = true;
                        admin_key_ = masters_[0].keys.admin;
                      }
+                     masters_[number].life->ready = result.has_value();
+                     if (!result && masters_[number].had_bad_file && is_disk_error(result.error()))
+                       return start_again(number, of);
                      if (result) masters_[number].damaged = false;
                      if (masters_[number].damaged && result.error().code == Code::corrupt)
                        return start_again(number, of);
@@ -342,6 +349,16 @@ void Cluster::replace_master(int number) {
   masters_[number].lost = false;
   start_master(number);
 }
+
+void Cluster::expect_bad_file(int number) {
+  auto copy = std::make_unique<SimDisk>(world_, plan_.seed);
+  copy->restore(masters_[number].disk->image());
+  auto log = std::make_unique<KeptLog>(*copy);
+  lost_.emplace_back(std::move(copy), std::move(log));
+  masters_[number].had_bad_file = true;
+}
+
+bool Cluster::master_ready(int number) const { return master_up(number) && masters_[number].life->ready; }
 
 void Cluster::power_cut_chunkserver(int number) {
   kill(servers_[number]);

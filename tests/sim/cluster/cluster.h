@@ -62,6 +62,9 @@ class Cluster {
   // It has not been replaced yet.
   bool damaged(int number) const { return masters_[number].damaged; }
   void replace_master(int number);
+  // Call it before a file of this master is damaged. It keeps the present log for the checkers, and from now on the
+  // master is restarted if it exits with a disk error.
+  void expect_bad_file(int number);
 
   // Stops the process on `host` ("master", "cs0", ...), as SIGSTOP does: nothing of it runs, and messages to it wait.
   // The caller chooses whether its late timers or its messages come first when it resumes. False: it does not run, or
@@ -83,6 +86,8 @@ class Cluster {
   std::optional<std::uint64_t> adopt_epoch;
 
   bool master_up(int number = 0) const { return masters_[number].life != nullptr; }
+  // The master runs, and its start has completed.
+  bool master_ready(int number) const;
   // One that leads; -1: none does. A master may not know yet that another one has taken over.
   int leader() const;
   bool chunkserver_up(int number) const { return servers_[number].life != nullptr; }
@@ -128,6 +133,7 @@ class Cluster {
     std::size_t disks = 0;  // that it has had
     std::unique_ptr<KeptLog> log;
     bool lost = false;
+    bool had_bad_file = false;
     bool damaged = false;  // its log, and nobody could replace it yet
   };
 

@@ -43,6 +43,15 @@ void GroupOperator::replace(int number) {
   tasks_.spawn(exchange(number), [this](Result<>) { replacing_ = false; });
 }
 
+Task<> GroupOperator::while_others_are_intact(Task<> fault) {
+  if (std::exchange(replacing_, true)) co_return;
+  if (co_await is_whole()) {
+    co_await std::move(fault);
+    while (!co_await is_whole()) co_await node_.sleep(kLook);
+  }
+  replacing_ = false;
+}
+
 void GroupOperator::transfer() {
   tasks_.spawn(filesystem_.transfer_lead(""), [](const Result<std::string>& led) {
     if (led) PROBE("an operator let another master lead");

@@ -22,6 +22,8 @@ class GroupOperator {
   // Destroys a master's disk, and replaces the master in the background. Does nothing while another master is being
   // replaced, is a learner or lags, because committed entries could then be lost.
   void replace(int number);
+  // Runs a fault that damages one master, under the same conditions, and waits until the group is whole again.
+  Task<> while_others_are_intact(Task<> fault);
   // Transfers the leadership.
   void transfer();
   // Waits until all masters vote and have caught up, and one of them leads.

@@ -31,7 +31,8 @@ Nemesis::Nemesis(SimExecutor& world, bus::SimNetwork& network, Cluster& cluster,
       shared_(shared),
       plan_(shared.plan),
       random_(shared.plan.seed + 0x51ed2701),
-      odds_(shared.plan) {
+      odds_(shared.plan),
+      files_(world, cluster, people, shared.plan, [this] { note_loss(plan_.victim); }) {
   for (const char* kind :
        {"partition", "split", "severed", "swizzle", "crash_chunkserver", "crash_master", "crash_client", "power",
         "power_chunkserver", "power_all", "pause", "clock", "disk", "old_disk", "replace_master"}) {
@@ -53,10 +54,12 @@ void Nemesis::start() {
     });
   }
   if (!kinds_.empty()) next();
+  if (plan_.has("file")) files_.start();
 }
 
 void Nemesis::calm() {
   calm_ = true;
+  files_.calm();
   network_.set_faults(healthy_network(plan_));
   network_.set_message_faults({});
   network_.clear_faults();

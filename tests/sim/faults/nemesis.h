@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "tests/sim/cluster/cluster.h"
 #include "tests/sim/cluster/group_operator.h"
+#include "tests/sim/faults/file_faults.h"
 #include "tests/sim/faults/message_odds.h"
 #include "tests/sim/workload/workload.h"
 
@@ -60,6 +61,7 @@ class Nemesis {
   const Plan& plan_;
   Random random_;
   MessageOdds odds_;
+  FileFaults files_;
   std::vector<std::string> kinds_;
   void note_loss(int chunkserver);
 

@@ -173,6 +173,11 @@ Task<> Daemon::run_master(StartFlags flags) {
     settings.collect_after = settings.trash / 10;
     settings.checkpoint_after = settings.events_kept = settings.events_kept_for_cursors = 64 << 10;
   }
+  if (site_.plan().matrix) {
+    settings.collect_after = site_.plan().collect_after;
+    settings.checkpoint_after = site_.plan().checkpoint_after;
+    settings.events_kept = settings.events_kept_for_cursors = site_.plan().events_kept;
+  }
   settings.fatal = [&process](const Error& error) { process.died.set(error); };
   if (site_.plan().keys) {
     if (flags.restore) {
@@ -206,6 +211,10 @@ Task<> Daemon::run_chunkserver() {
   if (site_.plan().ages()) {
     settings.quarantine_time = site_.plan().faulty;
     settings.scrub_pass = 5 * settings.quarantine_time;
+  }
+  if (site_.plan().matrix) {
+    settings.journal_segment = site_.plan().journal_segment;
+    settings.scrub_pass = 30s;
   }
   if (keys.own) {
     for (const bus::Address& address : addresses_in(*keys.own)) {

@@ -157,7 +157,7 @@ void Client::check_result(const std::string& what, Instant began, const Result<>
       Code::internal,    Code::corrupt,  Code::malformed, Code::unknown_kind, Code::wrong_version, Code::wrong_cluster,
       Code::not_allowed, Code::io_error, Code::no_space,  Code::read_only,    Code::not_formatted};
   const bool damage = !result && (result.error().code == Code::corrupt || result.error().code == Code::io_error);
-  if (!result && kImpossible.contains(result.error().code) && !(damage && shared_.plan.has("disk"))) {
+  if (!result && kImpossible.contains(result.error().code) && !(damage && shared_.plan.damages_disks())) {
     shared_.history.found("errors", what + " got the answer " + result.error().text());
   }
   // The longest operations have 14 calls: open, three rounds of write, open, read and sync, close. Each has its own
