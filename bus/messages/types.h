@@ -161,6 +161,7 @@ struct ChunkLayout {
   std::uint64_t loss_stamp = 0;
   // In layouts for reading, while members are missing that may have more: the bytes that are known to be synced.
   std::int64_t synced = -1;
+  std::uint64_t min_length = 0;  // a replica that is shorter has lost synced bytes; 0: the master cannot tell
   void set_part(std::uint64_t begin, std::uint64_t size) {
     packed = true;
     offset = begin;
@@ -169,7 +170,7 @@ struct ChunkLayout {
   // The version to read.
   Version readable() const { return settled.value > 0 ? settled : version; }
   GFS_FIELDS(index, handle, version, members, primary, sealed, length, settled, packed, offset, ticket, loss_stamp,
-             synced);
+             synced, min_length);
 };
 
 // The state of a disk of a chunkserver; the worst one that applies.

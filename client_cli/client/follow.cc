@@ -113,10 +113,11 @@ Task<std::optional<Followed>> Follower::now() {
       at_ += got->size();
       given_ = at_;
       // A short piece ends where the chunk ends at the moment: watch_chunk() notices when there is more. After a sealed
-      // chunk another one may follow already.
+      // chunk or a hole, another one may follow already.
       const bool whole = at_ % kFragmentMax == 0 || at_ % chunk_size() == 0;
       delivered_.note(offset, *got, !whole, chunk_size());
-      if (!whole && growing_) settled_ = reasons;
+      const bool is_last = file_->size() <= (at_ / chunk_size() + 1) * chunk_size();
+      if (!whole && growing_ && is_last) settled_ = reasons;
       co_return Followed{Followed::What::bytes, offset, at_, std::move(*got), std::exchange(missed_, 0)};
     }
     if (cut_to_) co_return co_await now();
@@ -167,7 +168,7 @@ Task<Bytes> Follower::read_kept() {
     const ChunkAt at = chunk();
     const std::uint64_t from = at_ % chunk_size();
     const std::uint64_t size = std::min(kFragmentMax - from % kFragmentMax, chunk_size() - from);
-    ChunkReader::Committed got = co_await reader.read_committed(at, from, size, deadline);
+    ReadResult got = co_await reader.read_committed(at, from, size, deadline);
     growing_ = got.handle.value != 0 && !got.sealed;
     if (!got.bytes.empty()) {
       if (const ChunkVersion version{got.handle, got.version}; version != checked_) {

@@ -9,6 +9,7 @@
 #include "bus/messages/client/object.h"
 #include "master/keys/path_limit.h"
 #include "master/layout/change_stamp.h"
+#include "master/layout/min_length.h"
 #include "master/monitoring/counters.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/xattrs.h"
@@ -67,6 +68,8 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
     if (part && one.index == 0) one.set_part(part->offset, part->size);
     if (!one.packed && awaits_members(handle, chunk) && !MUTANT("doubt_hides_synced_data"))
       one.synced = static_cast<std::int64_t>(state_.synced_length(*inode, chunk));
+    one.min_length = min_length_of(state_, ask.inode, chunk);
+    if (readable && chunk.configuration.salvage) describe_failed_salvage(one, *inode, chunk);
     add_ticket(one, caller, false);
     if (readable && located_) located_(handle);
     if (readable) continue;
@@ -320,6 +323,7 @@ bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle,
   }
   if (!for_reading) {
     layout.loss_stamp = state_.loss_stamp(chunk.inode);
+    layout.min_length = min_length_of(state_, chunk.inode, chunk);
     return layout;
   }
   if (std::ranges::none_of(layout.members, &bus::Member::up))
@@ -346,6 +350,24 @@ bool LayoutService::awaits_members(ChunkHandle handle, const Chunk& chunk) const
   };
   return std::ranges::none_of(configuration.members, is_healthy) ||
          servers_.count_up(now) < layout_.placer.minimum(chunk.inode, chunk.goal);
+}
+
+void LayoutService::describe_failed_salvage(bus::ChunkLayout& layout, const Inode& file, const Chunk& chunk) {
+  std::uint64_t longest = 0;
+  bool failed = false;
+  for (const ServerId server : chunk.configuration.members) {
+    if (!layout_.health.counts(server, layout.handle, chunk.configuration)) continue;
+    const Held* held = servers_.held(server, layout.handle);
+    if (held == nullptr || !held->in_doubt || !servers_.up(server, endpoint_.executor().now())) return;
+    if (held->version >= layout.readable()) longest = std::max(longest, std::uint64_t{held->length});
+    failed = failed || layout_.health.keeps_failing(server, layout.handle);
+  }
+  if (!failed) {
+    group_.spawn(layout_.activator.activate(layout.handle));  // an earlier failure may have been forgotten
+    return;
+  }
+  layout.min_length = layout.packed ? layout.length : state_.synced_length(file, chunk);
+  layout.synced = static_cast<std::int64_t>(std::min(longest, layout.offset + layout.min_length));
 }
 
 void LayoutService::add_ticket(bus::ChunkLayout& layout, const bus::Caller& caller, bool changes) const {

@@ -48,6 +48,9 @@ class LayoutService {
   bus::ChunkLayout describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
   // Whether the chunk cannot become active before a missing server returns, so that its real length may stay unknown.
   bool awaits_members(ChunkHandle handle, const Chunk& chunk) const;
+  // A server refuses a salvage that would cut off bytes whose journal records are lost. Readers then get the synced
+  // bytes that are left, and the rest of the synced range is lost.
+  void describe_failed_salvage(bus::ChunkLayout& layout, const Inode& file, const Chunk& chunk);
   void add_ticket(bus::ChunkLayout& layout, const bus::Caller& caller, bool changes) const;
   // unavailable: the chunk is of an older log epoch, and its members may lack its newest content.
   Result<> check_readable(ChunkHandle handle, const Chunk& chunk);

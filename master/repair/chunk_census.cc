@@ -35,6 +35,27 @@ std::optional<std::size_t> ChunkCensus::lacking(ChunkHandle handle, const Chunk&
   return replicas.enough ? std::nullopt : std::optional(replicas.sound);
 }
 
+ChunkCensus::Readable ChunkCensus::readable(ChunkHandle handle, const Chunk& chunk, std::uint64_t length) const {
+  Readable found;
+  if (withheld_ && withheld_(handle, chunk)) return found;
+  for (const ServerId server : chunk.configuration.members) {
+    if (!std::ranges::binary_search(here_, server)) continue;
+    const Held* held = servers_.held(server, handle);
+    if (chunk.configuration.joins(server) && (held == nullptr || held->version != chunk.configuration.version))
+      continue;
+    const ServerTable::Replica replica = servers_.replica(server, handle, false);
+    if (replica == ServerTable::Replica::missing || (held != nullptr && held->in_doubt && held->length < length))
+      continue;
+    if (held != nullptr) found.longest = std::max(found.longest, std::uint64_t{held->length});
+    if (replica == ServerTable::Replica::damaged) {
+      found.damaged = true;
+    } else {
+      ++found.intact;
+    }
+  }
+  return found;
+}
+
 void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   const Replicas replicas = look(handle, chunk);
   const std::size_t sound = std::min<std::size_t>(replicas.sound, 3);

@@ -52,6 +52,13 @@ class ChunkCensus {
   const ChunkCounts& counts(Instant now);
   // If the chunk lacks replicas: how many sound ones it has. By the servers that were here at the last advance().
   std::optional<std::size_t> lacking(ChunkHandle handle, const Chunk& chunk) const;
+  // The replicas on those servers that can serve the first `length` bytes of a written chunk.
+  struct Readable {
+    std::size_t intact = 0;
+    bool damaged = false;       // there are others with bad blocks
+    std::uint64_t longest = 0;  // as last reported
+  };
+  Readable readable(ChunkHandle handle, const Chunk& chunk, std::uint64_t length) const;
 
  private:
   struct Replicas {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "master/keys/path_limit.h"
+#include "master/layout/min_length.h"
 #include "master/namespace/removal.h"
 #include "master/services/answers/name_answers.h"
 #include "master/services/answers/snapshot_answers.h"
@@ -128,6 +129,7 @@ Task<bus::LocateForRead::Reply> StaleReads::locate_for_read(bus::LocateForRead a
     bus::ChunkLayout& one = reply.layout.emplace_back(layout(*there, handle, chunk));
     if (part && chunk.index == 0) one.set_part(part->offset, part->size);
     if (!one.packed) one.synced = static_cast<std::int64_t>(there->synced_length(*inode, chunk));
+    one.min_length = min_length_of(*there, ask.inode, chunk);
     add_ticket(one, caller, keys_, false, there->time_at(endpoint_->executor().now()));
   }
   co_return reply;

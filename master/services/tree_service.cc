@@ -1,5 +1,6 @@
 #include "master/services/tree_service.h"
 
+#include "master/services/answers/risk_answers.h"
 #include "master/services/answers/tree_answers.h"
 
 namespace gfs::master {
@@ -7,12 +8,17 @@ namespace gfs::master {
 void TreeService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&TreeService::list>(*this);
   endpoint.serve<&TreeService::list_usage>(*this);
+  endpoint.serve<&TreeService::list_at_risk>(*this);
 }
 
 Task<bus::ListTree::Reply> TreeService::list(bus::ListTree ask, bus::Caller) { co_return co_await answer(state_, ask); }
 
 Task<bus::ListUsage::Reply> TreeService::list_usage(bus::ListUsage ask, bus::Caller) {
   co_return co_await answer(state_, ask);
+}
+
+Task<bus::ListAtRisk::Reply> TreeService::list_at_risk(bus::ListAtRisk ask, bus::Caller) {
+  co_return co_await master::list_at_risk(state_, census_, ask);
 }
 
 }  // namespace gfs::master

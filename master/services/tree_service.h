@@ -6,21 +6,24 @@
 
 #include "bus/endpoint.h"
 #include "bus/messages/client/tree.h"
+#include "master/repair/chunk_census.h"
 #include "master/state/state.h"
 
 namespace gfs::master {
 
 class TreeService {
  public:
-  explicit TreeService(const MasterState& state) : state_(state) {}
+  TreeService(const MasterState& state, const ChunkCensus& census) : state_(state), census_(census) {}
 
   void serve(bus::Endpoint& endpoint);
 
   Task<bus::ListTree::Reply> list(bus::ListTree ask, bus::Caller caller);
   Task<bus::ListUsage::Reply> list_usage(bus::ListUsage ask, bus::Caller caller);
+  Task<bus::ListAtRisk::Reply> list_at_risk(bus::ListAtRisk ask, bus::Caller caller);
 
  private:
   const MasterState& state_;
+  const ChunkCensus& census_;
 };
 
 }  // namespace gfs::master

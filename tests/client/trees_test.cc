@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "client_cli/client/operations/files_at_risk.h"
 #include "master/services/answers/name_answers.h"
 #include "master/services/answers/tree_answers.h"
 #include "tests/client/fake_cluster.h"
@@ -41,6 +42,19 @@ class NamesMaster : public Node {
   const bool knows_;
   WallMs time_ = 0;
 };
+
+TEST(Trees, AnOlderMasterCannotListFilesByHealth) {
+  SimExecutor world;
+  Random random{3};
+  bus::SimNetwork network{world, 4};
+  NamesMaster master(world, random, network, "old", true);
+  bus::SimBus seat(network, world, "client");
+  Settings settings;
+  settings.master = master.control;
+  Filesystem fs(world, random, seat, settings);
+  FilesAtRisk files("/", FilesAtRisk::Risk::unreadable);
+  EXPECT_EQ(world.run(files.next(fs), 60s).error().code, Code::wrong_version);
+}
 
 TEST(Trees, AnOlderMasterGivesTheSameFromItsDirectories) {
   SimExecutor world;

@@ -190,6 +190,9 @@ std::string advice_for_code(const Error& error, std::string_view verb) {
     case Code::refused:
       return "nothing was changed; see `" + see_help(verb) + "`";
     case Code::corrupt:
+      if (error.message.contains(" is lost"))
+        return "restore the file from a copy, or run `get --salvage`; `find / --health unreadable` lists all such "
+               "files";
       return is_one_of(family_of(verb), {"backup", "restore", "log"})
                  ? "use another copy; see docs/operations/backup.md"
                  : "run `chunk ls PATH` to list the replicas; the servers' logs name the damaged block";

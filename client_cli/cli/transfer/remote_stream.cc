@@ -1,5 +1,7 @@
 #include "client_cli/cli/transfer/remote_stream.h"
 
+#include "client_cli/client/io/open_file.h"
+
 namespace gfs::cli {
 
 Task<> RemoteReader::open_file(RemoteReader& reader, Filesystem& filesystem, std::string path,
@@ -25,8 +27,12 @@ RemoteReader::~RemoteReader() {
 Result<> RemoteReader::open(const std::string& path, std::optional<std::uint64_t> from) {
   Result<> opened = session_.run<void>(
       [this, path, from](Filesystem& filesystem) { return open_file(*this, filesystem, path, from); });
-  if (opened && file_->in_doubt())
+  if (!opened || !file_->in_doubt()) return opened;
+  if (client::has_lost_end(*file_)) {
+    session_.warn("the end of " + path + " is lost: no server has all of its last chunk");
+  } else {
     session_.warn(path + " is shown as of its last sync; a server that is down may have more of it");
+  }
   return opened;
 }
 

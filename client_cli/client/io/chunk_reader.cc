@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "base/runtime/wait_list.h"
 #include "bus/messages/client/chunkserver.h"
@@ -30,6 +31,29 @@ bus::ChunkLayout hole_at(std::uint32_t index, std::uint64_t file_size, std::uint
 
 bool at_fault(Code code) { return code == Code::unreachable || code == Code::lost_link || code == Code::deadline; }
 
+bool lacks_bytes(Code code) { return code == Code::not_found || code == Code::missing_data; }
+
+// Returns whether the master has found that all replicas end at `synced`, although more bytes were synced.
+bool is_known_short(const bus::ChunkLayout& layout) {
+  return layout.synced >= 0 && std::cmp_less(layout.synced, layout.offset + layout.min_length);
+}
+
+// Returns the result of a read for which no replica has to be asked.
+std::optional<ReadResult> read_from_layout(const bus::ChunkLayout& layout, std::uint64_t offset, std::uint64_t size) {
+  if (layout.handle.value != 0 && !((layout.packed || layout.sealed) && offset >= layout.length)) return std::nullopt;
+  ReadResult empty{{}, layout.sealed && !layout.packed, layout.handle, layout.version};
+  empty.kind = classify_read(layout, offset, size, empty);
+  return empty;
+}
+
+// Counts the answers of one round through the replicas of a chunk.
+struct LossEvidence {
+  std::size_t lacking = 0, undecided = 0;
+
+  void note(Code code) { ++(lacks_bytes(code) ? lacking : undecided); }
+  bool is_unanimous() const { return lacking > 0 && undecided == 0; }
+};
+
 }  // namespace
 
 Bytes zeros(std::uint64_t size) {
@@ -46,17 +70,16 @@ Bytes extended(Bytes bytes, std::uint64_t size) {
 }
 
 Task<Bytes> ChunkReader::read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
-  Committed got = co_await read_filled(std::move(at), offset, size, deadline);
-  co_return got.sealed ? extended(std::move(got.bytes), size) : std::move(got.bytes);
+  ReadResult got = co_await read_filled(std::move(at), offset, size, deadline);
+  co_return got.kind == ReadResult::Kind::gap ? extended(std::move(got.bytes), size) : std::move(got.bytes);
 }
 
-Task<ChunkReader::Committed> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size,
-                                                   Instant deadline) {
-  Result<Committed> whole = co_await read_whole(at, offset, size, deadline).outcome();
+Task<ReadResult> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
+  Result<ReadResult> whole = co_await read_whole(at, offset, size, deadline).outcome();
   const bool one_block = size <= kBlockSize - offset % kBlockSize;
   const bool in_time = context_.executor.now() < deadline;
   if (whole || whole.error().code != Code::corrupt || one_block || !in_time) co_return co_await std::move(whole);
-  Committed out;
+  ReadResult out;
   std::string bytes;
   while (bytes.size() < size) {
     const std::uint64_t from = offset + bytes.size();
@@ -70,27 +93,27 @@ Task<ChunkReader::Committed> ChunkReader::try_read(ChunkAt at, std::uint64_t off
   co_return out;
 }
 
-Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t offset, std::uint64_t size,
-                                                     Instant deadline) {
+Task<ReadResult> ChunkReader::read_whole(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
   Attempts attempts(fmt::format("read of {} bytes at {} of {}", size, offset, at.text()));
   Backoff backoff;
   InARow in_a_row;
   ChunkVersion version;
   std::set<ServerId> damaged;  // of this handle
+  bool lost = false;           // according to the last complete round
   for (bool first_round = true;; first_round = false) {
     Result<bus::ChunkLayout> layout = co_await locate(at, deadline).outcome();
     if (!layout) {
       attempts.failed("master", layout.error());
-      co_await fail(attempts.give_up(layout.error()));
+      co_await fail(
+          attempts.give_up(lost && context_.executor.now() >= deadline ? note_lost(version) : layout.error()));
     }
-    if (layout->handle.value == 0) co_return Committed{.hole = offset + size <= layout->length};
-    if (layout->packed && offset >= layout->length) co_return Committed{{}, false, layout->handle, layout->version};
-    if (layout->sealed && offset >= layout->length) co_return Committed{{}, true, layout->handle, layout->version};
+    if (std::optional<ReadResult> empty = read_from_layout(*layout, offset, size)) co_return std::move(*empty);
     const ChunkVersion before = std::exchange(version, version_of(*layout));
     if (version > before) in_a_row.forward();
     if (version.handle != before.handle) damaged.clear();
     Error last{Code::unavailable, fmt::format("chunk {} has no replica at the moment", layout->handle), {}};
     bool may_recover = layout->members.empty();
+    LossEvidence evidence;
     bool only_old_layout = false, unsure = false;
     std::optional<Error> open;  // of a replica that may have the bytes but could not answer now
     std::vector<bus::Member> members = context_.members_for(at.inode, *layout);
@@ -108,12 +131,12 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
         std::erase_if(members, [&](const bus::Member& other) { return other.server == one.member.server; });
         if (one.got) {
           const Instant late = context_.after_progress(deadline);  // its bytes may have taken until the deadline
-          Result<> here = co_await check_still_here(at, *layout, one.got->version, late).outcome();
-          if (here) co_return std::move(*one.got);
-          one.got = fail(std::move(here));
+          one.got = co_await accept(at, *layout, offset, size, std::move(*one.got), late).outcome();
+          if (one.got) co_return std::move(*one.got);
         }
         attempts.failed(server_text(one.member), one.got.error());
         last = std::move(one.got).error();
+        if (last.code != Code::corrupt) evidence.note(last.code);
         if (last.code == Code::corrupt) {
           damaged.insert(one.member.server);
           log::write_limited(log::Level::warn, "replica_damaged",
@@ -127,13 +150,14 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
         }
         if (!members.empty()) context_.meter.note_retry(Meter::Op::read, last.code);
         unsure = unsure || last.code == Code::unavailable;
-        only_old_layout = only_old_layout || last.code == Code::stale_version || last.code == Code::not_found;
+        only_old_layout = only_old_layout || last.code == Code::stale_version || lacks_bytes(last.code);
       }
     }
     if (!layout->members.empty() && (!damaged.empty() || !first_round)) {
       Others others = co_await read_from_others(at, *layout, offset, size, deadline);
       if (others.got) co_return std::move(*others.got);
       may_recover = may_recover || others.open;
+      if (others.open) evidence.note(others.open->code);
       if (others.open) open = std::move(others.open);
       for (auto& [member, error] : others.failed) {
         attempts.failed(server_text(member), error);
@@ -150,7 +174,12 @@ Task<ChunkReader::Committed> ChunkReader::read_whole(ChunkAt at, std::uint64_t o
     Duration wait = pause ? backoff.next(context_.random) : Duration::zero();
     bool all_damaged = !may_recover && !first_round;  // the layout was asked for again, and named no other replica
     bool hopeless = !may_recover && damaged.empty();
-    if (all_damaged || hopeless || context_.executor.now() + wait >= deadline) co_await fail(attempts.give_up(last));
+    if (context_.executor.now() < deadline) lost = !first_round && evidence.is_unanimous();
+    if (all_damaged || hopeless || context_.executor.now() + wait >= deadline || (lost && lost_.contains(version))) {
+      if (MUTANT("lost_chunk_is_not_found")) co_await fail(attempts.give_up(last));
+      if (lacks_bytes(last.code)) last.code = Code::unavailable;
+      co_await fail(attempts.give_up(lost ? note_lost(version) : last));
+    }
     context_.meter.note_retry(Meter::Op::read, last.code);
     if (pause) co_await context_.executor.sleep(wait);
     Instant soon = std::min(deadline, context_.executor.now() + context_.settings.call_deadline);
@@ -189,28 +218,28 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
                                                                Instant deadline) {
   std::vector<Tried> tried;
   if (!second) {
-    Result<Committed> got = co_await read_from(first, at, layout, offset, size, deadline).outcome();
+    Result<ReadResult> got = co_await read_from(first, at, layout, offset, size, deadline).outcome();
     tried.push_back({std::move(first), std::move(got)});
     co_return tried;
   }
   const ReplicaChoice::Read counted(context_.replicas, first.server);
-  Race<Committed> race;
+  Race<ReadResult> race;
   TaskGroup group;  // cancels the read that was overtaken
   group.spawn(read_from(first, at, layout, offset, size, deadline),
-              [&race](Result<Committed> got) { race.end(race.first, std::move(got)); });
+              [&race](Result<ReadResult> got) { race.end(race.first, std::move(got)); });
   const auto hedge = [&, span = trace::current](Result<>) {
     const trace::Scope scope(span);
     if (race.over() || !context_.hedges.take(size)) return;
     race.both = true;
     group.spawn(read_from(*second, at, layout, offset, size, deadline),
-                [&race](Result<Committed> got) { race.end(race.second, std::move(got)); });
+                [&race](Result<ReadResult> got) { race.end(race.second, std::move(got)); });
   };
   const Duration after = std::max(context_.hedges.after(), context_.network_time(first));
   const ScopedTimer slow(context_.executor, context_.executor.now() + after, [&, span = trace::current] {
     const trace::Scope scope(span);
     group.spawn(until_overdue(first.control, after, size, read_from(*second, at, layout, offset, 1, deadline)), hedge);
   });
-  co_await Race<Committed>::wait(&race);
+  co_await Race<ReadResult>::wait(&race);
   const bool overtaken = !race.first && race.second && *race.second;
   if (race.both) context_.meter.note_hedge(overtaken);
   if (overtaken) context_.replicas.slow(first.server, context_.executor.now());
@@ -223,7 +252,7 @@ Task<std::vector<ChunkReader::Tried>> ChunkReader::read_hedged(bus::Member first
   co_return tried;
 }
 
-Task<> ChunkReader::until_overdue(bus::Address first, Duration waited, std::uint64_t size, Task<Committed> probe) {
+Task<> ChunkReader::until_overdue(bus::Address first, Duration waited, std::uint64_t size, Task<ReadResult> probe) {
   Executor& executor = context_.executor;
   const Instant slow_since = executor.now();  // a server may answer the reads from before this in any order
   bus::Bus::Traffic seen;
@@ -236,13 +265,16 @@ Task<> ChunkReader::until_overdue(bus::Address first, Duration waited, std::uint
   while (context_.endpoint.coming(first, slow_since, waited, seen)) co_await executor.sleep(waited + 4 * probed);
 }
 
-Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt at, bus::ChunkLayout layout,
-                                                    std::uint64_t offset, std::uint64_t size, Instant deadline) {
+Task<ReadResult> ChunkReader::read_from(bus::Member member, ChunkAt at, bus::ChunkLayout layout, std::uint64_t offset,
+                                        std::uint64_t size, Instant deadline) {
   const Instant begun = context_.executor.now();
   if (layout.packed) {
     size = std::min(size, layout.length - std::min(layout.length, offset));
     offset += layout.offset;
   }
+  // A replica in doubt would refuse such a read with a temporary error.
+  if (is_known_short(layout) && std::cmp_less(layout.synced, offset + size))
+    co_await fail(Code::missing_data, "chunk {} has only {} of its synced bytes", layout.handle, layout.synced);
   bus::ReadChunk ask{layout.handle, layout.readable(), offset, size, context_.master.on_shadow(),
                      layout.packed, layout.synced};
   bus::Peer to = bus::Peer::at(member.control);
@@ -271,7 +303,7 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
   if (reply->payload.size() > size) {
     co_await fail(Code::malformed, "got {} bytes where {} were asked for", reply->payload.size(), size);
   }
-  // A packed file has no holes, so missing bytes must not read as zeros.
+  // The bytes of a packed file never change, so another attempt would not help.
   if (layout.packed && reply->payload.size() < size)
     co_await fail(Code::corrupt, "chunk {}: the pack ends at byte {}, before the end of the file", layout.handle,
                   reply->length);
@@ -280,7 +312,7 @@ Task<ChunkReader::Committed> ChunkReader::read_from(bus::Member member, ChunkAt 
   if (reply->sealed && !layout.sealed) {
     context_.layouts.note_sealed(at.inode, at.index, version_of(layout), reply->length);
   }
-  co_return Committed{
+  co_return ReadResult{
       .bytes = std::move(reply->payload),
       .sealed = reply->sealed,
       .handle = layout.handle,
@@ -326,21 +358,38 @@ Task<ChunkReader::Others> ChunkReader::read_from_others(ChunkAt at, bus::ChunkLa
     bus::Member member;
     member.server = holder.server;
     member.control = holder.address;
-    Result<Committed> got = co_await read_from(member, at, layout, offset, size, deadline).outcome();
+    Result<ReadResult> got = co_await read_from(member, at, layout, offset, size, deadline).outcome();
+    if (got) got = co_await accept(at, layout, offset, size, std::move(*got), deadline).outcome();
     if (got) {
-      Result<> here = co_await check_still_here(at, layout, got->version, deadline).outcome();
-      if (here) {
-        others.got = std::move(*got);
-        co_return others;
-      }
-      got = fail(std::move(here));
+      others.got = std::move(*got);
+      co_return others;
     }
     const bool later =
         got.error().code != Code::corrupt && rule_of(Trying::read, got.error().code).change != Change::give_up;
-    if (later) others.open = got.error();
+    if (later && (!others.open || lacks_bytes(others.open->code))) others.open = got.error();
     others.failed.emplace_back(std::move(member), std::move(got).error());
   }
   co_return others;
+}
+
+Task<ReadResult> ChunkReader::accept(ChunkAt at, bus::ChunkLayout layout, std::uint64_t offset, std::uint64_t size,
+                                     ReadResult got, Instant deadline) {
+  if (got.version > layout.version) {
+    co_await check_still_here(at, layout, got.version, deadline);
+    // The new version may be a salvage.
+    if (got.bytes.size() < size) layout.min_length = (co_await locate(at, deadline)).min_length;
+  }
+  got.kind = classify_read(layout, offset, size, got);
+  if (got.kind != ReadResult::Kind::lost) co_return got;
+  co_return fail(Code::missing_data, "chunk {} lacks byte {}, although {} bytes were synced", layout.handle,
+                 offset + got.bytes.size(), required_length(layout, got.sealed));
+}
+
+Error ChunkReader::note_lost(ChunkVersion version) {
+  constexpr std::size_t kLostMax = 1024;
+  if (lost_.size() >= kLostMax) lost_.clear();
+  lost_.insert(version);
+  return {Code::corrupt, fmt::format("data is lost: no replica of chunk {} has these bytes", version.handle), {}};
 }
 
 Task<> ChunkReader::check_still_here(ChunkAt at, bus::ChunkLayout layout, Version version, Instant deadline) {
@@ -417,7 +466,7 @@ Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, s
 Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
                                              Instant deadline) {
   Attempts attempts("size of " + path);
-  bool in_doubt = false;
+  bool in_doubt = false, lost = false;
   Backoff backoff;
   Duration patience = kLengthDeadline;
   std::optional<bus::LocateForRead::Reply> page;
@@ -437,7 +486,8 @@ Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, st
       page = std::move(*asked);
       chunks = std::min(chunks, page->chunks);
     }
-    if (page->size >= chunks * context_.master.chunk_size()) co_return End{page->size, in_doubt, 0, page->loss_stamp};
+    if (page->size >= chunks * context_.master.chunk_size())
+      co_return End{page->size, in_doubt, 0, page->loss_stamp, lost};
     std::uint32_t last = chunks - 1;
     if (last < first || last - first >= count) {
       count = kPageBack;
@@ -460,9 +510,11 @@ Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, st
     Result<End> length =
         co_await length_of({inode, last, path}, *layout, stale_ok, patience, attempts, deadline).outcome();
     in_doubt = in_doubt || (length && length->in_doubt);
+    lost = lost || (length && length->lost);
     if (length && length->size > 0) {
       const std::uint64_t end = last * context_.master.chunk_size() + length->size;
-      co_return End{std::max(page->size, end), in_doubt, page->size - std::min(page->size, end), page->loss_stamp};
+      const std::uint64_t size = std::max(page->size, end);
+      co_return End{size, in_doubt, lost ? 0 : size - end, page->loss_stamp, lost};
     }
     if (length) {
       chunks = last;
@@ -547,6 +599,8 @@ Task<bool> ChunkReader::wait_for_more(ChunkAt at, std::uint64_t known, Duration 
 Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience,
                                               Attempts& attempts, Instant deadline) {
   if (layout.packed) co_return End{layout.length};
+  const End lost{.size = layout.sealed ? layout.length : 0, .in_doubt = true, .lost = true};
+  if (is_known_short(layout)) co_return lost;
   const std::vector<bus::Member> members = primary_first(layout);
   std::size_t without = 0;
   bool unsure = false;
@@ -559,6 +613,8 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
     options.ticket = layout.ticket;
     Result<bus::ChunkLength::Reply> reply =
         co_await context_.endpoint.call(std::move(to), std::move(ask), options).outcome();
+    if (reply && reply->length < required_length(layout, reply->sealed))
+      reply = fail(Code::missing_data, "chunk {} has only {} of its synced bytes", layout.handle, reply->length);
     if (reply && reply->length <= context_.master.chunk_size()) {
       co_await check_still_here(at, layout, reply->version, deadline);
       co_return End{reply->length, reply->in_doubt};
@@ -568,12 +624,12 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
     }
     attempts.failed(server_text(member), reply.error());
     if (at_fault(reply.error().code)) context_.replicas.failed(member.server, context_.executor.now());
-    if (reply.error().code == Code::not_found) ++without;
+    if (lacks_bytes(reply.error().code)) ++without;
     if (reply.error().code == Code::unavailable) unsure = true;
   }
   // The master lists only chunks that have been active, so this one is lost or was just removed. The rest of the file
   // stays readable, but callers must not treat this chunk as a hole.
-  if (!members.empty() && without == members.size()) co_return End{.in_doubt = true};
+  if (!members.empty() && without == members.size()) co_return MUTANT("lost_chunk_is_hole") ? End{} : lost;
   Error unknown{Code::unavailable, fmt::format("no replica of chunk {} reported its length", layout.handle), {}};
   if (unsure) unknown.why.push_back({"chunk " + hex(layout.handle), "its committed length is not known"});
   if (members.empty()) attempts.failed("master", unknown);

@@ -6,6 +6,8 @@
 //   deadline.
 // * A replica whose bytes do not match their checksums is not asked again by the same read. If no replica has the whole
 //   range intact, each block is read by itself: replicas may have bad blocks in different places.
+// * If every replica still lacks the chunk or its synced bytes at the deadline, the read fails with `corrupt`. Later reads
+//   of that chunk do not wait again. `not_found` always means that the file is gone.
 // * The final error names each server and its reason.
 //
 // A replica with a newer version than the layout's answers readers, too. Its reply names the version, and then the
@@ -16,12 +18,13 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "client_cli/client/cluster/context.h"
-#include "client_cli/client/io/pace.h"
+#include "client_cli/client/io/read_result.h"
 
 namespace gfs::client {
 
@@ -32,27 +35,19 @@ Bytes extended(Bytes bytes, std::uint64_t size);
 
 class ChunkReader {
  public:
+  using Committed = ReadResult;  // the released name
+
   explicit ChunkReader(Context& context) : context_(context) {}
 
   // `size` bytes (at most 1 MiB), or fewer if the file ends before. Holes and gaps read as zeros.
   Task<Bytes> read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // Only committed bytes: fewer than `size` where the chunk ends.
-  struct Committed {
-    Bytes bytes;
-    bool sealed = false;                              // the chunk takes no more bytes: the rest of its range is a gap
-    ChunkHandle handle;                               // 0: there was no chunk
-    Version version;                                  // of the replica that answered
-    bool in_doubt = false;                            // the replica vouches only for synced bytes
-    bool hole = false;                                // there was no chunk, and the range lay within the file
-    bus::Stamp loss_stamp = 0;                        // of the file, if read_filled() has found its end
-    std::optional<Pace::Completion> completion = {};  // if a replica was asked
-  };
-  Task<Committed> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
+  Task<ReadResult> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
     return context_.meter.measure(Meter::Op::read, try_read(std::move(at), offset, size, deadline));
   }
   // The same, but with zeros for holes. A chunk also ends early after a truncation, a power cut or a restore, so the master
   // must confirm each hole. Fewer bytes: the chunk is sealed there, or the file ends.
-  Task<Committed> read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
+  Task<ReadResult> read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // The CRC32C of a range of any size; nothing if the chunk ends before.
   Task<std::optional<std::uint32_t>> checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size);
   // The first stored bytes at or after `offset`, up to the end of their chunk; nothing if only holes follow.
@@ -102,17 +97,18 @@ class ChunkReader {
     bool in_doubt = false;   // this is the synced size; a server that is down may have more bytes
     std::uint64_t hole = 0;  // bytes of the file after the end of its last chunk
     bus::Stamp loss_stamp = 0;
+    bool lost = false;  // the doubt has another reason: the last chunk is missing or too short on all its servers
   };
   Task<End> find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose, Instant deadline);
 
  private:
-  Task<Committed> try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
+  Task<ReadResult> try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // The whole range from one replica. corrupt: some replicas are damaged, and no other one has the whole range now; for
   // a single block, only when no replica is left to ask.
-  Task<Committed> read_whole(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
+  Task<ReadResult> read_whole(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // From members that the layout leaves out because the master knows that they have bad blocks: this range may be good.
   struct Others {
-    std::optional<Committed> got;
+    std::optional<ReadResult> got;
     std::vector<std::pair<bus::Member, Error>> failed;
     std::optional<Error> open;  // of a member that may have the bytes but could not answer now
   };
@@ -127,7 +123,7 @@ class ChunkReader {
   // The outcome of a read from one member. A hedged read has up to two; a member that was overtaken has none.
   struct Tried {
     bus::Member member;
-    Result<Committed> got;
+    Result<ReadResult> got;
   };
   // Reads from `first` and, if that takes long, from `second` as well. The result includes members that failed.
   Task<std::vector<Tried>> read_hedged(bus::Member first, std::optional<bus::Member> second, ChunkAt at,
@@ -135,9 +131,14 @@ class ChunkReader {
                                        Instant deadline);
   // Ends when a slow read should be hedged. That is not while its reply may be arriving. A large read also waits four
   // times as long as `probe`, a tiny read from the other replica, because that one may be just as busy.
-  Task<> until_overdue(bus::Address first, Duration waited, std::uint64_t size, Task<Committed> probe);
-  Task<Committed> read_from(bus::Member member, ChunkAt at, bus::ChunkLayout layout, std::uint64_t offset,
-                            std::uint64_t size, Instant deadline);
+  Task<> until_overdue(bus::Address first, Duration waited, std::uint64_t size, Task<ReadResult> probe);
+  Task<ReadResult> read_from(bus::Member member, ChunkAt at, bus::ChunkLayout layout, std::uint64_t offset,
+                             std::uint64_t size, Instant deadline);
+  // Checks and classifies the reply of a replica. missing_data: this replica has lost bytes of the range.
+  Task<ReadResult> accept(ChunkAt at, bus::ChunkLayout layout, std::uint64_t offset, std::uint64_t size, ReadResult got,
+                          Instant deadline);
+  // Remembers that the chunk is lost, and returns the error for its reader.
+  Error note_lost(ChunkVersion version);
   // Checks that a reply about `layout` from a replica with `version` is about this file's chunk; else stale_version.
   Task<> check_still_here(ChunkAt at, bus::ChunkLayout layout, Version version, Instant deadline);
   // All members, the primary first if it is up.
@@ -145,12 +146,13 @@ class ChunkReader {
   // Asks the master to make a version active, as a write would: after its primary's restart, only a new version can
   // tell how far a chunk is committed. The next layout shows the result.
   Task<> make_active(ChunkAt at, Attempts& attempts, Instant deadline);
-  // The chunk's committed length; 0 also if no member has the chunk. Notes failed members in `attempts`. stale_version:
+  // The chunk's committed length, or End::lost. Notes failed members in `attempts`. stale_version:
   // the file does not have this chunk any more.
   Task<End> length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience, Attempts& attempts,
                       Instant deadline);
 
   Context& context_;
+  std::set<ChunkVersion> lost_;
 };
 
 }  // namespace gfs::client

@@ -12,18 +12,17 @@ constexpr std::uint32_t kHolePage = 16;  // layouts
 }  // namespace
 
 // Missing bytes are a hole if the file covered them before they were read, and has lost nothing until afterwards.
-Task<ChunkReader::Committed> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size,
-                                                      Instant deadline) {
+Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
   const std::uint64_t begin = at.index * context_.master.chunk_size() + offset;
   std::optional<Now> before;
   End end;
   std::uint64_t covered = size;
   for (Backoff backoff;;) {
-    Committed got = co_await read_committed(at, offset, size, deadline);
-    if (got.hole || (!got.sealed && MUTANT("missing_bytes_are_zeros")))
+    ReadResult got = co_await read_committed(at, offset, size, deadline);
+    if (got.kind == ReadResult::Kind::hole || (!got.sealed && MUTANT("missing_bytes_are_zeros")))
       got.bytes = extended(std::move(got.bytes), size);
     got.loss_stamp = end.loss_stamp;
-    if (got.bytes.size() >= covered || got.sealed) co_return got;
+    if (got.bytes.size() >= covered || got.kind == ReadResult::Kind::gap) co_return got;
     if (!before) deadline = context_.after_progress(deadline);
     context_.layouts.drop(at.inode, at.index, {got.handle, got.version});
     const Now now = co_await look_again(at, deadline);
@@ -31,6 +30,7 @@ Task<ChunkReader::Committed> ChunkReader::read_filled(ChunkAt at, std::uint64_t 
     if (before && !truncating && !got.in_doubt && now.handle == got.handle && now.truncation == before->truncation &&
         now.loss_stamp == before->loss_stamp) {
       got.bytes = extended(std::move(got.bytes), covered);
+      got.kind = ReadResult::Kind::hole;
       co_return got;
     }
     if (before) {
@@ -52,7 +52,7 @@ Task<std::optional<std::uint32_t>> ChunkReader::checksum(ChunkAt at, std::uint64
   std::uint32_t crc = 0;
   for (const std::uint64_t end = offset + size; offset < end;) {
     const std::uint64_t piece = std::min(end - offset, kFragmentMax);
-    const Committed got = co_await read_committed(at, offset, piece, context_.deadline());
+    const ReadResult got = co_await read_committed(at, offset, piece, context_.deadline());
     if (got.bytes.size() < piece && got.in_doubt)
       co_await fail(Code::unavailable, "a server that has {} is down", at.text());
     if (got.bytes.size() < piece) co_return std::nullopt;

@@ -27,6 +27,7 @@ OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, F
       size_(info_.size),
       append_at_(info_.size),
       in_doubt_(end.in_doubt),
+      has_lost_end_(end.lost),
       loss_stamp_(end.loss_stamp),
       unsynced_(context, writer, info_, purpose != For::writing && purpose != For::writing_new),
       held_(purpose == For::writing_unfinished ? PackWriter::kFileMax : 0),
@@ -133,7 +134,7 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
     ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
     std::uint64_t in_chunk = offset % chunk_size;
     std::uint64_t size = std::min(kFragmentMax - in_chunk % kFragmentMax, chunk_size - in_chunk);
-    ChunkReader::Committed got = co_await reader_.read_committed(at, in_chunk, size, deadline);
+    ReadResult got = co_await reader_.read_committed(at, in_chunk, size, deadline);
     in_doubt_ = in_doubt_ || got.in_doubt;
     if (!got.bytes.empty()) co_return Written{offset, std::move(got.bytes)};
     ChunkReader::Now now = co_await reader_.look_again(at, deadline);
@@ -163,12 +164,13 @@ Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps 
   std::uint64_t chunk_size = context_.master.chunk_size();
   ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
   const Pace::Leg leg(reading_, size);
-  ChunkReader::Committed got = co_await reader_.read_filled(std::move(at), offset % chunk_size, size, deadline);
+  ReadResult got = co_await reader_.read_filled(std::move(at), offset % chunk_size, size, deadline);
   advanced_ = context_.executor.now();
   if (got.completion) leg.arrived(*got.completion, advanced_);
   if (reading_.is_congested()) context_.replicas.note_congestion(advanced_);
   in_doubt_ = in_doubt_ || got.in_doubt;
-  if (got.sealed) co_return gaps == Gaps::zeros ? extended(std::move(got.bytes), size) : std::move(got.bytes);
+  if (got.kind == ReadResult::Kind::gap)
+    co_return gaps == Gaps::zeros ? extended(std::move(got.bytes), size) : std::move(got.bytes);
   const bool may_be_loss = got.loss_stamp > std::max(loss_stamp_, bus::stamp_of(1, 0));
   if (got.bytes.size() < size && (gaps == Gaps::skipped || may_be_loss)) {
     co_await fail(Code::conflict,

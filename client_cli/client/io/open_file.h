@@ -66,6 +66,7 @@ class OpenFile final : public File {
   // Like sync(), but also covers the bytes that the file had when it was opened. Their writer may not have synced them.
   Task<> sync_all();
 
+  bool has_lost_end() const { return has_lost_end_; }
   For purpose() const { return purpose_; }
   // Waits for all writes so far and forces them to the disks of the chunks' members. Then the caller tells the master,
   // and says so by reported().
@@ -152,6 +153,7 @@ class OpenFile final : public File {
   Instant advanced_{};                                   // when a read or write last succeeded
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
   bool in_doubt_;
+  const bool has_lost_end_;
   bus::Stamp loss_stamp_;  // when the size was found; 0: unknown
   UnsyncedWrites unsynced_;
   std::optional<Error> append_error_;
@@ -167,5 +169,8 @@ class OpenFile final : public File {
   ReadAhead ahead_;
   TaskGroup group_;  // appends in flight
 };
+
+// Returns whether a file of a Filesystem is in doubt because its last chunk is lost, and not because a server is down.
+inline bool has_lost_end(const File& file) { return static_cast<const OpenFile&>(file).has_lost_end(); }
 
 }  // namespace gfs::client

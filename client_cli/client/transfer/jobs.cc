@@ -115,7 +115,7 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
   }
   for (const State::Failure& failure : state.failures) host.failed(verb, failure.error, failure.advice);
   for (const std::string& name : state.only_synced)
-    host.warn(name + " was copied as of its last sync; a server that is down may have more of it");
+    host.warn(name + " was copied as of its last sync; any later writes are unreachable or lost");
   if (!ran) return ran;
   if (state.not_tried > 0) {
     host.warn(fmt::format("{} more were not tried: {}", state.not_tried,

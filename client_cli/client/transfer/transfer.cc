@@ -59,6 +59,8 @@ Task<Moved> send(client::File& source, ProgressSink& progress, RemoteTarget& tar
 // The synced part of a file must not replace a copy that may have more of it.
 Result<> check_may_replace(const client::File& source, std::uint64_t copy_size) {
   if (!source.in_doubt() || copy_size <= source.size()) return {};
+  if (client::has_lost_end(source))
+    return fail(Code::corrupt, "the last chunk of {} is lost, and the existing copy is longer", source.info().path);
   return fail(Code::unavailable,
               "only the synced part of {} is readable while a server is down, and the existing copy is longer",
               source.info().path);

@@ -131,7 +131,7 @@ Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
     if (Bytes cached = co_await services_.packed.read(&node_, at, offset, size); !cached.empty()) co_return cached;
   }
   const auto attempt = [&] { return connection.reader.read_filled(at, in_chunk, size, connection.context.deadline()); };
-  auto bytes = co_await connection.persist<client::ChunkReader::Committed>(attempt).outcome();
+  auto bytes = co_await connection.persist<client::ReadResult>(attempt).outcome();
   if (bytes) co_return std::move(bytes->bytes);
   if (bytes.error().code == Code::not_kept) co_return client::zeros(size);
   co_return fail(as_stale(std::move(bytes).error()));

@@ -9,6 +9,7 @@
 #include "base/home.h"
 #include "base/runtime/daemon.h"
 #include "base/secrets.h"
+#include "base/units.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "client_cli/s3/protocol/names.h"
@@ -31,6 +32,13 @@ Result<> find_cluster(const Typed& typed, client::Settings& settings) {
   Result<std::vector<bus::Address>> masters = bus::master_addresses(or_variable(typed.master, "GFS_MASTER"));
   if (!masters) return fail(std::move(masters));
   settings.master = fmt::format("{}", fmt::join(*masters, ","));
+  if (const std::string text = or_variable({}, "GFS_TIMEOUT"); !text.empty()) {
+    const bool has_unit = text.find_first_not_of("0123456789.") != std::string::npos;
+    const Result<Duration> timeout = parse_duration(has_unit ? text : text + "s");
+    if (!timeout || *timeout < 1ms || *timeout > 24h)
+      return fail(Code::invalid_argument, "GFS_TIMEOUT must be a time from 1ms to 24h");
+    settings.deadline = *timeout;
+  }
   Result<bool> metered = client::metered_from_environment();
   if (!metered) return fail(std::move(metered));
   settings.metered = *metered;

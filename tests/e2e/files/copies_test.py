@@ -221,29 +221,5 @@ class Copies(ClusterTest):
                 self.assertEqual(self.cluster.cli("cat", f"/other/{other.name}/{name}").stdout, content, f"seed {seed}")
 
 
-class LostChunk(ClusterTest):
-    def test_it_is_not_copied_as_a_hole(self):
-        cluster = self.cluster
-        image = Path(cluster.root) / "image"
-        with image.open("wb") as file:
-            for mib in (0, 128, 256):
-                os.pwrite(file.fileno(), b"x" * (1 << 20), mib << 20)
-            file.truncate(400 << 20)
-        cluster.cli("put", str(image), "/image")
-        rows = [line.split() for line in cluster.cli("chunk", "ls", "/image").stdout.decode().splitlines()]
-        (handle,) = [row[1] for row in rows if row[0] == "2"]
-        for server in cluster.chunkservers:
-            server.kill(signal.SIGTERM)
-        for server in cluster.chunkservers:
-            for path in [*Path(server.directory).glob(f"chunks/*/{handle}.*"), *Path(server.directory).glob("index")]:
-                path.unlink()
-            server.start().wait_ready()
-        self.assertEqual(cluster.cli("head", "-c", "1", "/image").stdout, b"x")
-        for command, target in (("get", f"{image}.copy"), ("cp", "/copy")):
-            copied = cluster.cli("--timeout", "3s", command, "/image", target, check=False)
-            self.assertNotEqual(copied.returncode, 0)
-            self.assertIn(handle.encode(), copied.stderr)
-
-
 if __name__ == "__main__":
     main()

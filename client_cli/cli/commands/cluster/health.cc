@@ -3,6 +3,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/diagnosis.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/operations/files_at_risk.h"
 
 namespace gfs::cli {
 
@@ -66,6 +67,41 @@ void print_health_for_pipe(Output& out, const Status& status, const Diagnosis& d
   if (!diagnosis.advice.empty()) out.line("  " + diagnosis.advice);
 }
 
+using Risk = client::FilesAtRisk::Risk;
+
+Task<> collect_first_files(Filesystem& filesystem, Risk risk, Words* paths) {
+  constexpr std::size_t kFilesShown = 5;
+  // The first pass starts behind /.snapshots, whose copies of a single file could fill the list.
+  for (int pass = 0; pass < 2; ++pass) {
+    client::FilesAtRisk files("/", risk, pass == 0 ? ".snapshots\x01" : "");
+    while (paths->size() < kFilesShown) {
+      const std::optional<FileInfo> file = co_await files.next(filesystem);
+      if (!file || std::ranges::count(*paths, file->path) > 0) break;
+      paths->push_back(file->path);
+    }
+  }
+}
+
+// The search ends early in a large namespace, and fails with an older master. The health is shown in any case.
+Words first_files(Session& session, const Status& status, Risk risk) {
+  constexpr Duration kSearchTime = 3s;
+  Words paths;
+  const std::uint64_t chunks = status.chunks_lost + (risk == Risk::endangered ? status.chunks_under : 0);
+  if (chunks == 0 || !status.follows.empty()) return paths;
+  (void)session.run<void>([&](Filesystem& filesystem) {
+    Executor& executor = filesystem.executor();
+    return with_deadline(executor, executor.now() + kSearchTime, "searching for affected files",
+                         collect_first_files(filesystem, risk, &paths));
+  });
+  return paths;
+}
+
+void print_first_files(Output& out, std::string_view health, const Words& paths) {
+  if (paths.empty()) return;
+  out.line(fmt::format("  These files are {0}; `gfs-cli find / --health {0}` prints the full list:", health));
+  for (const std::string& path : paths) out.line("    " + escape_for_terminal(path));
+}
+
 Result<int> run_health(Session& session, const Arguments& arguments) {
   const bool detail = arguments.count() > 0;
   if (detail && arguments[0] != "detail")
@@ -79,11 +115,18 @@ Result<int> run_health(Session& session, const Arguments& arguments) {
   const auto ask = [](Filesystem& filesystem) { return filesystem.mutes(); };
   const Mutes mutes = status->follows.empty() ? session.run<Mutes>(ask).value_or(Mutes()) : Mutes();
   const Diagnosis diagnosis = ask_diagnosis(session, *status);
+  const Words unreadable = detail ? first_files(session, *status, Risk::unreadable) : Words();
+  const Words endangered = detail ? first_files(session, *status, Risk::endangered) : Words();
   if (out.json()) {
-    out.object(health_json(*status, diagnosis, mutes));
+    Json object = health_json(*status, diagnosis, mutes);
+    if (detail) object["unreadable"] = unreadable;
+    if (detail) object["endangered"] = endangered;
+    out.object(object);
     return code;
   }
   (out.to_terminal() ? print_health_for_people : print_health_for_pipe)(out, *status, diagnosis, detail);
+  print_first_files(out, "unreadable", unreadable);
+  print_first_files(out, "endangered", endangered);
   if (Result<> flushed = out.flush(); !flushed) return fail(std::move(flushed));
   for (const bus::ListMutes::Mute& one : mutes) {
     const auto [muted, machine] = subject_of(one);
@@ -104,7 +147,7 @@ const Command kHealth{
     .help =
         "One sentence names the cause and the machine; in a pipe it follows the codes.\n"
         "Health codes are stable, so alerts can rely on them. `health detail` also\n"
-        "explains each code and what to do about it.\n"
+        "explains each code and what to do about it, and names the first affected files.\n"
         "Example: health --check || echo unhealthy",
     .options = {{0, "check", "", "exit with status 1 unless the health is OK"}},
     .arguments_min = 0,

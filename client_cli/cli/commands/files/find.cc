@@ -7,6 +7,7 @@
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/patterns.h"
 #include "client_cli/cli/transfer/walk.h"
+#include "client_cli/client/operations/files_at_risk.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
@@ -29,6 +30,7 @@ struct Condition {
   std::optional<Bound> size;
   std::optional<Bound> age;  // in milliseconds
   std::optional<std::int64_t> newer_than_ms;
+  std::optional<client::FilesAtRisk::Risk> risk;  // decided by the master, not by holds()
   std::int64_t now_ms = 0;
 
   bool holds(const FileInfo& info) const {
@@ -81,6 +83,12 @@ Result<Condition> condition_of(Session& session, const Arguments& arguments) {
     return fail(Code::invalid_argument,
                 "--type {}: f (file), d (directory), l (link), p (FIFO), s (socket), c or b (device)",
                 escape_for_terminal(condition.type.substr(0, 100)));
+  const std::string health = arguments.value("health");
+  if (health == "unreadable") condition.risk = client::FilesAtRisk::Risk::unreadable;
+  if (health == "endangered") condition.risk = client::FilesAtRisk::Risk::endangered;
+  if (arguments.has("health") && !condition.risk)
+    return fail(Code::invalid_argument, "--health {}: use unreadable or endangered",
+                escape_for_terminal(health.substr(0, 100)));
   Result<std::optional<Bound>> size = size_bound(arguments), age = age_bound(arguments);
   if (!size || !age) return fail(std::move(size ? age : size));
   condition.size = *size;
@@ -100,6 +108,16 @@ Result<Condition> condition_of(Session& session, const Arguments& arguments) {
   return condition;
 }
 
+Result<> for_each_at_risk(Session& session, client::FilesAtRisk files,
+                          const std::function<Result<>(const FileInfo&)>& visitor) {
+  while (true) {
+    auto file = session.run<std::optional<FileInfo>>([&](Filesystem& filesystem) { return files.next(filesystem); });
+    if (!file) return fail(std::move(file));
+    if (!*file) return {};
+    if (Result<> visited = visitor(**file); !visited) return visited;
+  }
+}
+
 Result<int> run_find(Session& session, const Arguments& arguments) {
   Result<Condition> condition = condition_of(session, arguments);
   if (!condition) return fail(std::move(condition));
@@ -107,20 +125,22 @@ Result<int> run_find(Session& session, const Arguments& arguments) {
   const bool zeros = arguments.has("print0");
   Words paths = arguments.rest();
   if (paths.empty()) paths.push_back(session.in_shell() ? "." : "/");
+  const auto print = [&](const FileInfo& info) -> Result<> {
+    if (!condition->holds(info)) return {};
+    if (out.json()) {
+      out.object(file_json(info));
+    } else if (zeros) {
+      out.data(info.path + '\0');
+    } else {
+      out.line(out.name(info.path));
+    }
+    return out.flush();  // show results promptly, and stop if the pipe was closed
+  };
   return for_each_path(session, "find", paths, [&](const std::string& path) -> Result<> {
     Result<FileInfo> root = stat(session, path);
     if (!root) return fail(std::move(root));
-    return walk(session, *root, [&](const Visit& visit) -> Result<> {
-      if (!condition->holds(visit.info)) return {};
-      if (out.json()) {
-        out.object(file_json(visit.info));
-      } else if (zeros) {
-        out.data(visit.info.path + '\0');
-      } else {
-        out.line(out.name(visit.info.path));
-      }
-      return out.flush();  // show results promptly, and stop if the pipe was closed
-    });
+    if (condition->risk) return for_each_at_risk(session, {root->path, *condition->risk}, print);
+    return walk(session, *root, [&](const Visit& visit) { return print(visit.info); });
   });
 }
 
@@ -143,6 +163,8 @@ const Command kFind{
                 {0, "size", "SIZE", "the file is larger (+), smaller (-) or exactly this size"},
                 {0, "mtime", "TIME", "modified more (+) or less (-) than this long ago"},
                 {0, "newer", "PATH", "modified more recently than this file"},
+                {0, "health", "unreadable|endangered",
+                 "the file has a chunk with no readable replica, or with only one"},
                 {'0', "print0", "", "end each path with a NUL byte instead of a newline, for xargs -0"}},
     .arguments_max = kManyArguments,
     .run = run_find,

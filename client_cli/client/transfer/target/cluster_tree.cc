@@ -46,6 +46,7 @@ Entry entry_of(std::string name, const bus::FileInfo& info) {
 
 Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {
   Result<std::shared_ptr<client::File>> file = co_await filesystem.open(path, Filesystem::Open::read).outcome();
+  if (file && client::has_lost_end(**file)) co_await fail(Code::corrupt, "the last chunk of {} is lost", path);
   // The other side may have the bytes that are missing here.
   if (file && (*file)->in_doubt()) co_await fail(Code::unavailable, "a server that may have more of {} is down", path);
   if (file && (*file)->info().path == path) co_return std::make_unique<ClusterFile>(filesystem, std::move(*file));
