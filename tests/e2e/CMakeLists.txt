@@ -32,6 +32,7 @@ gfs_e2e(snapshot_busy_tree snapshot OneMoment)
 set_property(TEST e2e_snapshot_busy_tree APPEND PROPERTY ENVIRONMENT "GFS_E2E_FILES=2000")  # scripts/campaign: 10,000
 
 gfs_e2e(congestion congestion)
+gfs_e2e(damaged_files damaged_files)
 gfs_e2e(network_machines network Boards.test_a_cluster_on_six_machines
         Boards.test_a_board_with_a_new_address_is_found)
 gfs_e2e(network_changes network Boards.test_a_server_whose_packets_to_the_master_are_lost_is_replaced
@@ -55,6 +56,7 @@ gfs_e2e(manual_start manual_start)
 
 gfs_e2e(files_commands files/commands)
 gfs_e2e(files_copies files/copies)
+gfs_e2e(files_lost_chunks files/lost_chunks)
 gfs_e2e(files_packs files/packs)
 gfs_e2e(files_races files/races)
 
