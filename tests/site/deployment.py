@@ -153,6 +153,16 @@ class Site:
         self.wait_for(f"{count} voting masters", lambda: count == sum(
             row["role"] != "learner" and 0 <= row["last_seen_ms"] < 1000 for row in self.cluster.master_rows()))
 
+    def make_leader(self, machine: Machine) -> None:
+        def leads() -> bool:
+            if (machine.master.address, "leader") in ((one["address"], one["role"])
+                                                      for one in self.cluster.master_rows()):
+                return True
+            self.cluster.cli("master", "transfer", machine.master.address, check=False)
+            return False
+
+        self.wait_for(f"{machine.name} to be the leader", leads)
+
     def _create_cluster(self) -> None:
         first, *others = self.machines
         self.cluster.master, *self.cluster.other_masters = (machine.master for machine in self.machines)

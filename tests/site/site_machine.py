@@ -4,12 +4,14 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 import uuid
 from pathlib import Path
 
 from disk_image import DiskImage
 from harness import Cluster
 from slow_sync import SlowSync
+from timeline import note
 
 WITH_BOOT_ID = ["unshare", "--mount", "--propagation", "slave", "sh", "-c",
                 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"']
@@ -20,6 +22,9 @@ class Machine:
         self.name = f"pi{number}"
         self.address = f"10.77.0.{number}"
         self.is_on = False
+        self.restart_after: float | None = None  # seconds; without it, a daemon that exits fails the test
+        self.exits = 0
+        self._restart_at: dict[str, float] = {}
         self.disk = DiskImage(Path(cluster.root, self.name), mebibytes)
         self.sync_delay = SlowSync(tempfile.mkdtemp(dir=cluster.root))
         self.boot_id = Path(cluster.root, f"{self.name}.boot_id")
@@ -61,12 +66,24 @@ class Machine:
         shutil.rmtree(self.master.directory)
 
     def supervise(self) -> None:
+        """A crash always fails the test."""
         for daemon in self.daemons:
-            if self.is_on and not daemon.running():
-                raise AssertionError(f"{daemon.name} exited with {daemon.process.returncode}:\n{daemon.log()[-2000:]}")
+            if not self.is_on or daemon.running():
+                continue
+            status = daemon.process.returncode
+            if status < 0 or self.restart_after is None:
+                raise AssertionError(f"{daemon.name} exited with {status}:\n{daemon.log()[-2000:]}")
+            if daemon.name not in self._restart_at:
+                note(f"  {daemon.name} exited with status {status}, and will be restarted")
+                self.exits += 1
+                self._restart_at[daemon.name] = time.monotonic() + self.restart_after
+            elif time.monotonic() >= self._restart_at[daemon.name]:
+                del self._restart_at[daemon.name]
+                daemon.start()
 
     def _stop(self, number: signal.Signals) -> None:
         self.is_on = False
+        self._restart_at.clear()
         for daemon in reversed(self.daemons):
             daemon.kill(number)
         self._change_boot_id()

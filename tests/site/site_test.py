@@ -19,6 +19,7 @@ os.environ.update(PATH=f"{Path(BIN).resolve()}:{os.environ['PATH']}:/usr/sbin",
                   GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.0"),
                   PYTHONPATH=":".join(str(Path(SOURCE, part).resolve()) for part in ("client_cli/python", "tests/e2e")))
 sys.path[1:1] = os.environ["PYTHONPATH"].split(":")
+import damaged_files  # noqa: E402
 import faults  # noqa: E402
 import file_results  # noqa: E402
 import isolation  # noqa: E402
@@ -46,6 +47,10 @@ def run_round(site, round_faults, random):
         fault(site, random)
         site.start_clients()
         site.wait_for_progress()
+    stop_and_check(site)
+
+
+def stop_and_check(site):
     site.stop_writers()
     note("checking")
     require_none(violation for check in CHECKS for violation in check(site))
@@ -59,6 +64,9 @@ def run_site(options):
     if options.turns:
         return steady_state.run(Site(options.inside / "work", options.inside, steady_state.SETTINGS), options.turns,
                                 random)
+    if options.damage:
+        return damaged_files.run(Site(options.inside / "work", options.inside, damaged_files.SETTINGS), end, random,
+                                 stop_and_check)
     rounds = itertools.repeat([faults.BY_NAME[options.fault]]) if options.fault else faults.rounds(Random(options.seed))
     if options.seconds > SHORT_RUN and not options.fault:
         rounds = faults.with_slowness(rounds)
@@ -98,6 +106,7 @@ def run_isolated(options):
     command = [sys.argv[0], f"--seed={options.seed}", f"--seconds={options.seconds}"]
     command += [f"--fault={options.fault}"] if options.fault else []
     command += [f"--turns={options.turns}"] if options.turns else []
+    command += ["--damage"] if options.damage else []
     if isolation.run_inside([sys.executable, "-u", *command, f"--inside={logs}"], logs / "work",
                             2 * options.seconds + 300 * options.turns + 900) != 0:
         print(f"FAILED. The logs and ledgers are in {logs}. To repeat the same faults:\n"
@@ -113,6 +122,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=SHORT_RUN, help="start new rounds for this long")
     parser.add_argument("--fault", choices=faults.BY_NAME, help="inject only this fault")
     parser.add_argument("--turns", type=int, default=0, help="instead, turn full disks over this often (20 or more)")
+    parser.add_argument("--damage", action="store_true", help="instead, damage the files of one machine")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not options.inside:
