@@ -130,6 +130,8 @@ class RollingUpgrade(unittest.TestCase):
         for master, server in zip(self.cluster.masters, self.cluster.chunkservers):
             self.restart_machine(version, master, server)
         self.wait_healthy()
+        for daemon in self.cluster.daemons:  # a version that does not record where its logs end has not damaged them
+            self.assertNotRegex(daemon.log(since_start=False), "event=(directory|journal)_damaged.*", daemon.name)
         print(f"all machines run {number_of(version)}", flush=True)
 
     def roles_running(self, version, *daemons):
