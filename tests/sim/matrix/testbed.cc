@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "client_cli/client/filesystem_parts.h"
 #include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim::matrix {
@@ -12,6 +13,15 @@ namespace gfs::sim::matrix {
 namespace {
 
 constexpr Duration kWriteDeadline = 1min, kHealingTime = 150s;
+
+// A restarted primary does not know which appends are committed until a client asks the master for a new version.
+Task<> activate_appended(client::Filesystem& filesystem) {
+  const client::FileInfo info = co_await filesystem.stat_at_master(kAppended);
+  client::Context& context = filesystem.parts().context;
+  const bus::MakeReadable ask{info.inode, 0};
+  (void)co_await context.master.ask(ask, "activate " + kAppended, context.deadline(),
+                                    client::MasterClient::AnswerFrom::master);
+}
 
 }  // namespace
 
@@ -165,9 +175,9 @@ Task<> Testbed::check_health() {
   const auto votes = [](const bus::ListMasters::Master& one) { return one.role == "leader" || one.role == "follower"; };
   if (group.masters.size() != machines || !std::ranges::all_of(group.masters, votes))
     co_await fail(Code::unavailable, "the group does not consist of three voters");
-  // After a restart of its primary, a chunk with appends is readable only once a client has had it activated.
-  if (writer_->ledger().contains(kAppended)) (void)co_await read_whole_file(admin(), kAppended);
-  co_await reader_->read_replicas();
+  Result<> read = co_await reader_->read_replicas().outcome();
+  if (!read && read.error().code == Code::unavailable) co_await activate_appended(admin());
+  co_await std::move(read);
 }
 
 }  // namespace gfs::sim::matrix
