@@ -14,6 +14,7 @@
 #include <cerrno>
 #include <charconv>
 #include <fstream>
+#include <tuple>
 
 #include "base/disk/disk_path.h"
 #include "base/disk/posix_file.h"
@@ -93,6 +94,9 @@ class FlockLock final : public DiskLock {
 
 Result<std::unique_ptr<DiskLock>> take_lock(const std::string& path) {
   Result<std::shared_ptr<const Descriptor>> opened = open_plain_file(path, O_RDWR | O_CREAT);
+  struct statvfs mounted{};
+  const bool read_only = !opened && ::statvfs(path.c_str(), &mounted) == 0 && (mounted.f_flag & ST_RDONLY) != 0;
+  if (read_only) opened = open_plain_file(path, O_RDONLY);
   if (!opened) return fail(std::move(opened));
   int number = (*opened)->number();
   while (::flock(number, LOCK_EX | LOCK_NB) != 0) {
@@ -107,8 +111,7 @@ Result<std::unique_ptr<DiskLock>> take_lock(const std::string& path) {
   }
   // For operators, and for the message above; the lock itself is in the kernel.
   std::string pid = fmt::format("{}\n", ::getpid());
-  if (::ftruncate(number, 0) != 0) return errno_failure(errno, "write", path);
-  if (::pwrite(number, pid.data(), pid.size(), 0) < 0) return errno_failure(errno, "write", path);
+  if (::ftruncate(number, 0) == 0) std::ignore = ::pwrite(number, pid.data(), pid.size(), 0);
   return std::make_unique<FlockLock>(std::move(*opened));
 }
 
@@ -130,7 +133,8 @@ Result<fs::path> usable_root(const std::string& root, bool create) {
   bool directory = fs::is_directory(resolved, error);
   if (error) return failure(error, "open", root);
   if (!directory) return errno_failure(ENOTDIR, "open", root);
-  if (::access(resolved.c_str(), R_OK | W_OK | X_OK) != 0) return errno_failure(errno, "write to", root);
+  if (::access(resolved.c_str(), R_OK | W_OK | X_OK) != 0 && errno != EROFS)
+    return errno_failure(errno, "write to", root);
   return resolved;
 }
 
