@@ -35,7 +35,7 @@ Result<> check_node_key(const std::string& directory, const std::string& token, 
     if ((key.st_mode & 077) == 0) return {};
     return fail(Code::refused, "other users can read the key {}; run `chmod 600 {}`", path, path);
   }
-  Result<KeyFile> loaded = KeyFile::load(path);
+  Result<KeyFile> loaded = there || token.empty() ? load_key_or_copy(path) : KeyFile::load(path);
   if (loaded) return {};
   if (loaded.error().code != Code::not_found) return fail(std::move(loaded));
   if (token.empty()) return {};

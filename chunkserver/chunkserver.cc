@@ -7,6 +7,7 @@
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
 #include "bus/endpoint.h"
+#include "bus/monitoring/directory_fault.h"
 #include "bus/monitoring/node_metrics.h"
 #include "bus/monitoring/node_service.h"
 #include "bus/monitoring/status_json.h"
@@ -69,6 +70,7 @@ struct ChunkServer::Parts {
     Resync copies;
     ConfigureService configures;
     GrowthNotifier growth;
+    ReturnGate gate;
     ReadService reads;
     InspectService inspections;
     ForkService forks;
@@ -180,8 +182,8 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       copies(parts.endpoint, parts.store, heartbeats, pace),
       configures(parts.endpoint, parts.store, replica, copies, order, identity.server),
       growth(parts.endpoint, parts.store, replica.marks(), heartbeats, identity.server, {}),
-      reads(parts.endpoint, parts.store, replica.marks(), growth, session, heartbeats, pace, identity.server),
-      inspections(parts.store, identity.server),
+      reads(parts.endpoint, parts.store, replica.marks(), growth, gate, session, heartbeats, pace, identity.server),
+      inspections(parts.store, gate, identity.server),
       forks(parts.store),
       link_tests(parts.endpoint),
       probes(parts.endpoint, identity.server, parts.settings.chunk_size),
@@ -201,10 +203,12 @@ Task<> ChunkServer::Parts::start() {
   const bus::Address& advertised =
       settings.advertise.control.empty() ? settings.listen.control : settings.advertise.control;
   if (settings.maybe_unmounted) co_await check_new_server(endpoint, settings.masters, advertised, name);
-  co_await disk.make_directories("");
+  Result<> made = co_await disk.make_directories("").outcome();
+  if (!made && made.error().code != Code::read_only) co_await std::move(made);
   const bool formatted = co_await has_identity(disk);
   if (!formatted) co_await listen();  // an address that cannot be used must not leave a formatted directory
   lock = co_await disk.lock("LOCK");
+  co_await kIdentityFile.repair(disk);
   Identity identity = co_await load_identity(disk, random);
   if (!identity.cluster.nil()) {
     endpoint.set_cluster(identity.cluster);
@@ -292,6 +296,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   }
   // A restored master may not know the chunks that clients are writing to, so they must ask it again.
   to.heartbeats.on_new_epoch = [&to] { to.order.freeze_all(); };
+  to.heartbeats.on_comparison = [&to](SessionId session) { to.gate.expect(session); };
   to.heartbeats.on_registered = [this, &to] {
     if (members) members->set_host(to.heartbeats.host());
     if (ready) return;
@@ -462,7 +467,13 @@ Result<> ChunkServer::is_ready() const {
   return fail(Code::unavailable, "no master has registered this server");
 }
 
-Task<> ChunkServer::start() { return parts_->start(); }
+Task<> ChunkServer::start() {
+  const Result<> started = co_await parts_->start().outcome();
+  if (started) co_return;
+  bus::Endpoint& endpoint = parts_->endpoint;
+  co_await bus::report_failed_start(endpoint, parts_->settings.masters, endpoint.self().text(), started.error());
+  co_await fail(started.error());
+}
 
 Task<> ChunkServer::stop() { return parts_->stop(); }
 

@@ -128,6 +128,7 @@ int run(const Options& options, Settings settings) {
     return gfs::complain(kProgram, "cannot start in " + first, started.error(),
                          "mount its disk, or add --format for this start only to replace it with a new server");
   if (!started) return complain("cannot start in " + first, started.error());
+  own.watch_files(loop);
   log::info("listening", {{"control", server.listening().control}, {"data", server.listening().data}});
   for (const std::unique_ptr<PosixDisk>& disk : opened) monitor.add_pool(disk->buffers());
   const auto http = monitor.show({.observe = [&server](Sheet& sheet) { return server.observe(sheet); },
@@ -215,9 +216,8 @@ int parse_and_run(int argc, char** argv) {
   if (ready) ready = bus::check_settings(options.monitor);
   if (ready && !check) wait_for_disk_and_address(options);
   if (ready) ready = bus::resolve_listen(options.listen);
-  std::error_code unknown;
   options.keyed = !options.join.empty() ||
-                  (!options.data.empty() && std::filesystem::exists(bus::node_key_path(options.data.front()), unknown));
+                  (!options.data.empty() && bus::has_key_or_copy(bus::node_key_path(options.data.front())));
   if (ready) ready = apply(options, settings);
   if (ready && check) ready = check_start(options);
   if (!ready) {

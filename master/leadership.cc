@@ -98,7 +98,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       address_checks_(executor_, replica.environment.random, state_, servers_, address_probe_),
       lead_(state_, servers_, replica.log, endpoint_),
       files_(state_, journal_, {settings_.replicas, to_ms(settings_.trash)}),
-      trees_(state_),
+      trees_(state_, census_),
       trash_(state_, journal_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       retention_(
           executor_, state_, journal_, [this] { return collector_.held_back(); }, settings_.let_go_every),
@@ -141,7 +141,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       masters_(state_, journal_, replica.checkpointer, *replica.group,
                [&replica](std::uint64_t checkpoint) { return replica.leave_alone(checkpoint); }),
       health_(executor_, {state_, servers_, *replica.group, census_, admin_, masters_, groups_.monitor(),
-                          [&replica] { return page_url(replica); }}),
+                          replica.faults, [&replica] { return page_url(replica); }}),
       alerts_(executor_, state_, journal_, health_, alert_settings(settings_)),
       overview_(endpoint_,
                 {state_, census_, collector_, admin_, health_, operations_, masters_, replica.node, replica.history,
@@ -158,6 +158,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       presences_(executor_, state_, journal_, servers_,
                  [this](bus::Event event) { events_.notice(std::move(event)); }) {
   journal_.use_reserve(replica.reserve);
+  journal_.watch_group_space([&replica] { return replica.group->followers().short_of_space(); });
   journal_.use_memory_guard(memory_);
   journal_.keep_in(replica.recent);
   if (settings_.keys != nullptr)
@@ -213,6 +214,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   admin_.watch_schedules([this] { return scheduler_.failing(); });
   admin_.watch_groups([this] { return groups_.monitor().any_stalled(); });
   admin_.watch_disk(replica.disk_watch);
+  admin_.watch_directories(replica.faults);
   admin_.show_group(*replica.group);
   admin_.watch_memory(memory_);
   admin_.watch_packs(compactor_);
@@ -316,6 +318,7 @@ void Leadership::start(Addresses addresses) {
   replica_.following->set_led(true);
   if (!replica_.alone()) take_over();
   group_.spawn(tick());
+  group_.spawn(advance_log_for_repairs());
   group_.spawn(count_chunks());
   if (replica_.alone()) group_.spawn(lead_.run());
   group_.spawn(trash_.run());
@@ -421,6 +424,16 @@ Task<> Leadership::tick() {
     servers_.note_tick(executor_.now());
     journal_.tick();
     layout_.tick();
+  }
+}
+
+// A new checkpoint needs a new op, which an idle cluster does not have. This one changes nothing.
+Task<> Leadership::advance_log_for_repairs() {
+  while (true) {
+    co_await executor_.sleep(kTick);
+    if (!replica_.faults.any_needs_entries()) continue;
+    const OpBody nothing = SetLevelOp{state_.level()};
+    if (state_.has_level(level_of(nothing))) (void)co_await journal_.commit(nothing).outcome();
   }
 }
 

@@ -93,6 +93,7 @@ class Leadership {
   void take_over();
   void note_host(const std::string& host);
   Task<> tick();
+  Task<> advance_log_for_repairs();
   Task<> count_chunks();
 
   Replica& replica_;

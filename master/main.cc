@@ -78,8 +78,7 @@ int complain(std::string_view what, const Error& error) {
 // The key of a shadow. One that can become the master has the key of that one, from a backup: everybody knows it.
 Result<bus::KeyFile> shadow_key(const Options& options) {
   const std::string kept = options.data.empty() ? "" : bus::node_key_path(options.data);
-  std::error_code unknown;
-  if (!kept.empty() && std::filesystem::exists(kept, unknown)) return bus::KeyFile::load(kept);
+  if (!kept.empty() && bus::has_key_or_copy(kept)) return bus::load_key_or_copy(kept);
   if (kept.empty()) return bus::KeyFile::load(options.key);
   Result<std::shared_ptr<const Backup>> backup = open_backup(options.key);
   if (!backup) {
@@ -90,7 +89,7 @@ Result<bus::KeyFile> shadow_key(const Options& options) {
   if (!key) return key;
   const Result<std::vector<bus::Address>> follow = bus::master_addresses(options.follow);
   if (follow) key->masters.push_back({follow->front(), key->pair.key});
-  Result<> saved = key->save(kept);
+  Result<> saved = bus::save_key_and_copy(*key, kept);
   if (!saved) return fail(std::move(saved));
   return key;
 }
@@ -171,7 +170,7 @@ int run_shadow(const Options& options, ShadowSettings settings) {
 Result<> check_follow(Options& options) {
   std::error_code unknown;
   if (options.follow.empty() || options.data.empty()) return {};
-  if (!std::filesystem::exists(options.data + "/identity", unknown)) return {};
+  if (!is_master_directory(options.data, unknown)) return {};
   const Result<std::vector<bus::Address>> follow = bus::master_addresses(options.follow);
   std::ifstream mark(options.data + "/" + kPromoted);
   const std::string followed{std::istreambuf_iterator<char>(mark), {}};
@@ -217,7 +216,7 @@ bus::KeyFile make_keys(const Options& options, Settings& settings) {
     own.cluster = admin.cluster = cluster;
     const std::string path = data + "/admin.key";
     Result<> saved = admin.save(path);
-    if (saved) saved = own.save(bus::node_key_path(data));
+    if (saved) saved = bus::save_key_and_copy(own, bus::node_key_path(data));
     if (saved)
       log::info("keys_made", {{"admin", path}, {"next", "GFS_KEY=" + path + " gfs-cli key invite --role chunkserver"}});
     return saved;
@@ -228,20 +227,17 @@ bus::KeyFile make_keys(const Options& options, Settings& settings) {
 // Whether this process has a key, or is about to get one.
 bool gets_key(const Options& options, const Settings& settings) {
   if (settings.restore) return !settings.restore->about.key.empty();
-  std::error_code none;
   if (!options.follow.empty())
-    return !options.key.empty() ||
-           (!options.data.empty() && std::filesystem::exists(bus::node_key_path(options.data), none));
+    return !options.key.empty() || (!options.data.empty() && bus::has_key_or_copy(bus::node_key_path(options.data)));
   if (options.format) return options.keys || (!options.insecure && !bus::only_local(options.listen));
-  std::error_code unknown;
-  return bus::Token::looks_like_one(options.join) || std::filesystem::exists(bus::node_key_path(options.data), unknown);
+  return bus::Token::looks_like_one(options.join) || bus::has_key_or_copy(bus::node_key_path(options.data));
 }
 
 // After a restore that did not happen: they are secrets, and another backup must not start with them.
 void remove_restored_keys(const Options& options) {
   std::error_code unknown;
-  if (options.restore.empty() || std::filesystem::exists(options.data + "/identity", unknown) || unknown) return;
-  std::filesystem::remove(bus::node_key_path(options.data), unknown);
+  if (options.restore.empty() || is_master_directory(options.data, unknown) || unknown) return;
+  bus::remove_key_and_copy(bus::node_key_path(options.data));
   if (options.new_admin) std::filesystem::remove(options.data + "/admin.key", unknown);  // else it is the operator's
 }
 
@@ -256,7 +252,7 @@ Result<> restore_key(const Options& options, const Settings& settings) {
       settings.advertise.empty() ? bus::advertised(settings.listen.control, {}) : settings.advertise;
   key->masters = {{address, key->pair.key}};
   key->version = bus::key_version(settings.restore->about.epoch + 1, 0);  // newer than what clients remember
-  return key->save(bus::node_key_path(options.data));
+  return bus::save_key_and_copy(*key, bus::node_key_path(options.data));
 }
 
 // This master's key; nothing: the cluster has none.
@@ -268,7 +264,7 @@ Result<std::optional<bus::KeyFile>> find_key(const Options& options, Settings& s
   std::string token = bus::Token::looks_like_one(options.join) ? options.join : "";
   const bool joins = !token.empty();
   std::error_code unknown;
-  if (joins && std::filesystem::exists(options.data + "/identity", unknown) &&
+  if (joins && is_master_directory(options.data, unknown) &&
       std::filesystem::exists(bus::node_key_path(options.data), unknown)) {
     log::info("token_not_used", {{"why", "this is already a master's directory; to join again, empty it"}});
     const Result<bus::Token> parsed = bus::token_for(bus::kMaster, std::exchange(token, {}));
@@ -363,6 +359,7 @@ int run(const Options& options, Settings settings) {
   if (!started) remove_restored_keys(options);
   if (!started && stop_signals() > 0) return 0;
   if (!started) return complain("cannot start in " + options.data, started.error());
+  own.watch_files(loop);
   monitor.add_pool((*disk)->buffers());
   const auto http = monitor.show({.observe = [&master](Sheet& sheet) { return master.observe(sheet); },
                                   .status = [&master] { return master.status(); },

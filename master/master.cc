@@ -8,6 +8,7 @@
 #include "bus/monitoring/status_json.h"
 #include "master/consensus/follower_service.h"
 #include "master/consensus/machine_name.h"
+#include "master/failed_start.h"
 #include "master/history_copier.h"
 #include "master/leadership.h"
 #include "master/replica.h"
@@ -113,14 +114,14 @@ Task<> Master::Parts::open() {
     if (!stopping && !std::exchange(reopening, true)) group.spawn(reopen());
   };
   callbacks.fatal = [this](Error error) { die(std::move(error)); };
-  for (bool mended = false;; mended = true) {
+  for (bool mended = false;;) {
     replica = std::make_unique<Replica>(Replica::Environment{executor, random, bus, disk}, settings, callbacks);
     Result<> opened =
         co_await replica->open([this] { return listen(); }, [this](const std::string& host) { return address(host); })
             .outcome();
     if (opened) co_return;
     if (mended) co_await std::move(opened);
-    co_await replica->set_aside(std::move(opened).error());
+    mended = co_await handle_failed_start(replica.get(), std::move(opened).error());
     replica.reset();
   }
 }

@@ -114,7 +114,7 @@ Task<> Replica::join(Newcomer newcomer) {
 Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Address(const std::string&)> address) {
   std::optional<Mending> mending = co_await load_mending(environment.disk);
   bool fresh = settings.format || settings.restore;
-  if (!mending && !settings.join.empty() && !fresh) fresh = !co_await environment.disk.exists("identity");
+  if (!mending && !settings.join.empty() && !fresh) fresh = !co_await kIdentityFile.exists(environment.disk);
   // Checked before the lock leaves its file in a directory that is not ours, and again with the lock, because another
   // process may have formatted the directory meanwhile.
   if (fresh) {
@@ -139,6 +139,7 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
     co_await mend(std::move(*mending), std::move(address));
   }
   if (!fresh) {
+    co_await kIdentityFile.repair(environment.disk);
     identity = co_await load_identity(environment.disk);
     if (!settings.key_cluster.nil() && settings.key_cluster != identity.cluster)
       co_await fail(Code::wrong_cluster, "the key of this master is of cluster {}, its directory of cluster {}",
@@ -162,34 +163,10 @@ Task<> Replica::mend(Mending mending, std::function<bus::Address(const std::stri
                   "instead, move them back, remove the file `mending`, and see `gfs-cli log repair`");
   }
   if (!mending.aside) co_await begin_mending(environment.disk, mending);
-  const bool joined = co_await environment.disk.exists("identity");
+  const bool joined = co_await kIdentityFile.exists(environment.disk);
   if (!joined) co_await join({mending.masters, mending.cluster, mending.before, std::move(address)});
   co_await save_masters(environment.disk, mending.masters);
   co_await end_mending(environment.disk);
-}
-
-Task<> Replica::set_aside(Error why) {
-  const bool possible = why.code == Code::corrupt && identity.grouped && !settings.recover_alone && !settings.format;
-  if (!possible) co_await fail(std::move(why));
-  const Result<std::optional<GroupPlace>> place = co_await votes.load(identity.cluster, true).outcome();
-  if (!place || !*place) co_await fail(std::move(why));
-  Mending mending{identity.cluster, (*place)->self, co_await load_masters(environment.disk), false};
-  if (!settings.join.empty()) mending.masters.push_back(settings.join);
-  if (mending.masters.empty()) {
-    why.message += "; with --join ADDRESS of another master it gets everything from there";
-    co_await fail(std::move(why));
-  }
-  // Unless the other masters have a leader, this directory may hold the only copy of some entries.
-  const Result<> replaceable =
-      co_await ask_to_replace(endpoint, {mending.masters, mending.cluster, mending.before, {}}).outcome();
-  if (!replaceable) {
-    why.message += "; the other masters cannot replace it now: " + replaceable.error().text();
-    co_await fail(std::move(why));
-  }
-  PROBE("a damaged master gets everything from the others");
-  log::error("directory_damaged",
-             {{"why", why.text()}, {"kept", "damaged"}, {"then", "the other masters have it all"}});
-  co_await begin_mending(environment.disk, std::move(mending));
 }
 
 Task<std::optional<GroupPlace>> Replica::find_place() {
@@ -226,13 +203,17 @@ Task<> Replica::recover() {
   }
   // A crash in lead_alone() may have removed the vote of a master that has left its group.
   const bool has_left = identity.epoch > 1 && state.epoch() == identity.epoch && state.masters().empty();
-  if (identity.grouped && !place && !has_left) {
+  if (identity.grouped && !place && !has_left && !MUTANT("missing_vote_means_alone")) {
     if (!settings.recover_alone) {
-      co_await fail(Code::corrupt,
-                    "the file `vote` is missing, but this master belongs to a group. Remove it from the group, empty "
-                    "the directory, and let it join again; if all other masters are lost, use --recover-alone");
+      co_await fail(Code::corrupt, "the file `vote` is missing, but this master belongs to a group");
     }
     place.emplace();
+  }
+  if (!alone) {
+    const LogEnd::Position found{identity.epoch, place->self, votes.number(), rest.terms.last_term(),
+                                 rest.terms.last()};
+    co_await log_end.check(found);
+    co_await votes.save(identity.cluster, *place);  // the last process may have died before its sync
   }
   if (alone) co_await lead_alone(place, rest);
   if (alone) place.reset();
@@ -249,8 +230,8 @@ Task<> Replica::recover() {
                                        settings.election_timeout_max,
                                        settings.suspect_after + settings.heartbeat,
                                        settings.measure_heap};
-  const RaftDriver::Parts parts{endpoint,         votes,     log, state, recent, *entries, checkpoints, events,
-                                environment.disk, disk_watch};
+  const RaftDriver::Parts parts{endpoint,         votes,      log,     state,  recent, *entries, checkpoints, events,
+                                environment.disk, disk_watch, log_end, reserve};
   group = std::make_unique<RaftDriver>(parts, for_group, callbacks, place, std::move(rest));
 }
 
@@ -273,8 +254,9 @@ Task<> Replica::lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& r
   state.start_clock(now, wall);
   co_await enter_epoch(environment.disk, log, state, identity, epoch, now, wall);
   co_await leave_group(log, state, now, wall);  // a restored backup may still list the old group
-  if (lost) {
+  if (lost || identity.grouped) {
     co_await clear_superseded(environment.disk);
+    co_await log_end.remove();
     co_await votes.remove();
     Identity single = identity;
     single.grouped = false;
@@ -311,6 +293,7 @@ void Replica::start(bus::Address address, const bus::Address& bound) {
   tasks.spawn(survivor->run());
   group->serve();
   node.serve();
+  endpoint.serve<&DirectoryFaults::report>(faults);
   if (settings.keys != nullptr) {
     keys.serve(endpoint);
     limit_keys(endpoint, [this] { return &(survivor->view() != nullptr ? *survivor->view() : state).names(); });
@@ -323,6 +306,7 @@ void Replica::start(bus::Address address, const bus::Address& bound) {
   tasks.spawn(survey->run());
   tasks.spawn(disk_watch.run());
   tasks.spawn(tidy());
+  tasks.spawn(scrubber.emplace(*this).run());
   if (settings.history) tasks.spawn(copy_history(*this));
   group->start();
 }
@@ -333,19 +317,30 @@ Task<> Replica::tidy() {
     checkpointer.tick();
     events.trim(state);
     if (!alone()) (void)co_await note_masters().outcome();
+    if (!group->leads() && reserve.spent()) (void)co_await reserve.restore().outcome();
     Result<> saved;
     if (trust) saved = co_await trust->endorser.save().outcome();
     if (!saved) log::write_limited(log::Level::warn, "endorsements_not_saved", {{"why", saved.error().text()}});
   }
 }
 
-Task<> Replica::note_masters() {
+Task<> Replica::reload_hints() {
+  if (!alone()) noted_masters_ = co_await load_masters(environment.disk);
+  if (trust) co_await trust->endorser.load();
+}
+
+std::vector<bus::Address> Replica::other_masters() const {
   std::vector<bus::Address> others;
   for (const bus::MasterInfo& one : state.masters()) {
     const bus::Address address = group->address_of(one.id);
     if (one.id != group->raft().self() && !address.empty()) others.push_back(address);
   }
-  if (others == noted_masters_) co_return;
+  return others;
+}
+
+Task<> Replica::note_masters() {
+  std::vector<bus::Address> others = other_masters();
+  if (others == noted_masters_ || state.masters().empty()) co_return;
   co_await save_masters(environment.disk, others);
   noted_masters_ = std::move(others);
 }
@@ -364,6 +359,7 @@ Task<> Replica::stop() {
   endpoint.stop();
   co_await checkpointer.stop();
   co_await events.stop();
+  co_await log_end.stop();
 }
 
 }  // namespace gfs::master

@@ -16,6 +16,7 @@
 #include "master/consensus/mending.h"
 #include "master/consensus/raft_driver.h"
 #include "master/consensus/vote_file.h"
+#include "master/directory_scrubber.h"
 #include "master/events/event_log.h"
 #include "master/events/event_shipping.h"
 #include "master/journal/disk_watch.h"
@@ -24,6 +25,7 @@
 #include "master/keys/key_directory.h"
 #include "master/master.h"
 #include "master/recovery/identity.h"
+#include "master/servers/directory_faults.h"
 #include "master/servers/server_table.h"
 #include "master/services/log_service.h"
 #include "master/shadow/shipping_service.h"
@@ -46,9 +48,6 @@ struct Replica {
   // Locks and opens the directory, and reads the log. Calls `listen` before it formats a new directory. A new member of
   // a group calls `address` to get the address to advertise.
   Task<> open(std::function<Result<>()> listen, std::function<bus::Address(const std::string& host)> address);
-  // Handles a failure of open(). If the directory is damaged and the other masters have the complete state, moves it
-  // aside, so that a new Replica can fetch the state from them. Otherwise fails with `why`.
-  Task<> set_aside(Error why);
   // Starts to take part in the group. A single master is the leader from now on. `bound` is the bound control address.
   void start(bus::Address address, const bus::Address& bound);
   // Stops the services and background tasks, and waits for pending disk writes.
@@ -56,6 +55,9 @@ struct Replica {
 
   // Marks the directory as that of a member of a group, which older programs refuse.
   Task<> leave_alone(std::uint64_t checkpoint);
+  // Reads the files that are only hints again. Those that are damaged are then written anew.
+  Task<> reload_hints();
+  std::vector<bus::Address> other_masters() const;
   bool alone() const { return group->raft().alone(); }
 
   // The environment.
@@ -75,6 +77,8 @@ struct Replica {
   DiskWatch disk_watch;
   RecentLog recent;
   VoteFile votes;
+  LogEnd log_end{environment.executor, environment.disk};
+  DirectoryFaults faults{environment.executor};
   ServerTable servers;
   PageHistory history;
 
@@ -91,6 +95,7 @@ struct Replica {
   std::unique_ptr<ShippingService> shipping;
   std::unique_ptr<LogService> log_service;
   EventShipping past_events{events};
+  std::optional<DirectoryScrubber> scrubber;
   TaskGroup tasks;
 
  private:

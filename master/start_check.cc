@@ -12,8 +12,8 @@ namespace gfs::master {
 
 namespace {
 
-Result<> check_identity_file(const std::string& directory) {
-  std::ifstream file(directory + "/identity", std::ios::binary);
+Result<> check_identity_file(const std::string& directory, const std::string& name) {
+  std::ifstream file(directory + "/" + name, std::ios::binary);
   if (!file) return {};  // only the daemon's user may be able to read it
   std::string bytes(4096, '\0');
   file.read(bytes.data(), std::ssize(bytes));
@@ -25,12 +25,15 @@ Result<> check_identity_file(const std::string& directory) {
 Result<> check_master_directory(const Options& options) {
   const bool creates = options.format || !options.restore.empty();
   std::error_code failed;
-  if (std::filesystem::exists(options.data + "/identity", failed)) {
+  if (is_master_directory(options.data, failed)) {
     if (creates)
       return fail(Code::refused,
                   "the directory {} is formatted already; start without --format and --restore, or choose an empty one",
                   options.data);
-    return check_identity_file(options.data);
+    Result<> valid = check_identity_file(options.data, "identity");
+    const bool has_copy = std::filesystem::exists(options.data + "/identity.copy", failed);
+    if (valid || valid.error().code != Code::corrupt || !has_copy) return valid;
+    return check_identity_file(options.data, "identity.copy");
   }
   if (failed) return {};
   std::string foreign;
@@ -48,6 +51,11 @@ Result<> check_master_directory(const Options& options) {
 }
 
 }  // namespace
+
+bool is_master_directory(const std::string& directory, std::error_code& failed) {
+  return std::filesystem::exists(directory + "/identity", failed) ||
+         (!failed && std::filesystem::exists(directory + "/identity.copy", failed));
+}
 
 Result<> check_start(const Options& options) {
   if (options.data.empty()) {  // a shadow that keeps nothing

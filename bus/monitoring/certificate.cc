@@ -13,7 +13,9 @@
 #include <cstring>
 #include <ctime>
 
+#include "base/log.h"
 #include "base/random.h"
+#include "bus/security/key_file.h"
 
 namespace gfs::bus {
 
@@ -123,6 +125,17 @@ Result<std::string> certificate_in(const std::string& path, const std::string& h
   if (!text) return text;
   if (Result<> usable = check_pem(path, *text); !usable) return fail(std::move(usable));
   return text;
+}
+
+Result<std::string> certificate_or_copy(const std::string& path, const std::string& host) {
+  Result<std::string> text = certificate_in(path, host);
+  struct stat there{};
+  if (::lstat(path.c_str(), &there) != 0 || !S_ISREG(there.st_mode) || ::access(path.c_str(), R_OK) != 0) return text;
+  Result<std::string> copy = read_private_file(path + ".copy");
+  if (text && (!copy || *copy != *text)) (void)write_private_file(path + ".copy", *text, true);
+  if (text || !copy || !check_pem(path, *copy)) return text;
+  log::error("certificate_damaged", {{"why", text.error().message}, {"then", "the last good one is used"}});
+  return copy;
 }
 
 }  // namespace gfs::bus

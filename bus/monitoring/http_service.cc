@@ -68,7 +68,7 @@ void HttpService::yield_port() {
 
 Result<> HttpService::listen() {
   encrypted_ = keys_.used() && !is_loopback(at_.host);
-  Result<std::string> certificate = encrypted_ ? certificate_in(settings_.certificate, at_.host) : std::string();
+  Result<std::string> certificate = encrypted_ ? certificate_or_copy(settings_.certificate, at_.host) : std::string();
   if (certificate) return listen_with(std::move(*certificate));
   log::error("no_http", {{"why", certificate.error().message}, {"try", "correct the file, then send SIGHUP"}});
   return {};

@@ -1,9 +1,9 @@
 #include "chunkserver/disks/disk_generation.h"
 
+#include "base/disk/small_file.h"
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
-#include "chunkserver/disks/small_file.h"
 
 namespace gfs::chunkserver {
 
@@ -54,7 +54,7 @@ Task<DiskGeneration> begin_generation(Disk& disk, Random& random) {
   Result<DiskGeneration> read = generation;
   if (!bytes) read = fail(std::move(bytes).error());
   if (bytes && !bytes->empty()) read = decode_generation(*bytes);
-  if (!read && read.error().code != Code::corrupt) co_await fail(std::move(read).error());
+  if (!read && !is_damage(read.error())) co_await fail(std::move(read).error());
   if (!read)
     log::error("disk_generation_damaged", {{"why", read.error().message}, {"then", "its replicas are in doubt"}});
   if (read) generation = std::move(*read);
@@ -63,7 +63,7 @@ Task<DiskGeneration> begin_generation(Disk& disk, Random& random) {
   begun.next = std::max<std::uint64_t>(random.next(), 1);
   Result<> written = co_await replace_small(disk, kPath, encode_generation(begun)).outcome();
   if (written) co_return begun;
-  if (written.error().code != Code::no_space) co_await std::move(written);
+  if (written.error().code != Code::no_space && written.error().code != Code::read_only) co_await std::move(written);
   log::warn("disk_generation_not_begun", {{"why", written.error().message}});
   co_return generation;
 }
@@ -74,6 +74,13 @@ Task<DiskGeneration> confirm_generation(Disk& disk, DiskGeneration generation, s
   generation.boot = std::move(boot);
   co_await replace_small(disk, kPath, encode_generation(generation));
   co_return generation;
+}
+
+Task<> repair_generation(Disk& disk, DiskGeneration generation) {
+  const Result<Bytes> read = co_await read_small(disk, kPath, kSize, SmallRead::stored).outcome();
+  if (read ? read->view() == encode_generation(generation) : !is_damage(read.error())) co_return;
+  co_await replace_small(disk, kPath, encode_generation(generation));
+  log::warn("file_repaired", {{"file", kPath}, {"why", read ? "it has changed on the disk" : read.error().text()}});
 }
 
 }  // namespace gfs::chunkserver

@@ -31,11 +31,13 @@ struct DiskGeneration {
   std::uint64_t present() const { return next != 0 ? next : confirmed; }
 };
 
-// Durably starts a generation, unless there is an unconfirmed one. A full disk keeps its current generation. A damaged
+// Durably starts a generation, unless there is an unconfirmed one. A full or read-only disk keeps its current generation. A damaged
 // file is logged, and treated as if the disk had never been confirmed. May fail with wrong_version.
 Task<DiskGeneration> begin_generation(Disk& disk, Random& random);
 // Durably marks the current generation as confirmed.
 Task<DiskGeneration> confirm_generation(Disk& disk, DiskGeneration generation, std::string boot);
+// Writes the file again if it has other contents.
+Task<> repair_generation(Disk& disk, DiskGeneration generation);
 
 std::string encode_generation(const DiskGeneration& generation);
 // Fails with corrupt or wrong_version.

@@ -29,7 +29,9 @@ void DiskHealth::note(Action action, const Error* error, Duration took, Instant 
   ++errors_;
   last_error_ = error->message;
   if (settings_.errors_max == 0) return;
-  recent_.push_back(now);
+  // Retries of one bad file say nothing about the rest of the disk, which has to take its replacement.
+  std::erase_if(recent_, [this](const auto& one) { return one.second == last_error_; });
+  recent_.emplace_back(now, last_error_);
   while (recent_.size() > settings_.errors_max) recent_.pop_front();
 }
 
@@ -81,7 +83,7 @@ void DiskHealth::fail(std::string reason) {
 
 bool DiskHealth::too_many_errors(Instant now) const {
   return settings_.errors_max > 0 && recent_.size() >= settings_.errors_max &&
-         now - recent_.front() < settings_.errors_within;
+         now - recent_.front().first < settings_.errors_within;
 }
 
 bus::DiskState DiskHealth::state(Instant now) const {

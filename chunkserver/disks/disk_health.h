@@ -30,7 +30,7 @@ namespace gfs::chunkserver {
 class DiskHealth {
  public:
   struct Settings {
-    // This many errors within `errors_within` make a disk read-only: its sectors are failing one after another. 0:
+    // This many different errors within `errors_within` make a disk read-only: its sectors are failing one after another. 0:
     // errors are not counted.
     std::uint32_t errors_max = 10;
     Duration errors_within = 1h;
@@ -71,7 +71,7 @@ class DiskHealth {
   std::string gone_, refused_, full_, absent_reason_, last_error_;  // empty: does not apply
   int absent_ = 0, dead_ = 0;
   std::uint64_t errors_ = 0;
-  std::deque<Instant> recent_;  // the times of the last `errors_max` errors
+  std::deque<std::pair<Instant, std::string>> recent_;  // the last `errors_max` different errors
   std::uint64_t syncs_ = 0;
   std::uint64_t syncs_before_ = 0;  // the last probe
   double past_ = 0, lately_ = 0;    // seconds per sync

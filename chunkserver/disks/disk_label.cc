@@ -2,7 +2,6 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
-#include "chunkserver/disks/small_file.h"
 
 namespace gfs::chunkserver {
 
@@ -89,24 +88,46 @@ Result<std::vector<KnownDisk>> decode_known_disks(const Bytes& bytes) {
   return disks;
 }
 
+namespace {
+
+Result<std::uint64_t> rank_of_disk_label(const Bytes& bytes) {
+  const auto read = decode_disk_label(bytes);
+  if (!read) return fail(read.error());
+  return read->cluster.nil() ? 0U : 1U;
+}
+
+}  // namespace
+
+const DuplicatedFile kLabelFile{kLabelPath, kLabelSize, rank_of_disk_label};
+
+namespace {
+
+Result<std::uint64_t> rank_of_known_disks(const Bytes& bytes) {
+  const auto read = decode_known_disks(bytes);
+  if (!read) return fail(read.error());
+  return read->size();  // a disk that is not listed could be taken for a new one
+}
+
+}  // namespace
+
+const DuplicatedFile kKnownDisksFile{kListPath, kListSizeMax, rank_of_known_disks};
+
 Task<std::optional<DiskLabel>> load_disk_label(Disk& disk) {
-  Bytes bytes = co_await read_small(disk, kLabelPath, kLabelSize);
+  Bytes bytes = co_await kLabelFile.load(disk);
   if (bytes.size() == 0) co_return std::nullopt;
   co_return co_await decode_disk_label(bytes);
 }
 
-Task<> save_disk_label(Disk& disk, DiskLabel label) {
-  co_await replace_small(disk, kLabelPath, encode_disk_label(label));
-}
+Task<> save_disk_label(Disk& disk, DiskLabel label) { co_await kLabelFile.save(disk, encode_disk_label(label)); }
 
 Task<std::vector<KnownDisk>> load_known_disks(Disk& disk) {
-  Bytes bytes = co_await read_small(disk, kListPath, kListSizeMax);
+  Bytes bytes = co_await kKnownDisksFile.load(disk);
   if (bytes.size() == 0) co_return std::vector<KnownDisk>();
   co_return co_await decode_known_disks(bytes);
 }
 
 Task<> save_known_disks(Disk& disk, std::vector<KnownDisk> disks) {
-  co_await replace_small(disk, kListPath, encode_known_disks(disks));
+  co_await kKnownDisksFile.save(disk, encode_known_disks(disks));
 }
 
 }  // namespace gfs::chunkserver

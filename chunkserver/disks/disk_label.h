@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/disk/disk.h"
+#include "base/disk/duplicated_file.h"
 #include "base/id.h"
 
 namespace gfs::chunkserver {
@@ -26,6 +27,8 @@ struct KnownDisk {
 };
 
 inline constexpr std::size_t kDisksMax = 64;  // of one server
+
+extern const DuplicatedFile kLabelFile, kKnownDisksFile;
 
 // Nothing: there is no label. corrupt, wrong_version.
 Task<std::optional<DiskLabel>> load_disk_label(Disk& disk);

@@ -11,6 +11,7 @@
 //   another disk.
 // * A disk is used only if its label (disk_label.h) names this server. If a known disk's directory is empty, the file
 //   system is probably not mounted. It is not used until an operator says that the disk will not come back (`forget`).
+// * A disk that is read-only when it is opened serves reads, and is opened again once it is writable.
 // * A failed sync ends the process, because the store cannot go on after it, unless the disk is gone altogether.
 //
 // * A disk that was put back from an older image lacks what it has acknowledged since. The master notices that when the
@@ -35,6 +36,7 @@
 #include "chunkserver/disks/disk_generation.h"
 #include "chunkserver/disks/disk_health.h"
 #include "chunkserver/disks/disk_label.h"
+#include "chunkserver/disks/frozen_disk.h"
 #include "chunkserver/disks/identity.h"
 #include "chunkserver/disks/quarantines.h"
 #include "chunkserver/disks/watched_disk.h"
@@ -139,16 +141,21 @@ class DiskSet {
  private:
   // The parts of a disk in use; made again when the disk comes back.
   struct Stack {
-    Stack(Executor& executor, Disk& wrapped, const Settings& settings)
-        : health(settings.health), disk(executor, wrapped, health), store(executor, disk, settings.store) {}
+    Stack(Executor& executor, Disk& wrapped, const Settings& settings, bool read_only)
+        : health(settings.health),
+          disk(executor, wrapped, health),
+          frozen(read_only ? std::make_unique<FrozenDisk>(disk) : nullptr),
+          store(executor, frozen ? static_cast<Disk&>(*frozen) : disk, settings.store) {}
     DiskHealth health;
     WatchedDisk disk;
+    std::unique_ptr<FrozenDisk> frozen;
     ChunkStore store;
     DiskGeneration generation;
     bool same_boot = false;  // the machine has not restarted since the last generation was confirmed
     bool doubted = false;    // the master found it older, and does not know yet that its replicas are in doubt
     bool compared = false;
-    bool hung = false;       // as of update_hung()
+    bool hung = false;  // as of update_hung()
+    Instant retired_at{};
     Instant in_use_until{};  // by writers
   };
   struct Slot {
@@ -187,13 +194,15 @@ class DiskSet {
   Result<> check_label(const Slot& slot, const DiskLabel& label) const;
   DiskId known_at(const std::string& name) const;
   Task<> note_known();
-  std::unique_ptr<Stack> new_stack(Slot& slot);
+  Task<std::unique_ptr<Stack>> new_stack(Slot& slot);
 
   // disk_set_progress.cc
   Task<> open_store(Stack* stack, Disk* disk, Boot boot);
 
   // disk_set_probe.cc
   Task<> watch(std::size_t number);
+  Task<> scrub(std::size_t number);
+  static Task<> repair_labels(Disk* disk);
   Task<> look_at(Slot& slot);
   Task<> probe(Slot& slot);
   Task<> measure_first();

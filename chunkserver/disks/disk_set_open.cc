@@ -22,6 +22,7 @@ Task<> DiskSet::open(Identity identity, Random& random) {
   random_ = &random;
   if (slots_.size() > kDisksMax)
     co_await fail(Code::invalid_argument, "{} data directories: at most {} are allowed", slots_.size(), kDisksMax);
+  co_await kKnownDisksFile.repair(*slots_.front().given.disk);
   known_ = co_await load_known_disks(*slots_.front().given.disk);
   for (const std::string& name : settings_.forget) {
     const std::size_t gone = std::erase_if(known_, [&](const KnownDisk& one) { return one.name == name; });
@@ -61,7 +62,7 @@ Task<> DiskSet::open_slot(std::size_t number) {
     opened = fail(Code::not_found, "{}", slot.missing);
   } else if (number == 0) {
     slot.id = (co_await label_of(slot)).disk;
-    slot.stack = new_stack(slot);
+    slot.stack = co_await new_stack(slot);
     co_await open_store(slot.stack.get(), slot.given.disk, Boot::same);
   } else {
     opened = co_await open_other(slot, Boot::same).outcome();
@@ -83,20 +84,22 @@ Task<> DiskSet::open_other(Slot& slot, Boot boot) {
   if ((co_await label_of(slot)).disk != label.disk)
     co_await fail(Code::conflict, "another server has just written a label into {}", slot.given.name);
   slot.id = label.disk;
-  std::unique_ptr<Stack> stack = new_stack(slot);
+  std::unique_ptr<Stack> stack = co_await new_stack(slot);
   // Bytes that were not synced when the disk failed may be lost, even if the page cache still has them.
   if (boot == Boot::another)
     stack->disk.set_boot(
         fmt::format("{:016x}{:016x}{:04x}", random_->next(), random_->next(), random_->below(1 << 16)));
   co_await open_store(stack.get(), &disk, boot);
   // Until then the old store keeps its promises. Its running operations end by themselves.
-  if (slot.stack) retired_.push_back(std::move(slot.stack));
+  if (slot.stack) retired_.emplace_back(std::move(slot.stack))->retired_at = executor_.now();
   slot.stack = std::move(stack);
   tidy_due_ = true;
 }
 
-std::unique_ptr<DiskSet::Stack> DiskSet::new_stack(Slot& slot) {
-  auto stack = std::make_unique<Stack>(executor_, *slot.given.disk, settings_);
+Task<std::unique_ptr<DiskSet::Stack>> DiskSet::new_stack(Slot& slot) {
+  const Disk::Space space = co_await slot.given.disk->space();
+  auto stack = std::make_unique<Stack>(executor_, *slot.given.disk, settings_, space.read_only);
+  stack->health.note_space(space);
   Stack* made = stack.get();
   Slot* of = &slot;
   stack->store.on_damage = [this, of, made](ChunkHandle handle, std::uint32_t block, const std::string& reason) {
@@ -109,7 +112,7 @@ std::unique_ptr<DiskSet::Stack> DiskSet::new_stack(Slot& slot) {
     if (of->stack.get() != made) return;  // the open failed, or the disk has been given up
     tasks_.spawn(handle_failed_sync(of, error));
   };
-  return stack;
+  co_return std::move(stack);
 }
 
 // The directory's label; writes a new one if there is none and the directory may be used.
@@ -126,7 +129,7 @@ Task<DiskLabel> DiskSet::label_of(Slot& slot) {
     co_return *label;
   }
   if (!first) {
-    if (co_await disk.exists("identity")) {
+    if (co_await has_identity(disk)) {
       co_await fail(Code::conflict, "{} is the first directory of another server, not one of server {}",
                     slot.given.name, identity_.server);
     }

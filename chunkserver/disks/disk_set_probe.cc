@@ -1,6 +1,7 @@
 // DiskSet, probing: checks each disk from time to time, and whether a disk that had failed is back.
 #include <algorithm>
 
+#include "base/disk/scrub_interval.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -15,7 +16,9 @@ constexpr Duration kMeasureWait = 100ms;
 constexpr Duration kSettleEvery = 5s;
 constexpr Duration kProbeSoon = 5s;  // for a disk that is not ok
 constexpr std::size_t kProbeSize = 4096;
-constexpr std::size_t kRetiredMax = 16;  // stores of failed disks that stay in memory until the process ends
+// The store of a failed disk stays in memory for a while, because requests may still refer to it.
+constexpr std::size_t kRetiredMax = 16;
+constexpr Duration kRetiredFor = 1h;
 constexpr const char* kProbePath = "probe";
 
 // Checks that a small file can be written and read back. Its bytes change from probe to probe.
@@ -41,6 +44,7 @@ Task<> read_label(Disk& disk) {
 Task<> DiskSet::run() {
   std::vector<Task<>> all;
   for (std::size_t i = 0; i < slots_.size(); ++i) all.push_back(watch(i));
+  for (std::size_t i = 0; i < slots_.size(); ++i) all.push_back(scrub(i));
   co_await all_of(std::move(all));
 }
 
@@ -64,6 +68,29 @@ Task<> DiskSet::watch(std::size_t number) {
     }
     slot.busy_since.reset();
   }
+}
+
+// Verifies the files that a start needs, while they can still be replaced from memory. The chunks have their own scrubber.
+Task<> DiskSet::scrub(std::size_t number) {
+  const Slot& slot = slots_[number];
+  for (Instant journal_due{};;) {
+    co_await executor_.sleep(kScrubIntervalMin);
+    if (!alive(slot) || slot.stack->store.broken()) continue;
+    Stack& stack = *slot.stack;
+    Disk& disk = *slot.given.disk;
+    const auto label = (co_await load_disk_label(disk).outcome()).value_or(std::nullopt);
+    if (!label || label->disk != slot.id) continue;  // it may be the empty mount point
+    co_await repair_labels(&disk);
+    if (stack.generation.next == 0) (void)co_await repair_generation(disk, stack.generation).outcome();
+    if (executor_.now() < journal_due) continue;
+    const Result<> scrubbed = co_await stack.store.scrub_journal().outcome();
+    if (!scrubbed) log::write_limited(log::Level::warn, "file_not_repaired", {{"why", scrubbed.error().text()}});
+    journal_due = executor_.now() + scrub_interval(stack.store.journal().bytes_in_segments());
+  }
+}
+
+Task<> DiskSet::repair_labels(Disk* disk) {
+  for (const DuplicatedFile* file : {&kIdentityFile, &kLabelFile, &kKnownDisksFile}) co_await file->repair(*disk);
 }
 
 Task<> DiskSet::look_at(Slot& slot) {
@@ -99,6 +126,9 @@ Task<> DiskSet::look_at(Slot& slot) {
 
 Task<> DiskSet::probe(Slot& slot) {
   Result<> probed = co_await write_and_read(slot.stack->disk, ++probes_).outcome();
+  if (!probed && is_damage(probed.error()) && co_await slot.given.disk->remove(kProbePath).outcome())
+    probed = co_await write_and_read(slot.stack->disk, ++probes_).outcome();  // only that file may have been bad
+  if (probed && slot.stack->frozen) co_return lose(slot, "it was read-only, and has to be opened again");
   Result<> read;
   if (!probed) read = co_await read_label(slot.stack->disk).outcome();
   const bus::DiskState before = state_of(slot);
@@ -150,6 +180,9 @@ Task<> DiskSet::handle_failed_sync(Slot* slot, Error error) {
 Task<> DiskSet::take_back(Slot& slot) {
   if (executor_.now() < slot.probe_at) co_return;
   slot.probe_at = executor_.now() + settings_.probe_every;
+  std::erase_if(retired_, [now = executor_.now()](const std::unique_ptr<Stack>& old) {
+    return now > old->retired_at + kRetiredFor && old->store.idle() && !old->health.strain().stalled(now);
+  });
   if (slot.stack && (!slot.stack->store.idle() || retired_.size() >= kRetiredMax)) co_return;
   Result<std::optional<DiskLabel>> label = co_await load_disk_label(*slot.given.disk).outcome();
   if (!label || !*label || (!slot.id.nil() && (*label)->disk != slot.id)) co_return;

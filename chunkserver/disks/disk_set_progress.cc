@@ -9,9 +9,11 @@
 namespace gfs::chunkserver {
 
 Task<> DiskSet::open_store(Stack* stack, Disk* disk, Boot boot) {
+  if (!stack->frozen) co_await repair_labels(disk);
   stack->generation = co_await begin_generation(*disk, *random_);
   stack->same_boot = boot == Boot::same && stack->generation.boot == disk->boot_id().substr(0, 36);
   co_await stack->store.open();
+  if (stack->frozen) stack->store.abandon({Code::read_only, "it is mounted read-only", {}});
 }
 
 std::vector<bus::DiskProgress> DiskSet::progress() const {

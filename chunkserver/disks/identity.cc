@@ -12,7 +12,6 @@ constexpr std::uint64_t kMagic = 0x31444953534647;  // "GFSSID1"
 constexpr std::uint32_t kFormat = 1;
 constexpr std::size_t kSize = 8 + 4 + 16 + 16 + 4;
 constexpr const char* kPath = "identity";
-constexpr const char* kTemporaryPath = "identity.tmp";
 
 }  // namespace
 
@@ -42,14 +41,22 @@ Result<Identity> decode_identity(const Bytes& bytes) {
   return identity;
 }
 
-Task<bool> has_identity(Disk& disk) { co_return co_await disk.exists(kPath); }
+namespace {
+
+Result<std::uint64_t> rank_of_identity(const Bytes& bytes) {
+  const auto read = decode_identity(bytes);
+  if (!read) return fail(read.error());
+  return read->cluster.nil() ? 0U : 1U;
+}
+
+}  // namespace
+
+const DuplicatedFile kIdentityFile{kPath, kSize, rank_of_identity};
+
+Task<bool> has_identity(Disk& disk) { return kIdentityFile.exists(disk); }
 
 Task<Identity> load_identity(Disk& disk, Random& random) {
-  if (co_await disk.exists(kPath)) {
-    std::shared_ptr<File> file = co_await disk.open(kPath, Disk::Mode::read);
-    Bytes bytes = co_await file->read(0, kSize + 1);
-    co_return co_await decode_identity(bytes);
-  }
+  if (const Bytes bytes = co_await kIdentityFile.load(disk); !bytes.empty()) co_return co_await decode_identity(bytes);
   if (std::optional<DiskLabel> label = co_await load_disk_label(disk)) {
     co_await fail(Code::conflict,
                   "it is disk {} of server {}, but not its first directory: name the directory with the {} "
@@ -66,15 +73,6 @@ Task<Identity> load_identity(Disk& disk, Random& random) {
   co_return identity;
 }
 
-Task<> save_identity(Disk& disk, Identity identity) {
-  std::shared_ptr<File> file = co_await disk.open(kTemporaryPath, Disk::Mode::write);
-  Bytes bytes = Bytes::of(encode_identity(identity));
-  co_await file->write(0, std::move(bytes));
-  co_await file->truncate(kSize);
-  co_await file->sync();
-  file.reset();
-  co_await disk.rename(kTemporaryPath, kPath);
-  co_await disk.sync_directory("");
-}
+Task<> save_identity(Disk& disk, Identity identity) { return kIdentityFile.save(disk, encode_identity(identity)); }
 
 }  // namespace gfs::chunkserver

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/disk/disk.h"
+#include "base/disk/duplicated_file.h"
 #include "base/id.h"
 #include "base/random.h"
 
@@ -14,6 +15,8 @@ struct Identity {
   ServerId server;
   ClusterId cluster;
 };
+
+extern const DuplicatedFile kIdentityFile;
 
 // Whether the directory is that of a server already.
 Task<bool> has_identity(Disk& disk);

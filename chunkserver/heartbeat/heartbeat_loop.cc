@@ -213,6 +213,7 @@ Task<> HeartbeatLoop::register_here() {
     co_await register_here();
     co_return;
   }
+  on_comparison(reply.compares ? session_.id() : SessionId());
   co_await disks_.note_compared(std::move(asked), std::move(reply.confirmed));
   accepted_ = true;
   lease_ = std::chrono::milliseconds(std::clamp<std::uint64_t>(reply.lease_ms, 100, 3600 * 1000));
@@ -359,6 +360,7 @@ Task<bool> HeartbeatLoop::beat() {
   call_time_.answered(endpoint_.executor().now() - sent);
   heard(reply->now_ms);
   disks_.set_log_level(reply->level);
+  if (!reply->compares) on_comparison({});
   master_host_ = std::move(reply->host);
   learn(reply->masters);
   note_ends();

@@ -90,6 +90,8 @@ class HeartbeatLoop final : public MasterLink {
   // Where others reach this machine, as far as known.
   std::string host() const;
   std::function<void()> on_registered;
+  // Called with the session whose replicas the master is going to compare, or with nil if it does not do that.
+  std::function<void(SessionId)> on_comparison = [](SessionId) {};
   // Called before the first answer from a later epoch of the master's log takes effect.
   std::function<void()> on_new_epoch;
   // Called when a master has answered as the leader.

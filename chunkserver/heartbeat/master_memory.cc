@@ -1,5 +1,6 @@
 #include "chunkserver/heartbeat/master_memory.h"
 
+#include "base/disk/small_file.h"
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
@@ -14,21 +15,7 @@ constexpr std::uint64_t kMagic = 0x314e4545534647;  // "GFSEEN1"
 constexpr std::uint32_t kFormat = 1;
 constexpr std::size_t kSize = 8 + 4 + 16 + 3 * 8 + 4 + 8 + 4;
 constexpr const char* kPath = "master_seen";
-constexpr const char* kTemporaryPath = "master_seen.tmp";
 constexpr const char* kCountPath = "epochs_counted_since";
-constexpr const char* kTemporaryCountPath = "epochs_counted_since.tmp";
-
-Task<> write_to(Disk& disk, std::string temporary, std::string path, ClusterId cluster, MasterSeen seen) {
-  std::shared_ptr<File> file = co_await disk.open(temporary, Disk::Mode::write);
-  Bytes bytes = Bytes::of(encode_master_seen(cluster, seen));
-  co_await file->write(0, std::move(bytes));
-  co_await file->truncate(kSize);
-  co_await file->sync();
-  file.reset();
-  co_await disk.rename(temporary, path);
-  co_await disk.sync_directory("");
-}
-
 }  // namespace
 
 std::string encode_master_seen(ClusterId cluster, const MasterSeen& seen) {
@@ -68,27 +55,23 @@ Result<MasterSeen> decode_master_seen(const Bytes& bytes, ClusterId cluster) {
 
 // If it is missing or damaged, the time begins anew: chunks are kept for longer.
 Task<> MasterMemory::load_count(ClusterId cluster) {
-  const bool exists = co_await disk_.exists(kCountPath);
-  if (!exists) co_return;
-  std::shared_ptr<File> file = co_await disk_.open(kCountPath, Disk::Mode::read);
-  const Bytes bytes = co_await file->read(0, kSize + 1);
-  const Result<MasterSeen> read = decode_master_seen(bytes, cluster);
+  const Result<Bytes> bytes = co_await read_small(disk_, kCountPath, kSize).outcome();
+  const Result<MasterSeen> read = decode_master_seen(bytes.value_or(Bytes()), cluster);
   if (read) counts_since_ms_ = read->epoch_since_ms;
 }
 
 Task<> MasterMemory::keep_count(ClusterId cluster) {
   const Result<> kept =
-      co_await write_to(disk_, kTemporaryCountPath, kCountPath, cluster, {{}, counts_since_ms_}).outcome();
+      co_await replace_small(disk_, kCountPath, encode_master_seen(cluster, {{}, counts_since_ms_})).outcome();
   if (!kept) log::write_limited(log::Level::warn, "epochs_counted_since_not_written", {{"why", kept.error().text()}});
 }
 
 Task<> MasterMemory::load(ClusterId cluster) {
   co_await load_count(cluster);
-  const bool exists = co_await disk_.exists(kPath);
-  if (!exists) co_return;
-  std::shared_ptr<File> file = co_await disk_.open(kPath, Disk::Mode::read);
-  Bytes bytes = co_await file->read(0, kSize + 1);
-  Result<MasterSeen> read = decode_master_seen(bytes, cluster);
+  const Result<Bytes> bytes = co_await read_small(disk_, kPath, kSize).outcome();
+  if (bytes && bytes->empty()) co_return;
+  if (!bytes && !is_damage(bytes.error())) co_await fail(bytes.error());
+  Result<MasterSeen> read = bytes ? decode_master_seen(*bytes, cluster) : fail(bytes.error());
   if (!read && read.error().code == Code::wrong_version) co_await std::move(read);
   if (!read) {
     log::error("master_seen_damaged",
@@ -140,7 +123,7 @@ Task<> MasterMemory::keep(ClusterId cluster, bus::LogPosition position) {
 }
 
 Task<> MasterMemory::write(ClusterId cluster, bus::LogPosition position) {
-  co_await write_to(disk_, kTemporaryPath, kPath, cluster, {position, epoch_since_ms_});
+  co_await replace_small(disk_, kPath, encode_master_seen(cluster, {position, epoch_since_ms_}));
 }
 
 }  // namespace gfs::chunkserver

@@ -204,13 +204,13 @@ struct Framed {
   std::size_t size = 0;
 };
 
-std::optional<Framed> framed_at(const Bytes& bytes, std::uint64_t position, Lsn segment) {
+std::optional<Framed> framed_at(const Bytes& bytes, std::uint64_t position, Lsn segment, std::uint64_t offset = 0) {
   if (position > bytes.size() || bytes.size() - position < kRecordHeaderSize) return std::nullopt;
   ByteReader in(bytes.span().subspan(position));
   if (in.u32() != kRecordMagic) return std::nullopt;
   const std::uint32_t size = in.u32();
   Framed framed;
-  framed.place = {segment, position, in.u64(), in.u32(), in.u32()};
+  framed.place = {segment, offset + position, in.u64(), in.u32(), in.u32()};
   const std::uint32_t checksum = in.u32();
   if (in.u32() != 0 || size > kRecordBodyMax || in.left() < padded(size)) return std::nullopt;
   framed.body = bytes.slice(position + kRecordHeaderSize, size);
@@ -256,6 +256,10 @@ std::string encode_segment_header(Lsn first, const std::string& boot_id, std::ui
 
 bool keeps_index(Lsn first, const Bytes& header) {
   return header_checks_out(header, first) && (flags_of(header) & kKeepsIndex) != 0;
+}
+
+bool ignores_end(Lsn first, const Bytes& header) {
+  return header_checks_out(header, first) && (flags_of(header) & kMarksEnd) == 0;
 }
 
 std::string encode_record(const JournalRecord& record) {
@@ -412,6 +416,27 @@ Result<SegmentContents> read_segment(const std::string& path, Lsn first, const B
     }
   }
   return contents;
+}
+
+SegmentContents salvage_segment(Lsn first, const Bytes& bytes) {
+  SegmentContents contents;
+  Lsn before = first - 1;
+  for (std::uint64_t at = kSegmentHeaderSize; at < bytes.size();) {
+    const std::optional<Framed> framed = framed_at(bytes, at, first);
+    at += framed ? framed->size : 8;
+    if (!framed || framed->place.lsn <= before) continue;
+    before = framed->place.lsn;
+    if (Result<JournalRecord> record = decode_record(framed->body))
+      contents.entries.push_back({before, std::move(*record)});
+  }
+  return contents;
+}
+
+std::uint64_t intact_size(Lsn first, std::uint64_t offset, const Bytes& piece) {
+  if (offset == 0 && !header_checks_out(piece, first)) return 0;
+  std::uint64_t size = offset == 0 ? kSegmentHeaderSize : 0;
+  while (const std::optional<Framed> framed = framed_at(piece, size, first, offset)) size += framed->size;
+  return size;
 }
 
 }  // namespace gfs::chunkserver

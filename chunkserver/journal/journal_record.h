@@ -137,6 +137,7 @@ std::string journal_path(Lsn first);
 // What the program that writes a segment does.
 inline constexpr std::uint32_t kKeepsIndex = 1;   // it strikes changed chunks from the index
 inline constexpr std::uint32_t kMarksSynced = 2;  // it writes SyncedRecords, and keeps their promise
+inline constexpr std::uint32_t kMarksEnd = 4;     // it maintains the file `journal_end`
 std::string encode_segment_header(Lsn first, const std::string& boot_id, std::uint32_t does = kKeepsIndex);
 // The body without the carried bytes or append records, which follow it unchanged.
 std::string encode_record(const JournalRecord& record);
@@ -170,11 +171,17 @@ struct SegmentContents {
 // Whether the program that wrote the segment also struck changed chunks from the index. Older programs had no index.
 bool keeps_index(Lsn first, const Bytes& header);
 
+// Whether the header is intact, and from a program that does not know `journal_end`.
+bool ignores_end(Lsn first, const Bytes& header);
 // The process ended while it began this segment: there is no valid header, and nothing after it.
 bool never_begun(Lsn first, const Bytes& bytes);
 
 // corrupt: names path, offset and lsn of a failed check that cannot be a torn end. wrong_version.
 Result<SegmentContents> read_segment(const std::string& path, Lsn first, const Bytes& bytes, const std::string& boot_id,
                                      bool last);
+// Returns every intact record of a damaged segment.
+SegmentContents salvage_segment(Lsn first, const Bytes& bytes);
+// Returns the size of the intact header and records with which `piece` begins. It is from `offset` of the segment.
+std::uint64_t intact_size(Lsn first, std::uint64_t offset, const Bytes& piece);
 
 }  // namespace gfs::chunkserver

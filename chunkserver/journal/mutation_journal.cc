@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace gfs::chunkserver {
@@ -15,10 +16,11 @@ constexpr std::size_t kBatchBytesMax = 4u << 20;
 MutationJournal::MutationJournal(Executor& executor, Disk& disk, std::uint64_t segment_max)
     : executor_(executor), disk_(disk), segment_max_(std::min<std::uint64_t>(segment_max, 1ull << 30)) {}
 
-Task<> MutationJournal::open(Lsn next, std::vector<Lsn> old) {
+Task<> MutationJournal::open(Lsn next, SegmentSizes old) {
   next_ = next;
   written_ = durable_ = kept_ = kept_on_disk_ = next - 1;
-  for (Lsn first : old) segments_[first] = 0;
+  segments_ = std::move(old);
+  oldest_ = segments_.empty() ? next : segments_.begin()->first;
   co_await begin_segment(next_);
 }
 
@@ -63,17 +65,50 @@ Task<Lsn> MutationJournal::roll() {
 }
 
 Task<> MutationJournal::remove_through(Lsn through) {
-  bool removed = false;
-  while (segments_.size() > 1) {
-    auto first = segments_.begin();
-    auto second = std::next(first);
-    if (second->first > through + 1) break;
-    std::string path = journal_path(first->first);
-    co_await disk_.remove(path);
-    segments_.erase(first);
-    removed = true;
+  const auto after = segments_.upper_bound(through + 1);
+  if (after == segments_.begin() || std::prev(after) == segments_.begin()) co_return;
+  oldest_ = std::prev(after)->first;
+  CHECK(oldest_ <= segment_, "the segment in use is never removed");
+  co_await end_marker_.retract(durable_end());
+  while (segments_.begin()->first < oldest_) {
+    const Lsn first = segments_.begin()->first;
+    if (kept_as_.contains(first)) co_await disk_.rename(journal_path(first), kept_as_[first]);
+    kept_as_.erase(first);
+    co_await remove_if_there(disk_, journal_path(first));
+    segments_.erase(segments_.begin());
   }
-  if (removed) co_await disk_.sync_directory("journal");
+  co_await disk_.sync_directory("journal");
+}
+
+EndMarker::Numbers MutationJournal::durable_end() const {
+  JournalEnd end = JournalEnd::of(segments_, oldest_, segment_);
+  end.newest_bytes = durable_position_ - kSegmentHeaderSize;
+  return end.numbers();
+}
+
+Task<> MutationJournal::verify() {
+  (void)co_await end_marker_.repair().outcome();
+  SegmentSizes durable = segments_;
+  durable[segment_] = durable_position_;
+  for (const auto& [first, size] : durable) {
+    Result<> intact = co_await verify_segment(first, size).outcome();
+    if (intact || first < oldest_) continue;
+    // An empty segment would be used again. A record that says nothing gives the next one another name.
+    if (next_ == segment_) (void)co_await append(DurableRecord{ChunkHandle{1}, 0}).written.outcome();
+    co_await std::move(intact);
+  }
+}
+
+Task<> MutationJournal::verify_segment(Lsn first, std::uint64_t size) {
+  const std::shared_ptr<File> file = co_await disk_.open(journal_path(first), Disk::Mode::read);
+  for (std::uint64_t at = 0; at < size;) {
+    const Instant began = executor_.now();
+    const Bytes piece = co_await file->read_stored(at, std::min(size - at, framed_size(kRecordBodyMax)));
+    const std::uint64_t intact = intact_size(first, at, piece);
+    if (intact == 0) co_await fail(Code::corrupt, "{} is damaged at offset {}", journal_path(first), at);
+    at += intact;
+    co_await executor_.sleep(3 * (executor_.now() - began));
+  }
 }
 
 std::uint64_t MutationJournal::bytes_in_segments() const {
@@ -133,7 +168,8 @@ Task<> MutationJournal::work() {
 }
 
 Task<> MutationJournal::write_batch() {
-  Result<void> ready = co_await (position_ > segment_max_ ? switch_segment() : cut_tail()).outcome();
+  const bool is_bad = write_errors_ == 2;  // if a new file fails too, the disk is to blame
+  Result<void> ready = co_await (position_ > segment_max_ || is_bad ? switch_segment() : cut_tail()).outcome();
   if (!ready) {
     std::deque<Waiting> failed = std::move(waiting_);
     waiting_.clear();
@@ -165,6 +201,7 @@ Task<> MutationJournal::write_batch() {
   } else {
     written = co_await file_->write(position_, Bytes::of(std::move(bytes))).outcome();
   }
+  write_errors_ = !written && written.error().code == Code::io_error ? write_errors_ + 1 : 0;
   if (written) {
     position_ += size;
     kept_ = batch.back().lsn;
@@ -203,6 +240,7 @@ Task<> MutationJournal::cut_tail() {
 
 Task<> MutationJournal::cut_and_sync() {
   const Lsn through = written_;
+  CHECK(position_ >= durable_position_, "durable records are never cut off");
   co_await file_->truncate(position_);
   Result<void> synced = co_await file_->sync().outcome();
   if (!synced) {
@@ -219,11 +257,12 @@ Task<> MutationJournal::cut_and_sync() {
 Task<> MutationJournal::begin_segment(Lsn first) {
   if (segment_ == first && position_ <= kSegmentHeaderSize && file_) co_return;
   std::string path = journal_path(first);
+  CHECK(first > kept_, "a new segment replaces none that has records");
   // If this file exists, its beginning was interrupted: it has no record that counts.
   std::shared_ptr<File> file = co_await disk_.open(path, Disk::Mode::write);
   Result<void> begun = co_await file->truncate(0).outcome();
   if (begun) {
-    Bytes header = Bytes::of(encode_segment_header(first, disk_.boot_id(), kKeepsIndex | kMarksSynced));
+    Bytes header = Bytes::of(encode_segment_header(first, disk_.boot_id(), kKeepsIndex | kMarksSynced | kMarksEnd));
     begun = co_await file->write(0, std::move(header)).outcome();
   }
   if (!begun) {
@@ -243,6 +282,7 @@ Task<> MutationJournal::begin_segment(Lsn first) {
   padding_.note_cut();
   position_ = durable_position_ = kSegmentHeaderSize;
   segments_[segment_] = position_;
+  end_marker_.advance(durable_end());
 }
 
 // Writing goes on in the old segment. If this one stayed, a restart would take the old one's end for damage.
@@ -263,6 +303,7 @@ Task<> MutationJournal::sync_file() {
   durable_ = through;
   durable_position_ = position;
   kept_on_disk_ = kept;
+  end_marker_.advance(durable_end());
 }
 
 }  // namespace gfs::chunkserver

@@ -24,6 +24,7 @@
 #include "base/runtime/executor.h"
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
+#include "chunkserver/journal/journal_end.h"
 #include "chunkserver/journal/journal_record.h"
 
 namespace gfs::chunkserver {
@@ -32,8 +33,10 @@ class MutationJournal {
  public:
   MutationJournal(Executor& executor, Disk& disk, std::uint64_t segment_max);
 
-  // Begins a new segment. `old`: the first lsns of the existing segments.
-  Task<> open(Lsn next, std::vector<Lsn> old);
+  // Begins a new segment. `old`: the existing ones.
+  Task<> open(Lsn next, SegmentSizes old);
+  // For the checks before open().
+  EndMarker& end_marker() { return end_marker_; }
 
   struct Appended {
     Lsn lsn = 0;
@@ -57,6 +60,10 @@ class MutationJournal {
   Task<Lsn> roll();
   // Removes the segments that hold no record after `through`.
   Task<> remove_through(Lsn through);
+  // That segment is then renamed instead.
+  void keep_as(Lsn first, std::string path) { kept_as_[first] = std::move(path); }
+  // Reads the durable records from the disk. If that fails, the next roll() leaves none of these files in use.
+  Task<> verify();
 
   Lsn last() const { return next_ - 1; }
   // The last record that is in the file, and the last one that is on the disk. Records that failed do not count, so
@@ -94,6 +101,8 @@ class MutationJournal {
   Task<> cut_tail();
   Task<> cut_and_sync();
   Task<> sync_file();
+  EndMarker::Numbers durable_end() const;
+  Task<> verify_segment(Lsn first, std::uint64_t size);
 
   // Set once.
   Executor& executor_;
@@ -114,7 +123,11 @@ class MutationJournal {
   bool working_ = false;
   std::shared_ptr<File> file_;
   ZeroPadding padding_{disk_, segment_max_};
-  std::map<Lsn, std::uint64_t> segments_;  // by first lsn: size in bytes
+  SegmentSizes segments_;
+  std::map<Lsn, std::string> kept_as_;
+  Lsn oldest_ = 0;        // earlier segments are being removed
+  int write_errors_ = 0;  // in a row
+  EndMarker end_marker_{executor_, disk_, "journal_end", 2s};
   std::deque<Waiting> waiting_;
   std::vector<SyncWaiter> sync_waiters_;
   WaitList<Lsn> rolled_;

@@ -187,10 +187,19 @@ Task<bus::PrepareVersion::Reply> ConfigureService::prepare_there(bus::Member mem
 
 Task<ConfigureService::Settled> ConfigureService::make_equal(bus::Configure ask, std::vector<MemberState> states) {
   auto own = std::ranges::find(ask.members, self_, &bus::Member::server) - ask.members.begin();
-  std::size_t base = co_await choose_base(states, ask.salvage);
+  std::size_t base = co_await choose_base(states, ask.salvage, ask.synced);
   // If this server equals the base, use it as the base: then nothing has to be fetched here.
   if (!differs(states[own], states[base].state) && !states[own].joining) base = static_cast<std::size_t>(own);
   const bus::ReplicaState state = states[base].state;
+  const auto has_bytes = [](const MemberState& one) { return one.held && !one.joining; };
+  if (state.suspect && state.length < ask.synced && std::ranges::count_if(states, has_bytes) == 1 &&
+      co_await disks_.store_of(ask.handle).repairs().may_lack_synced_bytes()) {
+    // The missing bytes may be a hole, but nothing proves that. After a salvage, they would be read as zeros.
+    const Result<> is_short =
+        fail(Code::corrupt, "its journal was damaged, and the last replica has {} of {} synced bytes", state.length,
+             ask.synced);
+    co_await fail(failed(ask, "resync", {ask.members[base]}, {is_short}));
+  }
   if (states[base].state.suspect) PROBE("all members were in doubt: the most advanced one was taken");
   if (base != static_cast<std::size_t>(own)) PROBE("the new primary was not the most advanced member");
   Settled settled{state, {}};

@@ -100,6 +100,7 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
   target.state.serial = there.serial;
   target.state.length = there.length;
   target.state.sealed = there.sealed;
+  target.state.suspect = there.suspect;
   target.checksums = std::move(there.checksums);
   target.hashes = std::move(there.hashes);
   if (!MUTANT("records_not_copied")) target.records = co_await AppendRecords::decode(there.payload.view());
@@ -109,6 +110,7 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
   target.lost = std::move(lost);
   co_await disks_.install_copy(handle, version, std::move(target));
   gathering.forget();
+  (void)co_await disks_.store_of(handle).repairs().repair_files(handle).outcome();  // its metadata file may be bad
   if (there.distrusted)
     disks_.store_of(handle).repairs().distrust(handle, "it is a copy of a replica that differed from the others");
   PROBE("a replica was resynced");

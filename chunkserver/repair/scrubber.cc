@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/disk/small_file.h"
 #include "base/log.h"
 #include "base/probe.h"
 #include "chunkserver/format/block_checksums.h"
@@ -12,7 +13,6 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr const char* kPath = "scrub";
-constexpr const char* kTemporaryPath = "scrub.tmp";
 constexpr std::size_t kPage = 1024;
 constexpr Duration kAskTime = 5s;
 constexpr Duration kMeasurePausePerChunk = 5ms;  // so that the CPU time of measuring does not grow with the data
@@ -53,20 +53,9 @@ Task<> Scrubber::load() {
 }
 
 Task<> Scrubber::save() {
-  auto write = [](Disk& disk, ScrubCursor cursor) -> Task<> {
-    std::shared_ptr<File> file = co_await disk.open(kTemporaryPath, Disk::Mode::write);
-    Bytes bytes = Bytes::of(encode_scrub_cursor(cursor));
-    const std::uint64_t size = bytes.size();
-    co_await file->write(0, std::move(bytes));
-    co_await file->truncate(size);
-    co_await file->sync();
-    file.reset();
-    co_await disk.rename(kTemporaryPath, kPath);
-    co_await disk.sync_directory("");
-  };
   Semaphore::Held turn = co_await saving_.take(1);
   const ScrubCursor saving = cursor_;
-  co_await write(disk_, saving);
+  co_await replace_small(disk_, kPath, encode_scrub_cursor(saving));
   saved_ = saving;
 }
 
@@ -146,6 +135,7 @@ Task<bool> Scrubber::step() {
 
 Task<> Scrubber::read_all(ChunkHandle handle) {
   const WallMs pass = cursor_.begun;
+  (void)co_await disks_.store_of(handle).repairs().repair_files(handle).outcome();
   for (std::uint32_t first = 0;;) {
     const Instant begun = endpoint_.executor().now();
     Result<VerifiedPart> part = co_await disks_.store_of(handle).reads().verify_part(handle, first).outcome();

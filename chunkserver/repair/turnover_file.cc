@@ -52,7 +52,9 @@ Task<> TurnoverFile::save(Saved saved) {
     out.u64(number);
   out.u32(crc32c(out.view()));
   const std::shared_ptr<File> file = co_await disk_.open(kTurnoverPath, Disk::Mode::write);
-  co_await file->write(0, Bytes::of(out.take()));
+  Result<> written = co_await file->write(0, Bytes::of(out.take())).outcome();
+  if (!written) co_await disk_.remove(kTurnoverPath);
+  co_await std::move(written);
 }
 
 }  // namespace gfs::chunkserver

@@ -50,13 +50,18 @@ Task<bus::InspectChunk::Reply> InspectService::inspect(bus::InspectChunk ask, bu
 }
 
 Task<bus::ReadPositions::Reply> InspectService::read_positions(bus::ReadPositions ask, bus::Caller) {
-  if (ask.handles.size() > bus::ReadPositions::kHandlesMax)
-    co_await fail(Code::too_large, "{} chunks: at most {} at once", ask.handles.size(),
-                  bus::ReadPositions::kHandlesMax);
+  if (const std::size_t count = std::max(ask.handles.size(), ask.required.size());
+      count > bus::ReadPositions::kHandlesMax)
+    co_await fail(Code::too_large, "{} chunks: at most {} at once", count, bus::ReadPositions::kHandlesMax);
+  for (const bus::ReadPositions::Required& position : ask.required) {
+    if (const std::optional<ChunkInfo> held = disks_.find(position.handle)) gate_.require(*held, position);
+  }
+  gate_.note_compared(ask.compared);
   bus::ReadPositions::Reply reply;
   for (const ChunkHandle handle : ask.handles) {
     const ChunkInfo held = disks_.find(handle).value_or(ChunkInfo());
-    reply.positions.push_back({held.version, held.serial, held.length});
+    gate_.forget_if_reached(held);
+    reply.positions.push_back({held.version, held.serial, held.length, held.returned, gate_.withholds(held)});
   }
   co_return reply;
 }

@@ -10,12 +10,13 @@
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/disks/disk_set.h"
+#include "chunkserver/replica/return_gate.h"
 
 namespace gfs::chunkserver {
 
 class InspectService {
  public:
-  InspectService(DiskSet& disks, ServerId self) : disks_(disks), self_(self) {}
+  InspectService(DiskSet& disks, ReturnGate& gate, ServerId self) : disks_(disks), gate_(gate), self_(self) {}
 
   Task<bus::InspectChunk::Reply> inspect(bus::InspectChunk ask, bus::Caller caller);
   Task<bus::ReadPositions::Reply> read_positions(bus::ReadPositions ask, bus::Caller caller);
@@ -27,6 +28,7 @@ class InspectService {
 
  private:
   DiskSet& disks_;
+  ReturnGate& gate_;
   ServerId self_;
 };
 

@@ -26,6 +26,10 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   const std::uint64_t end = ask.offset + ask.size;
   const std::int64_t durable = ask.packed && end > 0 ? static_cast<std::int64_t>(end) : ask.synced;
   ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, durable);
+  if (held.returned) {
+    co_await pass_gate(held, ask.stale_ok);
+    held = co_await readable(ask.handle, ask.version, ask.stale_ok, durable);
+  }
   const auto [length, in_doubt] = co_await visible_length(held, ask.synced, end);
   const std::uint64_t size = ask.offset >= length ? 0 : std::min(ask.size, length - ask.offset);
   const Instant begun = endpoint_.executor().now();
@@ -69,8 +73,25 @@ Task<bus::ChunkLength::Reply> ReadService::length(bus::ChunkLength ask, bus::Cal
 
 Task<bus::ChunkLength::Reply> ReadService::length_now(bus::ChunkLength ask) {
   ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, ask.synced);
+  if (held.returned) {
+    co_await pass_gate(held, ask.stale_ok);
+    held = co_await readable(ask.handle, ask.version, ask.stale_ok, ask.synced);
+  }
   const auto [length, in_doubt] = co_await visible_length(held, ask.synced, UINT64_MAX);
   co_return bus::ChunkLength::Reply{length, held.version, held.sealed && !in_doubt, in_doubt};
+}
+
+Task<> ReadService::pass_gate(ChunkInfo held, bool stale_ok) {
+  constexpr Duration kWait = 500ms, kPoll = 20ms;
+  for (Duration waited{}; !stale_ok && gate_.awaits_comparison(held); waited += kPoll) {
+    if (waited >= kWait)
+      co_await fail(Code::unavailable, "server {}: chunk {} has not been compared with its other replicas yet", self_,
+                    held.handle);
+    co_await endpoint_.executor().sleep(kPoll);
+  }
+  // Without a master, this may be the last machine.
+  if (gate_.withholds(held) && session_.check(endpoint_.executor().now()))
+    co_await fail(Code::unavailable, "server {}: chunk {} is behind its other replicas", self_, held.handle);
 }
 
 Task<ReadService::Visible> ReadService::visible_length(ChunkInfo held, std::int64_t synced, std::uint64_t wanted) {

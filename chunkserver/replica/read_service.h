@@ -26,17 +26,19 @@
 #include "chunkserver/replica/background_pace.h"
 #include "chunkserver/replica/commit_marks.h"
 #include "chunkserver/replica/growth_notifier.h"
+#include "chunkserver/replica/return_gate.h"
 
 namespace gfs::chunkserver {
 
 class ReadService {
  public:
-  ReadService(bus::Endpoint& endpoint, DiskSet& disks, CommitMarks& marks, GrowthNotifier& growth, Session& session,
-              MasterLink& master, BackgroundPace& pace, ServerId self)
+  ReadService(bus::Endpoint& endpoint, DiskSet& disks, CommitMarks& marks, GrowthNotifier& growth,
+              const ReturnGate& gate, Session& session, MasterLink& master, BackgroundPace& pace, ServerId self)
       : endpoint_(endpoint),
         disks_(disks),
         marks_(marks),
         growth_(growth),
+        gate_(gate),
         session_(session),
         master_(master),
         pace_(pace),
@@ -47,6 +49,8 @@ class ReadService {
 
  private:
   Task<bus::ChunkLength::Reply> length_now(bus::ChunkLength ask);
+  // Waits a moment for the comparison of a returned replica.
+  Task<> pass_gate(ChunkInfo held, bool stale_ok);
   // `durable`: a length up to which the bytes are known to be synced; below 0: none is known.
   Result<ChunkInfo> readable(ChunkHandle handle, Version version, bool stale_ok, std::int64_t durable) const;
   // The committed length or, if this replica cannot vouch for that, the synced length. A reader that needs no more than
@@ -65,6 +69,7 @@ class ReadService {
   DiskSet& disks_;
   CommitMarks& marks_;
   GrowthNotifier& growth_;
+  const ReturnGate& gate_;
   Session& session_;
   MasterLink& master_;
   BackgroundPace& pace_;

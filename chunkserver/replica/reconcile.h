@@ -2,9 +2,12 @@
 //
 // Within a version the members have applied prefixes of the same sequence. So the most advanced member has everything
 // that was acknowledged, and the others catch up with it. A joining member does not count. A member in doubt
-// (`suspect`) may have lost acknowledged bytes: it is chosen only if there is no other and the master allows it
-// (salvage). Members at the same position differ only if a disk has lost something. The majority wins then, or else the
-// longer replica.
+// (`suspect`) may have lost acknowledged bytes: it is chosen only if it is at least as advanced as the members that are
+// not in doubt, or if there are none and the master allows it (salvage).
+//
+// A disk may also have lost something without knowing. So a resync must not destroy the better copy:
+// * If members at the same position differ, the majority wins. Without a majority there is no base.
+// * A base that lacks synced bytes yields to any member that has them at a later position.
 //
 // Pure.
 #pragma once
@@ -24,8 +27,9 @@ struct MemberState {
 };
 
 // The index of the chosen member, the base. suspect: all members that count are in doubt, and `salvage` is not set.
-// not_found: no member that can be the base holds the chunk.
-Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool salvage);
+// not_found: no member that can be the base holds the chunk. refused: the members contradict each other.
+// `synced` is that of bus::Configure.
+Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool salvage, std::uint64_t synced = 0);
 
 // Whether a member needs a resync with the base. It does not if it has the same digests and is at the same serial of
 // the same version; equal digests alone do not prove equal bytes, because they are made of CRCs. A member in doubt

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "chunkserver/store/chunk_use.h"
 
@@ -69,6 +70,7 @@ Task<> Checkpoints::write_meta(ChunkHandle handle) {
   std::string folder = chunk_folder(handle);
   co_await core_.disk.make_directories(folder);
   std::shared_ptr<File> file = co_await core_.disk.open(temporary, Disk::Mode::write);
+  CHECK(meta.checksums.size() == blocks_of(meta.length), "each block has a checksum");
   Bytes bytes = Bytes::of(encode_meta(meta));
   const std::uint64_t size = bytes.size();
   co_await file->write(0, std::move(bytes));
@@ -81,6 +83,7 @@ Task<> Checkpoints::write_meta(ChunkHandle handle) {
   file.reset();
   std::vector<ChunkHandle> changing{handle};
   co_await strike(std::move(changing));
+  CHECK(meta.lsn >= chunk->meta_lsn, "a metadata file is never replaced by an older one");
   co_await core_.disk.rename(temporary, target);
   unsynced_folders_.insert(folder);
   chunk->meta_lsn = meta.lsn;

@@ -127,6 +127,7 @@ struct Chunk {
   std::uint64_t hole_end = 0;        // zeros before this offset may be a gap that no record covers
   Holes holes;
 
+  bool current = false;  // it has taken a version or a mutation from a primary since the store was opened
   bool leaving = false;  // its files are being moved into or out of quarantine
   std::unique_ptr<Activity> activity;
   std::shared_ptr<Copy> copy;

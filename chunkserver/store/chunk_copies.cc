@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <map>
 
+#include "base/check.h"
 #include "base/encoding/crc32c.h"
 #include "base/encoding/hash64.h"
 #include "base/log.h"
 #include "chunkserver/store/chunk_use.h"
+#include "chunkserver/store/damaged_files.h"
 
 namespace gfs::chunkserver {
 
@@ -232,6 +234,7 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   }
   Installing installing(copy);
   co_await quiet(copy);  // running writes must not change a block after it is checked below
+  if (target.state.suspect && chunk->suspect) co_await check_no_unknown_bytes(chunk, length);
   InstallRecord install;
   install.copied.resize(target.checksums.size());
   std::uint64_t moved = 0;
@@ -267,6 +270,7 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   install.checksums = std::move(target.checksums);
   install.records_size = static_cast<std::uint32_t>(records.size());
   syncs_.repeat_failed_durable_record(chunk);
+  CHECK(activity.in_flight.empty() && copy->writing == 0, "nothing else writes to a replica while it is replaced");
   MutationJournal::Appended appended = core_.journal.append(install, records);
   chunk->lsn = appended.lsn;
   // In the same batch: otherwise a crash could leave a damaged replica that counts as sound.
@@ -282,6 +286,8 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   }
   done =
       whole ? co_await put_copy_in_place(chunk).outcome() : co_await bring_over(chunk, copy->file, install).outcome();
+  if (!done && !whole && done.error().code == Code::io_error && co_await renew_data_file(&core_, handle).outcome())
+    done = co_await bring_over(chunk, copy->file, install).outcome();
   if (done) done = co_await syncs_.sync_data_file(chunk, appended.lsn).outcome();
   chunks_.commit_install(chunk, install, std::move(target.records), appended.lsn);
   if (!target.lost.empty()) chunks_.damage(chunk, target.lost.front(), "no replica had an intact copy of it");
@@ -305,6 +311,18 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
     (void)co_await remove_copy(handle).outcome();  // a file that stays is removed at the next start
   }
   checkpoints_.checkpoint_if_due();
+}
+
+// Bytes beyond the chunk's length were described by journal records that are lost. They may have been synced, and a
+// source in doubt does not prove otherwise.
+Task<> ChunkCopies::check_no_unknown_bytes(Chunk* chunk, std::uint64_t length) {
+  const Result<std::shared_ptr<File>> file = co_await core_.files.open(chunk->handle, false).outcome();
+  if (!file || chunk->activity->tail_garbage || !co_await had_journal_damage(&core_.disk)) co_return;
+  const std::uint64_t size = co_await (*file)->size();
+  if (size <= std::max(length, chunk->length)) co_return;
+  co_await fail(Code::corrupt,
+                "{} has {} bytes, of which the damaged journal describes only {}; it may be the last copy",
+                data_path(chunk->handle), size, chunk->length);
 }
 
 // Syncs the copy's file and its name.

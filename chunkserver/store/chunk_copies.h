@@ -27,7 +27,7 @@ namespace gfs::chunkserver {
 
 // The state that a copy gives to a chunk: that of its source.
 struct CopyTarget {
-  bus::ReplicaState state;  // version, serial, length, sealed; the digest must fit the rest
+  bus::ReplicaState state;  // version, serial, length, sealed, suspect; the digest must fit the rest
   std::vector<std::uint32_t> checksums;
   std::vector<std::uint64_t> hashes;
   AppendRecords records;
@@ -60,6 +60,7 @@ class ChunkCopies {
   Task<> bring_over(Chunk* chunk, std::shared_ptr<File> from, InstallRecord install);
 
  private:
+  Task<> check_no_unknown_bytes(Chunk* chunk, std::uint64_t length);
   Task<std::vector<BlockAtHand>> begin_copy_now(ChunkHandle handle);
   Task<> open_copy(Chunk* chunk);
   Task<> copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);

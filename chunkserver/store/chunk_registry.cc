@@ -14,8 +14,8 @@ constexpr std::size_t kCooledAtOnce = 64;
 
 ChunkInfo info_of_cold(const IndexedChunk& chunk) {
   const ChunkMeta& meta = chunk.meta;
-  return {meta.handle,     meta.version, meta.primary, meta.serial,    meta.length, meta.damaged,
-          meta.distrusted, meta.sealed,  meta.suspect, chunk.appended, meta.fence,  meta.fenced_primary};
+  return {meta.handle, meta.version, meta.primary,   meta.serial, meta.length,         meta.damaged, meta.distrusted,
+          meta.sealed, meta.suspect, chunk.appended, meta.fence,  meta.fenced_primary, true};
 }
 
 bool is_at_rest(const Chunk& chunk) { return chunk.meta_lsn != 0 && !chunk.dirty() && !chunk.leaving; }
@@ -92,7 +92,8 @@ ChunkInfo ChunkRegistry::info_of(const Chunk& chunk) const {
           .suspect = chunk.suspect,
           .appended = chunk.appended,
           .fence = chunk.promised,
-          .fenced_primary = chunk.promised_to};
+          .fenced_primary = chunk.promised_to,
+          .returned = chunk.version.value != 0 && !chunk.current};
 }
 
 Result<Chunk*> ChunkRegistry::held(ChunkHandle handle) {

@@ -31,6 +31,7 @@ struct ChunkInfo {
   bool appended = false;    // has taken record appends
   Version fence;            // the promised version; at least `version`
   ServerId fenced_primary;  // the primary that it was promised to
+  bool returned = false;    // it may not have changed since the store was opened
 };
 
 class ChunkRegistry {

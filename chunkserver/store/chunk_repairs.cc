@@ -1,7 +1,10 @@
 #include "chunkserver/store/chunk_repairs.h"
 
+#include "base/disk/small_file.h"
 #include "base/encoding/crc32c.h"
+#include "base/log.h"
 #include "chunkserver/store/chunk_use.h"
+#include "chunkserver/store/damaged_files.h"
 
 namespace gfs::chunkserver {
 
@@ -21,6 +24,39 @@ void ChunkRepairs::distrust(ChunkHandle handle, std::string reason) {
   MutationJournal::Appended appended = core_.journal.append(DistrustRecord{handle});
   chunk->lsn = appended.lsn;
   chunks_.dirty().insert(handle);
+}
+
+Task<> ChunkRepairs::repair_files(ChunkHandle handle) { return detached(core_.tasks, repair_files_now(handle)); }
+
+Task<> ChunkRepairs::repair_files_now(ChunkHandle handle) {
+  co_await core_.usable();
+  Chunk* chunk = co_await chunks_.held(handle);
+  const ChunkUse use(chunk);
+  if (core_.files.find(handle) && !co_await core_.disk.exists(data_path(handle))) {
+    const Semaphore::Held turn = co_await chunk->activity->gate.take(1);
+    co_await drained(chunk);
+    co_await chunks_.staying(handle);
+    co_await renew_data_file(&core_, handle);
+  }
+  if (!chunk->loaded) co_return;
+  const Result<> intact = co_await verify_meta(chunk).outcome();
+  if (intact || intact.error().code == Code::overloaded || chunk->leaving || chunk->damaged) co_return;
+  co_await core_.usable();
+  chunk->lsn = core_.journal.append(RepairRecord{handle}).lsn;
+  chunks_.dirty().insert(handle);
+  co_await checkpoints_.write_meta(handle);
+  Result<> named = co_await core_.disk.sync_directory(chunk_folder(handle)).outcome();
+  if (!named) core_.break_down(named.error());
+  co_await std::move(named);
+  log::warn("file_repaired", {{"file", meta_path(handle)}, {"why", intact.error().text()}});
+}
+
+Task<> ChunkRepairs::verify_meta(Chunk* chunk) {
+  const Lsn written = chunk->meta_lsn;
+  const Bytes bytes = co_await read_small(core_.disk, meta_path(chunk->handle), kMetaSizeMax, SmallRead::stored);
+  if (written == 0 && bytes.empty()) co_return;
+  const ChunkMeta meta = co_await decode_meta(bytes, chunk->handle);
+  if (meta.lsn < written) co_await fail(Code::corrupt, "it is outdated");
 }
 
 Task<> ChunkRepairs::doubt_all() {
@@ -44,6 +80,18 @@ Task<> ChunkRepairs::doubt_all() {
   checkpoints_.checkpoint_if_due();
 }
 
+Task<bool> ChunkRepairs::may_lack_synced_bytes() { return had_journal_damage(&core_.disk); }
+
+Task<> ChunkRepairs::review_doubts() {
+  constexpr std::size_t kAtOnce = 4096;
+  if (!co_await may_lack_synced_bytes()) co_return;
+  for (auto page = chunks_.page({}, kAtOnce); !page.empty(); page = chunks_.page(page.back().handle, kAtOnce)) {
+    if (std::ranges::any_of(page, &ChunkInfo::suspect)) co_return;
+    co_await core_.executor.sleep(1ms);
+  }
+  co_await forget_journal_damage(&core_.disk);
+}
+
 Task<> ChunkRepairs::repair_block_now(ChunkHandle handle, std::uint32_t block, Bytes bytes) {
   co_await core_.usable();
   co_await chunks_.staying(handle);
@@ -65,7 +113,7 @@ Task<> ChunkRepairs::repair_block_now(ChunkHandle handle, std::uint32_t block, B
   activity.overwriting = false;
   co_await std::move(written);
   Result<> synced = co_await file->sync().outcome();
-  if (!synced) core_.break_down(synced.error());
+  if (!synced) co_await core_.break_down_at(handle, synced.error());
   co_await std::move(synced);
 }
 

@@ -25,10 +25,19 @@ class ChunkRepairs {
   Task<bool> settle_damage(ChunkHandle handle);
   // Marks a chunk as damaged whose blocks verify, but which is known to be wrong. Only install_copy() ends that.
   void distrust(ChunkHandle handle, std::string reason);
+  // Finds damage that reads do not notice before the next start: a data file that was deleted while it is open, and a
+  // bad metadata file whose contents are in memory. Both are written again.
+  Task<> repair_files(ChunkHandle handle);
   // Puts every replica in doubt, durably.
   Task<> doubt_all();
+  // Whether replicas in doubt may lack even synced bytes, because the journal was damaged.
+  Task<bool> may_lack_synced_bytes();
+  // Ends that state if no replica is in doubt any more.
+  Task<> review_doubts();
 
  private:
+  Task<> repair_files_now(ChunkHandle handle);
+  Task<> verify_meta(Chunk* chunk);
   Task<> repair_block_now(ChunkHandle handle, std::uint32_t block, Bytes bytes);
   Task<bool> settle_damage_now(ChunkHandle handle);
 

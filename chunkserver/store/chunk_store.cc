@@ -1,5 +1,7 @@
 #include "chunkserver/store/chunk_store.h"
 
+#include "base/disk/small_file.h"
+#include "base/log.h"
 #include "chunkserver/store/recovery.h"
 
 namespace gfs::chunkserver {
@@ -32,11 +34,21 @@ Task<> ChunkStore::open() {
   Recovery recovery(*this);
   co_await recovery.run();
   // Write an index now: a crash before the next checkpoint must not make the next start read this many files again.
-  if (!core_.index.there() && chunks_.count() >= core_.settings.index_at_once) checkpoints_.begin_checkpoint();
+  if (!core_.space.read_only && !core_.index.there() && chunks_.count() >= core_.settings.index_at_once)
+    checkpoints_.begin_checkpoint();
 }
 
 Task<> ChunkStore::close() {
   if (!core_.broken) co_await checkpoints_.checkpoint_now();
+}
+
+Task<> ChunkStore::scrub_journal_now() {
+  co_await repairs_.review_doubts();
+  Result<> intact = co_await core_.journal.verify().outcome();
+  if (intact || !is_damage(intact.error())) co_return co_await std::move(intact);
+  co_await core_.usable();
+  co_await checkpoints_.checkpoint_now();
+  log::warn("file_repaired", {{"why", intact.error().text()}});
 }
 
 }  // namespace gfs::chunkserver

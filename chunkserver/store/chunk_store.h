@@ -58,6 +58,8 @@ class ChunkStore {
   Task<> open();
   // Writes everything to data and metadata files and empties the journal.
   Task<> close();
+  // Verifies the journal on the disk. If it is damaged, a checkpoint replaces it.
+  Task<> scrub_journal() { return detached(tasks_, scrub_journal_now()); }
 
   const ChunkRegistry& chunks() const { return chunks_; }
   ChunkReads& reads() { return reads_; }
@@ -91,6 +93,8 @@ class ChunkStore {
 
  private:
   friend class Recovery;
+
+  Task<> scrub_journal_now();
 
   StoreCore core_;
   ChunkRegistry chunks_;

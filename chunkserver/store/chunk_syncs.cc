@@ -54,7 +54,7 @@ Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through) {
   std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
   Result<> synced = co_await file->sync().outcome();
   if (!synced) {
-    core_.break_down(synced.error());
+    co_await core_.break_down_at(chunk->handle, synced.error());
     co_await fail(std::move(synced).error());
   }
   if (!chunk->name_durable) co_await sync_names(chunk);

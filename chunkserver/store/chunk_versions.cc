@@ -1,5 +1,6 @@
 #include "chunkserver/store/chunk_versions.h"
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "chunkserver/store/chunk_use.h"
 
@@ -70,6 +71,7 @@ Task<> ChunkVersions::adopt_now(ChunkHandle handle, Version version, ServerId pr
   }
   co_await fence(chunk, version, primary);
   if (version == chunk->version) co_return;
+  CHECK(version > chunk->version && activity.in_flight.empty(), "a version follows all mutations of older ones");
   AdoptRecord record{handle, version, primary, chunk->committed_lsn, chunk->version.value + chunk->promised.value == 0};
   MutationJournal::Appended appended = core_.journal.append(record);
   chunk->lsn = appended.lsn;
@@ -79,6 +81,7 @@ Task<> ChunkVersions::adopt_now(ChunkHandle handle, Version version, ServerId pr
   chunk->version = chunk->promised = version;
   chunk->primary = chunk->promised_to = primary;
   chunk->serial = Serial{};
+  chunk->current = true;
   activity.plan_serial = Serial{};
   checkpoints_.checkpoint_if_due();
 }

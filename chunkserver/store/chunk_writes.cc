@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -75,7 +76,10 @@ Task<std::uint64_t> ChunkWrites::write(Mutation mutation) {
 
 void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
   const BlockChange& change = entry.change;
+  CHECK(change.checksums.empty() || change.first + change.checksums.size() <= blocks_of(change.length),
+        "a mutation changes only blocks of its chunk");
   chunk->checksums.resize(blocks_of(change.length));
+  chunk->current = true;
   std::copy(change.checksums.begin(), change.checksums.end(), chunk->checksums.begin() + change.first);
   if (entry.what == MutationKind::write && entry.record.offset > chunk->length) chunk->hole_end = entry.record.offset;
   if (entry.what == MutationKind::write)

@@ -103,6 +103,10 @@ Task<> QuarantineMoves::put_away(ChunkHandle handle, std::string target) {
   std::string data_target = target + ".data";
   const bool has_meta = co_await core_.disk.exists(meta);
   if (!has_meta) co_await stand_in(meta);
+  // Recovery removes a data file in quarantine unless it finds the metadata file, whose name may be new.
+  Result<> named = co_await core_.disk.sync_directory(folder).outcome();
+  if (!named) core_.break_down(named.error());
+  co_await std::move(named);
   const bool has_data = co_await core_.disk.exists(data);
   if (has_data) co_await move(data, data_target, folder);
   Result<> moved = co_await move(std::move(meta), target + ".meta", folder).outcome();

@@ -8,25 +8,21 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "chunkserver/store/chunk_use.h"
+#include "chunkserver/store/damaged_files.h"
 
 namespace gfs::chunkserver {
 
-namespace {
-
-// What may be in memory only is written again from such an offset on: kernels drop whole pages after a failed sync.
-constexpr std::uint64_t kRewriteBorder = 64 * 1024;
-
-}  // namespace
-
 Task<> Recovery::run() {
-  co_await list_segments();
+  co_await journal_.list();
   co_await read_index();
   co_await read_metas();
   co_await read_quarantine();
-  co_await read_journal();
+  co_await journal_.read([this](SegmentContents contents) { take(std::move(contents)); });
+  last_lsn_ = std::max(last_lsn_, journal_.last_lsn());
   take_doubts();
   co_await finish_quarantine();
-  co_await store_.core_.journal.open(last_lsn_ + 1, segments_);
+  co_await store_.core_.journal.open(last_lsn_ + 1, journal_.segments());
+  co_await renew_noted_files(&store_.core_);
   co_await settle_all();
   co_await note_suspects();
   co_await remove_copies();
@@ -34,87 +30,19 @@ Task<> Recovery::run() {
     if (chunk->dirty()) store_.chunks_.dirty().insert(handle);
     if (MUTANT("records_not_persisted")) chunk->records = {};
   }
-  co_await remove_empty_segments();
+  if (journal_.damaged()) co_await replace_damaged_journal();
   log::info("store_recovered", {{"chunks", store_.chunks_.count()},
                                 {"settled_chunks", tails_.size()},
                                 {"suspect_chunks", suspects_.size()},
                                 {"last_lsn", last_lsn_}});
 }
 
-Task<> Recovery::list_segments() {
-  std::vector<Disk::Entry> entries = co_await store_.core_.disk.list("journal");
-  for (const Disk::Entry& entry : entries) {
-    std::optional<ChunkHandle> number = handle_in_name(entry.name, ".log");
-    if (number && !entry.is_directory) {
-      first_segment_ = first_segment_ == 0 ? number->value : std::min(first_segment_, number->value);
-      std::string path = journal_path(number->value);
-      std::shared_ptr<File> file = co_await store_.core_.disk.open(path, Disk::Mode::read);
-      Bytes header = co_await file->read(0, kSegmentHeaderSize);
-      file.reset();
-      if (entry.size <= kSegmentHeaderSize && never_begun(number->value, header)) {
-        // This may be any segment, not only the last one: the journal may continue in the segment before it.
-        last_lsn_ = std::max(last_lsn_, number->value - 1);
-        empty_[number->value] = true;
-        continue;
-      }
-      segments_.push_back(number->value);
-      if (!keeps_index(number->value, header)) unaware_ = number->value;
-    } else {
-      log::warn("foreign_file_ignored", {{"path", "journal/" + entry.name}});
-    }
-  }
-  for (auto last = empty_.upper_bound(segments_.empty() ? 0 : segments_.back()); last != empty_.end();
-       last = empty_.erase(last))
-    co_await store_.core_.disk.remove(journal_path(last->first));
-}
-
-// Such a file is the only evidence of the loss, so it stays until the doubt is durable.
-Task<> Recovery::remove_empty_segments() {
-  for (const auto& [first, is_missing] : empty_) {
-    if (is_missing) {
-      log::error("journal_damaged", {{"path", journal_path(first)}, {"then", "this disk's replicas are in doubt"}});
-      co_await store_.repairs().doubt_all();
-    }
-    co_await store_.core_.disk.remove(journal_path(first));
-  }
-}
-
-Task<> Recovery::read_journal() {
-  for (std::size_t i = 0; i < segments_.size(); ++i) {
-    const Lsn first = segments_[i];
-    std::string path = journal_path(first);
-    std::shared_ptr<File> file = co_await store_.core_.disk.open(path, Disk::Mode::read);
-    const std::uint64_t size = co_await file->size();
-    Bytes bytes = co_await file->read(0, size);
-    SegmentContents contents =
-        co_await read_segment(path, first, bytes, store_.core_.disk.boot_id(), i + 1 == segments_.size());
-    if (contents.torn && !contents.only_zeros)
-      log::warn("journal_end_torn", {{"path", path}, {"offset", contents.end}});
-    last_lsn_ = std::max(last_lsn_, first - 1);
-    if (!contents.entries.empty()) last_lsn_ = std::max(last_lsn_, contents.entries.back().lsn);
-    for (auto& [empty, is_missing] : empty_) {
-      if (first < empty && !contents.entries.empty() && contents.entries.back().lsn >= empty) is_missing = false;
-    }
-    // Even without records it says that an older program has run. So it stays, and no new segment takes its name.
-    if (!contents.marks_synced) last_lsn_ = std::max(last_lsn_, first);
-    if (i + 1 == segments_.size()) {
-      if (contents.torn && contents.entries.empty() && contents.marks_synced) {
-        file.reset();
-        co_await store_.core_.disk.remove(path);
-        segments_.pop_back();
-        break;
-      }
-      // The previous process may have ended before it synced these records, or because a sync failed. From now on they
-      // count as durable. A segment that is followed by another one must not have a torn end.
-      std::shared_ptr<File> end = co_await store_.core_.disk.open(path, Disk::Mode::write);
-      if (contents.torn) co_await end->truncate(contents.end);
-      const std::uint64_t unsure = contents.durable - contents.durable % kRewriteBorder;
-      Bytes again = bytes.slice(unsure, contents.end - std::min(unsure, contents.end));
-      if (!again.empty() && !MUTANT("trust_page_cache")) co_await end->write(unsure, std::move(again));
-      co_await end->sync();
-    }
-    take(std::move(contents));
-  }
+// The checkpoint comes first, so that it has to write only the chunks that had changed.
+Task<> Recovery::replace_damaged_journal() {
+  for (const Lsn first : journal_.damaged_segments()) store_.core_.journal.keep_as(first, damaged_segment_path(first));
+  if (!store_.core_.space.read_only) co_await store_.checkpoints_.checkpoint_now();
+  co_await store_.repairs().doubt_all();
+  co_await end_journal_damage(&store_.core_.disk);
 }
 
 void Recovery::take(SegmentContents contents) {
@@ -199,7 +127,7 @@ Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool thi
   Chunk* found = store_.chunks_.look_up(handle);
   if (found == nullptr || lsn <= found->lsn) return nullptr;
   Chunk* chunk = found;
-  if (previous > chunk->lsn) incomplete_.insert(handle);
+  if (previous > chunk->lsn) incomplete_.try_emplace(handle, lsn);
   std::erase_if(tails_[handle], [previous](const Tail& before) {
     return before.lsn > previous && std::holds_alternative<IntentRecord>(before.record);
   });
@@ -209,7 +137,7 @@ Chunk* Recovery::take_change(ChunkHandle handle, Lsn lsn, Lsn previous, bool thi
 }
 
 void Recovery::take_doubts() {
-  for (const ChunkHandle handle : incomplete_) {
+  for (const auto& [handle, lsn] : incomplete_) {
     log::write_limited(log::Level::error, "journal_damaged", {{"chunk", handle}, {"then", "its replica is in doubt"}});
     suspects_.insert(handle);
   }
@@ -243,6 +171,7 @@ void Recovery::apply(Chunk* chunk, Lsn lsn, const IntentRecord& intent) {
     entry.imported = std::make_unique<AppendRecords>(std::move(*imported));
   }
   store_.writes_.commit(chunk, entry);
+  chunk->current = false;
 }
 
 // Metadata files are read in parallel, because a cold disk may take long for each.
@@ -259,10 +188,50 @@ Task<> Recovery::settle_all() {
   }
 }
 
+// Leaves a prefix of the chunk's history, so that its position is true. Its promises have been taken already.
+void Recovery::drop_unfounded(const Chunk& chunk) {
+  std::vector<Tail>& tails = tails_[chunk.handle];
+  const auto gap = incomplete_.find(chunk.handle);
+  if (gap != incomplete_.end()) std::erase_if(tails, [&gap](const Tail& tail) { return tail.lsn >= gap->second; });
+  Version version = chunk.version;
+  for (auto tail = tails.begin(); tail != tails.end(); ++tail) {
+    if (std::holds_alternative<PromiseRecord>(tail->record)) continue;
+    const Version its = std::visit([](const auto& record) { return record.version; }, tail->record);
+    if (std::exchange(version, its) == its || !std::holds_alternative<IntentRecord>(tail->record)) continue;
+    tails.erase(tail, tails.end());  // its adoption is missing
+    return;
+  }
+}
+
+// A block is older than the write if it has the checksum from before it, and only zeros beyond the chunk's end.
+Task<> Recovery::write_over_older(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
+  for (const Piece& piece : pieces_of(offset, bytes.size())) {
+    const std::uint64_t begin = std::uint64_t{piece.block} * kBlockSize;
+    const Result<std::shared_ptr<File>> file = co_await store_.core_.files.open(chunk->handle, true).outcome();
+    if (!file) co_return;
+    const Result<Bytes> found = co_await (*file)->read(begin, kBlockSize).outcome();
+    const std::uint32_t known = begin < chunk->length ? bytes_in_block(chunk->length, piece.block) : 0;
+    if (!found || found->size() < known || unpadded_size(found->view()) > known) continue;
+    if (known == 0 || crc32c(found->data(), known) == chunk->checksums[piece.block])
+      co_await write_again(chunk, offset + piece.from, bytes.slice(piece.from, piece.size));
+  }
+}
+
+// One bad data file must not keep the other chunks from being served.
+Task<> Recovery::write_again(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
+  Result<> written = co_await store_.core_.put_bytes(chunk, offset, bytes).outcome();
+  if (written || written.error().code != Code::io_error) co_return co_await std::move(written);
+  if (!chunk->damaged && co_await renew_data_file(&store_.core_, chunk->handle).outcome())
+    co_return co_await store_.core_.put_bytes(chunk, offset, std::move(bytes));
+  co_await store_.core_.usable();
+  store_.chunks_.damage(chunk, static_cast<std::uint32_t>(offset / kBlockSize), written.error().message);
+}
+
 Task<> Recovery::settle(ChunkHandle handle) {
   Chunk* found = store_.chunks_.look_up(handle);
   if (found == nullptr) co_return;
   Chunk* chunk = found;
+  if (may_lack_records(handle)) drop_unfounded(*chunk);
   std::vector<Tail>& tails = tails_[handle];
   Lsn durable = durable_.contains(handle) ? durable_[handle] : 0;
   for (std::size_t i = 0; i + 1 < tails.size(); ++i) {
@@ -305,11 +274,14 @@ Task<> Recovery::settle(ChunkHandle handle) {
   }
   if (lost > 0) log::warn("intents_not_applied", {{"chunk", handle}, {"count", lost}, {"length", chunk->length}});
   Result<std::shared_ptr<File>> file = co_await store_.core_.files.open(handle, false).outcome();
-  if (file) {
+  // A replica that an earlier start has put in doubt has had only promises since.
+  const auto is_promise = [](const Tail& tail) { return std::holds_alternative<PromiseRecord>(tail.record); };
+  const bool may_cut = file && !may_lack_records(handle) && !(chunk->suspect && std::ranges::all_of(tails, is_promise));
+  if (may_cut) {
     const std::uint64_t size = co_await (*file)->size();
     if (size > chunk->length) co_await (*file)->truncate(chunk->length);
   }
-  if (file && !lost_fills.empty()) co_await undo_fills(chunk, std::move(lost_fills));
+  if (may_cut && !lost_fills.empty()) co_await undo_fills(chunk, std::move(lost_fills));
   // Bytes that are only in the page cache are not durable; the next sync covers them.
   if (chunk->committed_lsn > chunk->data_synced_lsn) chunk->bulk_lsn = chunk->committed_lsn;
   for (std::uint32_t block : touched_[handle]) {
@@ -331,10 +303,11 @@ Task<bool> Recovery::settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, b
   const bool grounded = intent.offset <= chunk->length || intent.first_block <= chunk->length / kBlockSize;
   if (puts && !grounded) co_return false;
   if (puts && intent.carries_bytes) {
-    co_await store_.core_.put_bytes(chunk, intent.offset, intent.bytes);
+    co_await (may_lack_records(chunk->handle) ? write_over_older(chunk, intent.offset, intent.bytes)
+                                              : write_again(chunk, intent.offset, intent.bytes));
   } else if (puts && !co_await append_is_there(chunk, intent)) {
     co_return false;
-  } else if (intent.what == MutationKind::truncate) {
+  } else if (intent.what == MutationKind::truncate && !may_lack_records(chunk->handle)) {
     co_await store_.writes_.cut_file(chunk, intent.length, lsn);
   }
   apply(chunk, lsn, intent);
@@ -435,7 +408,7 @@ Task<bool> Recovery::append_is_there(Chunk* chunk, const IntentRecord& intent) {
     if (!bytes) co_await fail(std::move(bytes));
     if (bytes->size() < size || crc32c(bytes->data(), size) != intent.checksums[i]) co_return false;
     // It may be in memory only, and marked as clean after a failed sync: written again, the next sync covers it.
-    if (!MUTANT("trust_page_cache")) co_await data->write(std::uint64_t{block} * kBlockSize, std::move(*bytes));
+    if (!MUTANT("trust_page_cache")) co_await write_again(chunk, std::uint64_t{block} * kBlockSize, std::move(*bytes));
   }
   co_return true;
 }

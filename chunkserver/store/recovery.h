@@ -26,8 +26,9 @@
 // records. Not if a SyncedRecord covers it: a later change would have left a record. A promise or a fork alone does not count: bytes change only after an adoption or a mutation, which have
 // records, too.
 //
-// A chunk is also in doubt if one of its records builds on a record that is missing. All chunks are if a segment is empty
-// although the next one shows that it had records.
+// If the journal is damaged (journal_replay.h), all chunks are in doubt, and a checkpoint replaces it. A chunk is also in
+// doubt if one of its records builds on a missing one, and its state ends there. In both cases the data files may be
+// ahead of the records, so they are not cut, and only bytes that are known to be older are overwritten.
 //
 // Files of copies and forks that did not take effect are removed.
 //
@@ -43,12 +44,13 @@
 #include <vector>
 
 #include "chunkserver/store/chunk_store.h"
+#include "chunkserver/store/journal_replay.h"
 
 namespace gfs::chunkserver {
 
 class Recovery {
  public:
-  explicit Recovery(ChunkStore& store) : store_(store) {}
+  explicit Recovery(ChunkStore& store) : store_(store), journal_(store.core_.disk, store.core_.journal.end_marker()) {}
 
   Task<> run();
 
@@ -76,8 +78,6 @@ class Recovery {
   Task<> read_quarantine();
   Task<> undo_quarantine(Quarantined entry, bool has_data);
   Task<> finish_quarantine();
-  Task<> list_segments();
-  Task<> read_journal();
   void take(SegmentContents contents);
   template <class Record>
   void take_version(Lsn lsn, const Record& record, bool this_boot);
@@ -95,15 +95,16 @@ class Recovery {
   void apply(Chunk* chunk, Lsn lsn, const IntentRecord& intent);
   Task<> remove_copies();
   Task<> note_suspects();
-  Task<> remove_empty_segments();
+  Task<> replace_damaged_journal();
+  bool may_lack_records(ChunkHandle handle) const { return journal_.damaged() || incomplete_.contains(handle); }
+  void drop_unfounded(const Chunk& chunk);
+  Task<> write_again(Chunk* chunk, std::uint64_t offset, Bytes bytes);
+  Task<> write_over_older(Chunk* chunk, std::uint64_t offset, Bytes bytes);
 
   ChunkStore& store_;
   Lsn last_lsn_ = 0;
-  std::vector<Lsn> segments_;
-  std::map<Lsn, bool> empty_;  // segments before the last one that lack a header, and whether their records are missing
-  std::set<ChunkHandle> incomplete_;  // chunks with a missing record
-  Lsn first_segment_ = 0;             // even if it never really began; 0: there is no segment
-  Lsn unaware_ = 0;                   // the last segment written by a program without an index
+  JournalReplay journal_;
+  std::map<ChunkHandle, Lsn> incomplete_;  // the first record that builds on a missing one
   std::vector<MetaFile> metas_;
   std::map<ChunkHandle, std::vector<Tail>> tails_;
   std::map<ChunkHandle, Lsn> durable_;

@@ -33,10 +33,12 @@ Task<> Recovery::take_index() {
     take_page(*page);
     co_await store_.core_.executor.sleep(Duration::zero());
   }
-  if (unaware_ > through)
+  if (journal_.last_without_index() > through)
     co_await fail(Code::wrong_version, "index: an older program without an index has changed the directory since");
-  if (first_segment_ == 0 || first_segment_ > through + 1) {
-    co_await fail(Code::corrupt, "index: it ends at lsn {}, but the journal begins at {}", through, first_segment_);
+  last_lsn_ = std::max(last_lsn_, through);
+  const Lsn first_segment = journal_.first_segment();
+  if (first_segment == 0 || first_segment > through + 1) {
+    co_await fail(Code::corrupt, "index: it ends at lsn {}, but the journal begins at {}", through, first_segment);
   }
 }
 
@@ -85,7 +87,8 @@ Task<> Recovery::list_folder(std::string folder) {
     std::optional<ChunkHandle> handle = handle_in_name(entry.name, ".meta");
     if (handle && !entry.is_directory && chunk_folder(*handle) == folder) {
       metas_.push_back({*handle, indexed ? kMetaSizeMax + 1 : entry.size});
-    } else if (std::optional<ChunkHandle> rest = handle_in_name(entry.name, ".meta.tmp"); rest && !entry.is_directory) {
+    } else if ((handle_in_name(entry.name, ".meta.tmp") || handle_in_name(entry.name, ".data.tmp")) &&
+               !entry.is_directory) {
       std::string path = folder + "/" + entry.name;
       co_await store_.core_.disk.remove(path);
     } else if (std::optional<ChunkHandle> copy = handle_in_name(entry.name, ".copy"); copy && !entry.is_directory) {

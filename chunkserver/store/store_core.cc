@@ -1,6 +1,7 @@
 #include "chunkserver/store/store_core.h"
 
 #include "base/log.h"
+#include "chunkserver/store/damaged_files.h"
 
 namespace gfs::chunkserver {
 
@@ -15,6 +16,14 @@ void StoreCore::break_down(Error error) {
   broken = std::move(error);
   log::error("disk_not_trusted", {{"reason", broken->message}});
   on_broken_(*broken);
+}
+
+Task<> StoreCore::break_down_at(ChunkHandle handle, Error error) {
+  if (broken || error.code != Code::io_error) co_return break_down(std::move(error));
+  broken = error;  // at once, although the process may end only after the note
+  (void)co_await renew_at_next_start(&disk, handle).outcome();
+  broken.reset();
+  break_down(std::move(error));
 }
 
 Result<> StoreCore::room_for(std::uint64_t bytes) const {

@@ -50,6 +50,8 @@ class StoreCore {
   Result<> usable() const;
   // Records a failed sync, which is final.
   void break_down(Error error);
+  // The same for a data file, which the next start then replaces.
+  Task<> break_down_at(ChunkHandle handle, Error error);
 
   // no_space: the reserve would be used.
   Result<> room_for(std::uint64_t bytes) const;

@@ -74,7 +74,7 @@ Task<> BackupService::write(std::uint64_t number) {
   about.cluster = endpoint_->cluster();
   about.epoch = state_.epoch();
   about.index = written.index;
-  about.size = co_await file->size();
+  about.size = co_await checkpoints_.check(written.index);
   about.time_ms = endpoint_->executor().wall_now();
   about.program = "gfs-master " GFS_VERSION;
   about.key = own_key();

@@ -87,7 +87,7 @@ Task<> remove_folder(Disk& disk, std::string folder) {
 }
 
 Task<bool> is_unfinished(Disk& disk) {
-  const bool begun = co_await disk.exists(kMarker), ended = co_await disk.exists("identity");
+  const bool begun = co_await disk.exists(kMarker), ended = co_await kIdentityFile.exists(disk);
   co_return begun && !ended;
 }
 

@@ -93,6 +93,8 @@ Task<std::uint64_t> CheckpointStore::write(CheckpointHeader header, FrozenState 
     co_await std::move(written);
   }
   co_await disk_.sync_directory(kDirectory);
+  checked_ = header.index;
+  checked_at_ = executor_.now();
   co_return size;
 }
 
@@ -132,6 +134,28 @@ Task<> CheckpointStore::verify(std::string path, std::uint64_t index) {
   CheckpointDecoder decoder([](PieceKind, std::string_view) { return Result<>(); });
   co_await feed_file(file, decoder, true);
   if (decoder.header().index != index) co_await fail(Code::corrupt, "{} has index {}", path, decoder.header().index);
+}
+
+Task<std::uint64_t> CheckpointStore::check(std::uint64_t index) {
+  constexpr Duration kValidFor = 3s;  // a caller that has timed out meanwhile tries again sooner
+  if (checked_ != index || executor_.now() > checked_at_ + kValidFor) {
+    Task<> checking = checks_.join(index, check_now(index)).landing;
+    co_await std::move(checking);
+  }
+  const std::shared_ptr<File> checked = co_await file(index);
+  co_return co_await checked->size();
+}
+
+Task<> CheckpointStore::check_now(std::uint64_t index) {
+  const Result<> intact = co_await verify(path_of(index), index).outcome();
+  if (!intact) {
+    on_damage();
+    const Code code = intact.error().code;
+    const bool wrong_bytes = code == Code::malformed || code == Code::wrong_version;
+    co_await fail(wrong_bytes ? Code::corrupt : code, "{}: {}", path_of(index), intact.error().message);
+  }
+  checked_ = index;
+  checked_at_ = executor_.now();
 }
 
 Task<> CheckpointStore::take(std::uint64_t index, Fetch fetch) {

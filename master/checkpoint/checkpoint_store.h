@@ -17,6 +17,7 @@
 #include "base/disk/disk.h"
 #include "base/random.h"
 #include "base/runtime/executor.h"
+#include "base/runtime/single_flight.h"
 #include "base/runtime/task.h"
 #include "master/checkpoint/checkpoint_format.h"
 
@@ -47,12 +48,17 @@ class CheckpointStore {
   // The file of a checkpoint, for sending it as it is. May be called at any time; the file may be removed meanwhile.
   // not_found.
   Task<std::shared_ptr<File>> file(std::uint64_t index);
+  // Verifies what the disk has, unless that was done a moment ago, and returns its size. May be called at any time.
+  Task<std::uint64_t> check(std::uint64_t index);
+  // Called when that fails.
+  std::function<void()> on_damage = [] {};
   // Removes the checkpoint if it exists.
   Task<> remove(std::uint64_t index);
 
  private:
   Task<> write_temporary(CheckpointHeader header, FrozenState state, std::uint64_t* size);
   Task<> verify(std::string path, std::uint64_t index);
+  Task<> check_now(std::uint64_t index);
   // `fresh`: reads what is stored, past the machine's memory, and pauses, so that other tasks get their turns.
   Task<> feed_file(std::shared_ptr<File> file, CheckpointDecoder& decoder, bool fresh);
 
@@ -61,6 +67,9 @@ class CheckpointStore {
   Random& random_;
   bool given_up_ = false;
   std::uint64_t loaded_term_ = 0;
+  std::uint64_t checked_ = 0;
+  Instant checked_at_{};
+  SingleFlight<std::uint64_t> checks_;
 };
 
 }  // namespace gfs::master

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/probe.h"
 #include "master/consensus/state/group_members.h"
@@ -175,6 +176,7 @@ Task<Checkpointer::Written> Checkpointer::write() {
 // Removes old checkpoints, and the log that no checkpoint needs. `before`: the checkpoint before the new one (0: none).
 // It stays, and so does the log after it.
 Task<> Checkpointer::clear_away(std::uint64_t before) {
+  CHECK(before < last_.index, "the log is trimmed only behind two checkpoints");
   std::vector<std::uint64_t> go = std::exchange(others_, {});
   if (before != 0) others_.push_back(before);  // removed after the next checkpoint
   Result<> cleared;

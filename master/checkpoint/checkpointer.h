@@ -85,6 +85,8 @@ class Checkpointer {
   Task<> idle() { return group_.idle(); }
 
   const Written& last() const { return last_; }  // index 0: there is none
+  // The other checkpoints that may exist.
+  const std::vector<std::uint64_t>& others() const { return others_; }
   std::uint64_t bytes_since() const { return log_.bytes_read_and_written() - bytes_at_last_; }  // of the log
   std::uint64_t failures() const { return failures_; }
   bool running() const { return running_; }

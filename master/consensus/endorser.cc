@@ -15,8 +15,9 @@ constexpr const char* kEndorsementsPath = "endorsements";
 }  // namespace
 
 Task<> Endorser::load() {
-  const std::vector<std::string> lines = co_await load_lines(disk_, kEndorsementsPath);
+  const std::vector<std::string> lines = co_await load_hints(disk_, kEndorsementsPath);
   (void)held_.add(keys_.cluster(), lines);
+  changed_ = changed_ || lines != held_.texts();
 }
 
 bool Endorser::sign() {

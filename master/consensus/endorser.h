@@ -20,6 +20,7 @@ class Endorser {
  public:
   Endorser(Disk& disk, const bus::Keyring& keys, bus::Endorsements& held) : disk_(disk), keys_(keys), held_(held) {}
 
+  // Also notices if the file lacks something, which save() then writes.
   Task<> load();
   // Signs again if the masters have changed. Returns whether it did.
   bool sign();

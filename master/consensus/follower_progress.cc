@@ -29,9 +29,22 @@ void FollowerProgress::note_servers(MasterId master, std::uint32_t servers) {
   if (const auto follower = followers_.find(master); follower != followers_.end()) follower->second.servers = servers;
 }
 
-void FollowerProgress::note_full(MasterId master, bool full) {
-  if (master == raft_.self()) full_here_ = full;
-  if (const auto follower = followers_.find(master); follower != followers_.end()) follower->second.full = full;
+void FollowerProgress::note_fill(MasterId master, DiskFill fill) {
+  if (master == raft_.self()) fill_here_ = fill;
+  if (const auto follower = followers_.find(master); follower != followers_.end()) follower->second.fill = fill;
+}
+
+DiskFill FollowerProgress::fill_of(MasterId master) const {
+  if (master == raft_.self()) return fill_here_;
+  return followers_.contains(master) && answers(master) ? followers_.at(master).fill : DiskFill::enough;
+}
+
+bool FollowerProgress::short_of_space() const {
+  std::size_t full = 0, others = 0;
+  for (const MasterId voter : raft_.members().voters) {
+    if (answers(voter)) ++(fill_of(voter) == DiskFill::full ? full : others);
+  }
+  return full > 0 && others < raft_.members().majority();
 }
 
 bool FollowerProgress::answers(MasterId master) const {
@@ -63,7 +76,7 @@ bool FollowerProgress::any_lagging() const {
 std::size_t FollowerProgress::useful(MasterId without) const {
   const auto is_full = [this](MasterId one) {
     if (MUTANT("lagging_follower_is_spare")) return false;
-    return one == raft_.self() ? full_here_ : followers_.contains(one) && followers_.at(one).full;
+    return fill_of(one) == DiskFill::full;
   };
   return static_cast<std::size_t>(std::ranges::count_if(
       raft_.members().voters, [&](MasterId one) { return one != without && keeps_up(one) && !is_full(one); }));

@@ -13,6 +13,8 @@
 
 namespace gfs::master {
 
+enum class DiskFill : std::uint8_t { enough, nearly_full, full };
+
 class FollowerProgress {
  public:
   FollowerProgress(Executor& executor, const raft::Raft& raft, const raft::Timing& timing, Duration election_max)
@@ -23,7 +25,7 @@ class FollowerProgress {
   // Records how many chunkservers a follower hears from.
   void note_servers(MasterId master, std::uint32_t servers);
   // A master with a full disk keeps up only until its preallocated log space ends, so it is not useful.
-  void note_full(MasterId master, bool full);
+  void note_fill(MasterId master, DiskFill fill);
   void forget(MasterId master) { followers_.erase(master); }
 
   // Whether the master answered this leader lately.
@@ -37,6 +39,11 @@ class FollowerProgress {
   // Voters that keep up, this one among them, and how many of those may fail before nothing can be committed.
   std::size_t useful(MasterId without = {}) const;
   std::size_t spare() const;
+  bool others_suffice() const { return useful(raft_.self()) >= raft_.members().majority(); }
+  // A master that does not answer counts as having enough space.
+  DiskFill fill_of(MasterId master) const;
+  // No majority can be formed without a voter whose disk is full.
+  bool short_of_space() const;
   // The voter that lacks least; 0: there is none that answers.
   MasterId best_heir() const;
   // Returns a voter that has caught up and hears from more chunkservers than this, and their number. 0: there is none.
@@ -50,7 +57,7 @@ class FollowerProgress {
   struct Follower {
     CatchUp log;
     std::uint32_t servers = 0;
-    bool full = false;
+    DiskFill fill = DiskFill::enough;
   };
 
   Instant now() const { return executor_.now(); }
@@ -60,7 +67,7 @@ class FollowerProgress {
   const raft::Timing& timing_;
   const Duration election_max_;
   std::map<MasterId, Follower> followers_;
-  bool full_here_ = false;
+  DiskFill fill_here_ = DiskFill::enough;
 };
 
 }  // namespace gfs::master

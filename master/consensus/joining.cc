@@ -70,8 +70,8 @@ Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer) {
     Result<bus::JoinMasters::Reply> response =
         co_await endpoint.call(bus::Peer::at(leader), std::move(ask), options).outcome();
     if (response) co_return;
-    if (!join_is_retryable(response.error().code) || endpoint.executor().now() >= end)
-      co_await fail(std::move(response).error());
+    if (!join_is_retryable(response.error().code)) co_await fail(response.error());
+    if (endpoint.executor().now() >= end) co_await fail(Code::unavailable, "{}", response.error().message);
     bool redirected = false;
     leader = next_to_ask(newcomer, response.error(), attempt, redirected);
     if (!redirected) co_await endpoint.executor().sleep(kPauses.delay(static_cast<int>(attempt), endpoint.random()));

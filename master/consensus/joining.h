@@ -27,7 +27,7 @@ struct Newcomer {
 Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpoint& endpoint, Newcomer newcomer);
 
 // Checks, without changing anything, that the leader would let a new master replace `before`. Waits a limited time for
-// a leader.
+// a leader, and then fails with unavailable.
 Task<> ask_to_replace(bus::Endpoint& endpoint, Newcomer newcomer);
 
 }  // namespace gfs::master

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/disk/small_file.h"
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "bus/codec/codec_instances.h"
@@ -18,10 +19,12 @@ namespace {
 const std::string kPath = "mending";
 const std::string kDamagedDirectory = "damaged";
 const std::string kMasters = "masters";
+const std::string kMended = "mended";
 const std::string kLog = "log";
 constexpr std::size_t kSizeMax = 64 << 10;
-const std::set<std::string> kFilesNotMoved = {kPath,        kPath + ".tmp", kDamagedDirectory, "LOCK",
-                                              "lost+found", "key",          "admin.key"};
+const std::set<std::string> kFilesNotMoved = {kPath,        kPath + ".tmp",  kDamagedDirectory, "LOCK",
+                                              "lost+found", "key",           "key.copy",        "admin.key",
+                                              "http.pem",   "http.pem.copy", "promoted",        kMended};
 
 Task<> remove_tree(Disk& disk, std::string path) {
   const bool there = co_await disk.exists(path);
@@ -42,13 +45,13 @@ Task<> save(Disk& disk, const Mending& mending) {
   std::string text;
   put(text, crc32c(what.view()));
   text += what.view();
-  co_await replace_file(disk, kPath, std::move(text));
+  co_await replace_small(disk, kPath, std::move(text));
 }
 
 }  // namespace
 
 Task<std::vector<bus::Address>> load_masters(Disk& disk) {
-  std::vector<bus::Address> masters = co_await load_lines(disk, kMasters);
+  std::vector<bus::Address> masters = co_await load_hints(disk, kMasters);
   std::erase_if(masters, [](const bus::Address& one) { return !one.contains("://"); });
   co_return masters;
 }
@@ -73,6 +76,8 @@ Task<std::optional<Mending>> load_mending(Disk& disk) {
 Task<> begin_mending(Disk& disk, Mending mending) {
   const bool begun = co_await disk.exists(kPath);
   if (!begun) {
+    const std::size_t earlier = (co_await load_hints(disk, kMended)).size();
+    co_await save_lines(disk, kMended, std::vector(std::min<std::size_t>(earlier + 1, 100), hex(mending.before)));
     co_await remove_tree(disk, kDamagedDirectory);
     co_await disk.make_directories(kDamagedDirectory);
     co_await save(disk, mending);
@@ -93,6 +98,14 @@ Task<> begin_mending(Disk& disk, Mending mending) {
   mending.aside = true;
   co_await save(disk, mending);
 }
+
+Task<Duration> mending_delay(Disk& disk) {
+  constexpr std::size_t kAtOnce = 3, kDoublings = 9;
+  const std::size_t earlier = (co_await load_hints(disk, kMended)).size();
+  co_return earlier < kAtOnce ? 0s : 7s * (1 << std::min(earlier - kAtOnce, kDoublings));
+}
+
+Task<> forget_mendings(Disk& disk) { return remove_if_there(disk, kMended); }
 
 Task<> end_mending(Disk& disk) {
   co_await disk.sync_directory("");  // make the identity durable first

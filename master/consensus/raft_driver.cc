@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -69,6 +70,7 @@ void RaftDriver::start() {
     lead_term_ = raft_.term();
   }
   if (!raft_.alone()) parts_.log.note_committed(raft_.commit());
+  if (!raft_.alone()) parts_.log_end.advance(position_at(raft_.durable()));
   parts_.endpoint.leader().delay_while([this] { return !raft_.has_lease(now()) && !MUTANT("answers_without_lease"); });
   turn();
 }
@@ -135,6 +137,7 @@ void RaftDriver::tick() {
   watch_progress();
   watch_servers();
   watch_disk();
+  watch_space();
   raft_.tick(now());
   turn();
 }
@@ -183,7 +186,9 @@ void RaftDriver::send(const raft::Message& message, std::vector<std::uint32_t> s
   out.address = settings_.address;
   out.epoch = settings_.epoch;
   out.servers = servers_heard_;
-  out.full = parts_.disk_watch.full();
+  out.full = disk_fill() == DiskFill::full;
+  out.nearly_full = disk_fill() == DiskFill::nearly_full;
+  out.short_of_space = raft_.leads() && followers_.short_of_space();
   if (settings_.measure_heap) out.memory_mib = (settings_.measure_heap().limit + (1 << 20) - 1) >> 20;
   if (message.kind == raft::Message::Kind::ask_vote) out.stamp = now().time_since_epoch().count();
   out.sizes = std::move(sizes);
@@ -268,7 +273,9 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
   watch_loop();
   measure(*heard);
   followers_.note_servers(message.from, message.servers);
-  followers_.note_full(message.from, message.full);
+  const DiskFill unless_full = message.nearly_full ? DiskFill::nearly_full : DiskFill::enough;
+  followers_.note_fill(message.from, message.full ? DiskFill::full : unless_full);
+  if (message.from == raft_.leader()) reserve_needed_ = message.short_of_space;
   if (raft_.members().has(message.from)) memory_mib_[message.from] = message.memory_mib;
   align();
   const auto match = [&] {
@@ -288,6 +295,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
     co_return bus::Done{};
   }
   if (!taken.empty()) {
+    CHECK(taken.first > parts_.recent.last(), "an applied entry is never replaced");
     while (tail_end() >= taken.first && !tail_.empty()) tail_.pop_back();
     std::size_t at = 0;
     for (std::uint64_t index = heard->index + 1; const std::uint32_t size : message.sizes) {
@@ -307,6 +315,7 @@ Task<> RaftDriver::apply_committed() {
   for (std::size_t count = 0; may_apply() && !stopped_; ++count) {
     const std::uint64_t index = parts_.recent.last() + 1;
     align();
+    CHECK(index == tail_begin_ && !tail_.empty(), "entries are applied in order");
     std::string text = std::move(tail_.front());  // it is on the disk, and will be in `recent`
     if (!text.empty()) {
       Result<Op> op = decode_op(Bytes::borrowed(text.data(), text.size()));

@@ -9,7 +9,7 @@
 //
 // A single master only writes its log, and sends no messages.
 //
-// The leader transfers the leadership if its disk is full or slow, or if most chunkservers cannot reach it. A follower
+// The leader transfers the leadership if its disk is slow or the only full one, or if most chunkservers cannot reach it. A follower
 // that is far behind fetches a checkpoint, after which the master reopens its directory.
 //
 // Owned by Replica; lives on its loop.
@@ -33,6 +33,7 @@
 #include "master/checkpoint/checkpointer.h"
 #include "master/consensus/catch_up.h"
 #include "master/consensus/follower_progress.h"
+#include "master/consensus/log_end.h"
 #include "master/consensus/raft/raft.h"
 #include "master/consensus/raft/timing.h"
 #include "master/consensus/vote_file.h"
@@ -40,6 +41,7 @@
 #include "master/events/event_log.h"
 #include "master/journal/disk_watch.h"
 #include "master/journal/log_entries.h"
+#include "master/journal/log_reserve.h"
 #include "master/journal/op_log.h"
 
 namespace gfs::master {
@@ -67,6 +69,8 @@ class RaftDriver final : public OpLog {
     EventLog& events;
     Disk& disk;
     const DiskWatch& disk_watch;
+    LogEnd& log_end;
+    LogReserve& reserve;
   };
   struct Callbacks {
     // Runs in a separate loop iteration; with true, all committed entries are applied.
@@ -162,11 +166,15 @@ class RaftDriver final : public OpLog {
   void note_written(std::uint64_t count);
   Task<> write(raft::Raft::Write write, std::vector<Batch> batches);
   Task<> write_batch(Batch batch);
+  Task<> wait_for_space();
+  DiskFill disk_fill() const;
+  LogEnd::Position position_at(std::uint64_t index) const;
   Task<std::uint64_t> sync_to_log(const std::vector<std::string>* ops);
   Task<> apply_committed();
   bool may_apply() const;
   Task<> fetch(raft::Raft::Checkpoint wanted);
   void watch_disk();
+  void watch_space();
   void watch_servers();
   void watch_progress();
   // Notes whether this process has stalled since the last call.
@@ -206,6 +214,7 @@ class RaftDriver final : public OpLog {
   std::optional<Appending> appending_;
   bool writing_ = false, applying_ = false, fetching_ = false, installing_ = false, stopped_ = false;
   bool disk_full_ = false;
+  bool reserve_needed_ = false;  // as the leader says
   Instant write_began_{};
   std::optional<Instant> last_transfer_;
   std::set<MasterId> reading_;  // followers for whom older entries are being read

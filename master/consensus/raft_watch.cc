@@ -41,7 +41,7 @@ void RaftDriver::measure(const raft::Message& message) {
 
 void RaftDriver::watch_progress() {
   followers_.observe();
-  followers_.note_full(raft_.self(), parts_.disk_watch.full());
+  followers_.note_fill(raft_.self(), disk_fill());
   if (!raft_.leads()) {
     if (raft_.told().at == Instant{}) return;
     if (!applied_) applied_.emplace(raft_.told().commit, now());
@@ -77,6 +77,17 @@ void RaftDriver::watch_disk() {
   PROBE("a leader with a slow disk gave the leadership away");
   log::warn("log_disk_slow", {{"ms", to_ms(took)}, {"then", "another master leads"}});
   transfer_leadership(heir);
+}
+
+DiskFill RaftDriver::disk_fill() const {
+  if (disk_full_ || parts_.disk_watch.full() || parts_.reserve.spent()) return DiskFill::full;
+  return parts_.disk_watch.nearly_full() ? DiskFill::nearly_full : DiskFill::enough;
+}
+
+// Without its reserve, a leader accepts only removals.
+void RaftDriver::watch_space() {
+  if (!leads() || !parts_.reserve.spent() || raft_.handing_over() || !followers_.others_suffice()) return;
+  if (!last_transfer_ || now() - *last_transfer_ >= kTransferInterval) transfer_leadership(followers_.best_heir());
 }
 
 void RaftDriver::watch_servers() {

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "bus/monitoring/directory_fault.h"
 #include "master/consensus/raft_driver.h"
 #include "master/consensus/state/group_members.h"
 #include "master/events/event_shipping.h"
@@ -92,6 +93,7 @@ Task<> RaftDriver::write(raft::Raft::Write write, std::vector<Batch> batches) {
     done = co_await parts_.votes.save(settings_.cluster, place).outcome();
     if (write_began_ >= stalled_) timing_.note_sync(now() - write_began_, now());
   }
+  if (done && write.keep) done = co_await parts_.log_end.retract(position_at(raft_.durable())).outcome();
   if (done && write.keep) done = co_await parts_.log.cut_after(*write.keep).outcome();
   for (Batch& batch : batches) {
     if (done) done = co_await write_batch(std::move(batch)).outcome();
@@ -104,7 +106,13 @@ Task<> RaftDriver::write(raft::Raft::Write write, std::vector<Batch> batches) {
     co_return;
   }
   raft_.written(now());
+  parts_.log_end.advance(position_at(raft_.durable()));
   turn();
+}
+
+LogEnd::Position RaftDriver::position_at(std::uint64_t index) const {
+  CHECK(index <= parts_.log.last_index(), "only written entries count as durable");
+  return {settings_.epoch, raft_.self(), parts_.votes.number(), raft_.log().term_at(index), index};
 }
 
 Task<> RaftDriver::write_batch(Batch batch) {
@@ -114,16 +122,28 @@ Task<> RaftDriver::write_batch(Batch batch) {
     if (!done && done.error().code != Code::no_space) co_await fail(Error(done.error()));
     disk_full_ = !done;
     if (done) co_return;
-    // The others may have these entries already, so they stay. Another master leads until there is space.
+    // The others may have these entries already, so they stay.
     PROBE("a member of a group had no space for its log");
     log::write_limited(log::Level::error, "log_disk_full", {{"why", done.error().text()}});
-    if (raft_.leads() && raft_.members().voters.size() > 1) {
-      raft_.step_down(now());
-      turn();
-    }
-    co_await executor().sleep(kFullPause);
+    co_await wait_for_space();
   }
   co_await fail(Code::shutting_down, "the master is stopping");
+}
+
+// The reserve is kept for as long as the group can do without this master, because other programs may take its space.
+Task<> RaftDriver::wait_for_space() {
+  if (raft_.leads() && followers_.others_suffice()) {
+    raft_.step_down(now());
+    turn();
+  }
+  co_await executor().sleep(kFullPause);
+  if (!raft_.leads() && !leader().empty()) {
+    // A new term cannot be written before these entries, and until then the leader hears nothing else from here.
+    const bus::ReportDirectoryFault fault{hex(raft_.self()), "its disk is full"};
+    co_await bus::report_directory_fault(parts_.endpoint, std::vector{leader()}, fault);
+  }
+  const bool needed = raft_.leads() ? !followers_.others_suffice() : raft_.leader().value == 0 || reserve_needed_;
+  if (needed) (void)co_await parts_.reserve.spend();
 }
 
 Task<std::uint64_t> RaftDriver::sync_to_log(const std::vector<std::string>* ops) {
@@ -175,10 +195,13 @@ Task<> RaftDriver::fetch(raft::Raft::Checkpoint wanted) {
     turn();
     co_return;
   }
+  CHECK(wanted.index > raft_.commit(), "a checkpoint replaces the log only if it has all committed entries");
   installing_ = true;  // nothing more is written
   while (writing_) co_await executor().sleep(1ms);
   GroupPlace place{raft_.self(), raft_.vote(), wanted.index};
-  Result<> noted = co_await parts_.votes.save(settings_.cluster, place).outcome();
+  const std::uint64_t committed = std::min(raft_.commit(), raft_.durable());
+  Result<> noted = co_await parts_.log_end.retract(position_at(committed)).outcome();
+  if (noted) noted = co_await parts_.votes.save(settings_.cluster, place).outcome();
   if (noted) noted = co_await parts_.checkpoints.keep_taken(wanted.index).outcome();
   if (!noted) {
     callbacks_.fatal(std::move(noted).error());

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/disk/small_file.h"
+
 namespace gfs::master {
 
 namespace {
@@ -10,19 +12,10 @@ constexpr std::uint64_t kTextFileMax = 1 << 20;
 
 }  // namespace
 
-Task<> replace_file(Disk& disk, std::string path, std::string text) {
-  const std::string temporary = path + ".tmp";
-  std::shared_ptr<File> file = co_await disk.open(temporary, Disk::Mode::write);
-  co_await file->truncate(0);
-  co_await file->write_durably(0, Bytes::of(std::move(text)));
-  co_await disk.rename(temporary, path);
-  co_await disk.sync_directory("");
-}
-
 Task<> save_lines(Disk& disk, std::string path, std::vector<std::string> lines) {
   std::string text;
   for (const std::string& line : lines) text += line + "\n";
-  co_await replace_file(disk, std::move(path), std::move(text));
+  co_await replace_small(disk, std::move(path), std::move(text));
 }
 
 Task<std::vector<std::string>> load_lines(Disk& disk, std::string path) {
@@ -38,6 +31,12 @@ Task<std::vector<std::string>> load_lines(Disk& disk, std::string path) {
     left.remove_prefix(std::min(end + 1, left.size()));
   }
   co_return lines;
+}
+
+Task<std::vector<std::string>> load_hints(Disk& disk, std::string path) {
+  Result<std::vector<std::string>> lines = co_await load_lines(disk, std::move(path)).outcome();
+  if (!lines && is_damage(lines.error())) lines.emplace();
+  co_return std::move(lines);
 }
 
 }  // namespace gfs::master

@@ -1,5 +1,7 @@
 #include "master/consensus/vote_file.h"
 
+#include "base/check.h"
+#include "base/disk/small_file.h"
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
@@ -71,14 +73,12 @@ Task<std::optional<GroupPlace>> VoteFile::load(ClusterId cluster, bool grouped) 
     co_return std::nullopt;
   }
   if (!newest) {
-    co_await fail(Code::corrupt,
-                  "{} is damaged: this master's vote is not known. Remove it from the group, empty the directory, and "
-                  "let it join again",
-                  kPath);
+    co_await fail(Code::corrupt, "{} is damaged: this master's vote is not known", kPath);
   }
   if (newest->cluster != cluster)
     co_await fail(Code::wrong_cluster, "{} belongs to cluster {}, not {}", kPath, newest->cluster, cluster);
   number_ = newest->number;
+  slot_ = encode(*newest);
   if (unsure) {
     log::warn("vote_unsure", {{"file", kPath}, {"then", "this master gives no vote in the next term"}});
     newest->place.vote = {newest->place.vote.term + 1, newest->place.self};
@@ -87,22 +87,47 @@ Task<std::optional<GroupPlace>> VoteFile::load(ClusterId cluster, bool grouped) 
 }
 
 Task<> VoteFile::remove() {
+  slot_.clear();
   file_.reset();
   co_await remove_if_there(disk_, kPath);
   co_await disk_.sync_directory("");
 }
 
 Task<> VoteFile::save(ClusterId cluster, GroupPlace place) {
+  const Semaphore::Held turn = co_await turn_.take(1);
+  CHECK(place.self.value != 0, "a member has an id");
+  std::string slot = encode({number_ + 1, cluster, place});
+  Result<> written = co_await write_slot(number_ + 1, slot).outcome();
+  if (!written && written.error().code == Code::io_error) written = co_await replace(number_ + 1, slot).outcome();
+  co_await std::move(written);
+  ++number_;
+  slot_ = std::move(slot);
+}
+
+Task<> VoteFile::repair() {
+  const Semaphore::Held turn = co_await turn_.take(1);
+  if (slot_.empty()) co_return;
+  const Result<Bytes> read = co_await read_small(disk_, kPath, 2 * kSlot, SmallRead::stored).outcome();
+  if (read ? read->view().contains(slot_) : !is_damage(read.error())) co_return;
+  co_await replace(number_, slot_);
+  log::warn("file_repaired", {{"file", kPath}, {"why", read ? "it lacks the latest vote" : read.error().text()}});
+}
+
+Task<> VoteFile::replace(std::uint64_t number, std::string slot) {
+  file_.reset();
+  slot.insert(number % 2 == 0 ? kSlot : 0, kSlot, '\0');
+  co_await replace_small(disk_, kPath, std::move(slot));
+}
+
+Task<> VoteFile::write_slot(std::uint64_t number, std::string slot) {
   const bool fresh = !file_;
   if (fresh) {
     file_ = co_await disk_.open(kPath, Disk::Mode::write);
     co_await file_->truncate(2 * kSlot);
   }
-  Bytes slot = Bytes::of(encode({number_ + 1, cluster, place}));
-  co_await file_->write((number_ + 1) % 2 * kSlot, std::move(slot));
+  co_await file_->write(number % 2 * kSlot, Bytes::of(std::move(slot)));
   co_await file_->sync();
   if (fresh) co_await disk_.sync_directory("");
-  ++number_;
 }
 
 }  // namespace gfs::master

@@ -3,7 +3,7 @@
 //   DATA/vote   two slots of 512 bytes, written alternately, so that a torn write leaves one intact
 //   slot        magic u64  format u32  number u64  cluster 16  self u64  term u64  vote u64  installing u64  crc u32
 //
-// A single master has no such file. Owned by Replica; one call at a time.
+// A single master has no such file. Owned by Replica; one call at a time, apart from repair().
 #pragma once
 
 #include <memory>
@@ -12,6 +12,7 @@
 
 #include "base/disk/disk.h"
 #include "base/id.h"
+#include "base/runtime/task_group.h"
 #include "master/consensus/raft/raft.h"
 
 namespace gfs::master {
@@ -35,11 +36,20 @@ class VoteFile {
   Task<> save(ClusterId cluster, GroupPlace place);
   // Removes the file, which makes this a single master again.
   Task<> remove();
+  // Writes a new file if the disk no longer has the latest vote.
+  Task<> repair();
+  // Rises with each save().
+  std::uint64_t number() const { return number_; }
 
  private:
+  Task<> write_slot(std::uint64_t number, std::string slot);
+  Task<> replace(std::uint64_t number, std::string slot);
+
   Disk& disk_;
   std::shared_ptr<File> file_;
   std::uint64_t number_ = 0;  // of the newest slot
+  std::string slot_;
+  Semaphore turn_{1};
 };
 
 }  // namespace gfs::master

@@ -325,22 +325,81 @@ Task<std::shared_ptr<const EventBlock>> EventLog::block_after(bus::EventPosition
   const Reading reading{reads_};
   PROBE("events were read from their file");
   const std::string path = path_of(slot->file);
-  Result<std::shared_ptr<File>> file = co_await disk_.open(path, Disk::Mode::read).outcome();
-  Result<Bytes> bytes = file ? co_await (*file)->read(slot->offset, slot->cost).outcome() : fail(std::move(file));
-  Result<EventBlock> block = bytes ? decode_event_block(*bytes) : fail(std::move(bytes));
+  Result<EventBlock> block = co_await read_block(slot, false).outcome();
   if (block) {
     auto read = std::make_shared<const EventBlock>(std::move(*block));
     read_last_ = read;
     co_return read;
   }
   // An unreadable block is dropped with everything before it.
-  if (oldest_ < slot->through) {
+  if (std::ranges::count(slots_, slot) > 0) {
     log::error("events_damaged", {{"file", path}, {"through", slot->through.text()}, {"why", block.error().text()}});
     const auto at = std::ranges::upper_bound(slots_, slot->from, {}, [](const auto& one) { return one->from; });
     drop_first(static_cast<std::size_t>(at - slots_.begin()));
   }
   co_return fail(Code::events_lapsed, "events after {} can no longer be read: the oldest are after {}", after.text(),
                  oldest_.text());
+}
+
+Task<EventBlock> EventLog::read_block(std::shared_ptr<Slot> slot, bool stored) {
+  const std::shared_ptr<File> file = co_await disk_.open(path_of(slot->file), Disk::Mode::read);
+  if (stored && slot->offset == kEventsHeaderSize) {
+    const Bytes header = co_await file->read_stored(0, kEventsHeaderSize);
+    co_await decode_events_header(header, cluster_);
+  }
+  const Bytes bytes =
+      co_await (stored ? file->read_stored(slot->offset, slot->cost) : file->read(slot->offset, slot->cost));
+  co_return co_await decode_event_block(bytes);
+}
+
+Task<std::uint64_t> EventLog::verify() {
+  const std::deque<std::shared_ptr<Slot>> slots = slots_;
+  for (const std::shared_ptr<Slot>& slot : slots) {
+    if (slot->file == 0) break;
+    const Instant began = executor_.now();
+    const Result<EventBlock> block = co_await read_block(slot, true).outcome();
+    if (!block && block.error().code != Code::overloaded && oldest_ < slot->through)
+      co_await fail(Code::corrupt, "{} is damaged: {}", path_of(slot->file), block.error().message);
+    co_await executor_.sleep(3 * (executor_.now() - began));
+  }
+  co_return bytes_;
+}
+
+Task<> EventLog::replace(Fill fill) {
+  constexpr std::uint64_t kNumbersLeft = 1 << 16;  // for the files that this log begins meanwhile
+  EventLog other(executor_, disk_, settings_);
+  other.cluster_ = cluster_;
+  other.file_number_ = file_number_ + kNumbersLeft;
+  Result<> filled = co_await fill(&other, last_).outcome();
+  const Semaphore::Held turn = co_await writes_.take(1);
+  // The events that have come meanwhile are here.
+  while (filled && (other.last_ < last_ || writing_ || other.writing_)) {
+    if (other.last_ >= last_) {
+      co_await executor_.sleep(1ms);
+    } else if (const auto block = co_await block_after(other.last_).outcome()) {
+      filled = other.take(**block, last_);
+    } else {
+      filled = fail(block.error());
+    }
+  }
+  if (!filled || other.last_ != last_) {
+    co_await other.stop();
+    for (const std::uint64_t number : other.files_) co_await remove_file(number);
+    co_await std::move(filled);
+    co_await fail(Code::unavailable, "a checkpoint of another master has come meanwhile");
+  }
+  oldest_ = other.oldest_;
+  slots_ = std::move(other.slots_);
+  bytes_ = other.bytes_;
+  memory_ = other.memory_;
+  unwritten_ = other.unwritten_;
+  files_.merge(other.files_);
+  file_number_ = other.file_number_;
+  file_.reset();
+  unsynced_ = std::move(other.unsynced_);
+  directory_unsynced_ = true;
+  read_last_.reset();
+  remove_unused();
 }
 
 void EventLog::trim(const MasterState& state) {

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -86,6 +87,15 @@ class EventLog {
   // `slowest`: the position of the slowest cursor, if there are any.
   void trim(std::optional<bus::EventPosition> slowest);
 
+  // Reads all blocks from the disk, and returns their size. Fails if a file is damaged.
+  Task<std::uint64_t> verify();
+  // Older events are missing, although there would be room for them.
+  bool may_lack_history() const { return oldest_.index > 0 && bytes_ + 2 * settings_.file < settings_.kept; }
+  // Replaces all events with those that `fill` adds to an empty log, up to the given position. A failure changes
+  // nothing. Only checkpoints that are written afterwards find these events at a start.
+  using Fill = std::function<Task<>(EventLog* empty, bus::EventPosition through)>;
+  Task<> replace(Fill fill);
+
   Task<> stop();
 
  private:
@@ -113,6 +123,7 @@ class EventLog {
   Task<> write_blocks();
   Task<> write_block(std::shared_ptr<Slot> slot);
   Task<> next_file();
+  Task<EventBlock> read_block(std::shared_ptr<Slot> slot, bool stored);
   void free_memory();
 
   // Set once.

@@ -42,4 +42,28 @@ Task<> fetch_events(bus::Endpoint& endpoint, bus::Peer from, EventLog& events, b
   co_await events.write();
 }
 
+Task<bool> refetch_events(bus::Endpoint& endpoint, std::vector<bus::Address> masters, EventLog& events,
+                          bus::EventPosition before) {
+  bus::Address source;
+  Result<> all_answered;
+  for (const bus::Address& master : masters) {
+    const bus::CallOptions options{kCallTime};
+    const auto first = co_await endpoint.call(bus::Peer::at(master), bus::FetchEvents{}, options).outcome();
+    if (!first) all_answered = fail(Code::unavailable, "{}", first.error().message);
+    const Result<EventBlock> block = decode_event_block(first ? first->payload : Bytes());
+    if (!block || block->from >= before) continue;
+    before = block->from;
+    source = master;
+  }
+  if (source.empty()) {
+    co_await std::move(all_answered);
+    co_return false;
+  }
+  const EventLog::Fill fill = [&](EventLog* empty, bus::EventPosition through) {
+    return fetch_events(endpoint, bus::Peer::at(source), *empty, through);
+  };
+  co_await events.replace(fill);
+  co_return true;
+}
+
 }  // namespace gfs::master

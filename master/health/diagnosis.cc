@@ -95,7 +95,9 @@ class HealthFindings {
   }
 
   void look_at(const HealthFacts::Master& one) {
-    if (one.votes && !one.answers) {
+    if (one.votes && !one.answers && !one.why_down.empty()) {
+      add(one, "GFS_MASTERS_AWAY", "cannot serve: " + one.why_down, {});
+    } else if (one.votes && !one.answers) {
       const auto others =
           std::ranges::count_if(facts_.masters, [](const auto& each) { return each.votes && each.answers; });
       add(one, "GFS_MASTERS_AWAY",
@@ -106,16 +108,25 @@ class HealthFindings {
       add(one, "GFS_MASTERS_LAGGING", "does not keep up with the log", "Check its disk, its network and its log.");
     }
     if (one.clock_ahead_ms) add(one, "GFS_CLOCKS_DIFFER", clock_error(*one.clock_ahead_ms), "Correct its clock.");
-    if (!one.leads) return;
-    add(one, "GFS_MASTER_DISK_FULL", "has a full disk and accepts only deletions", "Free some space on that disk.");
-    add(one, "GFS_MASTER_DISK_NEARLY_FULL", "has a nearly full disk", "Free some space on that disk.");
+    if (!one.damage.empty())
+      add(one, "GFS_DISKS_BAD", "is replacing a damaged file: " + one.damage, "If this lasts, replace its disk.");
+    const bool others_fill =
+        std::ranges::any_of(facts_.masters, [](const auto& each) { return each.full || each.nearly_full; });
+    const bool unexplained = one.leads && !others_fill;  // a single master
+    const std::string free_space = "Free some space on that disk.";
+    if (one.full || unexplained)
+      add(one, "GFS_MASTER_DISK_FULL", "has a full disk and accepts only deletions", free_space);
+    if (one.full || one.nearly_full || unexplained)
+      add(one, "GFS_MASTER_DISK_NEARLY_FULL", one.full ? "has a full disk" : "has a nearly full disk", free_space);
   }
 
   void look_at(const HealthFacts::Chunkserver& one) {
     const std::string why = fmt::format("`gfs-cli why server {}` shows the details.", one.machine);
     const std::string more_space = advice_on_space(facts_.status.space);
     if (one.state == "lost" && !one.maint)
-      add(one, "GFS_SERVERS_LOST", "has not answered for " + spoken_time(one.silence), {});
+      add(one, "GFS_SERVERS_LOST",
+          one.why_down.empty() ? "has not answered for " + spoken_time(one.silence) : "cannot serve: " + one.why_down,
+          {});
     if (one.unreachable) add(one, "GFS_SERVERS_UNREACHABLE", "cannot be reached by the other servers", why);
     if (one.maint) add(one, "GFS_SERVERS_MAINT", "is in maintenance", {});
     if (one.drain) {
@@ -209,6 +220,8 @@ HealthCause cause_of_outage(const std::string& machine, const MachineOutage& out
   const std::string who = outage.partial || server == nullptr ? fmt::format("the {} on {}", daemon, machine) : machine;
   const HealthFacts::Silence silence = server != nullptr ? server->silence : outage.master->silence;
   const std::string replace = fmt::format("If it will not return, run `gfs-cli machine replace {}`.", machine);
+  if (const std::string& why = server != nullptr ? server->why_down : outage.master->why_down; !why.empty())
+    return {fmt::format("the {} on {} cannot serve ({})", daemon, machine, why), "Check its disk. " + replace};
   if (server != nullptr && server->maint) return {who + " is down for maintenance"};
   if (server != nullptr && server->unreachable) {
     return {fmt::format("the other servers cannot reach the chunkserver on {}", machine),

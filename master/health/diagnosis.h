@@ -34,12 +34,15 @@ struct HealthFacts {
     bool stalled = false;                             // none of its disks answers
     std::optional<std::int64_t> clock_ahead_ms = {};  // only if it is far off
     std::vector<bus::DiskInfo> disks = {};
+    std::string why_down = {};  // as it has reported itself
   };
   struct Master {
     std::string machine, address;
     bool leads = false, votes = true, answers = true, keeps_up = true;
     Silence silence = {};
     std::optional<std::int64_t> clock_ahead_ms = {};
+    bool full = false, nearly_full = false;
+    std::string why_down = {}, damage = {};  // as it has reported itself
   };
   struct OverdueCursor {
     std::string name;

@@ -73,6 +73,7 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   const Server* server = from_.servers.find(info.server);
   if (server == nullptr) return facts;
   if (info.last_seen_ms >= 0) facts.silence = {std::chrono::milliseconds(info.last_seen_ms)};
+  facts.why_down = from_.faults.why_down(info.server.text(), facts.silence.time);
   facts.unreachable = from_.servers.unreachable(info.server, now);
   facts.full = facts.state == "up" && server->space.full();
   facts.nearly_full = facts.state == "up" && !facts.full && server->space.nearly_full();
@@ -84,14 +85,20 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
 
 HealthFacts::Master HealthService::facts_of(const std::string& machine, const bus::ListMasters::Master& info) const {
   const bool leads = info.role == "leader";
-  return {.machine = machine,
-          .address = info.address,
-          .leads = leads,
-          .votes = info.role != "learner",
-          .answers = leads || from_.group.followers().answers(info.id),
-          .keeps_up = leads || from_.group.followers().keeps_up(info.id),
-          .silence = info.heard_ms < 0 ? HealthFacts::Silence{executor_.now() - since_, false}
-                                       : HealthFacts::Silence{std::chrono::milliseconds(info.heard_ms)}};
+  HealthFacts::Master facts{.machine = machine,
+                            .address = info.address,
+                            .leads = leads,
+                            .votes = info.role != "learner",
+                            .answers = leads || from_.group.followers().answers(info.id),
+                            .keeps_up = leads || from_.group.followers().keeps_up(info.id),
+                            .silence = info.heard_ms < 0
+                                           ? HealthFacts::Silence{executor_.now() - since_, false}
+                                           : HealthFacts::Silence{std::chrono::milliseconds(info.heard_ms)}};
+  facts.full = from_.group.followers().fill_of(info.id) == DiskFill::full;
+  facts.nearly_full = from_.group.followers().fill_of(info.id) == DiskFill::nearly_full;
+  facts.why_down = from_.faults.why_down(hex(info.id), facts.silence.time);
+  facts.damage = from_.faults.damage_of(hex(info.id));
+  return facts;
 }
 
 }  // namespace gfs::master

@@ -24,6 +24,7 @@ class HealthService {
     AdminService& admin;
     MastersService& masters;
     GroupMonitor& groups;
+    const DirectoryFaults& faults;
     std::function<std::string()> page;  // the URL of this master's web page
   };
   // The cluster at one moment.

@@ -60,13 +60,16 @@ Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t di
   }
   if (guard_) co_await guard_();
   co_await may_write(op.body);
-  if (reserve_ != nullptr && reserve_->spent() && !frees_space(op.body))
+  if (((reserve_ != nullptr && reserve_->spent()) || group_is_short_()) && !frees_space(op.body))
     co_await fail(Code::no_space,
                   "the master's disk is full: until it has space again, only changes that free space are accepted");
   if (memory_ != nullptr) co_await memory_->check_growth(memory_growth(state_, op.body));
   // A larger record could be written, but not read back.
   if (text.size() > kRecordMax)
     co_await fail(Code::too_large, "a change of {} bytes: at most {} are possible", text.size(), kRecordMax);
+  // An entry that cannot be decoded would stop every follower, and every later start.
+  if (const Result<Op> read = decode_op(Bytes::borrowed(text.data(), text.size())); !read)
+    co_await fail(Code::invalid_argument, "this change could not be read back from the log: {}", read.error().message);
   if (closed_) co_await fail(Code::shutting_down, "the master is stopping");
   if (waiting_.size() >= kWaitingMax)
     co_await fail(Code::overloaded, "{} changes are already waiting for the log", waiting_.size());

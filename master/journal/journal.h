@@ -51,6 +51,8 @@ class Journal {
 
   // Space for the log when the disk is full. Before the first commit; outlives this.
   void use_reserve(LogReserve& reserve) { reserve_ = &reserve; }
+  // While this returns true, the other masters of the group depend on their reserves.
+  void watch_group_space(std::function<bool()> is_short) { group_is_short_ = std::move(is_short); }
   // Outlives this.
   void use_memory_guard(const MemoryGuard& memory) { memory_ = &memory; }
   // The name of the key behind a client's requests, for the log.
@@ -102,6 +104,7 @@ class Journal {
   MasterState& state_;
   std::function<void(Error)> fatal_;
   std::function<Result<>()> guard_;
+  std::function<bool()> group_is_short_ = [] { return false; };
   std::function<std::string(ClientId)> name_of_;
   std::function<void()> applied_;
   LogReserve* reserve_ = nullptr;

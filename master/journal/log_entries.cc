@@ -45,7 +45,9 @@ Task<LogEntries::Piece> LogEntries::read_after(std::uint64_t after, std::size_t 
                                                std::shared_ptr<EntryReader> reader) {
   const std::size_t most = std::min(bytes, kBytesMax);
   if (recent_.has(after + 1)) co_return recent_after(after, most);
-  co_return co_await older_after(after, most, std::move(reader));
+  Result<Piece> piece = co_await older_after(after, most, std::move(reader)).outcome();
+  if (!piece && piece.error().code != Code::overloaded) on_damage();
+  co_return std::move(piece);
 }
 
 LogEntries::Piece LogEntries::recent_after(std::uint64_t after, std::size_t bytes) const {

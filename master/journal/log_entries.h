@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -85,6 +86,9 @@ class LogEntries {
   Task<Bytes> entry(std::uint64_t index, std::shared_ptr<EntryReader> reader);
   // overloaded.
   Result<Reading> begin_reading();
+
+  // Called when a segment cannot be read.
+  std::function<void()> on_damage = [] {};
 
  private:
   Piece recent_after(std::uint64_t after, std::size_t bytes) const;

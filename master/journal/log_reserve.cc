@@ -15,7 +15,7 @@ const std::string kPath = "reserve";
 
 Task<> LogReserve::open() {
   if (size_ == 0) co_return;
-  spent_ = true;
+  const Semaphore::Held turn = co_await turn_.take(1);
   const bool there = co_await disk_.exists(kPath);
   if (there) {
     std::shared_ptr<File> file = co_await disk_.open(kPath, Disk::Mode::read);
@@ -26,30 +26,35 @@ Task<> LogReserve::open() {
     }
     co_await disk_.remove(kPath);  // another size, or unfinished
   }
-  co_await restore();
+  spent_ = !co_await make_if_possible();
 }
 
 Task<bool> LogReserve::spend() {
+  const Semaphore::Held turn = co_await turn_.take(1);
   if (size_ == 0 || spent_) co_return false;
   spent_ = true;
-  co_await disk_.remove(kPath);
+  co_await remove_if_there(disk_, kPath);
   log::error("log_reserve_spent", {{"bytes", size_}});
   co_return true;
 }
 
 Task<> LogReserve::restore() {
-  if (!spent_) co_return;
+  const Semaphore::Held turn = co_await turn_.take(1);
+  if (spent_) spent_ = !co_await make_if_possible();
+}
+
+Task<bool> LogReserve::make_if_possible() {
   const Disk::Space space = co_await disk_.space();
-  if (space.available < 2 * size_) co_return;
+  if (space.available < 2 * size_) co_return false;
   Result<> made = co_await make().outcome();
   if (made) {
-    spent_ = false;
     log::info("log_reserve_kept", {{"bytes", size_}});
-    co_return;
+    co_return true;
   }
   // Other files took the space meanwhile: the unfinished reserve must not take more of it.
-  co_await disk_.remove(kPath);
+  co_await remove_if_there(disk_, kPath);
   if (made.error().code != Code::no_space) co_await std::move(made);
+  co_return false;
 }
 
 Task<> LogReserve::make() {

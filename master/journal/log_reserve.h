@@ -3,13 +3,14 @@
 //
 //   DATA/reserve   zeros
 //
-// Owned by Master; one call at a time; lives on its loop.
+// Owned by Master; lives on its loop.
 #pragma once
 
 #include <cstdint>
 
 #include "base/disk/disk.h"
 #include "base/runtime/task.h"
+#include "base/runtime/task_group.h"
 
 namespace gfs::master {
 
@@ -19,7 +20,7 @@ class LogReserve {
   LogReserve(Disk& disk, std::uint64_t size) : disk_(disk), size_(size) {}
 
   // Makes the file if it is missing and the disk has space; else it counts as spent. io_error and the like, but not
-  // no_space.
+  // no_space. May be repeated.
   Task<> open();
   // Removes the file: its space is free for the log. False: it was removed before, or there is none.
   Task<bool> spend();
@@ -29,10 +30,12 @@ class LogReserve {
 
  private:
   Task<> make();
+  Task<bool> make_if_possible();
 
   Disk& disk_;
   const std::uint64_t size_;
   bool spent_ = false;
+  Semaphore turn_{1};
 };
 
 }  // namespace gfs::master

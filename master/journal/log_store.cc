@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -213,6 +214,7 @@ Task<> LogStore::remove_padding() {
 }
 
 Task<> LogStore::create_segment(std::uint64_t first) {
+  CHECK(first > last_index_, "a new segment replaces none that has entries");
   if (!MUTANT("log_padding_stays")) co_await remove_padding();
   SegmentHeader header{cluster_, epoch_, first, random_.next(), 0};
   std::string text = encode_segment_header(header);
@@ -226,12 +228,13 @@ Task<> LogStore::create_segment(std::uint64_t first) {
   header_ = header;
   before_ = header.crc;
   end_ = size;
+  ending_ = false;
   padding_.note_cut();
   if (segments_.empty() || segments_.back() != first) segments_.push_back(first);
 }
 
 Task<std::uint64_t> LogStore::append(const std::vector<std::string>* ops) {
-  if (end_ >= settings_.segment_max && end_ > kSegmentHeaderSize) {
+  if ((end_ >= settings_.segment_max || ending_) && end_ > kSegmentHeaderSize) {
     Result<> rotated = co_await create_segment(last_index_ + 1).outcome();
     if (!rotated && (rotated.error().code == Code::no_space || rotated.error().code == Code::overloaded)) {
       // open() knows how to handle an unfinished segment without records, and the next attempt begins it again.
@@ -257,7 +260,8 @@ Task<> LogStore::begin_epoch(std::uint64_t epoch) {
 
 Task<> LogStore::mark() {
   if (synced_ == 0 || end_ == kSegmentHeaderSize) co_return;
-  if (end_ >= settings_.segment_max) co_return;  // the next segment may have been begun already, at this index
+  if (end_ >= settings_.segment_max || ending_)
+    co_return;  // the next segment may have been begun already, at this index
   const std::vector<std::string> nothing{std::string()};
   co_await write(&nothing);
 }
@@ -312,6 +316,7 @@ Task<> LogStore::remove_segments_after(std::uint64_t index) {
 
 Task<> LogStore::cut_after(std::uint64_t index) {
   if (index >= last_index_) co_return;
+  CHECK(index + 1 >= first_index(), "the log is not cut before its beginning");
   PROBE("a master cut entries off its log that were never committed");
   co_await remove_segments_after(index + 1);
   co_await reopen_at(index);

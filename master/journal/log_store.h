@@ -64,6 +64,9 @@ class LogStore final : public OpLog {
   Task<> mark() override;
   // Cuts off the zeros after the last record, durably.
   Task<> remove_padding();
+  // The next append() begins a new segment.
+  void end_segment() { ending_ = true; }
+  bool is_ending_segment() const { return ending_; }
   // Later entries are of this term. It never falls, except after cut_after().
   void set_term(std::uint64_t term) { term_ = term; }
   // In a group: entries up to here are committed. Later records say so.
@@ -137,7 +140,8 @@ class LogStore final : public OpLog {
   std::optional<std::uint64_t> open_after_;  // nothing: all that is durable is committed
   std::uint64_t bytes_ = 0;
   std::uint64_t must_reach_ = 0;
-  std::uint64_t joined_epoch_ = 0;       // 0: any
+  std::uint64_t joined_epoch_ = 0;  // 0: any
+  bool ending_ = false;
   bool broken_ = false;                  // the directory could not be synced
   std::vector<std::uint64_t> segments_;  // the first index of each, in order
   std::shared_ptr<File> file_;           // the last segment

@@ -14,11 +14,12 @@ constexpr std::size_t kNoBound = std::numeric_limits<std::size_t>::max();
 
 }  // namespace
 
-Task<SegmentCursor> SegmentCursor::open(Disk& disk, LogStore::Segment segment, ClusterId cluster) {
+Task<SegmentCursor> SegmentCursor::open(Disk& disk, LogStore::Segment segment, ClusterId cluster, bool stored) {
   SegmentCursor cursor;
+  cursor.stored_ = stored;
   cursor.path_ = std::move(segment.path);
   cursor.file_ = co_await disk.open(cursor.path_, Disk::Mode::read);
-  Bytes head = co_await cursor.file_->read(0, kSegmentHeaderSize);
+  Bytes head = co_await cursor.read_file(kSegmentHeaderSize);
   Result<SegmentHeader> header = decode_segment_header(head);
   if (!header) co_await fail(Code::corrupt, "{}: {}", cursor.path_, header.error().message);
   if (header->first != segment.first || header->cluster != cluster) {
@@ -34,7 +35,7 @@ Task<SegmentCursor> SegmentCursor::open(Disk& disk, LogStore::Segment segment, C
 }
 
 Task<std::vector<Bytes>> SegmentCursor::read(Bounds bounds) {
-  Bytes piece = co_await file_->read(offset_, kReadAtOnce);
+  Bytes piece = co_await read_file(kReadAtOnce);
   std::vector<Bytes> ops;
   std::size_t at = 0, bytes = 0;
   while (next_ <= bounds.through && ops.size() < bounds.count) {

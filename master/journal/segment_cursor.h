@@ -25,10 +25,12 @@ class SegmentCursor {
   };
 
   // Opens the segment at its first entry. not_found: it was removed; corrupt.
-  static Task<SegmentCursor> open(Disk& disk, LogStore::Segment segment, ClusterId cluster);
+  // `stored`: all reads bypass the page cache.
+  static Task<SegmentCursor> open(Disk& disk, LogStore::Segment segment, ClusterId cluster, bool stored = false);
 
   std::uint64_t first() const { return first_; }  // of the segment
   std::uint64_t next() const { return next_; }
+  std::uint64_t offset() const { return offset_; }
   std::uint64_t epoch() const { return epoch_; }  // of the segment
   // The next entries, at least one. corrupt, with file, offset and index.
   Task<std::vector<Bytes>> read(Bounds bounds);
@@ -36,6 +38,11 @@ class SegmentCursor {
   Task<> skip_to(std::uint64_t index, Executor& executor);
 
  private:
+  Future<Bytes> read_file(std::size_t size) {
+    return stored_ ? file_->read_stored(offset_, size) : file_->read(offset_, size);
+  }
+
+  bool stored_ = false;
   std::string path_;
   std::shared_ptr<File> file_;
   std::uint64_t first_ = 0;

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -32,11 +33,19 @@ class ActiveVersions {
   void note(ChunkHandle handle, const Active& active) {
     active_[handle] = active;
     unsettled_.erase(handle);
+    if (!has_lagging_member(handle, active.version)) lagging_.erase(handle);
   }
   // The version must be activated without waiting for a writer (replica_comparison.h).
   void note_unsettled(ChunkHandle handle) { unsettled_.insert(handle); }
   bool is_unsettled(ChunkHandle handle, const Chunk& chunk) const {
-    return unsettled_.contains(handle) && !is_led(handle, chunk);
+    return (unsettled_.contains(handle) && !is_led(handle, chunk)) ||
+           has_lagging_member(handle, chunk.configuration.version);
+  }
+  // A member has returned without some mutations of this version. Only the next version resyncs it.
+  void note_lagging_member(ChunkHandle handle, Version version) { lagging_[handle] = version; }
+  bool has_lagging_member(ChunkHandle handle, Version version) const {
+    const auto found = lagging_.find(handle);
+    return found != lagging_.end() && found->second == version;
   }
   void forget(ChunkHandle handle) { active_.erase(handle); }
   void forget_up_to(ChunkHandle handle, Version version) {
@@ -71,11 +80,12 @@ class ActiveVersions {
     return primary != nullptr && primary->registered() && primary->session != active->session;
   }
 
-  std::size_t size() const { return active_.size() + unsettled_.size(); }
+  std::size_t size() const { return active_.size() + unsettled_.size() + lagging_.size(); }
   // Drops the records of chunks that no longer exist, in steps as SortedMap::erase_some().
   std::optional<ChunkHandle> forget_some(ChunkHandle from, std::size_t rows,
                                          const std::function<bool(ChunkHandle)>& gone) {
     if (from.value == 0) std::erase_if(unsettled_, gone);
+    if (from.value == 0) std::erase_if(lagging_, [&](const auto& one) { return gone(one.first); });
     return active_.erase_some(from, rows, [&](const auto& one) { return gone(one.first); });
   }
 
@@ -92,6 +102,7 @@ class ActiveVersions {
   // State.
   SortedMap<ChunkHandle, Active> active_;
   std::set<ChunkHandle> unsettled_;
+  std::map<ChunkHandle, Version> lagging_;
 };
 
 }  // namespace gfs::master

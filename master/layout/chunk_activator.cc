@@ -123,6 +123,7 @@ Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
     }
     const Inode* inode = state_.names().inode(chunk.inode);
     if (inode != nullptr && inode->ack != chunk.configuration.ack) situation.renew = true;
+    if (active_.has_lagging_member(handle, chunk.configuration.version)) situation.renew = true;
     const bool changed = co_await reconfigurer_.change(handle, chunk, std::move(situation));
     if (changed) continue;
     const Version version = chunk.configuration.version;

@@ -140,6 +140,13 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
         if (health_.counts(server, handle, configuration)) servers_.note_in_doubt(server, handle);
       }
       co_return;
+    case Code::refused:  // the members contradict each other. Where all are damaged, none is dropped
+      for (const ServerId server : configuration.members) {
+        const Server* present = servers_.find(server);
+        if (present == nullptr || !health_.counts(server, handle, configuration)) continue;
+        servers_.damage({.server = server, .session = present->session, .handle = handle});
+      }
+      break;
     case Code::not_found:
       servers_.note_missing(configuration.primary, handle);
       health_.note_failure(configuration.primary, handle, false);

@@ -61,6 +61,9 @@ bus::Configure PrimaryOrders::order_for(ChunkHandle handle, const Chunk& chunk) 
   order.ack = configuration.ack;
   order.index = chunk.index;
   const Inode* file = state_.names().inode(chunk.inode);
+  // After a restore, the size may be from before a truncation.
+  const bool size_is_current = state_.epoch() == 1 || state_.epoch_confirmed();
+  if (file != nullptr && size_is_current) order.synced = state_.synced_length(*file, chunk);
   if (file == nullptr || !file->appends) return order;  // only files that take appends have sealed chunks
   order.before = state_.chunks().sealed_before(chunk.inode, chunk.index);
   const std::optional<Chunk> before = state_.chunks().find(order.before);

@@ -44,25 +44,26 @@ Result<Identity> decode_identity(const Bytes& bytes) {
   return identity;
 }
 
+namespace {
+
+Result<std::uint64_t> rank_of_identity(const Bytes& bytes) {
+  const auto read = decode_identity(bytes);
+  if (!read) return fail(read.error());
+  return 2 * read->epoch + (read->grouped ? 1 : 0);
+}
+
+}  // namespace
+
+const DuplicatedFile kIdentityFile{"identity", kSize, rank_of_identity};
+
 Task<Identity> load_identity(Disk& disk) {
-  bool exists = co_await disk.exists(kPath);
-  if (!exists)
+  const Bytes bytes = co_await kIdentityFile.load(disk);
+  if (bytes.empty())
     co_await fail(Code::not_formatted, "the directory has no {} file: it was never formatted as a master's", kPath);
-  std::shared_ptr<File> file = co_await disk.open(kPath, Disk::Mode::read);
-  Bytes bytes = co_await file->read(0, kSize + 1);
   co_return co_await decode_identity(bytes);
 }
 
-Task<> save_identity(Disk& disk, Identity identity) {
-  std::shared_ptr<File> file = co_await disk.open(kTemporaryPath, Disk::Mode::write);
-  Bytes bytes = Bytes::of(encode_identity(identity));
-  co_await file->truncate(0);
-  co_await file->write(0, std::move(bytes));
-  co_await file->sync();
-  file.reset();
-  co_await disk.rename(kTemporaryPath, kPath);
-  co_await disk.sync_directory("");
-}
+Task<> save_identity(Disk& disk, Identity identity) { return kIdentityFile.save(disk, encode_identity(identity)); }
 
 bool is_allowed_in_new_directory(std::string_view name) {
   return name == "LOCK" || name == "lost+found" || name == kTemporaryPath || name == "log" || name == "vote" ||
@@ -71,7 +72,7 @@ bool is_allowed_in_new_directory(std::string_view name) {
 }
 
 Task<> check_empty(Disk& disk) {
-  const bool formatted = co_await disk.exists(kPath);
+  const bool formatted = co_await kIdentityFile.exists(disk);
   if (formatted)
     co_await fail(Code::refused,
                   "the directory is formatted already; start without --format and --restore, or choose an empty one");

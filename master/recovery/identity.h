@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/disk/disk.h"
+#include "base/disk/duplicated_file.h"
 #include "base/id.h"
 
 namespace gfs::master {
@@ -16,6 +17,8 @@ struct Identity {
   std::uint64_t epoch = 1;
   bool grouped = false;  // it is that of a member of a group, which may lack committed entries
 };
+
+extern const DuplicatedFile kIdentityFile;
 
 // not_formatted, corrupt, wrong_version.
 Task<Identity> load_identity(Disk& disk);

@@ -2,8 +2,10 @@
 //
 // Members that have the same version and serial have applied the same mutations. The servers answer from memory, so an
 // unchanged chunk costs no log entry and no disk read. A chunk is *unsettled* if its members differ, if
-// it is longer than its file, or if readers of its appends need a primary. A chunk with a working primary is skipped,
-// because that primary reports members that fall behind.
+// it is longer than its file, or if readers of its appends need a primary. A working primary settles its chunk itself.
+//
+// A disk may also have forgotten synced writes. So a returning server waits for this comparison before it serves, and
+// withholds each replica that is behind a reachable member until it has caught up (chunkserver/replica/return_gate.h).
 //
 // Owned by RepairLoop; lives on its loop.
 #pragma once
@@ -32,7 +34,11 @@ class ReplicaComparison {
 
  private:
   using Batch = std::vector<std::pair<ChunkHandle, Chunk>>;
-  using Position = std::optional<bus::ReadPositions::Position>;  // nothing: the member is too old to answer
+  struct Position : bus::ReadPositions::Position {
+    ServerId server;
+    bool known = false;  // false: the member is too old to answer
+  };
+  using Orders = std::map<ServerId, bus::ReadPositions>;
   using Positions = std::map<ChunkHandle, std::vector<Position>>;
 
   // The servers that were lost, or have reported in a new session, since the last call.
@@ -40,6 +46,9 @@ class ReplicaComparison {
   Task<> compare_chunks_of(std::set<ServerId> changed);
   Task<> compare(Batch batch);
   Task<> ask_server(ServerId server, std::vector<ChunkHandle> handles, Positions* positions);
+  Task<bus::ReadPositions::Reply> call(ServerId server, bus::ReadPositions ask);
+  Task<> send(Orders orders);
+  void withhold_lagging(ChunkHandle handle, const Chunk& chunk, std::span<const Position> held, Orders& orders);
   bool is_settled(ChunkHandle handle, const Chunk& chunk, std::span<const Position> held) const;
   Instant now() const { return endpoint_.executor().now(); }
 

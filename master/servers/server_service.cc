@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "bus/address.h"
+#include "bus/embedded_address.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/messages/client/master.h"
@@ -227,6 +228,7 @@ Task<bus::RegisterServer::Reply> ServerService::enroll(bus::RegisterServer ask, 
   reply.lease_ms = static_cast<std::uint64_t>(to_ms(settings_.lease));
   reply.heartbeat_ms = static_cast<std::uint64_t>(to_ms(settings_.heartbeat));
   reply.report_page = kReportPage;
+  reply.compares = state_.servers().size() > 1 && !bus::is_embedded(ask.control);
   fill_position(reply);
   co_return reply;
 }
@@ -245,6 +247,7 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
   fill_position(reply);
   reply.host = host_;
   reply.level = state_.level();
+  reply.compares = true;
   if (masters_) reply.masters = masters_();
   if (reply.known && ask.leaving) log::info("server_left", {{"server", ask.server}});
   co_return reply;

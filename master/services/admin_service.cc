@@ -182,12 +182,16 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (group_stalled_ && group_stalled_()) reply.codes.emplace_back("GFS_GROUP_STALLED");
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
   if (schedule_fails_ && schedule_fails_()) reply.codes.emplace_back("GFS_SNAPSHOTS_FAILING");
-  if (reserve_.spent()) reply.codes.emplace_back("GFS_MASTER_DISK_FULL");
+  const bool disk_full = reserve_.spent() || (group_ != nullptr && group_->followers().short_of_space());
+  if (disk_full) reply.codes.emplace_back("GFS_MASTER_DISK_FULL");
   if (memory_ != nullptr && memory_->is_nearly_full())
     reply.codes.emplace_back(memory_->is_full() ? "GFS_MASTER_MEMORY_FULL" : "GFS_MASTER_MEMORY_LOW");
   const bool second = !servers_.other_master().empty();
   if (second) reply.codes.emplace_back("GFS_OTHER_MASTER");
-  if (!reserve_.spent() && disk_ != nullptr && disk_->nearly_full())
+  const auto fills_up = [this](const bus::MasterInfo& one) {
+    return group_ != nullptr && group_->followers().fill_of(one.id) != DiskFill::enough;
+  };
+  if (!disk_full && ((disk_ != nullptr && disk_->nearly_full()) || std::ranges::any_of(state_.masters(), fills_up)))
     reply.codes.emplace_back("GFS_MASTER_DISK_NEARLY_FULL");
   const ClusterSpace space = this->space();
   if (space.no_chunk_fits) reply.codes.emplace_back("GFS_CLUSTER_FULL");
@@ -214,7 +218,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   reply.may_go_back = !state_.has_level(kLevel);
   if (state_.keys().open()) reply.codes.emplace_back("GFS_KEYS_NOT_REQUIRED");
   if (state_.directives().repair().balance == 0) reply.codes.emplace_back("GFS_BALANCE_STOPPED");
-  if (bad_disk) reply.codes.emplace_back("GFS_DISKS_BAD");
+  if (bad_disk || (faults_ != nullptr && faults_->any_damage())) reply.codes.emplace_back("GFS_DISKS_BAD");
   if (slow_disk) reply.codes.emplace_back("GFS_DISKS_SLOW");
   if (state_.directives().repair().paused == 1) reply.codes.emplace_back("GFS_REPAIR_PAUSED");
   if (repair_.held_back()) reply.codes.emplace_back("GFS_REPAIR_HELD_BACK");

@@ -20,6 +20,7 @@
 #include "master/repair/repair_loop.h"
 #include "master/repair/space_census.h"
 #include "master/servers/cluster_space.h"
+#include "master/servers/directory_faults.h"
 
 namespace gfs::master {
 
@@ -55,6 +56,7 @@ class AdminService {
   void show_group(const RaftDriver& group) { group_ = &group; }
   // Outlives this.
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
+  void watch_directories(const DirectoryFaults& faults) { faults_ = &faults; }
   void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
   void watch_packs(const PackCompactor& compactor) { compactor_ = &compactor; }
   void advance_space_census(Instant now) { space_census_.advance(now); }
@@ -93,6 +95,7 @@ class AdminService {
   const LogReserve& reserve_;
   const RepairLoop& repair_;
   const Settings settings_;
+  const DirectoryFaults* faults_ = nullptr;
   const DiskWatch* disk_ = nullptr;
   const MemoryGuard* memory_ = nullptr;
   const PackCompactor* compactor_ = nullptr;

@@ -77,6 +77,11 @@ Task<bus::FetchCheckpoint::Reply> ShippingService::fetch(bus::FetchCheckpoint as
   reply.epoch = settings_.epoch;
   reply.index = ask.index != 0 ? ask.index : checkpointer_.last().index;
   if (reply.index == 0) co_return reply;
+  if (ask.offset == 0) {
+    const Result<std::uint64_t> intact = co_await checkpoints_.check(reply.index).outcome();
+    if (!intact && intact.error().code != Code::not_found)
+      co_await fail(Code::unavailable, "{}", intact.error().message);
+  }
   LogEntries::Reading reading = co_await entries_.begin_reading();
   Result<std::shared_ptr<File>> file = co_await checkpoints_.file(reply.index).outcome();
   if (!file && file.error().code == Code::not_found)

@@ -25,6 +25,7 @@
 #include "bus/messages/client/tree.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
+#include "bus/messages/cluster/directory_fault.h"
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/gossip.h"
 #include "bus/messages/cluster/link_test.h"
@@ -521,6 +522,7 @@ void each_example_message(Visit&& visit) {
   visit("group.remove", RemoveGroup{inode, "workers"});
   visit("server.probe_address.reply", ProbeAddress::Reply{server});
   visit("envelope.order", Envelope{.cluster = cluster, .role = kChunkserver, .kind = "replica.apply", .to = server});
+  visit("master.directory_fault", ReportDirectoryFault{"00000000000000a1", "vote is missing", true, true});
   visit("server.check_new", CheckNewServer{"tcp://127.0.0.1:7510"});
   visit("server.log_seen", AskLogSeen{"gfs-master 0.1.0", "tcp://127.0.0.1:7500"});
   visit("server.log_seen.reply", AskLogSeen::Reply{server, seen, "tcp://127.0.0.1:7500"});
@@ -543,6 +545,8 @@ void each_example_message(Visit&& visit) {
   visit("master.set_attributes", SetAttributes{"/a/b", attributes});
   visit("master.list_tree", ListTree{"/a", "b/c", 10});
   visit("master.list_tree.reply", ListTree::Reply{{ListTree::Entry{file, true}}, "b/c"});
+  visit("master.list_at_risk", ListAtRisk{"/a", true, "b/c", 2, 10});
+  visit("master.list_at_risk.reply", ListAtRisk::Reply{{ListAtRisk::Entry{file, 1, 4095, 1}}, "b/c", 2});
   visit("master.list_usage", ListUsage{"/a", "b/c", 10});
   visit("master.list_usage.reply",
         ListUsage::Reply{ListUsage::Directory{"", 3, 2, 5000}, {ListUsage::Directory{"b", 2, 1, 4000}}, "b/c"});

@@ -188,6 +188,23 @@ TEST_F(LostChunks, ChunkShortenedByADamagedJournal) {
   expect_lost(0);
 }
 
+TEST_F(LostChunks, EndThatOnlyADamagedJournalHad) {
+  start(1);
+  write_range(0, 1000);
+  restart_with([](int, SimPlatter::Image&) {});
+  write_range(1000, 10);
+  world.run_for(3s);
+  const std::string data = chunkserver::data_path(handle(0));
+  cluster->power_cut_chunkserver(0);
+  cluster->disk(0).set_content(data, std::string(1000, 'x'));
+  for (const std::string& path : cluster->disk(0).files()) {
+    if (path.starts_with("journal/")) cluster->disk(0).lose_file(path);
+  }
+  cluster->start_chunkserver(0);
+  world.run_for(1min);
+  expect_lost(0);
+}
+
 TEST_F(LostChunks, MissingPackNamesItsFilesAndTheirSnapshots) {
   start(1);
   pack({"/f", "/g"});

@@ -1,6 +1,5 @@
 // A chunkserver's disk is restored from an older image. Later writes are read from the other servers, and the old
 // replicas are resynced. A normal restart needs no resync.
-#include "base/mutant.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -159,18 +158,19 @@ TEST_F(OlderDisk, AWholeSiteThatWasPutBackGoesOn) {
   EXPECT_EQ(get("/f").value_or(""), "old old old");
 }
 
-#ifdef GFS_MUTANTS
-TEST_F(OlderDisk, TrustInAnOlderDiskIsNoticed) {
-  const ScopedMutant bug("trust_older_disk");
+// No comparison of positions can reveal it then.
+TEST_F(OlderDisk, IsInDoubtWhileTheOtherServersAreDown) {
   start(3);
   ASSERT_TRUE(put("/f", "old old old"));
   const SimPlatter::Image image = cluster->disk(kVictim).image();
   restart(kVictim);
   change(4, "new");
+  for (const int other : {0, 2}) cluster->kill_chunkserver(other);
   put_back(image);
-  EXPECT_TRUE(gives_old_bytes("old new old"));
+  world.run_for(20s);
+  const auto members = world.run(filesystem->chunks("/f"), 60s).value().at(0).members;
+  EXPECT_EQ(std::ranges::count(members, "suspect", &bus::ListChunks::Holder::state), 1);
 }
-#endif
 
 }  // namespace
 }  // namespace gfs::sim

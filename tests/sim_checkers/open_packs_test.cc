@@ -201,27 +201,34 @@ TEST_F(OpenPacksTest, AnAcknowledgedFileSurvivesAPowerFailure) {
 
 TEST_F(OpenPacksTest, FilesAreReadableWhileTheirPackIsInDoubt) {
   start(3);
-  ASSERT_TRUE(store("/a"));
-  ASSERT_TRUE(store("/b"));
-  const bus::ListChunks::Chunk pack = chunk_of("/a");
-  const std::string primary = std::ranges::find(pack.members, pack.primary, &bus::ListChunks::Holder::server)->address;
-  lost = "replica.sync";
-  watch_requests();
-  TaskGroup writer;
-  writer.spawn(store_in(*filesystem, "/interrupted", "never synced"));
-  world.run_for(200ms);
-  writer.cancel();
-  lost.clear();
-  cluster->power_cut_master();
-  for (int server = 0; server < 3; ++server) cluster->power_cut_chunkserver(server);
-  cluster->start_master();
-  // The primary has synced, so only its replica may be free of doubt. It stays off.
-  for (int server = 0; server < 3; ++server) {
-    if (!primary.contains(host(server))) cluster->start_chunkserver(server);
+  // The doubt depends on which unsynced records the power cut takes.
+  for (int attempt = 0;; ++attempt) {
+    ASSERT_LT(attempt, 40);
+    ASSERT_TRUE(store("/a"));
+    ASSERT_TRUE(store("/b"));
+    const bus::ListChunks::Chunk pack = chunk_of("/a");
+    const std::string primary =
+        std::ranges::find(pack.members, pack.primary, &bus::ListChunks::Holder::server)->address;
+    lost = "replica.sync";
+    watch_requests();
+    TaskGroup writer;
+    writer.spawn(store_in(*filesystem, "/interrupted", "never synced"));
+    world.run_for(200ms);
+    writer.cancel();
+    lost.clear();
+    cluster->power_cut_master();
+    for (int server = 0; server < 3; ++server) cluster->power_cut_chunkserver(server);
+    cluster->start_master();
+    // The primary has synced, so only its replica may be free of doubt. It stays off.
+    for (int server = 0; server < 3; ++server) {
+      if (!primary.contains(host(server))) cluster->start_chunkserver(server);
+    }
+    world.run_for(15s);
+    const auto in_doubt = [](const bus::ListChunks::Holder& member) { return member.state == "suspect"; };
+    if (std::ranges::any_of(chunk_of("/a").members, in_doubt)) break;
+    for (int server = 0; server < 3; ++server) cluster->start_chunkserver(server);
+    world.run_for(15s);
   }
-  world.run_for(15s);
-  const auto in_doubt = [](const bus::ListChunks::Holder& member) { return member.state == "suspect"; };
-  ASSERT_TRUE(std::ranges::any_of(chunk_of("/a").members, in_doubt));
   expect_intact({"/a", "/b"});
   ASSERT_TRUE(store("/c"));
   expect_intact({"/c"});

@@ -19,7 +19,8 @@ class Mutants(unittest.TestCase):
         self.assertIn("skip_log_sync", mutants)
         tests = (ROOT / "tests/sim/mutants.cc").read_text()
         tests += "".join(text for text in sources("tests") if "ScopedMutant" in text)
-        self.assertEqual(mutants - set(re.findall(r'"(\w+)"', tests)), set())
+        rare = set(re.findall(r"^\w+", (ROOT / "tests/rare_mutants.txt").read_text(), re.M))
+        self.assertEqual(mutants - rare - set(re.findall(r'"(\w+)"', tests)), set())
 
 
 if __name__ == "__main__":

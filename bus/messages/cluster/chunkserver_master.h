@@ -43,7 +43,9 @@ struct RegisterServer {
     // doubt, and registers again.
     std::vector<DiskId> restored;
     std::vector<DiskId> confirmed;  // the master remembers the present generation of these disks
-    GFS_FIELDS(cluster, lease_ms, heartbeat_ms, report_page, term, index, now_ms, epoch, check, restored, confirmed);
+    bool compares = false;          // the master will send ReadPositions::compared for this session
+    GFS_FIELDS(cluster, lease_ms, heartbeat_ms, report_page, term, index, now_ms, epoch, check, restored, confirmed,
+               compares);
   };
   ServerId server;
   SessionId session;          // of this process
@@ -74,7 +76,8 @@ struct Heartbeat {
     std::string host = {};                  // as in Hello::Reply
     std::vector<std::string> masters = {};  // as in Hello::Reply: the group may have grown
     std::uint32_t level = 0;                // of the log, which `upgrade finalize` raises; 0: an older master
-    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level);
+    bool compares = false;                  // as in RegisterServer::Reply; the leader may have changed
+    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level, compares);
   };
   // How fast a member (or the sender itself) carries out the orders of the sender as primary: the median of the last
   // times.
@@ -323,15 +326,26 @@ struct ReadPositions {
     Version version;  // 0: the chunk is not held
     Serial serial;
     std::uint64_t length = 0;
-    GFS_FIELDS(version, serial, length);
+    bool returned = false;  // the replica has not changed since its disk was opened
+    bool withheld = false;  // it is behind the position that it was told to reach
+    GFS_FIELDS(version, serial, length, returned, withheld);
     bool operator==(const Position&) const = default;
+  };
+  // The position that a replica must reach before it serves clients.
+  struct Required {
+    ChunkHandle handle;
+    Version version;
+    Serial serial;
+    GFS_FIELDS(handle, version, serial);
   };
   struct Reply {
     std::vector<Position> positions;  // in the order of `handles`
     GFS_FIELDS(positions);
   };
   std::vector<ChunkHandle> handles;
-  GFS_FIELDS(handles);
+  std::vector<Required> required = {};  // at most kHandlesMax
+  SessionId compared = {};              // all replicas of this session have been compared with the other members
+  GFS_FIELDS(handles, required, compared);
 };
 
 // Order to a primary: after the answer this process leads no version up to this one. No file has the chunk any more, or
@@ -379,8 +393,9 @@ struct Configure {
   Version before_version;
   std::vector<Member> before_members;
   bool frozen = false;
+  std::uint64_t synced = 0;  // the part of the file's synced size that lies in this chunk, including holes
   GFS_FIELDS(handle, version, members, virgin, joining, salvage, ack, index, before, before_version, before_members,
-             frozen);
+             frozen, synced);
 };
 
 // Asks a server whether it can dial this address, and who answers there. Used when another server joins, and from time

@@ -43,8 +43,10 @@ struct GroupMessage {
   std::uint32_t servers = 0;         // chunkservers that the sender hears from
   std::uint64_t memory_mib = 0;      // how large the sender's heap may become; 0: unknown
   bool full = false;                 // the sender's disk
+  bool nearly_full = false;
+  bool short_of_space = false;  // from the leader: no majority has space, so every reserve is needed
   GFS_FIELDS(what, from, to, address, epoch, term, trial, handed, granted, index, log_term, at, entries_term, commit,
-             stamp, members, sizes, servers, memory_mib, full);
+             stamp, members, sizes, servers, memory_mib, full, nearly_full, short_of_space);
 };
 
 // A new master asks to become a member: at first as a learner, and as a voter once it has caught up. Can be repeated.

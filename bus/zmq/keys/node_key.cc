@@ -1,7 +1,9 @@
 #include "bus/zmq/keys/node_key.h"
 
 #include <algorithm>
+#include <filesystem>
 
+#include "base/disk/scrub_interval.h"
 #include "base/log.h"
 #include "bus/security/machine_token.h"
 #include "bus/security/roles.h"
@@ -15,6 +17,7 @@ Result<KeyFile> use_token(const std::string& text, const std::string& path, Role
   Result<Token> token = token_for(role, text);
   if (!token) return fail(std::move(token));
   Result<KeyFile> joined = join_cluster(*token, path, role, MachineToken::parse(text).has_value());
+  if (joined) (void)save_key_and_copy(*joined, path);
   if (joined)
     log::info("joined_cluster", {{"cluster", joined->cluster}, {"name", joined->name}, {"role", joined->role}});
   return joined;
@@ -50,6 +53,14 @@ KeyFile keep_or_replace(KeyFile key, const std::string& text, const std::string&
   return joined ? std::move(*joined) : unused(log::Level::warn, joined.error().text());
 }
 
+// An operator rotates a key by deleting its file and passing a new token.
+bool is_rotation(const Result<KeyFile>& copy, const std::string& text, const std::string& path, Role role) {
+  std::error_code unknown;
+  if (text.empty() || std::filesystem::exists(std::filesystem::symlink_status(path, unknown))) return false;
+  const Result<Token> token = token_for(role, text);
+  return !copy || !token || KeyPair::from(token->secret).key != copy->token;
+}
+
 KeyFile with_pair(std::optional<KeyFile> file, Role role) {
   if (file) return std::move(*file);
   return {{}, std::string(name_of(role)), std::string(name_of(role)), KeyPair::random(), {}};
@@ -59,13 +70,22 @@ KeyFile with_pair(std::optional<KeyFile> file, Role role) {
 
 Result<std::optional<KeyFile>> node_key(const std::string& directory, const std::string& token, Role role) {
   const std::string path = node_key_path(directory);
-  Result<KeyFile> existing = KeyFile::load(path);
-  if (existing) return token.empty() ? std::move(*existing) : keep_or_replace(std::move(*existing), token, path, role);
-  if (existing.error().code != Code::not_found) return fail(std::move(existing));
-  if (token.empty()) return std::nullopt;
-  Result<KeyFile> joined = use_token(token, path, role);
-  if (!joined) return fail(std::move(joined));
-  return std::move(*joined);
+  Result<KeyFile> key = load_key_or_copy(path);
+  if (is_rotation(key, token, path, role)) {
+    Result<KeyFile> joined = use_token(token, path, role);
+    // An old token may have stayed in the settings, and the file may have been lost.
+    if (key && !joined && (joined.error().code == Code::not_allowed || joined.error().code == Code::refused)) {
+      log::error("token_not_used", {{"why", joined.error().text()}, {"then", "the previous key is restored"}});
+    } else {
+      key = std::move(joined);
+    }
+  } else if (key && !token.empty()) {
+    key = keep_or_replace(std::move(*key), token, path, role);
+  } else if (!key && key.error().code == Code::not_found) {
+    return std::nullopt;
+  }
+  if (!key) return fail(std::move(key));
+  return std::move(*key);
 }
 
 NodeKey::NodeKey(const std::string& directory, Role role, std::optional<KeyFile> file)
@@ -73,6 +93,19 @@ NodeKey::NodeKey(const std::string& directory, Role role, std::optional<KeyFile>
       file_(with_pair(std::move(file), role)),
       saved_text_(file_.cluster.nil() ? "" : file_.text()),
       keys_(file_) {}
+
+void NodeKey::watch_files(Executor& executor) {
+  repair_key_and_copy(path_);
+  tasks_.spawn(repair_files(&executor));
+}
+
+Task<> NodeKey::repair_files(Executor* executor) {
+  while (true) {
+    co_await executor->sleep(kScrubIntervalMin);
+    // A deletion may be the first step of a rotation, so the next start decides.
+    if (std::error_code unknown; std::filesystem::exists(path_, unknown)) repair_key_and_copy(path_);
+  }
+}
 
 Result<> NodeKey::keep(ClusterId cluster, std::vector<KnownMaster> masters, bool beside) {
   if (cluster.nil()) return fail(Code::unavailable, "the cluster is not known yet");
@@ -82,7 +115,7 @@ Result<> NodeKey::keep(ClusterId cluster, std::vector<KnownMaster> masters, bool
   // A new version alone is not worth a write, which stalls the daemon on a slow disk.
   if (file_.text() == saved_text_) return {};
   file_.version = keys_.version();
-  Result<> saved = file_.save(path_);
+  Result<> saved = save_key_and_copy(file_, path_);
   if (saved) saved_text_ = file_.text();
   return saved;
 }

@@ -9,6 +9,9 @@
 #include <optional>
 #include <string>
 
+#include "base/runtime/executor.h"
+#include "base/runtime/task_group.h"
+#include "bus/security/key_copy.h"
 #include "bus/security/key_file.h"
 #include "bus/security/keyring.h"
 
@@ -17,6 +20,7 @@ namespace gfs::bus {
 inline std::string node_key_path(const std::string& directory) { return directory + "/key"; }
 
 // Returns the key in the directory. If it is missing or no longer works, obtains a new key with the token and saves it.
+// The copy (key_copy.h) replaces a damaged key, and a deleted one unless the token is new.
 // Returns nullopt if there is neither a key nor a token. The errors are those of KeyFile::load() and join_cluster().
 Result<std::optional<KeyFile>> node_key(const std::string& directory, const std::string& token, Role role);
 
@@ -26,6 +30,8 @@ class NodeKey {
   NodeKey(const std::string& directory, Role role, std::optional<KeyFile> file);
 
   Keyring& keys() { return keys_; }
+  // Repairs the file and its copy, now and from time to time. Call it once the directory is locked.
+  void watch_files(Executor& executor);
   // Returns the callback with which a master or chunkserver saves the key file.
   KeepKey keep() {
     return [this](ClusterId cluster, std::vector<KnownMaster> masters, bool beside) {
@@ -34,12 +40,14 @@ class NodeKey {
   }
 
  private:
+  Task<> repair_files(Executor* executor);
   Result<> keep(ClusterId cluster, std::vector<KnownMaster> masters, bool beside);
 
   const std::string path_;
   KeyFile file_;
   std::string saved_text_;  // the current contents of the file
   Keyring keys_;
+  TaskGroup tasks_;
 };
 
 }  // namespace gfs::bus

@@ -37,6 +37,7 @@ void Raft::add(std::uint64_t term, std::uint64_t count, const std::vector<Member
 
 void Raft::cut(std::uint64_t index) {
   CHECK(index >= commit_, "committed entries stay");
+  CHECK(index < log_.last() && (!leads() || progress_.empty()), "a leader never drops entries that it has sent");
   log_.cut(index);
   while (members_.size() > 1 && members_.back().index > index) members_.pop_back();
   if (submitted_ > index) truncate_after_ = std::min(truncate_after_.value_or(index), index);
@@ -106,6 +107,7 @@ std::optional<Raft::Write> Raft::next_write() {
 void Raft::written(Instant now) {
   CHECK(flight_, "one write at a time");
   durable_ = flight_->last;
+  CHECK(vote_.term >= flight_->vote.term, "the term never falls");
   const bool voted = std::exchange(vote_written_, flight_->vote) != flight_->vote;
   flight_.reset();
   if (voted && !leads() && vote_.given.value != 0 && !MUTANT("fixed_election_timeout")) wait_for_election(now);

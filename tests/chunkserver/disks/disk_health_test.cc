@@ -12,7 +12,7 @@ using bus::DiskState;
 class DiskHealthTest : public ::testing::Test {
  protected:
   void fails(Action action, Code code) {
-    const Error error{code, "it failed", {}};
+    const Error error{code, fmt::format("it failed for file {}", file++), {}};
     health.note(action, &error, 1ms, now);
   }
   void syncs(Duration took, int times) {
@@ -22,6 +22,7 @@ class DiskHealthTest : public ::testing::Test {
 
   DiskHealth health{DiskHealth::Settings{}};
   Instant now = Instant{} + 24h;
+  int file = 0;
 };
 
 TEST_F(DiskHealthTest, C11_TenErrorsWithinAnHourMakeDiskReadOnly) {
@@ -40,6 +41,11 @@ TEST_F(DiskHealthTest, C11_TenErrorsWithinAnHourMakeDiskReadOnly) {
   health.note_probe({});
   EXPECT_EQ(health.state(now), DiskState::read_only) << "one good probe does not repair sectors";
   now += 1h;
+  EXPECT_EQ(health.state(now), DiskState::ok);
+}
+
+TEST_F(DiskHealthTest, RetriesOfOneBadFileCountOnce) {
+  for (int i = 0; i < 20; ++i, file = 0) fails(Action::read, Code::io_error);
   EXPECT_EQ(health.state(now), DiskState::ok);
 }
 

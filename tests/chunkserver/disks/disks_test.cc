@@ -99,6 +99,21 @@ TEST_F(DisksTest, TheJournalCarriesAFillUntilTheUpgradeIsFinal) {
   }
 }
 
+TEST_F(DisksTest, DisksThatAreReadOnlyAtTheStartKeepTheirChunks) {
+  start_with(1, 2);
+  make_chunks(0, 1, 4);
+  for (const std::size_t i : {0U, 1U}) set_faults(0, i, [](SimDisk::Faults& faults) { faults.read_only = true; });
+  start_again();
+  ASSERT_TRUE(until_told(1, DiskState::read_only, 5s));
+  EXPECT_EQ(last_report().size(), 4u);
+  EXPECT_FALSE(configure(2, {0}, false));
+  set_faults(0, 1, [](SimDisk::Faults& faults) { faults.read_only = false; });
+  EXPECT_TRUE(until_told(1, DiskState::ok, 1min));
+  set_faults(0, 0, [](SimDisk::Faults& faults) { faults.read_only = false; });
+  world.run_for(10s);
+  EXPECT_TRUE(fatal(0)) << "its next start opens the disk for writing";
+}
+
 TEST_F(DisksTest, NewChunksGoToTheDiskWithMostRoom) {
   start_with(1, 3);
   disk(0, 1).set_capacity(1ull << 41);
@@ -189,8 +204,13 @@ TEST_F(DisksTest, C11_UnreadableSectorIsDamageAndTenMakeDiskReadOnly) {
   repair.joining = {id_of(1)};
   ASSERT_TRUE(configure(repair));
   EXPECT_TRUE(read(1, 2));
-  set_faults(1, 0, [](SimDisk::Faults& faults) { faults.read_error = 1; });
-  for (int i = 0; i < 12; ++i) (void)read(1, 2);
+  const ChunkHandle shared = chunk;
+  make_chunks(1, 1, 10);
+  for (chunk = ChunkHandle{1}; chunk.value <= 10; ++chunk.value) {
+    disk(1, 0).set_errors(data_path(chunk), {.read = true});
+    (void)read(1, 1);
+  }
+  chunk = shared;
   const auto read_only = [&] { return master.last_beat.server == id_of(1) && told(0).state == DiskState::read_only; };
   ASSERT_TRUE(until(read_only, 5s));
   EXPECT_GE(told(0).errors, 10u);

@@ -21,11 +21,27 @@ struct Row {
   Code code = Code::ok;
 };
 
-TEST(Reconcile, AtTheSamePositionTheMajorityWinsAndThenTheLongerReplica) {
+TEST(Reconcile, AtTheSamePositionOnlyAMajorityWins) {
   const auto of = [](std::uint64_t length) { return MemberState{false, true, {Version{5}, Serial{3}, length}}; };
   EXPECT_EQ(choose_base({of(1), of(2), of(2)}, false).value(), 1u);
   EXPECT_EQ(choose_base({of(3), of(2), of(2)}, false).value(), 1u);
-  EXPECT_EQ(choose_base({of(1), of(2)}, false).value(), 1u);
+  for (const auto& tie : {choose_base({of(1), of(2)}, false), choose_base({of(1), of(2), of(3)}, false)}) {
+    ASSERT_FALSE(tie);
+    EXPECT_EQ(tie.error().code, Code::refused);
+  }
+}
+
+TEST(Reconcile, OnlyATruncationGoesBelowTheSyncedLength) {
+  const auto of = [](std::uint64_t serial, std::uint64_t length, bool joining = false) {
+    return MemberState{joining, true, {Version{5}, Serial{serial}, length}};
+  };
+  EXPECT_EQ(choose_base({of(3, 10), of(4, 20, true)}, false, 20).value(), 1u);
+  EXPECT_EQ(choose_base({of(3, 10), of(4, 20, true)}, false, 10).value(), 0u);
+  EXPECT_EQ(choose_base({of(5, 10), of(4, 20)}, false, 20).value(), 0u);
+  EXPECT_FALSE(choose_base({of(4, 10), of(4, 10), of(4, 20)}, false, 20));
+  MemberState damaged = of(5, 20);
+  damaged.state.damaged = true;
+  EXPECT_EQ(choose_base({of(4, 10), of(4, 10), damaged}, false, 20).value(), 0u);
 }
 
 TEST(Reconcile, MostAdvancedMemberThatCountsIsTheBase) {
@@ -34,12 +50,13 @@ TEST(Reconcile, MostAdvancedMemberThatCountsIsTheBase) {
       {"the higher serial", {{5, 3}, {5, 4}, {5, 2}}, false, 1},
       {"a version that was never active, but adopted by one", {{5, 9}, {6, 0}}, false, 1},
       {"I09: a joining member is never the base", {{5, 3}, {6, 9, true}}, false, 0},
-      {"I05: a member in doubt is not the base", {{5, 3}, {5, 9, false, true}}, false, 0},
+      {"I05: a member in doubt is not the base", {{5, 3}, {6, 0, false, true}}, false, 0},
+      {"unless it has applied more than the others", {{5, 3}, {5, 9, false, true}}, false, 1},
       {"a damaged member if there is no other", {{5, 3}, {5, 9, false, false, true}}, false, 0},
-      {"a damaged member before one in doubt", {{5, 9, false, true}, {5, 3, false, false, true}}, false, 1},
+      {"a damaged member before one in doubt", {{5, 2, false, true}, {5, 3, false, false, true}}, false, 1},
       {"I24: all in doubt", {{5, 3, false, true}, {5, 4, false, true}}, false, -1, Code::suspect},
       {"I24: all in doubt, and the master allows it", {{5, 3, false, true}, {5, 4, false, true}}, true, 1},
-      {"salvage does not prefer members in doubt", {{5, 3}, {5, 4, false, true}}, true, 0},
+      {"salvage does not prefer members in doubt", {{5, 3}, {5, 3, false, true}}, true, 0},
       {"no member holds it", {{}, {}}, false, -1, Code::not_found},
       {"only a joining member holds it", {{}, {4, 1, true}}, false, -1, Code::not_found},
   };

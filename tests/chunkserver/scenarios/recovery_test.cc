@@ -343,7 +343,8 @@ TEST_F(RecoveryScenario, GatheredBlocksThatAreNotUsedGo) {
   start(3);
   ASSERT_TRUE(configure(1, {0, 1}, true));
   const auto gathered = [&] {
-    return std::ranges::any_of(nodes[2]->platter.files(), [](const auto& path) { return path.ends_with(".copy"); });
+    return std::ranges::any_of(nodes[2]->platter.files(),
+                               [](const auto& path) { return path.starts_with("chunks/") && path.ends_with(".copy"); });
   };
   std::uint64_t version = 1;
   for (Duration late = 2ms; late < 7ms; late += 500us) {

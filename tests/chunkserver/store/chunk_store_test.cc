@@ -197,7 +197,7 @@ TEST_F(StoreTest, FlippedBitsAreAlwaysFound) {
   }
 }
 
-TEST_F(StoreTest, FlippedBitInSyncedJournalStopsTheStart) {
+TEST_F(StoreTest, FlippedBitInSyncedJournalSetsItAside) {
   open();
   ASSERT_TRUE(adopt(kChunk, 1));
   ASSERT_TRUE(write(1, 0, "first"));
@@ -213,9 +213,10 @@ TEST_F(StoreTest, FlippedBitInSyncedJournalStopsTheStart) {
   ASSERT_TRUE(platter->flip_bit(journal, 64 + 40, 1));
   life = std::make_unique<Life>(world, *platter, settings);
   Result<> opened = world.run(life->store->open());
-  ASSERT_FALSE(opened);
-  EXPECT_EQ(opened.error().code, Code::corrupt);
-  EXPECT_NE(opened.error().message.find(journal), std::string::npos);
+  ASSERT_TRUE(opened);
+  EXPECT_FALSE(store().chunks().find(kChunk));
+  EXPECT_TRUE(platter->read_now("damaged" + journal.substr(journal.find('/'))));
+  EXPECT_EQ(platter->read_now(data_path(kChunk)), "firstsecondthird");
 }
 
 TEST_F(StoreTest, PartialOverwriteDoesNotHideDamage) {

@@ -23,6 +23,9 @@ struct FailedSyncTest : StoreTest {
     const bool failed = last == Last::checkpoint ? !world.run(store().close()) : !sync();
     EXPECT_TRUE(failed || last == Last::checkpoint);
     platter->set_faults({});
+    for (const std::string& path : platter->files()) {
+      if (path.ends_with(".renew") && seed % 3 != 0) platter->lose_file(path);  // the process died before that note
+    }
     open();
     const std::string served = read_all().value_or("");
     EXPECT_EQ(served.size(), info().length);

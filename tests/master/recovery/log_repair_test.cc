@@ -108,7 +108,7 @@ TEST_F(LogRepairTest, KeepsTheStateOfTheIndexInANewEpoch) {
   ASSERT_TRUE(cut(47));
   // Every file that was removed or shortened is in the folder, unchanged.
   for (const auto& [path, text] : before) {
-    if (path == "identity" || platter.read_now(path) == text) continue;
+    if (path.starts_with("identity") || platter.read_now(path) == text) continue;
     const std::string aside = planned->aside + path.substr(path.rfind('/'));
     EXPECT_EQ(platter.read_now(aside).value_or("missing"), text) << path;
   }
@@ -197,7 +197,7 @@ TEST_F(LogRepairTest, AnImpossibleCutIsRefusedWithoutAChange) {
   };
   put(last, newer);
   EXPECT_EQ(plan(45).error().code, Code::wrong_version) << "a newer program's log";
-  ASSERT_TRUE(platter.flip_bit("identity", 20, 1));
+  ASSERT_TRUE(platter.flip_bit("identity", 20, 1) && platter.flip_bit("identity.copy", 20, 1));
   EXPECT_EQ(plan(45).error().code, Code::corrupt) << "a damaged identity";
 }
 

@@ -202,7 +202,7 @@ TEST_F(EpochTest, ACrashOfAnAdoptionLeavesTheOldEpochOrTheNew) {
     master = std::make_unique<Master>(world.clock, world.random, *master_bus, *disk, settings);
     TaskGroup group;
     group.spawn(master->start());
-    world.clock.run_for(std::chrono::microseconds(dice.below(8000)));
+    world.clock.run_for(std::chrono::microseconds(dice.below(14000)));
     group.cancel();
     kill_master(dice.chance(0.7));
     // The next start succeeds with or without the flag.
@@ -213,7 +213,8 @@ TEST_F(EpochTest, ACrashOfAnAdoptionLeavesTheOldEpochOrTheNew) {
     const std::uint64_t epoch = status().epoch;
     if (!again) ++(epoch == 1 ? old : fresh);
     EXPECT_LE(epoch, again ? 3u : 2u);
-    EXPECT_TRUE(call(bus::Stat{"/a0"}));
+    const auto kept = call(bus::Stat{"/a0"});
+    ASSERT_TRUE(kept) << kept.error().text();
     make_file("/goes_on");
     kill_master(true);
     settings.adopt_epoch.reset();
@@ -222,6 +223,7 @@ TEST_F(EpochTest, ACrashOfAnAdoptionLeavesTheOldEpochOrTheNew) {
     EXPECT_EQ(status().epoch, epoch);
     EXPECT_TRUE(call(bus::Stat{"/goes_on"}));
     kill_master();
+    world.clock.run_for(10ms);  // a reply of this epoch may still be on its way
     for (const auto& one : servers) one->seen = {};
   }
   EXPECT_GT(old, 0);

@@ -234,14 +234,13 @@ TEST_F(MasterGroupTest, ADamagedMasterKeepsItsDirectoryWithoutALeader) {
   for (int i = 0; i < 3; ++i) kill(*nodes[static_cast<std::size_t>(i)]);
   damage_log(nodes[1]->platter);
   ASSERT_TRUE(start(*nodes[2], false));
-  const Result<> started = start(*nodes[1], false);
-  ASSERT_FALSE(started);
-  EXPECT_EQ(started.error().code, Code::corrupt);
+  TaskGroup starting;
+  starting.spawn(begin(*nodes[1], false));
+  EXPECT_FALSE(wait([&] { return starting.empty(); }));
   EXPECT_TRUE(nodes[1]->platter.read_now("identity"));
   EXPECT_FALSE(nodes[1]->platter.read_now("damaged/identity"));
-  kill(*nodes[1]);
   ASSERT_TRUE(start(*nodes[0], false));
-  ASSERT_TRUE(start(*nodes[1], false)) << "now somebody leads";
+  ASSERT_TRUE(wait([&] { return starting.empty(); })) << "now somebody leads";
   EXPECT_TRUE(wait([&] { return voters() == 3; }));
 }
 
@@ -308,9 +307,10 @@ TEST_F(MasterGroupTest, AMemberWithoutItsVoteLeadsAloneOnlyIfItIsTold) {
   for (auto& node : nodes) kill(*node);
   const std::unique_ptr<Disk> disk = nodes[1]->platter.mount(world.clock);
   ASSERT_TRUE(world.clock.run(remove_if_there(*disk, "vote")));
-  const Result<> started = start(*nodes[1], false);
-  ASSERT_FALSE(started);
-  EXPECT_TRUE(started.error().message.contains("`vote` is missing")) << started.error().text();
+  TaskGroup starting;
+  starting.spawn(begin(*nodes[1], false));
+  EXPECT_FALSE(wait([&] { return starting.empty(); }));
+  starting.cancel();
   for (const bool told : {true, false}) {
     kill(*nodes[1]);
     recover_alone = told;

@@ -21,7 +21,8 @@ Result<MasterSettings> master_settings() {
   config->get("insecure", master.insecure);
   if (master.data.empty()) return fail(Code::invalid_argument, "{} does not set `data`", kMasterFile);
   std::error_code unknown;
-  master.formatted = std::filesystem::exists(master.data + "/identity", unknown);
+  master.formatted = std::filesystem::exists(master.data + "/identity", unknown) ||
+                     std::filesystem::exists(master.data + "/identity.copy", unknown);
   master.standby = !master.formatted && std::filesystem::exists(master.data + "/shadow", unknown);
   return master;
 }

@@ -1,0 +1,128 @@
+#include "master/directory_scrubber.h"
+
+#include "base/disk/scrub_interval.h"
+#include "base/disk/small_file.h"
+#include "base/log.h"
+#include "bus/monitoring/directory_fault.h"
+#include "master/replica.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr Duration kScrubberTick = DirectoryFaults::kValidFor / 3;
+constexpr Duration kEntryWait = 20s;
+constexpr int kBackoffDoublingsMax = 10;
+
+}  // namespace
+
+DirectoryScrubber::DirectoryScrubber(Replica& replica) : replica_(replica), due_(now() + kScrubIntervalMin) {
+  replica.checkpoints.on_damage = replica.entries->on_damage = [this] { due_ = now(); };
+}
+
+Instant DirectoryScrubber::now() const { return replica_.environment.executor.now(); }
+
+Task<> DirectoryScrubber::run() {
+  const auto note = [](const Result<>& done) {
+    if (!done) log::write_limited(log::Level::warn, "file_not_repaired", {{"why", done.error().text()}});
+  };
+  for (Instant small_due = due_;;) {
+    co_await replica_.environment.executor.sleep(kScrubberTick);
+    if (now() >= small_due) {
+      small_due = now() + kScrubIntervalMin;
+      note(co_await repair_small_files().outcome());
+    }
+    if (now() >= std::max(due_, not_before_)) note(co_await scrub().outcome());
+    if (!damage_.empty()) co_await report(false);
+  }
+}
+
+Task<> DirectoryScrubber::repair_small_files() {
+  co_await kIdentityFile.repair(replica_.environment.disk);
+  co_await replica_.votes.repair();
+  co_await replica_.log_end.repair();
+  co_await replica_.reload_hints();
+  co_await replica_.reserve.open();
+}
+
+Task<> DirectoryScrubber::scrub() {
+  const Result<std::uint64_t> verified = co_await verify_log_and_checkpoints().outcome();
+  if (!verified && !is_damage(verified.error())) co_await fail(verified.error());
+  if (!verified) damage_ = verified.error().message;
+  const Result<std::uint64_t> events = co_await scrub_events().outcome();
+  due_ = now() + scrub_interval(verified.value_or(0) + events.value_or(0));
+  if (damage_.empty()) {
+    failures_ = 0;
+    co_return co_await forget_mendings(replica_.environment.disk);
+  }
+  log::error("file_damaged", {{"why", damage_}, {"then", "it is replaced"}});
+  due_ = not_before_ = now() + kScrubberTick * (1 << std::min(failures_++, kBackoffDoublingsMax));
+  co_await replace_log_and_checkpoints();
+  log::warn("file_repaired", {{"why", std::exchange(damage_, {})}});
+  co_await report(false);
+}
+
+// A checkpoint may remove any of these files meanwhile.
+Task<std::uint64_t> DirectoryScrubber::verify_log_and_checkpoints() {
+  std::uint64_t bytes = 0;
+  std::vector<std::uint64_t> indices = replica_.checkpointer.others();
+  indices.push_back(replica_.checkpointer.last().index);
+  std::erase(indices, 0);
+  for (const std::uint64_t index : indices) {
+    Result<std::uint64_t> size = co_await replica_.checkpoints.check(index).outcome();
+    if (!size && size.error().code == Code::not_found && index != replica_.checkpointer.last().index) continue;
+    bytes += co_await std::move(size);
+  }
+  const LogStore& log = replica_.log;
+  const std::uint64_t end = replica_.recent.last();  // later entries may still be cut off
+  for (LogStore::Segment at = log.segment_after(0); at.first != 0 && at.first <= end;
+       at = log.segment_after(at.first)) {
+    at.last = std::min(at.last, end);
+    Result<std::uint64_t> size = co_await verify_segment(at).outcome();
+    if (!size) co_await replica_.checkpointer.idle();
+    if (at.first >= log.first_index()) bytes += co_await std::move(size);
+  }
+  co_return bytes;
+}
+
+Task<std::uint64_t> DirectoryScrubber::verify_segment(LogStore::Segment segment) {
+  SegmentCursor cursor = co_await SegmentCursor::open(replica_.environment.disk, segment, replica_.log.cluster(), true);
+  co_await cursor.skip_to(segment.last + 1, replica_.environment.executor);
+  co_return cursor.offset();
+}
+
+Task<std::uint64_t> DirectoryScrubber::scrub_events() {
+  if (replica_.alone() || !replica_.group->current()) co_return 0;
+  EventLog& events = replica_.events;
+  const Result<std::uint64_t> verified = co_await events.verify().outcome();
+  if (verified && (!events.may_lack_history() || events.oldest() == longest_history_)) co_return *verified;
+  const bus::EventPosition before = verified ? events.oldest() : events.last();
+  if (co_await refetch_events(replica_.endpoint, replica_.other_masters(), events, before))
+    damage_ = verified ? "events/ lacks events that another master has" : verified.error().message;
+  longest_history_ = events.oldest();
+  co_return events.bytes();
+}
+
+Task<> DirectoryScrubber::replace_log_and_checkpoints() {
+  replica_.log.end_segment();
+  const auto wait_until = [this](std::function<bool()> done) -> Task<> {
+    for (const Instant end = now() + kEntryWait; !done(); co_await replica_.environment.executor.sleep(500ms)) {
+      if (now() > end) co_await fail(Code::unavailable, "the log does not advance");
+      co_await report(true);
+    }
+  };
+  co_await wait_until([this] { return !replica_.log.is_ending_segment(); });
+  std::uint64_t needed = replica_.log.last_index();
+  for (int round = 0; round < 2; ++round) {
+    co_await wait_until([this, needed] { return replica_.state.index() >= needed; });
+    needed = (co_await replica_.checkpointer.now()).index + 1;
+  }
+}
+
+Task<> DirectoryScrubber::report(bool needs_entries) {
+  const bus::ReportDirectoryFault fault{hex(replica_.group->raft().self()), damage_, true, needs_entries};
+  (void)co_await replica_.faults.report(fault, {});
+  co_await bus::report_directory_fault(replica_.endpoint, replica_.other_masters(), fault);
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,39 @@
+#include "master/servers/directory_faults.h"
+
+#include <algorithm>
+
+namespace gfs::master {
+
+Task<bus::Done> DirectoryFaults::report(bus::ReportDirectoryFault ask, bus::Caller caller) {
+  constexpr std::size_t kNodesMax = 1024, kLengthMax = 400;
+  ask.node = (caller.sender ? caller.sender->node : ask.node).substr(0, kLengthMax);
+  ask.why = ask.why.substr(0, kLengthMax);
+  std::ranges::replace_if(ask.why, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  faults_.erase(ask.node);
+  if (faults_.size() >= kNodesMax)
+    faults_.erase(std::ranges::min_element(faults_, {}, [](const auto& one) { return one.second.at; }));
+  if (!ask.why.empty()) faults_[ask.node] = {ask, executor_.now()};
+  co_return bus::Done{};
+}
+
+std::string DirectoryFaults::damage_of(const std::string& node) const {
+  const auto found = faults_.find(node);
+  return found != faults_.end() && is_damaged(found->second) ? found->second.report.why : std::string();
+}
+
+std::string DirectoryFaults::why_down(const std::string& node, Duration silence) const {
+  const auto found = faults_.find(node);
+  if (found == faults_.end() || found->second.report.serves || executor_.now() - found->second.at > silence) return {};
+  return found->second.report.why;
+}
+
+bool DirectoryFaults::any_damage() const {
+  return std::ranges::any_of(faults_, [this](const auto& one) { return is_damaged(one.second); });
+}
+
+bool DirectoryFaults::any_needs_entries() const {
+  return std::ranges::any_of(
+      faults_, [this](const auto& one) { return is_damaged(one.second) && one.second.report.needs_entries; });
+}
+
+}  // namespace gfs::master

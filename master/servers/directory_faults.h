@@ -1,0 +1,41 @@
+// DirectoryFaults: the latest fault that each master and chunkserver has reported of its own directory.
+//
+// Followers keep them too, so that an election loses none. Owned by Replica; lives on its loop.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "bus/endpoint.h"
+#include "bus/messages/cluster/directory_fault.h"
+
+namespace gfs::master {
+
+class DirectoryFaults {
+ public:
+  // A daemon that serves repeats its report more often than this.
+  static constexpr Duration kValidFor = 15s;
+
+  explicit DirectoryFaults(Executor& executor) : executor_(executor) {}
+
+  Task<bus::Done> report(bus::ReportDirectoryFault ask, bus::Caller caller);
+
+  // These return an empty string if there is no such fault. `silence`: since the node was last heard.
+  std::string damage_of(const std::string& node) const;
+  std::string why_down(const std::string& node, Duration silence) const;
+  bool any_damage() const;
+  bool any_needs_entries() const;
+
+ private:
+  struct Fault {
+    bus::ReportDirectoryFault report;
+    Instant at{};
+  };
+
+  bool is_damaged(const Fault& fault) const { return fault.report.serves && executor_.now() < fault.at + kValidFor; }
+
+  Executor& executor_;
+  std::map<std::string, Fault> faults_;
+};
+
+}  // namespace gfs::master
