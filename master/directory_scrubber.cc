@@ -10,13 +10,17 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kScrubberTick = DirectoryFaults::kValidFor / 3;
+constexpr Duration kFirstBackoff = 5s;
+constexpr Duration kHistoryWait = 1min;
 constexpr Duration kEntryWait = 20s;
+constexpr const char* kLacksEvents = "events/ lacks events that another master has";
 constexpr int kBackoffDoublingsMax = 10;
 
 }  // namespace
 
-DirectoryScrubber::DirectoryScrubber(Replica& replica) : replica_(replica), due_(now() + kScrubIntervalMin) {
+DirectoryScrubber::DirectoryScrubber(Replica& replica)
+    : replica_(replica), due_(now() + kScrubIntervalMin), had_history_(now()) {
+  replica.events.has_peers = [&replica] { return !replica.alone(); };
   replica.checkpoints.on_damage = replica.entries->on_damage = [this] { due_ = now(); };
 }
 
@@ -27,7 +31,8 @@ Task<> DirectoryScrubber::run() {
     if (!done) log::write_limited(log::Level::warn, "file_not_repaired", {{"why", done.error().text()}});
   };
   for (Instant small_due = due_;;) {
-    co_await replica_.environment.executor.sleep(kScrubberTick);
+    co_await replica_.environment.executor.sleep(1s);
+    co_await restore_history();
     if (now() >= small_due) {
       small_due = now() + kScrubIntervalMin;
       note(co_await repair_small_files().outcome());
@@ -45,6 +50,16 @@ Task<> DirectoryScrubber::repair_small_files() {
   co_await replica_.reserve.open();
 }
 
+Task<> DirectoryScrubber::restore_history() {
+  EventLog& events = replica_.events;
+  if (events.awaits_history()) {
+    const Result<> asked = co_await refetch_events_before(events.oldest(), kLacksEvents).outcome();
+    if (!asked && now() < had_history_ + kHistoryWait) co_return;
+    events.accept_history();
+  }
+  had_history_ = now();
+}
+
 Task<> DirectoryScrubber::scrub() {
   const Result<std::uint64_t> verified = co_await verify_log_and_checkpoints().outcome();
   if (!verified && !is_damage(verified.error())) co_await fail(verified.error());
@@ -56,7 +71,7 @@ Task<> DirectoryScrubber::scrub() {
     co_return co_await forget_mendings(replica_.environment.disk);
   }
   log::error("file_damaged", {{"why", damage_}, {"then", "it is replaced"}});
-  due_ = not_before_ = now() + kScrubberTick * (1 << std::min(failures_++, kBackoffDoublingsMax));
+  due_ = not_before_ = now() + kFirstBackoff * (1 << std::min(failures_++, kBackoffDoublingsMax));
   co_await replace_log_and_checkpoints();
   log::warn("file_repaired", {{"why", std::exchange(damage_, {})}});
   co_await report(false);
@@ -96,11 +111,18 @@ Task<std::uint64_t> DirectoryScrubber::scrub_events() {
   EventLog& events = replica_.events;
   const Result<std::uint64_t> verified = co_await events.verify().outcome();
   if (verified && (!events.may_lack_history() || events.oldest() == longest_history_)) co_return *verified;
-  const bus::EventPosition before = verified ? events.oldest() : events.last();
-  if (co_await refetch_events(replica_.endpoint, replica_.other_masters(), events, before))
-    damage_ = verified ? "events/ lacks events that another master has" : verified.error().message;
-  longest_history_ = events.oldest();
+  co_await (verified ? refetch_events_before(events.oldest(), kLacksEvents)
+                     : refetch_events_before(events.last(), verified.error().message));
   co_return events.bytes();
+}
+
+Task<> DirectoryScrubber::refetch_events_before(bus::EventPosition before, std::string why) {
+  if (co_await refetch_events(replica_.endpoint, replica_.other_masters(), replica_.events, before)) {
+    damage_ = std::move(why);
+    due_ = now();
+  } else {
+    longest_history_ = replica_.events.oldest();
+  }
 }
 
 Task<> DirectoryScrubber::replace_log_and_checkpoints() {

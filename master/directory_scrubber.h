@@ -28,10 +28,13 @@ class DirectoryScrubber {
  private:
   Task<> repair_small_files();
   Task<> scrub();
+  // Subscribers wait for this.
+  Task<> restore_history();
   // These return the number of bytes that they have read.
   Task<std::uint64_t> verify_log_and_checkpoints();
   Task<std::uint64_t> verify_segment(LogStore::Segment segment);
   Task<std::uint64_t> scrub_events();
+  Task<> refetch_events_before(bus::EventPosition before, std::string why);
   Task<> replace_log_and_checkpoints();
   Task<> report(bool needs_entries);
   Instant now() const;
@@ -41,6 +44,7 @@ class DirectoryScrubber {
   Instant due_{}, not_before_{};
   int failures_ = 0;                    // passes in a row that found damage
   bus::EventPosition longest_history_;  // no other master had events before this
+  Instant had_history_;
 };
 
 }  // namespace gfs::master

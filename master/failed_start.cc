@@ -40,6 +40,9 @@ Task<bool> handle_failed_start(Replica* replica, Error why) {
   const Settings& settings = replica->settings;
   Disk& disk = replica->environment.disk;
   if (settings.recover_alone || settings.format || settings.restore || why.code == Code::in_use) co_return fail(why);
+  // The other masters have a better log than `log repair` would leave.
+  if (replica->identity.grouped)
+    why.message.resize(std::min(why.message.find(LogStore::kCutAdvice), why.message.size()));
   Mending mending{replica->identity.cluster, {}, {}, false};
   if (replica->identity.grouped) mending.before = (co_await find_own_id(replica).outcome()).value_or(MasterId());
   mending.masters = (co_await find_other_masters(replica, mending.before).outcome()).value_or(mending.masters);

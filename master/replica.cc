@@ -139,6 +139,7 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
     co_await mend(std::move(*mending), std::move(address));
   }
   if (!fresh) {
+    co_await remove_damaged_mending(environment.disk);
     co_await kIdentityFile.repair(environment.disk);
     identity = co_await load_identity(environment.disk);
     if (!settings.key_cluster.nil() && settings.key_cluster != identity.cluster)
@@ -170,7 +171,9 @@ Task<> Replica::mend(Mending mending, std::function<bus::Address(const std::stri
 }
 
 Task<std::optional<GroupPlace>> Replica::find_place() {
-  std::optional<GroupPlace> place = co_await votes.load(identity.cluster, identity.grouped);
+  Result<std::optional<GroupPlace>> loaded = co_await votes.load(identity.cluster, identity.grouped).outcome();
+  if (!loaded && settings.recover_alone && is_damage(loaded.error())) loaded.emplace();
+  std::optional<GroupPlace> place = co_await std::move(loaded);
   if (place && settings.adopt_epoch && !settings.recover_alone) {
     co_await fail(
         recovery_error("this directory belongs to a member of a group: only --recover-alone begins a log epoch there, "
@@ -207,13 +210,18 @@ Task<> Replica::recover() {
     if (!settings.recover_alone) {
       co_await fail(Code::corrupt, "the file `vote` is missing, but this master belongs to a group");
     }
-    place.emplace();
+    place = GroupPlace{(co_await log_end.load(identity.epoch)).self, {}, 0};
   }
-  if (!alone) {
+  // With the new epoch, it would supersede the masters that have the whole log.
+  if (!alone && (state.index() > 0 ? state.epoch() : log.segment_epoch()) < identity.epoch) {
+    co_await fail(Code::corrupt,
+                  "the log was cut by `log repair`, or a recovery was interrupted; if all other masters are lost, use "
+                  "--recover-alone");
+  }
+  if (place) {
     const LogEnd::Position found{identity.epoch, place->self, votes.number(), rest.terms.last_term(),
                                  rest.terms.last()};
-    co_await log_end.check(found);
-    co_await votes.save(identity.cluster, *place);  // the last process may have died before its sync
+    co_await check_log_end(*place, found);
   }
   if (alone) co_await lead_alone(place, rest);
   if (alone) place.reset();
@@ -233,6 +241,18 @@ Task<> Replica::recover() {
   const RaftDriver::Parts parts{endpoint,         votes,      log,     state,  recent, *entries, checkpoints, events,
                                 environment.disk, disk_watch, log_end, reserve};
   group = std::make_unique<RaftDriver>(parts, for_group, callbacks, place, std::move(rest));
+}
+
+Task<> Replica::check_log_end(GroupPlace place, LogEnd::Position found) {
+  Result<> complete = co_await log_end.check(found).outcome();
+  if (settings.recover_alone) {
+    if (!complete) log::error("recovered_from_damage", {{"why", complete.error().message}});
+    co_return;
+  }
+  co_await std::move(complete);
+  co_await votes.save(identity.cluster, place);  // the last process may have died before its sync
+  found.vote = votes.number();
+  co_await log_end.retract(found);  // from now on, the id has a second copy
 }
 
 Task<std::uint64_t> Replica::check_recovery(MasterId self) {

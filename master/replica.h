@@ -106,6 +106,7 @@ struct Replica {
   Task<> join(Newcomer newcomer);
   Task<> mend(Mending mending, std::function<bus::Address(const std::string& host)> address);
   Task<> recover();
+  Task<> check_log_end(GroupPlace place, LogEnd::Position found);
   // Saves the addresses of the other masters if they have changed.
   Task<> note_masters();
   // Verifies that the group is really lost, and returns the epoch in which this master continues alone.

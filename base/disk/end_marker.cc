@@ -11,11 +11,13 @@ namespace gfs {
 namespace {
 
 constexpr std::string_view kMarkerMagic = "GFSEND1\n";
-constexpr std::size_t kMarkerSize = kMarkerMagic.size() + sizeof(EndMarker::Numbers) + 4;
+constexpr std::uint32_t kMarkerFormat = 1;
+constexpr std::size_t kMarkerSize = kMarkerMagic.size() + 4 + sizeof(EndMarker::Numbers) + 4;
 constexpr Duration kWriteMarkerAfter = 20ms;
 
 std::string encode_marker(const EndMarker::Numbers& numbers) {
   std::string text(kMarkerMagic);
+  put(text, kMarkerFormat);
   for (const std::uint64_t number : numbers) put(text, number);
   put(text, crc32c(text));
   return text;
@@ -27,7 +29,7 @@ Task<std::optional<EndMarker::Numbers>> EndMarker::load() {
   const Result<Bytes> read = co_await read_small(disk_, path_, kMarkerSize).outcome();
   if (!read && !is_damage(read.error())) co_await fail(read.error());
   if (!read || read->size() < kMarkerSize) co_return std::nullopt;
-  ByteReader in(read->view().substr(kMarkerMagic.size()));
+  ByteReader in(read->view().substr(kMarkerMagic.size() + 4));
   Numbers numbers{};
   for (std::uint64_t& number : numbers) number = in.u64();
   if (!read->view().starts_with(encode_marker(numbers))) co_return std::nullopt;

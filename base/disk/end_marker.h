@@ -1,7 +1,7 @@
 // EndMarker: a file beside a log that records how far the log is durable. Without it, a log that has lost its end looks
 // like a log whose last write was interrupted.
 //
-//   magic "GFSEND1\n"   five u64, whose meaning the owner defines   CRC32C
+//   magic "GFSEND1\n"   format u32   five u64, whose meaning the owner defines   CRC32C
 //
 // The marker is never ahead of the log, so a power cut cannot make an intact log look damaged. It follows in the
 // background, and no commit waits for it. A marker that is missing or damaged proves nothing, and is written again.

@@ -134,8 +134,9 @@ Task<DiskLabel> DiskSet::label_of(Slot& slot) {
                     slot.given.name, identity_.server);
     }
     if (co_await disk.exists("chunks")) {
-      co_await fail(Code::not_formatted, "{} has chunks, but its file 'disk' is missing, so their server is not known",
-                    slot.given.name);
+      const bool was_ours = !known_at(slot.given.name).nil();  // then only this disk has failed
+      co_await fail(was_ours ? Code::corrupt : Code::not_formatted,
+                    "{} has chunks, but its file 'disk' is missing, so their server is not known", slot.given.name);
     }
     for (const KnownDisk& one : known_) {
       if (one.name != slot.given.name) continue;

@@ -44,7 +44,7 @@ Task<> DiskSet::doubt(std::vector<DiskId> disks) {
                {{"directory", slot.given.name},
                 {"disk", slot.id},
                 {"chunks", stack->store.chunks().count()},
-                {"why", "it lacks data that it had reported to the master: it was restored from an older image"},
+                {"why", "it lacks data that it had reported to the master: it is damaged, or an older image"},
                 {"then", "its replicas are not read until they are equal to the others"}});
     if (!MUTANT("trust_older_disk")) co_await stack->store.repairs().doubt_all();
     stack->doubted = any = true;

@@ -11,20 +11,19 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr std::size_t kMembersMax = 8;
-constexpr Duration kStepTime = 1s;   // without progress, to prepare or to adopt
-constexpr Duration kCopyTime = 30s;  // the same for a resync; an older member reports no progress
-// The master must learn which member failed while it still waits. A copy that made no progress in this time will not
-// succeed.
-constexpr Duration kCopyAgain = 10s;
+constexpr Duration kStepTime = 1s;  // without progress, to prepare or to adopt
+// The same for a resync. An older member reports no progress, so the order is repeated, and joins the running copy. The
+// master must learn which member failed while it still waits.
+constexpr Duration kCopyTime = 3s;
+constexpr int kCopyTries = 10;
 constexpr int kTries = 3;
 
 bool may_pass(Code code) { return code == Code::deadline || code == Code::lost_link || code == Code::overloaded; }
 
-// Repeats a call whose error says nothing about the member. No try begins after `patience`.
+// Repeats a call whose error says nothing about the member.
 template <class M>
 Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M ask, Duration time,
-                                  Duration patience = Duration::max()) {
-  const Instant begun = endpoint.executor().now();
+                                  int tries = kTries) {
   for (int attempt = 1;; ++attempt) {
     bus::CallOptions options;
     options.deadline = time;
@@ -33,8 +32,8 @@ Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M
     Result<typename M::Reply> reply =
         co_await endpoint.call(bus::Peer::at(member.control), std::move(again), options).outcome();
     if (reply) co_return std::move(*reply);
-    const bool late = endpoint.executor().now() - begun >= patience;
-    if (attempt == kTries || late || !may_pass(reply.error().code)) co_await fail(std::move(reply));
+    const bool was_silent = reply.error().code == Code::deadline && reply.error().cause != Cause::reported;
+    if (attempt >= (was_silent ? tries : kTries) || !may_pass(reply.error().code)) co_await fail(std::move(reply));
   }
 }
 
@@ -236,7 +235,7 @@ Task<ConfigureService::Settled> ConfigureService::make_equal(bus::Configure ask,
 }
 
 Task<bus::MakeEqual::Reply> ConfigureService::make_equal_there(bus::Member member, bus::MakeEqual ask) {
-  return patiently(endpoint_, std::move(member), std::move(ask), kCopyTime, kCopyAgain);
+  return patiently(endpoint_, std::move(member), std::move(ask), kCopyTime, kCopyTries);
 }
 
 Task<> ConfigureService::adopt(bus::Configure ask, bus::ReplicaState base) {

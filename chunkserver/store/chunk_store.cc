@@ -25,11 +25,15 @@ ChunkStore::ChunkStore(Executor& executor, Disk& disk, StoreSettings settings)
       repairs_(core_, chunks_, checkpoints_, reads_),
       moves_(core_, chunks_, checkpoints_) {}
 
-Task<> ChunkStore::open() {
+Task<> ChunkStore::make_folders() {
   co_await core_.disk.make_directories("chunks");
   co_await core_.disk.make_directories("journal");
   co_await core_.disk.make_directories(kQuarantineFolder);
   co_await core_.disk.sync_directory("");
+}
+
+Task<> ChunkStore::open() {
+  co_await make_folders();
   co_await measure_space();
   Recovery recovery(*this);
   co_await recovery.run();
@@ -47,6 +51,7 @@ Task<> ChunkStore::scrub_journal_now() {
   Result<> intact = co_await core_.journal.verify().outcome();
   if (intact || !is_damage(intact.error())) co_return co_await std::move(intact);
   co_await core_.usable();
+  co_await make_folders();
   co_await checkpoints_.checkpoint_now();
   log::warn("file_repaired", {{"why", intact.error().text()}});
 }

@@ -94,6 +94,7 @@ class ChunkStore {
  private:
   friend class Recovery;
 
+  Task<> make_folders();
   Task<> scrub_journal_now();
 
   StoreCore core_;

@@ -9,6 +9,7 @@
 #include "base/encoding/little_endian.h"
 #include "bus/codec/codec_instances.h"
 #include "master/consensus/text_file.h"
+#include "master/recovery/identity.h"
 
 GFS_CODEC(gfs::master::Mending);
 
@@ -63,14 +64,21 @@ Task<> save_masters(Disk& disk, std::vector<bus::Address> masters) {
 Task<std::optional<Mending>> load_mending(Disk& disk) {
   const bool there = co_await disk.exists(kPath);
   if (!there) co_return std::nullopt;
-  std::shared_ptr<File> file = co_await disk.open(kPath, Disk::Mode::read);
-  const Bytes bytes = co_await file->read(0, kSizeMax);
+  const Result<Bytes> read = co_await read_small(disk, kPath, kSizeMax).outcome();
+  if (!read && !is_damage(read.error())) co_await fail(read.error());
+  const Bytes bytes = read.value_or(Bytes());
   ByteReader in(bytes.view());
   const std::uint32_t crc = in.u32();
-  if (in.failed() || crc != crc32c(bytes.view().substr(4)))
+  if (in.failed() || crc != crc32c(bytes.view().substr(4))) {
+    if (co_await kIdentityFile.exists(disk)) co_return std::nullopt;
     co_await fail(Code::corrupt, "{} is damaged: empty the directory, and let this master join again", kPath);
+  }
   Mending mending = co_await bus::decode<Mending>(bytes.slice(4));
   co_return std::move(mending);
+}
+
+Task<> remove_damaged_mending(Disk& disk) {
+  if (co_await disk.exists(kPath)) co_await end_mending(disk);
 }
 
 Task<> begin_mending(Disk& disk, Mending mending) {

@@ -31,8 +31,10 @@ struct Mending {
 Task<std::vector<bus::Address>> load_masters(Disk& disk);
 Task<> save_masters(Disk& disk, std::vector<bus::Address> masters);
 
-// Returns nullopt if no mending is in progress. May fail with corrupt.
+// Returns nullopt if no mending is in progress. A damaged file is corrupt only if the directory has no identity;
+// otherwise opening the directory shows whether it is complete.
 Task<std::optional<Mending>> load_mending(Disk& disk);
+Task<> remove_damaged_mending(Disk& disk);
 // Moves all files to damaged/, or fails without changing anything. After a crash, call it again with the result of
 // load_mending(), unless `aside` is set.
 Task<> begin_mending(Disk& disk, Mending mending);

@@ -70,7 +70,6 @@ void RaftDriver::start() {
     lead_term_ = raft_.term();
   }
   if (!raft_.alone()) parts_.log.note_committed(raft_.commit());
-  if (!raft_.alone()) parts_.log_end.advance(position_at(raft_.durable()));
   parts_.endpoint.leader().delay_while([this] { return !raft_.has_lease(now()) && !MUTANT("answers_without_lease"); });
   turn();
 }

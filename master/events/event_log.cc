@@ -259,6 +259,7 @@ Task<> EventLog::write_block(std::shared_ptr<Slot> slot) {
 }
 
 Task<> EventLog::next_file() {
+  co_await disk_.make_directories(kDirectory);  // it may have been lost
   files_.insert(++file_number_);
   std::shared_ptr<File> file = co_await disk_.open(path_of(file_number_), Disk::Mode::create_new);
   directory_unsynced_ = true;
@@ -310,7 +311,7 @@ Task<> EventLog::write() {
 Task<std::shared_ptr<const EventBlock>> EventLog::block_after(bus::EventPosition after) {
   auto found = std::ranges::upper_bound(slots_, after, {}, [](const auto& slot) { return slot->through; });
   if (after < oldest_)
-    co_await fail(Code::events_lapsed, "events after {} have expired: the oldest are after {}", after.text(),
+    co_await fail(code_of_lapse(), "events after {} have expired: the oldest are after {}", after.text(),
                   oldest_.text());
   CHECK(found != slots_.end(), "only an existing position is read");
   const std::shared_ptr<Slot> slot = *found;
@@ -337,7 +338,7 @@ Task<std::shared_ptr<const EventBlock>> EventLog::block_after(bus::EventPosition
     const auto at = std::ranges::upper_bound(slots_, slot->from, {}, [](const auto& one) { return one->from; });
     drop_first(static_cast<std::size_t>(at - slots_.begin()));
   }
-  co_return fail(Code::events_lapsed, "events after {} can no longer be read: the oldest are after {}", after.text(),
+  co_return fail(code_of_lapse(), "events after {} can no longer be read: the oldest are after {}", after.text(),
                  oldest_.text());
 }
 

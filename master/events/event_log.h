@@ -91,6 +91,12 @@ class EventLog {
   Task<std::uint64_t> verify();
   // Older events are missing, although there would be room for them.
   bool may_lack_history() const { return oldest_.index > 0 && bytes_ + 2 * settings_.file < settings_.kept; }
+  // Other masters may still supply them, so a reader that needs them should try again.
+  bool awaits_history() const { return has_peers() && may_lack_history() && oldest_ != accepted_oldest_; }
+  void accept_history() { accepted_oldest_ = oldest_; }
+  std::function<bool()> has_peers = [] { return false; };
+  // The error code for a position before oldest().
+  Code code_of_lapse() const { return awaits_history() ? Code::unavailable : Code::events_lapsed; }
   // Replaces all events with those that `fill` adds to an empty log, up to the given position. A failure changes
   // nothing. Only checkpoints that are written afterwards find these events at a start.
   using Fill = std::function<Task<>(EventLog* empty, bus::EventPosition through)>;
@@ -134,7 +140,7 @@ class EventLog {
 
   // State.
   std::optional<EventBuilder> builder_;
-  bus::EventPosition oldest_, last_;
+  bus::EventPosition oldest_, last_, accepted_oldest_;
   std::deque<std::shared_ptr<Slot>> slots_;  // in order, without gaps; the last one is open, unless it was just written
   std::uint64_t bytes_ = 0;
   std::size_t memory_ = 0, unwritten_ = 0;

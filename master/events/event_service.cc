@@ -194,6 +194,8 @@ Task<> EventService::wait(const bus::EventFilter& filter, bus::EventPosition& at
 }
 
 Result<> EventService::check_kept(const bus::EventPosition& at) const {
+  if (at < events_.oldest() && events_.awaits_history())
+    return fail(Code::unavailable, "events after {} are being fetched from the other masters", at.text());
   if (at < events_.oldest()) {
     ++counted.lapsed_reads;
     return fail(Code::events_lapsed, "events after {} have expired: the oldest are after {}", at.text(),

@@ -1,6 +1,7 @@
 #include "master/events/event_shipping.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/probe.h"
 
@@ -15,6 +16,9 @@ constexpr Duration kCallTime = 5s;
 Task<bus::FetchEvents::Reply> EventShipping::fetch(bus::FetchEvents ask, bus::Caller) {
   bus::FetchEvents::Reply reply;
   reply.last = events_.last();
+  // At a gap, the other master would drop its older events, which may be the only ones left.
+  if (ask.after.index > 0 && ask.after < events_.oldest() && events_.awaits_history())
+    co_await fail(Code::unavailable, "this master has lost the events after {}", ask.after.text());
   const bus::EventPosition after = std::max(ask.after, events_.oldest());
   if (after >= reply.last) co_return reply;
   const std::shared_ptr<const EventBlock> block = co_await events_.block_after(after);
@@ -44,23 +48,24 @@ Task<> fetch_events(bus::Endpoint& endpoint, bus::Peer from, EventLog& events, b
 
 Task<bool> refetch_events(bus::Endpoint& endpoint, std::vector<bus::Address> masters, EventLog& events,
                           bus::EventPosition before) {
-  bus::Address source;
+  std::multimap<bus::EventPosition, bus::Address> sources;
   Result<> all_answered;
   for (const bus::Address& master : masters) {
     const bus::CallOptions options{kCallTime};
     const auto first = co_await endpoint.call(bus::Peer::at(master), bus::FetchEvents{}, options).outcome();
     if (!first) all_answered = fail(Code::unavailable, "{}", first.error().message);
     const Result<EventBlock> block = decode_event_block(first ? first->payload : Bytes());
-    if (!block || block->from >= before) continue;
-    before = block->from;
-    source = master;
+    if (block && block->from < before) sources.emplace(block->from, master);
   }
-  if (source.empty()) {
+  if (sources.empty()) {
     co_await std::move(all_answered);
     co_return false;
   }
-  const EventLog::Fill fill = [&](EventLog* empty, bus::EventPosition through) {
-    return fetch_events(endpoint, bus::Peer::at(source), *empty, through);
+  // Each may have only a part. replace() fails unless the parts reach the events that are here.
+  const EventLog::Fill fill = [&](EventLog* empty, bus::EventPosition through) -> Task<> {
+    for (const auto& [from, source] : sources) {
+      if (co_await fetch_events(endpoint, bus::Peer::at(source), *empty, through).outcome()) co_return;
+    }
   };
   co_await events.replace(fill);
   co_return true;

@@ -26,7 +26,7 @@ class EventShipping {
 // that master lacks them. Safe to retry.
 Task<> fetch_events(bus::Endpoint& endpoint, bus::Peer from, EventLog& events, bus::EventPosition through);
 
-// Replaces the events with those of the master that has the longest history, if it begins before `before`. Returns
+// Replaces the events with those of the other masters, if their history begins before `before`. Returns
 // whether it did.
 Task<bool> refetch_events(bus::Endpoint& endpoint, std::vector<bus::Address> masters, EventLog& events,
                           bus::EventPosition before);

@@ -95,8 +95,8 @@ class HealthFindings {
   }
 
   void look_at(const HealthFacts::Master& one) {
-    if (one.votes && !one.answers && !one.why_down.empty()) {
-      add(one, "GFS_MASTERS_AWAY", "cannot serve: " + one.why_down, {});
+    if (!one.answers && !one.why_down.empty()) {
+      add(one, one.votes ? "GFS_MASTERS_AWAY" : "GFS_MASTERS_LAGGING", "cannot serve: " + one.why_down, {});
     } else if (one.votes && !one.answers) {
       const auto others =
           std::ranges::count_if(facts_.masters, [](const auto& each) { return each.votes && each.answers; });

@@ -21,9 +21,8 @@ std::string path_of(const std::string& name) { return kDirectory + "/" + name; }
 // Advice for the operator of a log that cannot be read from an index on.
 std::string cut_advice(std::uint64_t index) {
   if (index <= 1) return {};
-  return fmt::format(
-      "; if there is no copy to restore: gfs-cli log repair DIR --cut-at {} drops everything after index {}", index - 1,
-      index - 1);
+  return fmt::format("{}: gfs-cli log repair DIR --cut-at {} drops everything after index {}", LogStore::kCutAdvice,
+                     index - 1, index - 1);
 }
 
 Task<Bytes> read_whole(std::shared_ptr<File> file) {

@@ -6,6 +6,7 @@
 namespace gfs::master {
 
 void TreeService::serve(bus::Endpoint& endpoint) {
+  executor_ = &endpoint.executor();
   endpoint.serve<&TreeService::list>(*this);
   endpoint.serve<&TreeService::list_usage>(*this);
   endpoint.serve<&TreeService::list_at_risk>(*this);
@@ -18,6 +19,7 @@ Task<bus::ListUsage::Reply> TreeService::list_usage(bus::ListUsage ask, bus::Cal
 }
 
 Task<bus::ListAtRisk::Reply> TreeService::list_at_risk(bus::ListAtRisk ask, bus::Caller) {
+  census_.advance(executor_->now());  // servers may have registered since its last step
   co_return co_await master::list_at_risk(state_, census_, ask);
 }
 

@@ -13,7 +13,7 @@ namespace gfs::master {
 
 class TreeService {
  public:
-  TreeService(const MasterState& state, const ChunkCensus& census) : state_(state), census_(census) {}
+  TreeService(const MasterState& state, ChunkCensus& census) : state_(state), census_(census) {}
 
   void serve(bus::Endpoint& endpoint);
 
@@ -23,7 +23,8 @@ class TreeService {
 
  private:
   const MasterState& state_;
-  const ChunkCensus& census_;
+  ChunkCensus& census_;
+  Executor* executor_ = nullptr;
 };
 
 }  // namespace gfs::master

@@ -186,6 +186,7 @@ class Sockets(unittest.TestCase):
 
         master.kill()
         os.remove(f"{cluster.root}/master/key")
+        os.remove(f"{cluster.root}/master/key.copy")
         self.assertNotEqual(master.start().process.wait(timeout=30), 0)
         self.assertIn("missing", master.log())
 

@@ -233,6 +233,8 @@ std::string advice_for(const Error& error, const ErrorContext& context) {
   std::string first(outage_advice(error));
   if (lacks_space(error))
     first = "disks are full (see `health detail`): remove files, run `trash purge` and `gc purge`, or add a disk";
+  if (error.code == Code::no_space && error.text().contains("master's disk is full"))
+    first = "free some space on the masters' own disks, which `health detail` names";
   if (!first.empty() && (!repeats || error.code == Code::unreachable)) return first;
   if (!first.empty()) return fmt::format("{}; then retry with --req {}", first, context.request->text());
   if (repeats && error.code != Code::unreachable && error.code != Code::record_expired) {

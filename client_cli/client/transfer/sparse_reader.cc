@@ -15,7 +15,9 @@ SparseReader::SparseReader(client::File& file)
 Task<SparseReader::Piece> SparseReader::next() {
   Bytes bytes = co_await file_.next();
   const std::uint64_t begin = std::exchange(at_, at_ + bytes.size());
-  if (begin < data_end_ || bytes.size() < client::kFragmentMax || bytes.view() != client::zeros(bytes.size()).view())
+  // Other pieces are small too while the link is congested.
+  const bool is_small_end = bytes.empty() || (bytes.size() < client::kFragmentMax && at_ >= file_.size());
+  if (begin < data_end_ || is_small_end || bytes.view() != client::zeros(bytes.size()).view())
     co_return Piece{0, std::move(bytes)};
   const auto data = (co_await file_.reader().find_data(file_.info().inode, file_.info().path, begin))
                         .value_or(client::ChunkReader::Extent{file_.size(), file_.size()});

@@ -49,6 +49,14 @@ TEST_F(JournalReplayTest, ARunningStoreReplacesADamagedSegment) {
   }
 }
 
+TEST_F(JournalReplayTest, ARunningStoreReplacesItsLostJournalFolder) {
+  write_three_segments();
+  for (const std::string& path : journals()) platter->lose_file(path);
+  ASSERT_TRUE(world.run(remove_if_there(*life->disk, "journal")) && world.run(store().scrub_journal()));
+  open();
+  EXPECT_EQ(store().chunks().count(), 4u);
+}
+
 TEST_F(JournalReplayTest, OlderRecordsNeitherOverwriteNorCutTheLastCopy) {
   fresh(1);
   ASSERT_TRUE(adopt(kChunk, 1) && write(1, 0, "monday") && sync());

@@ -76,7 +76,7 @@ class Writes(ClusterTest):
             descriptor = self.open(path, os.O_RDONLY)
             self.assertEqual(os.fstat(descriptor).st_size, 512 * MIB)
             self.assertLessEqual(os.fstat(descriptor).st_blocks * 512, 128 * MIB)
-            self.assertLessEqual(os.lseek(descriptor, 0, os.SEEK_HOLE), MIB)
+            self.assertLessEqual(os.lseek(descriptor, 0, os.SEEK_HOLE), MIB, path)
             self.assertEqual(os.lseek(descriptor, MIB, os.SEEK_DATA), 192 * MIB)
             self.assertEqual(os.pread(descriptor, 8, 192 * MIB - 1), b"\0middle\0")
             self.assertRaises(OSError, os.lseek, descriptor, 200 * MIB, os.SEEK_DATA)

@@ -4,6 +4,7 @@
 #include "bus/messages/cluster/shadow_master.h"
 #include "bus/messages/monitoring.h"
 #include "master/events/event_block.h"
+#include "master/recovery/log_repair.h"
 #include "tests/master/master_group_fixture.h"
 
 namespace gfs::master {
@@ -80,6 +81,38 @@ TEST_F(MasterDamageTest, LostEventsComeBackFromAnotherMaster) {
       EXPECT_EQ(block->from.index, 0u);
     }
   }
+}
+
+TEST_F(MasterDamageTest, AMemberWhoseLogWasCutByHandRejoins) {
+  make_group();
+  ASSERT_EQ(fill_log(20), 20);
+  kill(*nodes[2]);
+  {
+    const std::unique_ptr<Disk> disk = nodes[2]->platter.mount(world.clock);
+    ASSERT_TRUE(world.clock.run(cut_log(*disk, world.random, world.clock.run(plan_log_cut(*disk, 15)).value())));
+  }
+  ASSERT_TRUE(start(*nodes[2], false));
+  world.clock.run_for(10s);
+  EXPECT_EQ(voters(), 3u);
+  EXPECT_EQ(ask(bus::ClusterStatus{}).value().files, 20u);
+}
+
+TEST_F(MasterDamageTest, DamageRightAfterARejoinIsRepairedToo) {
+  make_group();
+  for (int round = 0; round < 2; ++round) {
+    kill(*nodes[2], true);
+    damage_all(*nodes[2], "vote", FileFault::emptied);
+    ASSERT_TRUE(start(*nodes[2], false));
+  }
+  EXPECT_TRUE(wait([&] { return voters() == 3; }));
+}
+
+TEST_F(MasterDamageTest, ASurvivorWithAnUnreadableVoteCanRecoverAlone) {
+  make_group();
+  for (const auto& node : nodes) kill(*node);
+  damage_all(*nodes[1], "vote", FileFault::read_error);
+  recover_alone = true;
+  EXPECT_TRUE(start(*nodes[1], false));
 }
 
 TEST_F(MasterDamageTest, RepeatedDamageIsRepairedLessAndLessOften) {

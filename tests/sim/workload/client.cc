@@ -163,8 +163,9 @@ void Client::check_result(const std::string& what, Instant began, const Result<>
   // The longest operations have 14 calls: open, three rounds of write, open, read and sync, close. Each has its own
   // deadline. Parallel appends wait together, but each record may have to wait for the previous one.
   const Duration lingering = what == "writes" ? 3 * shared_.plan.linger : 0s;
-  if (node_.now() - began - lingering > (what == "records" || what == "truncates" || what == "snapshots" ? 60 : 14) *
-                                            (client_settings(shared_.plan).deadline + 1s)) {
+  const Duration took = what == "packs" ? pack_work_.take_longest_step() : node_.now() - began - lingering;
+  if (took > (what == "records" || what == "truncates" || what == "snapshots" ? 60 : 14) *
+                 (client_settings(shared_.plan).deadline + 1s)) {
     shared_.history.found("liveness", fmt::format("{} took {:.0f} s", what, to_seconds(node_.now() - began)));
   }
 }

@@ -16,9 +16,18 @@ std::string PackWork::any_bytes(std::uint64_t most) {
 Task<> PackWork::one_tree() {
   const std::string folder = fmt::format("/packs/t{}", ++shared_.last_tree);
   const Instant began = world_.now();
-  co_await filesystem_.make_directory(folder, true);
+  struct Step {
+    PackWork& work;
+    Instant began = work.world_.now();
+    ~Step() { work.longest_step_ = std::max(work.longest_step_, work.world_.now() - began); }
+  };
+  {
+    const Step step{*this};
+    co_await filesystem_.make_directory(folder, true);
+  }
   Files files;
   for (std::uint64_t left = choices_.between(3, 12); left > 0 && !shared_.stopping; --left) {
+    const Step step{*this};
     const std::uint64_t kind = files.empty() ? 0 : choices_.below(10);
     if (kind < 2) co_await store(folder, &files);
     if (shared_.history.last_loss >= began) co_return;
@@ -42,6 +51,7 @@ Task<> PackWork::one_tree() {
   if (!shared_.stopping && choices_.chance(0.1)) co_await world_.sleep(12s);
   for (const auto& [path, content] : files) {
     if (shared_.history.last_loss >= began) co_return;
+    const Step step{*this};
     co_await look(path, content);
   }
 }

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
@@ -17,6 +18,9 @@ namespace gfs::sim {
 
 class PackWork {
  public:
+  // A tree takes up to a hundred calls, so the time limit applies to each of its steps.
+  Duration take_longest_step() { return std::exchange(longest_step_, {}); }
+
   PackWork(SimExecutor& world, Shared& shared, Random& choices, client::Filesystem& filesystem)
       : world_(world), shared_(shared), choices_(choices), filesystem_(filesystem) {}
 
@@ -39,6 +43,7 @@ class PackWork {
   Random& choices_;
   client::Filesystem& filesystem_;
   Files lasting_;
+  Duration longest_step_{};
 };
 
 }  // namespace gfs::sim
