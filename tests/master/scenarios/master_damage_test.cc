@@ -99,6 +99,7 @@ TEST_F(MasterDamageTest, AMemberWhoseLogWasCutByHandRejoins) {
 
 TEST_F(MasterDamageTest, DamageRightAfterARejoinIsRepairedToo) {
   make_group();
+  world.clock.run_for(2s);  // each master notes the addresses of the others
   for (int round = 0; round < 2; ++round) {
     kill(*nodes[2], true);
     damage_all(*nodes[2], "vote", FileFault::emptied);
