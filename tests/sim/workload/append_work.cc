@@ -50,6 +50,7 @@ Task<> AppendWork::append_some() {
   std::shared_ptr<client::Appender> appender = co_await filesystem_.open_appender(append_path(file), options);
   if (keeps_id() && writer.undecided.empty()) writer.asked_ms = co_await appender->now_ms();
 
+  acknowledged_.clear();
   std::vector<RecordName> again;
   for (std::uint64_t number : writer.undecided) again.push_back({file, client_, number});
   co_await append_all(appender, again, stream);
@@ -65,11 +66,32 @@ Task<> AppendWork::append_some() {
     co_await append_all(appender, std::move(names), stream);
     if (choices_.chance(0.4)) {
       const Instant began = world_.now();
-      co_await appender->sync();
+      if (!co_await sync_records(appender->sync(), file)) co_return;
       shared_.appends.synced(done, began);
     }
   }
-  co_await appender->close();
+  (void)co_await sync_records(appender->close(), file);
+}
+
+Task<bool> AppendWork::sync_records(Task<> sync, std::size_t file) {
+  Result<> synced = co_await std::move(sync).outcome();
+  if (!synced && synced.error().code == Code::io_error && co_await lost_a_record(file)) co_return false;
+  co_await std::move(synced);
+  co_return true;
+}
+
+// Only a power cut of all machines loses records. Even then, the report is wrong if each record can still be read.
+Task<bool> AppendWork::lost_a_record(std::size_t file) {
+  for (const auto& [name, offset] : acknowledged_) {
+    if (shared_.appends.ops.at(name).invoked > shared_.appends.last_loss) continue;
+    const Bytes record = record_of(name, shared_.appends.ops.at(name).size);
+    const auto open = co_await filesystem_.open(append_path(file), client::Filesystem::Open::read);
+    const Bytes stored = co_await open->read(offset, record.size());
+    if (stored.view() == record.view()) continue;
+    log::info("append_lost", {{"record", name.text()}, {"offset", offset}});
+    co_return true;
+  }
+  co_return false;
 }
 
 Task<> AppendWork::append_all(std::shared_ptr<client::Appender> appender, std::vector<RecordName> names,
@@ -100,6 +122,7 @@ void AppendWork::ended(const RecordName& name, const Result<client::Appended>& r
                              {"answer", result ? "ok" : result.error().text()}});
   Fate fate = Fate::ok;
   if (!result) fate = result.error().outcome() == Outcome::may_have_happened ? Fate::unknown : Fate::failed;
+  if (result) acknowledged_[name] = result->offset;
   if (result && result->repeat) ++shared_.appends.repeats;
   if (result && keeps_id() && result->request.sequence != name.number) {
     shared_.history.found("append",

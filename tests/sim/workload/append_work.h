@@ -7,6 +7,7 @@
 // Owned by a Client. One thread.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 #include <vector>
@@ -31,6 +32,9 @@ class AppendWork {
   // Leaves the numbers of records of unknown outcome in `undecided`.
   Task<> append_all(std::shared_ptr<client::Appender> appender, std::vector<RecordName> names, std::uint64_t stream);
   Task<> append_one(std::shared_ptr<client::Appender> appender, RecordName name, std::uint64_t stream);
+  // False if the sync rightly reports that records were lost.
+  Task<bool> sync_records(Task<> sync, std::size_t file);
+  Task<bool> lost_a_record(std::size_t file);
   void ended(const RecordName& name, const Result<client::Appended>& result);
   bool keeps_id() const { return client_ + 1 < kClients; }
   std::uint64_t any_size();
@@ -41,6 +45,7 @@ class AppendWork {
   Random& choices_;
   client::Filesystem& filesystem_;
   std::set<RecordName> under_way_;
+  std::map<RecordName, std::uint64_t> acknowledged_;  // the offsets of the current appender's records
 };
 
 // Creates the files before the first fault: those with a policy of their own, and the append files. Each append file
