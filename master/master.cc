@@ -122,6 +122,7 @@ Task<> Master::Parts::open() {
     if (opened) co_return;
     if (mended) co_await std::move(opened);
     mended = co_await handle_failed_start(replica.get(), std::move(opened).error());
+    co_await executor.sleep(Duration::zero());  // the replica's endpoint may have resumed this task
     replica.reset();
   }
 }
