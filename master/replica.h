@@ -55,7 +55,7 @@ struct Replica {
 
   // Marks the directory as that of a member of a group, which older programs refuse.
   Task<> leave_alone(std::uint64_t checkpoint);
-  // Reads the files that are only hints again. Those that are damaged are then written anew.
+  // Rereads the hint files. Damaged ones are then rewritten.
   Task<> reload_hints();
   std::vector<bus::Address> other_masters() const;
   bool alone() const { return group->raft().alone(); }

@@ -1,7 +1,7 @@
 // JournalReplay: reads the journal's segments at a start, and decides whether any records are missing.
 //
 // A segment that is absent, short, unreadable or corrupt is damage, unless a crash explains it. The intact records are
-// returned all the same.
+// still returned.
 //
 // Owned by Recovery.
 #pragma once

@@ -240,7 +240,7 @@ TEST_F(MasterGroupTest, ADamagedMasterKeepsItsDirectoryWithoutALeader) {
   EXPECT_TRUE(nodes[1]->platter.read_now("identity"));
   EXPECT_FALSE(nodes[1]->platter.read_now("damaged/identity"));
   ASSERT_TRUE(start(*nodes[0], false));
-  ASSERT_TRUE(wait([&] { return starting.empty(); })) << "now somebody leads";
+  ASSERT_TRUE(wait([&] { return starting.empty(); })) << "there is a leader";
   EXPECT_TRUE(wait([&] { return voters() == 3; }));
 }
 

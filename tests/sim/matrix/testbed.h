@@ -1,7 +1,7 @@
 // Testbed: a site of three machines with known files, and the steps from which the cells of the matrix are built.
 //
 // Each step advances virtual time until it is done, and reports a failure to the Site. After the first violation, time
-// stands still, so a sequence of steps needs no checks in between. One thread.
+// stops, so a sequence of steps needs no checks in between. One thread.
 #pragma once
 
 #include <functional>
