@@ -213,6 +213,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   });
   admin_.watch_schedules([this] { return scheduler_.failing(); });
   admin_.watch_groups([this] { return groups_.monitor().any_stalled(); });
+  open_packs_.pause_while([this] { return backups_.is_being_written(); });
   admin_.watch_disk(replica.disk_watch);
   admin_.watch_directories(replica.faults);
   admin_.show_group(*replica.group);

@@ -1,5 +1,6 @@
 #include "master/backup/backup_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/encoding/crc32c.h"
@@ -22,6 +23,10 @@ void BackupService::serve(bus::Endpoint& endpoint) {
   endpoint_ = &endpoint;
   endpoint.serve<&BackupService::begin>(*this);
   endpoint.serve<&BackupService::read>(*this);
+}
+
+bool BackupService::is_being_written() const {
+  return std::ranges::any_of(backups_, [](const auto& one) { return !one.second.file && !one.second.failed; });
 }
 
 Result<BackupService::OpenBackup*> BackupService::find(std::uint64_t number) {

@@ -40,6 +40,8 @@ class BackupService {
 
   void add_endorsements(std::function<std::vector<std::string>()> texts) { endorsements_ = std::move(texts); }
   void serve(bus::Endpoint& endpoint);
+  // Whether a backup waits for its checkpoint.
+  bool is_being_written() const;
 
   Task<bus::BeginBackup::Reply> begin(bus::BeginBackup ask, bus::Caller caller);
   Task<bus::ReadBackup::Reply> read(bus::ReadBackup ask, bus::Caller caller);

@@ -58,6 +58,7 @@ Task<bus::OpenPack::Reply> OpenPacks::open(bus::OpenPack ask, bus::Caller caller
     close(ask.failed);
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, {});
   }
+  if (is_paused_()) co_await fail(Code::refused, "no pack can be opened: a backup is being written");
   if (ask.parents) ask.path.resize(stand_in_path(state_.names(), ask.path).size());
   Lane lane{co_await scope_of(ask.path, ask.replicas, caller)};
   if (lane.scope.owner.empty()) {
@@ -165,7 +166,7 @@ bool OpenPacks::accepts_files(InodeId pack, const Entry& entry) const {
 const OpenPacks::Entry* OpenPacks::find_usable(InodeId pack, const bus::Caller& caller) const {
   const auto found = packs_.find(pack);
   if (found == packs_.end() || found->second.lane.scope.owner != owner_of(caller)) return nullptr;
-  return is_in_backup(state_, pack) ? nullptr : &found->second;
+  return is_paused_() || is_in_backup(state_, pack) ? nullptr : &found->second;
 }
 
 bool OpenPacks::may_store(const bus::StoreFile& ask, const bus::Caller& caller) const {

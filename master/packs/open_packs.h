@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -35,6 +36,9 @@ class OpenPacks {
         defaults_(defaults) {}
 
   void serve();
+  // No pack takes files while a backup is being written. A file that just missed the backup, in a pack that did not, would
+  // have neither a name nor an orphan chunk after a restore.
+  void pause_while(std::function<bool()> condition) { is_paused_ = std::move(condition); }
   Task<bus::OpenPack::Reply> open(bus::OpenPack ask, bus::Caller caller);
   Task<bus::FileInfo> store(bus::StoreFile ask, bus::Caller caller);
 
@@ -94,6 +98,7 @@ class OpenPacks {
   bus::Endpoint& endpoint_;
   bus::Keyring* const keys_;  // null: the cluster never has any
   const PackService::Defaults defaults_;
+  std::function<bool()> is_paused_ = [] { return false; };
 
   // State.
   std::map<InodeId, Entry> packs_;  // open or recently closed
