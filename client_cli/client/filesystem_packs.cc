@@ -86,7 +86,15 @@ Task<> Filesystem::Parts::store_each(Filesystem& filesystem, const std::vector<S
     for (std::size_t i = first; i < std::min(first + kConcurrentStores, which.size()); ++i)
       some.push_back(store_one(filesystem, files[which[i]]));
     std::vector<Result<>> done = co_await all_of(std::move(some));
-    for (std::size_t i = 0; i < done.size(); ++i) results[which[first + i]] = std::move(done[i]);
+    for (std::size_t i = 0; i < done.size(); ++i) results[which[first + i]] = done[i];
+    // Each further batch would wait for the cluster just as long.
+    if (std::ranges::any_of(done, [](const Result<>& one) { return one || !is_temporary(one.error().code); })) continue;
+    const Error& cause = done.front().error();
+    const Code code = cause.outcome() == Outcome::may_have_happened ? Code::unavailable : cause.code;
+    for (std::size_t i = first + done.size(); i < which.size(); ++i)
+      results[which[i]] =
+          fail(code, "{} was not stored, because the files before it failed: {}", files[which[i]].path, cause.message);
+    break;
   }
 }
 

@@ -10,6 +10,9 @@ namespace gfs::master {
 namespace {
 
 constexpr int kRoundsMax = 8, kReadyRoundsMax = 4;
+// A waiting client is told that its request makes progress. Orders that keep failing are none, so it gets an error.
+constexpr int kOrdersAlwaysTried = 2;
+constexpr Duration kFurtherOrdersWithin = 5s;
 constexpr Duration kLook = 250ms;
 constexpr Duration kRenewalFirst = 100ms, kRenewalLast = 5s;  // pauses between versions that only answer a conflict
 constexpr Duration kRenewalsKept = 60s;
@@ -104,7 +107,8 @@ Task<> ChunkActivator::join_attempt(ChunkHandle handle, Version failed, bool ren
 Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
   bool renewed = false;
   if (keeps_failing(handle, failed)) renew = true;
-  for (int round = 0; round < kRoundsMax; ++round) {
+  const Instant begun = now();
+  for (int round = 0, orders = 0; round < kRoundsMax; ++round) {
     std::optional<Chunk> found = state_.chunks().find(handle);
     if (!found) co_await fail(Code::not_found, "chunk {} no longer exists", handle);
     Chunk chunk = *std::move(found);
@@ -126,6 +130,7 @@ Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
     if (active_.has_lagging_member(handle, chunk.configuration.version)) situation.renew = true;
     const bool changed = co_await reconfigurer_.change(handle, chunk, std::move(situation));
     if (changed) continue;
+    if (++orders > kOrdersAlwaysTried && now() - begun > kFurtherOrdersWithin) break;
     const Version version = chunk.configuration.version;
     Result<bool> active = co_await order(handle, std::move(chunk)).outcome();
     if (!active) note_inactive(handle, version);

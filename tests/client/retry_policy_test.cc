@@ -221,12 +221,12 @@ TEST(Attempts, AreBoundedAndKeepTheFirstAndTheLast) {
   EXPECT_EQ(error.why.back().reason, "overloaded: try 999");
 }
 
-TEST(Backoff, P16_ApartGrowsToFourSecondsWithTimeForARetry) {
+TEST(Backoff, P16_ApartGrowsToFiveSecondsWithTimeForARetry) {
   struct Row {
     Duration left, least, most;  // of a late pause
   };
-  for (const Row& row : {Row{Duration::max(), 2s, 4s}, Row{8s, 2s, 4s}, Row{5s, 2s, 2500ms}, Row{3s, 1500ms, 1500ms},
-                         Row{2s, 1s, 1s}, Row{100ms, 1s, 1s}}) {
+  for (const Row& row : {Row{Duration::max(), 2500ms, 5s}, Row{8s, 2500ms, 4s}, Row{5s, 2500ms, 2500ms},
+                         Row{3s, 1500ms, 1500ms}, Row{2s, 1s, 1s}, Row{100ms, 1s, 1s}}) {
     SCOPED_TRACE(to_ms(row.left));
     Random random(1);
     Backoff backoff;

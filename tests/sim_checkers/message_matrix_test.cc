@@ -78,7 +78,8 @@ const std::set<std::string> kKinds = {
     "server.truncate_chunk",
 };
 const std::set<std::string> kOnlyAfterFailures = {"master.begin_file", "master.drop_file",      "master.finish_file",
-                                                  "master.find_chunk", "server.accuse",         "server.copy_chunk",
+                                                  "master.find_chunk", "master.make_readable",  "server.accuse",
+                                                  "server.copy_chunk", "server.exchange_bytes", "server.test_link",
                                                   "server.log_seen",   "server.read_positions", "server.release_chunk"};
 
 struct MessageMatrix : testing::Test {

@@ -3,7 +3,9 @@
 #include <map>
 #include <vector>
 
+#include "bus/messages/backup.h"
 #include "bus/messages/client/open_pack.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/transfer/packed_reads.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
@@ -64,6 +66,38 @@ TEST_F(OpenPacksTest, AFileCostsTwoRequestsAndOneLogEntry) {
   EXPECT_EQ(requests, (Requests{{"chunk.add_to_pack", 1}, {"master.store_file", 1}}));
   EXPECT_EQ(filesystem->last_index(), index + 1);
   expect_intact({"/a", "/b"});
+}
+
+TEST_F(OpenPacksTest, AFileThatMissesABackupIsInNoPackOfThatBackup) {
+  start(3);
+  for (Duration delay{}; delay < 30ms; delay += 250us) {
+    ASSERT_TRUE(store("/before"));
+    std::uint64_t index = 0;
+    TaskGroup writer;
+    writer.spawn(store_in(*filesystem, "/during", "text"), [&](const Result<>&) { index = filesystem->last_index(); });
+    world.run_for(delay);
+    const auto backup =
+        run(filesystem->parts().context.endpoint.call(bus::Peer::at("tcp://master:7500"), bus::BeginBackup{}));
+    ASSERT_TRUE(backup && backup->ready);
+    world.run_for(20s);
+    ASSERT_TRUE(index <= backup->index || handle_of("/during") != handle_of("/before")) << to_us(delay);
+  }
+}
+
+TEST_F(OpenPacksTest, ManyFilesFailAsQuicklyAsFew) {
+  start(3);
+  ASSERT_TRUE(store("/a"));
+  cluster->kill_master();
+  const auto time_for = [this](std::size_t count) {
+    std::vector<Filesystem::SmallFile> files;
+    while (files.size() < count) files.push_back({fmt::format("/f{}", files.size()), Bytes::of(std::string("x")), {}});
+    const Instant begun = world.now();
+    const std::vector<Result<>> results = world.run(filesystem->store_small(std::move(files)), 1h).value();
+    EXPECT_TRUE(std::ranges::none_of(results, &Result<>::has_value));
+    return world.now() - begun;
+  };
+  const Duration few = time_for(17);
+  EXPECT_LT(time_for(Filesystem::kStoredAtOnce), 2 * few);
 }
 
 TEST_F(OpenPacksTest, NoFileNeedsASecondRoundToBeSynced) {

@@ -49,7 +49,7 @@ enum class Pause : std::uint8_t {
   none,
   first_none,  // at once the first time, then growing pauses
   growing,     // 20 ms to 1 s, with jitter
-  apart,       // the same up to 4 s: all clients lost the master at the same time, and must not return at the same time
+  apart,       // the same up to 5 s: all clients lost the master at the same time, and must not return at the same time
 };
 
 struct Rule {
@@ -98,7 +98,7 @@ class InARow {
   ServerId unreachable_;                 // the latest
 };
 
-// The pauses of one operation: about 20 ms, 40 ms, ... up to one second, or up to four.
+// The pauses of one operation: about 20 ms, 40 ms, ... up to one second, or up to five.
 class Backoff {
  public:
   Duration next(Random& random) { return kPauses.delay(attempt_++, random); }
@@ -115,7 +115,7 @@ class Backoff {
 
  private:
   static constexpr bus::Retry kPauses{bus::Retry::Kind::jittered, 20ms, 1s, 0};
-  static constexpr bus::Retry kApart{bus::Retry::Kind::jittered, 20ms, 4s, 0};
+  static constexpr bus::Retry kApart{bus::Retry::Kind::jittered, 20ms, 5s, 0};
   int attempt_ = 0;
   bool hurried_ = false;
 };
