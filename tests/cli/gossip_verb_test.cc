@@ -1,6 +1,7 @@
 // gossip: the members of an embedded cluster, as the master and a chunkserver see them.
 #include <gmock/gmock.h>
 
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
@@ -21,7 +22,8 @@ std::vector<ordered_json> members(const std::string& text) {
 TEST_F(CliTest, GossipShowsTheMasterAndItsChunkservers) {
   const std::size_t servers = members(ok({"--json", "server", "ls"})).size();
   std::vector<ordered_json> rows;
-  for (int tries = 0; tries < 3000 && rows.size() != servers + 1; ++tries) rows = members(ok({"--json", "gossip"}));
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (rows.size() != servers + 1 && std::chrono::steady_clock::now() < end) rows = members(ok({"--json", "gossip"}));
   ASSERT_EQ(rows.size(), servers + 1);
   EXPECT_EQ(rows[0]["role"], "master");
   EXPECT_EQ(rows[0]["self"], true);
