@@ -130,6 +130,7 @@ struct ChunkServer::Parts {
   }
 
   Task<> start();
+  Task<> report_damage();
   Task<> stop();
   Result<> listen();
   void serve(ServerId self);
@@ -208,7 +209,7 @@ Task<> ChunkServer::Parts::start() {
   const bool formatted = co_await has_identity(disk);
   if (!formatted) co_await listen();  // an address that cannot be used must not leave a formatted directory
   lock = co_await disk.lock("LOCK");
-  co_await kIdentityFile.repair(disk);
+  (void)co_await kIdentityFile.repair(disk);
   Identity identity = co_await load_identity(disk, random);
   if (!identity.cluster.nil()) {
     endpoint.set_cluster(identity.cluster);
@@ -251,6 +252,7 @@ Task<> ChunkServer::Parts::start() {
   });
   tasks.spawn(services->heartbeats.attend());
   tasks.spawn(store.run());
+  tasks.spawn(report_damage());
   tasks.spawn(services->quarantine.run());
   tasks.spawn(services->scrubber.run());
   tasks.spawn(services->repairer.run());
@@ -268,6 +270,14 @@ Result<> ChunkServer::Parts::listen() {
   if (!listening) return fail(std::move(listening));
   bound = std::move(*listening);
   return {};
+}
+
+Task<> ChunkServer::Parts::report_damage() {
+  while (true) {
+    co_await endpoint.executor().sleep(10s);
+    const bus::ReportDirectoryFault fault{endpoint.self().text(), store.unrepaired(), true};
+    if (!fault.why.empty()) co_await bus::report_directory_fault(endpoint, {services->heartbeats.leader()}, fault);
+  }
 }
 
 void ChunkServer::Parts::serve(ServerId self) {

@@ -16,6 +16,10 @@ constexpr Duration kEntryWait = 20s;
 constexpr const char* kLacksEvents = "events/ lacks events that another master has";
 constexpr int kBackoffDoublingsMax = 10;
 
+void log_failed_repair(const Result<>& done) {
+  if (!done) log::write_limited(log::Level::warn, "file_not_repaired", {{"why", done.error().text()}});
+}
+
 }  // namespace
 
 DirectoryScrubber::DirectoryScrubber(Replica& replica)
@@ -27,27 +31,34 @@ DirectoryScrubber::DirectoryScrubber(Replica& replica)
 Instant DirectoryScrubber::now() const { return replica_.environment.executor.now(); }
 
 Task<> DirectoryScrubber::run() {
-  const auto note = [](const Result<>& done) {
-    if (!done) log::write_limited(log::Level::warn, "file_not_repaired", {{"why", done.error().text()}});
-  };
   for (Instant small_due = due_;;) {
     co_await replica_.environment.executor.sleep(1s);
     co_await restore_history();
-    if (now() >= small_due) {
+    const bool small_is_due = now() >= small_due, scrub_is_due = now() >= std::max(due_, not_before_);
+    // A repair must not write into an empty mount point.
+    if ((small_is_due || scrub_is_due) &&
+        !(co_await kIdentityFile.exists(replica_.environment.disk).outcome()).value_or(true)) {
+      unrepaired_ = "both copies of `identity` are missing, so the disk may be unmounted";
+    } else if (small_is_due) {
       small_due = now() + kScrubIntervalMin;
-      note(co_await repair_small_files().outcome());
+      co_await repair_small_files();
+    } else if (scrub_is_due) {
+      log_failed_repair(co_await scrub().outcome());
     }
-    if (now() >= std::max(due_, not_before_)) note(co_await scrub().outcome());
-    if (!damage_.empty()) co_await report(false);
+    if (!damage_.empty() || !unrepaired_.empty()) co_await report(false);
   }
 }
 
 Task<> DirectoryScrubber::repair_small_files() {
-  co_await kIdentityFile.repair(replica_.environment.disk);
-  co_await replica_.votes.repair();
-  co_await replica_.log_end.repair();
-  co_await replica_.reload_hints();
-  co_await replica_.reserve.open();
+  const auto note = [this](const Result<>& done) {
+    log_failed_repair(done);
+    if (!done && done.error().code == Code::io_error) unrepaired_ = done.error().message;
+  };
+  unrepaired_ = co_await kIdentityFile.repair(replica_.environment.disk);
+  note(co_await replica_.votes.repair().outcome());
+  note(co_await replica_.log_end.repair().outcome());
+  note(co_await replica_.reload_hints().outcome());
+  note(co_await replica_.reserve.open().outcome());
 }
 
 Task<> DirectoryScrubber::restore_history() {
@@ -142,7 +153,8 @@ Task<> DirectoryScrubber::replace_log_and_checkpoints() {
 }
 
 Task<> DirectoryScrubber::report(bool needs_entries) {
-  const bus::ReportDirectoryFault fault{hex(replica_.group->raft().self()), damage_, true, needs_entries};
+  const bus::ReportDirectoryFault fault{hex(replica_.group->raft().self()), damage_.empty() ? unrepaired_ : damage_,
+                                        true, needs_entries};
   (void)co_await replica_.faults.report(fault, {});
   co_await bus::report_directory_fault(replica_.endpoint, replica_.other_masters(), fault);
 }

@@ -40,7 +40,8 @@ class DirectoryScrubber {
   Instant now() const;
 
   Replica& replica_;
-  std::string damage_;  // empty: none is known
+  std::string damage_;      // empty: none is known
+  std::string unrepaired_;  // the same for the small files
   Instant due_{}, not_before_{};
   int failures_ = 0;                    // passes in a row that found damage
   bus::EventPosition longest_history_;  // no other master had events before this

@@ -140,7 +140,7 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
   }
   if (!fresh) {
     co_await remove_damaged_mending(environment.disk);
-    co_await kIdentityFile.repair(environment.disk);
+    (void)co_await kIdentityFile.repair(environment.disk);
     identity = co_await load_identity(environment.disk);
     if (!settings.key_cluster.nil() && settings.key_cluster != identity.cluster)
       co_await fail(Code::wrong_cluster, "the key of this master is of cluster {}, its directory of cluster {}",

@@ -36,8 +36,9 @@ Task<FileCopy> read_copy(Disk& disk, DuplicatedFile file, std::string path, Smal
 }  // namespace
 
 Task<bool> DuplicatedFile::exists(Disk& disk) const {
-  if (co_await disk.exists(name)) co_return true;
-  co_return co_await disk.exists(second_path(*this));
+  Result<bool> first = co_await disk.exists(name).outcome();
+  if (first.value_or(false) || co_await disk.exists(second_path(*this))) co_return true;
+  co_return std::move(first);
 }
 
 Task<Bytes> DuplicatedFile::load(Disk& disk) const {
@@ -56,19 +57,20 @@ Task<> DuplicatedFile::save(Disk& disk, std::string content) const {
   (void)co_await replace_small(disk, second_path(*this), std::move(content)).outcome();
 }
 
-Task<> DuplicatedFile::repair(Disk& disk) const {
+Task<std::string> DuplicatedFile::repair(Disk& disk) const {
   // In this order, a concurrent save() cannot make the first copy look outdated.
   const FileCopy second = co_await read_copy(disk, *this, second_path(*this), SmallRead::stored);
   const FileCopy first = co_await read_copy(disk, *this, name, SmallRead::stored);
   const bool second_wins = second.rank && (first.rank ? *second.rank > *first.rank : first.is_damaged());
   const FileCopy &good = second_wins ? second : first, &bad = second_wins ? first : second;
-  if (!good.rank || good.content.view() == bad.content.view()) co_return;
+  if (!good.rank || good.content.view() == bad.content.view()) co_return "";
   const Result<> written = co_await replace_small(disk, bad.path, good.content.str(), ".new").outcome();
   if (!written) {
     log::write_limited(log::Level::warn, "file_not_repaired", {{"file", bad.path}, {"why", written.error().text()}});
   } else if (second_wins || (second.is_damaged() && !second.is_missing())) {
     log::warn("file_repaired", {{"file", bad.path}, {"why", bad.rank ? "it is outdated" : bad.rank.error().text()}});
   }
+  co_return !written && written.error().code == Code::io_error ? written.error().message : "";
 }
 
 }  // namespace gfs

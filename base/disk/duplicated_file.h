@@ -15,9 +15,9 @@ struct DuplicatedFile {
   // Returns the first valid copy, or no bytes if neither exists. Changes nothing.
   Task<Bytes> load(Disk& disk) const;
   Task<> save(Disk& disk, std::string content) const;
-  // Replaces a copy that is missing, damaged or outdated with the other one. A failure is only logged. The caller holds
-  // the directory's lock.
-  Task<> repair(Disk& disk) const;
+  // Replaces a copy that is missing, damaged or outdated with the other one. The caller holds the directory's lock.
+  // Never fails, but returns the I/O error that has prevented the repair, or an empty string.
+  Task<std::string> repair(Disk& disk) const;
 
   const char* name;
   std::size_t size_max;

@@ -81,7 +81,8 @@ Task<> EndMarker::write_soon() {
   write_due_ = false;
   if (latest_ == written_) co_return;
   const Result<> written = co_await write().outcome();
-  if (!written && written.error().code == Code::io_error) (void)co_await discard().outcome();
+  if (!written && written.error().code == Code::io_error && !co_await discard().outcome())
+    log::write_limited(log::Level::warn, "file_not_repaired", {{"file", path_}, {"why", written.error().text()}});
   if (written && !std::exchange(sync_due_, true)) tasks_.spawn(sync_soon());
 }
 

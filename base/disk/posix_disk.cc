@@ -92,11 +92,17 @@ class FlockLock final : public DiskLock {
   const std::shared_ptr<const Descriptor> file_;  // closing it releases the lock
 };
 
+// After an error, ext4 refuses writes although its mount flags allow them.
+bool is_on_read_only_disk(const std::string& file) {
+  const int number = ::open(file.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+  if (number < 0) return errno == EROFS;
+  ::close(number);
+  return false;
+}
+
 Result<std::unique_ptr<DiskLock>> take_lock(const std::string& path) {
   Result<std::shared_ptr<const Descriptor>> opened = open_plain_file(path, O_RDWR | O_CREAT);
-  struct statvfs mounted{};
-  const bool read_only = !opened && ::statvfs(path.c_str(), &mounted) == 0 && (mounted.f_flag & ST_RDONLY) != 0;
-  if (read_only) opened = open_plain_file(path, O_RDONLY);
+  if (!opened && is_on_read_only_disk(path)) opened = open_plain_file(path, O_RDONLY);
   if (!opened) return fail(std::move(opened));
   int number = (*opened)->number();
   while (::flock(number, LOCK_EX | LOCK_NB) != 0) {
@@ -270,7 +276,7 @@ Future<Disk::Space> PosixDisk::space() {
     if (::statvfs(root.c_str(), &status) != 0) return errno_failure(errno, "look at", root);
     Space space{.capacity = std::uint64_t{status.f_blocks} * status.f_frsize,
                 .available = std::uint64_t{status.f_bavail} * status.f_frsize,
-                .read_only = (status.f_flag & ST_RDONLY) != 0,
+                .read_only = (status.f_flag & ST_RDONLY) != 0 || is_on_read_only_disk(root + "/LOCK"),
                 .copies_on_write = copies_on_write(root)};
     // Scarce inodes count as the same share of free space, so that the same guards act before they run out.
     if (status.f_favail < status.f_files / 8)

@@ -93,6 +93,8 @@ class DiskSet {
 
   // Whether the chunk's disk has stopped answering; for the handle 0, whether any disk in use has.
   bool stalled(ChunkHandle handle) const;
+  // Returns why a damaged identity or label cannot be replaced, or an empty string.
+  std::string unrepaired() const;
   struct Strain {
     Duration latency{};     // of the slowest disk
     bool impaired = false;  // writers are using an impaired disk, or there is no other
@@ -167,6 +169,7 @@ class DiskSet {
     std::optional<Instant> busy_since;  // since when the probe has been waiting for the disk
     Instant probe_at{};
     Instant settle_at{};
+    std::string unrepaired;
   };
 
   // The disk that holds the chunk, or the only disk; null: none. The same disk as long as the chunk is held.
@@ -202,7 +205,7 @@ class DiskSet {
   // disk_set_probe.cc
   Task<> watch(std::size_t number);
   Task<> scrub(std::size_t number);
-  static Task<> repair_labels(Disk* disk);
+  static Task<std::string> repair_labels(Disk* disk);
   Task<> look_at(Slot& slot);
   Task<> probe(Slot& slot);
   Task<> measure_first();

@@ -72,7 +72,7 @@ Task<> DiskSet::watch(std::size_t number) {
 
 // Verifies the files that a start needs, while they can still be replaced from memory. The chunks have their own scrubber.
 Task<> DiskSet::scrub(std::size_t number) {
-  const Slot& slot = slots_[number];
+  Slot& slot = slots_[number];
   for (Instant journal_due{};;) {
     co_await executor_.sleep(kScrubIntervalMin);
     if (!alive(slot) || slot.stack->store.broken()) continue;
@@ -80,7 +80,7 @@ Task<> DiskSet::scrub(std::size_t number) {
     Disk& disk = *slot.given.disk;
     const auto label = (co_await load_disk_label(disk).outcome()).value_or(std::nullopt);
     if (!label || label->disk != slot.id) continue;  // it may be the empty mount point
-    co_await repair_labels(&disk);
+    slot.unrepaired = co_await repair_labels(&disk);
     if (stack.generation.next == 0) (void)co_await repair_generation(disk, stack.generation).outcome();
     if (executor_.now() < journal_due) continue;
     const Result<> scrubbed = co_await stack.store.scrub_journal().outcome();
@@ -89,8 +89,18 @@ Task<> DiskSet::scrub(std::size_t number) {
   }
 }
 
-Task<> DiskSet::repair_labels(Disk* disk) {
-  for (const DuplicatedFile* file : {&kIdentityFile, &kLabelFile, &kKnownDisksFile}) co_await file->repair(*disk);
+Task<std::string> DiskSet::repair_labels(Disk* disk) {
+  std::string failure;
+  for (const DuplicatedFile* file : {&kIdentityFile, &kLabelFile, &kKnownDisksFile}) {
+    if (std::string why = co_await file->repair(*disk); !why.empty()) failure = std::move(why);
+  }
+  co_return failure;
+}
+
+std::string DiskSet::unrepaired() const {
+  const auto found =
+      std::ranges::find_if(slots_, [this](const Slot& slot) { return alive(slot) && !slot.unrepaired.empty(); });
+  return found == slots_.end() ? "" : found->unrepaired;
 }
 
 Task<> DiskSet::look_at(Slot& slot) {
@@ -245,7 +255,8 @@ Task<> DiskSet::measure_space() {
 Task<> DiskSet::measure_first() {
   Result<Disk::Space> space = co_await first().store.measure_space().outcome();
   if (!space) co_await fail(std::move(space).error());
-  first().health.note_space(space);
+  // Only look_at() can tell the disk from its empty mount point.
+  if (space->read_only) first().health.note_space(space);
 }
 
 void DiskSet::observe(Sheet& sheet) const {

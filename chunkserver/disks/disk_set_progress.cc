@@ -9,7 +9,7 @@
 namespace gfs::chunkserver {
 
 Task<> DiskSet::open_store(Stack* stack, Disk* disk, Boot boot) {
-  if (!stack->frozen) co_await repair_labels(disk);
+  if (!stack->frozen) (void)co_await repair_labels(disk);
   stack->generation = co_await begin_generation(*disk, *random_);
   stack->same_boot = boot == Boot::same && stack->generation.boot == disk->boot_id().substr(0, 36);
   co_await stack->store.open();

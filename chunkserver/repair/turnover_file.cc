@@ -25,7 +25,9 @@ bool differs_much(std::uint64_t one, std::uint64_t other) {
 
 Task<TurnoverFile::Saved> TurnoverFile::load() {
   const std::shared_ptr<File> file = co_await disk_.open(kTurnoverPath, Disk::Mode::read);
-  const Bytes bytes = co_await file->read(0, kTurnoverSize);
+  Result<Bytes> read = co_await file->read(0, kTurnoverSize).outcome();
+  if (!read && read.error().code == Code::io_error) co_await disk_.remove(kTurnoverPath);
+  const Bytes bytes = co_await std::move(read);
   ByteReader in(bytes.span());
   const std::uint64_t magic = in.u64();
   const std::uint32_t format = in.u32();

@@ -80,13 +80,15 @@ Task<> Recovery::read_metas() {
 
 Task<> Recovery::list_folder(std::string folder) {
   // Only files that will be read need their sizes, and getting a size costs a system call.
-  const bool indexed = store_.core_.index.there();
-  std::vector<Disk::Entry> entries =
-      co_await (indexed ? store_.core_.disk.list_names(folder) : store_.core_.disk.list(folder));
+  Result<std::vector<Disk::Entry>> sized = fail(Code::not_found, "not listed");
+  if (!store_.core_.index.there()) sized = co_await store_.core_.disk.list(folder).outcome();
+  const bool has_sizes = sized.has_value();  // one bad inode fails that listing
+  std::vector<Disk::Entry> entries = std::move(sized).value_or(std::vector<Disk::Entry>());
+  if (!has_sizes) entries = co_await store_.core_.disk.list_names(folder);
   for (const Disk::Entry& entry : entries) {
     std::optional<ChunkHandle> handle = handle_in_name(entry.name, ".meta");
     if (handle && !entry.is_directory && chunk_folder(*handle) == folder) {
-      metas_.push_back({*handle, indexed ? kMetaSizeMax + 1 : entry.size});
+      metas_.push_back({*handle, has_sizes ? entry.size : kMetaSizeMax + 1});
     } else if ((handle_in_name(entry.name, ".meta.tmp") || handle_in_name(entry.name, ".data.tmp")) &&
                !entry.is_directory) {
       std::string path = folder + "/" + entry.name;

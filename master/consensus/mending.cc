@@ -23,9 +23,9 @@ const std::string kMasters = "masters";
 const std::string kMended = "mended";
 const std::string kLog = "log";
 constexpr std::size_t kSizeMax = 64 << 10;
-const std::set<std::string> kFilesNotMoved = {kPath,        kPath + ".tmp",  kDamagedDirectory, "LOCK",
-                                              "lost+found", "key",           "key.copy",        "admin.key",
-                                              "http.pem",   "http.pem.copy", "promoted",        kMended};
+// With any extension. Keys and the operator's files stay, because the next rejoin deletes what was moved.
+const std::set<std::string> kFilesMoved = {"checkpoint", "endorsements", "events", "identity",   "log_end", kMasters,
+                                           "reserve",    "restoring",    "shadow", "superseded", "vote"};
 
 Task<> remove_tree(Disk& disk, std::string path) {
   const bool there = co_await disk.exists(path);
@@ -99,7 +99,8 @@ Task<> begin_mending(Disk& disk, Mending mending) {
   }
   std::vector<Disk::Entry> entries = co_await disk.list_names("");
   for (const Disk::Entry& entry : entries) {
-    if (!kFilesNotMoved.contains(entry.name)) co_await disk.rename(entry.name, kDamagedDirectory + "/" + entry.name);
+    if (kFilesMoved.contains(entry.name.substr(0, entry.name.find('.'))))
+      co_await disk.rename(entry.name, kDamagedDirectory + "/" + entry.name);
   }
   co_await disk.sync_directory(kDamagedDirectory);
   co_await disk.sync_directory("");

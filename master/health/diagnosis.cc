@@ -94,6 +94,11 @@ class HealthFindings {
     first_.try_emplace(code, HealthCause{fmt::format("{} {}", who, what), advice});
   }
 
+  void look_at_directory(const auto& one) {
+    if (!one.damage.empty())
+      add(one, "GFS_DISKS_BAD", "has a damaged file: " + one.damage, "If this lasts, check or replace its disk.");
+  }
+
   void look_at(const HealthFacts::Master& one) {
     if (!one.answers && !one.why_down.empty()) {
       add(one, one.votes ? "GFS_MASTERS_AWAY" : "GFS_MASTERS_LAGGING", "cannot serve: " + one.why_down, {});
@@ -108,8 +113,7 @@ class HealthFindings {
       add(one, "GFS_MASTERS_LAGGING", "does not keep up with the log", "Check its disk, its network and its log.");
     }
     if (one.clock_ahead_ms) add(one, "GFS_CLOCKS_DIFFER", clock_error(*one.clock_ahead_ms), "Correct its clock.");
-    if (!one.damage.empty())
-      add(one, "GFS_DISKS_BAD", "is replacing a damaged file: " + one.damage, "If this lasts, replace its disk.");
+    look_at_directory(one);
     const bool others_fill =
         std::ranges::any_of(facts_.masters, [](const auto& each) { return each.full || each.nearly_full; });
     const bool unexplained = one.leads && !others_fill;  // a single master
@@ -127,6 +131,7 @@ class HealthFindings {
       add(one, "GFS_SERVERS_LOST",
           one.why_down.empty() ? "has not answered for " + spoken_time(one.silence) : "cannot serve: " + one.why_down,
           {});
+    look_at_directory(one);
     if (one.unreachable) add(one, "GFS_SERVERS_UNREACHABLE", "cannot be reached by the other servers", why);
     if (one.maint) add(one, "GFS_SERVERS_MAINT", "is in maintenance", {});
     if (one.drain) {

@@ -34,7 +34,7 @@ struct HealthFacts {
     bool stalled = false;                             // none of its disks answers
     std::optional<std::int64_t> clock_ahead_ms = {};  // only if it is far off
     std::vector<bus::DiskInfo> disks = {};
-    std::string why_down = {};  // as it has reported itself
+    std::string why_down = {}, damage = {};  // as it has reported itself
   };
   struct Master {
     std::string machine, address;

@@ -74,6 +74,7 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   if (server == nullptr) return facts;
   if (info.last_seen_ms >= 0) facts.silence = {std::chrono::milliseconds(info.last_seen_ms)};
   facts.why_down = from_.faults.why_down(info.server.text(), facts.silence.time);
+  facts.damage = from_.faults.damage_of(info.server.text());
   facts.unreachable = from_.servers.unreachable(info.server, now);
   facts.full = facts.state == "up" && server->space.full();
   facts.nearly_full = facts.state == "up" && !facts.full && server->space.nearly_full();

@@ -382,6 +382,13 @@ TEST_F(DisksTest, C14_ServerStopsWithoutItsFirstDirectory) {
   EXPECT_TRUE(fatal(0));
 }
 
+TEST_F(DisksTest, HeartbeatsDoNotHideThatTheFirstDiskIsUnmounted) {
+  start_with(1, 2);
+  for (const std::string& path : disk(0, 0).files()) disk(0, 0).lose_file(path);
+  world.run_for(10s);
+  EXPECT_TRUE(fatal(0));
+}
+
 TEST_F(DisksTest, C14_DiskMissingAtStartIsReportedAndUsedLater) {
   start_with(1, 2);
   disk(0, 1).set_capacity(1ull << 41);

@@ -1,5 +1,6 @@
 // Damaged files and full disks of masters, in the cases that the simulator's fault matrix does not have.
 #include "base/disk/sim_file_fault.h"
+#include "base/disk/small_file.h"
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/shadow_master.h"
 #include "bus/messages/monitoring.h"
@@ -52,6 +53,15 @@ TEST_F(MasterDamageTest, ASingleMasterReplacesItsFilesFromMemory) {
   }
 }
 
+TEST_F(MasterDamageTest, AnEmptyMountPointIsReportedInsteadOfRepaired) {
+  make_group();
+  world.clock.run_for(5s);
+  damage_all(*nodes[2], "", FileFault::deleted);
+  world.clock.run_for(1min);
+  EXPECT_EQ(nodes[2]->platter.files(), std::vector<std::string>());
+  EXPECT_TRUE(has_code("GFS_DISKS_BAD"));
+}
+
 TEST_F(MasterDamageTest, ADamagedCheckpointIsReplacedInsteadOfShipped) {
   base.log_segment = 1 << 10;
   make_group(2);
@@ -100,11 +110,15 @@ TEST_F(MasterDamageTest, AMemberWhoseLogWasCutByHandRejoins) {
 TEST_F(MasterDamageTest, DamageRightAfterARejoinIsRepairedToo) {
   make_group();
   world.clock.run_for(2s);  // each master notes the addresses of the others
+  kill(*nodes[2]);
+  ASSERT_TRUE(world.clock.run(replace_small(*nodes[2]->platter.mount(world.clock), "notes", "the operator's")));
+  ASSERT_TRUE(start(*nodes[2], false));
   for (int round = 0; round < 2; ++round) {
     kill(*nodes[2], true);
     damage_all(*nodes[2], "vote", FileFault::emptied);
     ASSERT_TRUE(start(*nodes[2], false));
   }
+  EXPECT_EQ(nodes[2]->platter.read_now("notes"), "the operator's");
   EXPECT_TRUE(wait([&] { return voters() == 3; }));
 }
 

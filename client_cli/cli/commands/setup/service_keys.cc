@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "bus/security/key_copy.h"
 #include "bus/security/machine_token.h"
 #include "bus/security/roles.h"
 #include "bus/zmq/keys/join_cluster.h"
@@ -21,7 +22,7 @@ bool has_key_from(const std::string& directory, const bus::Token& token) {
 }
 
 Result<> check_cluster(const std::string& directory, const bus::Token& token) {
-  const Result<bus::KeyFile> key = bus::KeyFile::load(bus::node_key_path(directory));
+  const Result<bus::KeyFile> key = bus::load_key_or_copy(bus::node_key_path(directory));
   if (!key || key->cluster == token.cluster) return {};
   return fail(Code::refused,
               "{} belongs to another cluster than this token. To leave that cluster, stop the gfs services, move the "
