@@ -51,7 +51,7 @@ inline constexpr std::array kHealthCodes{
                "some chunks have no reachable replica that is known to be complete; find their servers with `server "
                "ls` and bring them back; `find / --health unreadable` lists the affected files"},
     HealthCode{"GFS_CHUNKS_CORRUPT",
-               "some replicas have corrupt blocks and are being replaced from healthy replicas; see `repair ls`"},
+               "some replicas have corrupt blocks and are being replaced if a healthy replica exists; see `repair ls`"},
     HealthCode{"GFS_CHUNKS_SUSPECT",
                "some replicas may have lost data in a power failure and are being compared with the other replicas"},
     HealthCode{"GFS_CHUNKS_UNDER_REPLICATED",

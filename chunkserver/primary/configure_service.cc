@@ -16,6 +16,7 @@ constexpr Duration kStepTime = 1s;  // without progress, to prepare or to adopt
 // master must learn which member failed while it still waits.
 constexpr Duration kCopyTime = 3s;
 constexpr int kCopyTries = 10;
+constexpr Duration kRetryErrorsFor = 10s;  // a copy that has failed after this time will not succeed
 constexpr int kTries = 3;
 
 bool may_pass(Code code) { return code == Code::deadline || code == Code::lost_link || code == Code::overloaded; }
@@ -24,6 +25,7 @@ bool may_pass(Code code) { return code == Code::deadline || code == Code::lost_l
 template <class M>
 Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M ask, Duration time,
                                   int tries = kTries) {
+  const Instant begun = endpoint.executor().now();
   for (int attempt = 1;; ++attempt) {
     bus::CallOptions options;
     options.deadline = time;
@@ -33,7 +35,9 @@ Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M
         co_await endpoint.call(bus::Peer::at(member.control), std::move(again), options).outcome();
     if (reply) co_return std::move(*reply);
     const bool was_silent = reply.error().code == Code::deadline && reply.error().cause != Cause::reported;
-    if (attempt >= (was_silent ? tries : kTries) || !may_pass(reply.error().code)) co_await fail(std::move(reply));
+    const bool is_late = !was_silent && endpoint.executor().now() - begun >= kRetryErrorsFor;
+    if (attempt >= (was_silent ? tries : kTries) || is_late || !may_pass(reply.error().code))
+      co_await fail(std::move(reply));
   }
 }
 
@@ -175,6 +179,8 @@ Task<std::vector<MemberState>> ConfigureService::prepare(bus::Configure ask) {
     const bus::PrepareVersion::Reply& reply = member.server == self_ ? own : **next++;
     state.held = reply.held;
     state.state = reply.state;
+    state.unverified_length = reply.unverified_length;
+    state.journal_damaged = reply.journal_damaged;
     states.push_back(std::move(state));
   }
   co_return states;
@@ -191,8 +197,7 @@ Task<ConfigureService::Settled> ConfigureService::make_equal(bus::Configure ask,
   if (!differs(states[own], states[base].state) && !states[own].joining) base = static_cast<std::size_t>(own);
   const bus::ReplicaState state = states[base].state;
   const auto has_bytes = [](const MemberState& one) { return one.held && !one.joining; };
-  if (state.suspect && state.length < ask.synced && std::ranges::count_if(states, has_bytes) == 1 &&
-      co_await disks_.store_of(ask.handle).repairs().may_lack_synced_bytes()) {
+  if (states[base].journal_damaged && state.length < ask.synced && std::ranges::count_if(states, has_bytes) == 1) {
     // The missing bytes may be a hole, but nothing proves that. After a salvage, they would be read as zeros.
     const Result<> is_short =
         fail(Code::corrupt, "its journal was damaged, and the last replica has {} of {} synced bytes", state.length,

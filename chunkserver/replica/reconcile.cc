@@ -50,6 +50,16 @@ bool contradicts(const MemberState& member, const bus::ReplicaState& base, const
   return rank_of(state, members) == rank_of(base, members) || base.length < std::min(state.length, synced);
 }
 
+// A base that ends before the synced range does may end with a hole. It takes an intact journal to confirm that, or two
+// if some data file has more. The primary checks a single replica itself.
+bool may_hide_loss(const bus::ReplicaState& base, const Members& members, std::uint64_t synced) {
+  if (is_trusted(base, members) || base.length >= synced || std::ranges::count_if(members, can_be_base) < 2)
+    return false;
+  const auto has_more = [&](const MemberState& one) { return one.unverified_length > base.length; };
+  const auto confirms = [](const MemberState& one) { return can_be_base(one) && !one.journal_damaged; };
+  return std::ranges::count_if(members, confirms) < (std::ranges::any_of(members, has_more) ? 2 : 1);
+}
+
 }  // namespace
 
 Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool salvage, std::uint64_t synced) {
@@ -72,6 +82,11 @@ Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool sa
     return fail(Code::refused,
                 "its replicas differ at version {}, serial {}, and none is known to be right; all are kept",
                 base->state.version, base->state.serial);
+  }
+  if (may_hide_loss(base->state, members, synced)) {
+    return fail(Code::refused,
+                "after damage to a journal, only {} of {} synced bytes can be verified; all replicas are kept",
+                base->state.length, synced);
   }
   return static_cast<std::size_t>(base - members.data());
 }

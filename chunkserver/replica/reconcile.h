@@ -24,10 +24,14 @@ struct MemberState {
   bool joining = false;
   bool held = false;
   bus::ReplicaState state;
+  // As in bus::PrepareVersion.
+  std::uint64_t unverified_length = 0;
+  bool journal_damaged = false;
 };
 
 // The index of the chosen member, the base. suspect: all members that count are in doubt, and `salvage` is not set.
-// not_found: no member that can be the base holds the chunk. refused: the members contradict each other.
+// not_found: no member that can be the base holds the chunk. refused: the members contradict each other, or a salvage
+// could turn synced bytes into a hole.
 // `synced` is that of bus::Configure.
 Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool salvage, std::uint64_t synced = 0);
 

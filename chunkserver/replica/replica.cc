@@ -64,6 +64,9 @@ Task<bus::PrepareVersion::Reply> Replica::prepare(ChunkHandle handle, Version ve
     reply.held = state.has_value();  // without its metadata the replica is useless as a base
     if (state) reply.state = *state;
   }
+  if (reply.state.suspect) reply.journal_damaged = co_await disks_.store_of(handle).repairs().may_lack_synced_bytes();
+  if (reply.journal_damaged)
+    reply.unverified_length = co_await disks_.store_of(handle).copies().unverified_length(handle);
   co_return reply;
 }
 

@@ -313,13 +313,21 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   checkpoints_.checkpoint_if_due();
 }
 
+Task<std::uint64_t> ChunkCopies::unverified_length(ChunkHandle handle) {
+  if (!co_await had_journal_damage(&core_.disk)) co_return 0;
+  Chunk* chunk = co_await chunks_.held(handle);
+  const ChunkUse use(chunk);
+  const Result<std::shared_ptr<File>> file = co_await core_.files.open(handle, false).outcome();
+  if (!file || chunk->activity->tail_garbage) co_return 0;
+  const std::uint64_t size = co_await (*file)->size();
+  co_return size > chunk->length ? size : 0;
+}
+
 // Bytes beyond the chunk's length were described by journal records that are lost. They may have been synced, and a
 // source in doubt does not prove otherwise.
 Task<> ChunkCopies::check_no_unknown_bytes(Chunk* chunk, std::uint64_t length) {
-  const Result<std::shared_ptr<File>> file = co_await core_.files.open(chunk->handle, false).outcome();
-  if (!file || chunk->activity->tail_garbage || !co_await had_journal_damage(&core_.disk)) co_return;
-  const std::uint64_t size = co_await (*file)->size();
-  if (size <= std::max(length, chunk->length)) co_return;
+  const std::uint64_t size = co_await unverified_length(chunk->handle);
+  if (size <= length) co_return;
   co_await fail(Code::corrupt,
                 "{} has {} bytes, of which the damaged journal describes only {}; it may be the last copy",
                 data_path(chunk->handle), size, chunk->length);

@@ -58,6 +58,8 @@ class ChunkCopies {
   Task<bool> copy_verifies(std::shared_ptr<File> file, const InstallRecord* install);
   Task<> put_copy_in_place(Chunk* chunk);
   Task<> bring_over(Chunk* chunk, std::shared_ptr<File> from, InstallRecord install);
+  // Returns the size of the data file if it has bytes whose journal records are lost, and otherwise 0.
+  Task<std::uint64_t> unverified_length(ChunkHandle handle);
 
  private:
   Task<> check_no_unknown_bytes(Chunk* chunk, std::uint64_t length);

@@ -9,13 +9,8 @@ namespace gfs::chunkserver {
 namespace {
 
 const std::string kDamagedFolder = "damaged";
-const std::string kRecovering = "damaged/recovering", kRecovered = "damaged/recovered";
+const std::string kRecovering = "journal_damaged", kRecovered = "journal_replaced";
 constexpr std::size_t kDamagedSegmentsKept = 4;
-
-Task<std::shared_ptr<File>> create_in_damaged(Disk* disk, std::string path) {
-  co_await disk->make_directories(kDamagedFolder);
-  co_return co_await disk->open(std::move(path), Disk::Mode::write);
-}
 
 // A read error fails the copy: it may pass, and then the old file is the better one.
 Task<> copy_file(std::shared_ptr<File> source, Disk* disk, std::string path) {
@@ -49,7 +44,8 @@ Task<Bytes> read_what_is_left(std::shared_ptr<File> file, std::uint64_t size) {
 std::string damaged_segment_path(Lsn first) { return fmt::format("{}/{:016x}.log", kDamagedFolder, first); }
 
 Task<> begin_journal_damage(Disk* disk) {
-  (void)co_await create_in_damaged(disk, kRecovering);
+  (void)co_await disk->open(kRecovering, Disk::Mode::write);
+  co_await disk->make_directories(kDamagedFolder);
   std::vector<Disk::Entry> kept = co_await disk->list_names(kDamagedFolder);
   std::erase_if(kept, [](const Disk::Entry& one) { return !one.name.ends_with(".log"); });
   for (std::size_t i = 0; i + kDamagedSegmentsKept <= kept.size(); ++i)
@@ -60,7 +56,7 @@ Task<> begin_journal_damage(Disk* disk) {
 
 Task<> end_journal_damage(Disk* disk) {
   co_await disk->rename(kRecovering, kRecovered);
-  co_await disk->sync_directory(kDamagedFolder);
+  co_await disk->sync_directory("");
 }
 
 Task<bool> has_journal_damage(Disk* disk) { co_return co_await disk->exists(kRecovering); }
@@ -84,7 +80,8 @@ Task<> renew_data_file(StoreCore* core, ChunkHandle handle) {
 }
 
 Task<> renew_at_next_start(Disk* disk, ChunkHandle handle) {
-  (void)co_await create_in_damaged(disk, fmt::format("{}/{}.renew", kDamagedFolder, hex(handle)));
+  co_await disk->make_directories(kDamagedFolder);
+  (void)co_await disk->open(fmt::format("{}/{}.renew", kDamagedFolder, hex(handle)), Disk::Mode::write);
 }
 
 Task<> renew_noted_files(StoreCore* core) {

@@ -1,8 +1,8 @@
 // What a store keeps about its damaged files, and how it reads and replaces them.
 //
 //   damaged/<segment>.log    the latest damaged journal segments, for the operator
-//   damaged/recovering       the journal is damaged, and the replicas are not durably in doubt yet
-//   damaged/recovered        the same file afterwards, until no replica is in doubt
+//   journal_damaged          the journal is damaged, and the replicas are not durably in doubt yet
+//   journal_replaced         the same file afterwards, until no replica is in doubt
 //   damaged/<handle>.renew   a sync of this data file has failed, so the next start copies it to a new file
 #pragma once
 

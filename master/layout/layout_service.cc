@@ -354,15 +354,16 @@ bool LayoutService::awaits_members(ChunkHandle handle, const Chunk& chunk) const
 
 void LayoutService::describe_failed_salvage(bus::ChunkLayout& layout, const Inode& file, const Chunk& chunk) {
   std::uint64_t longest = 0;
-  bool failed = false;
+  bool failed = false, all_damaged = true;
   for (const ServerId server : chunk.configuration.members) {
     if (!layout_.health.counts(server, layout.handle, chunk.configuration)) continue;
     const Held* held = servers_.held(server, layout.handle);
     if (held == nullptr || !held->in_doubt || !servers_.up(server, endpoint_.executor().now())) return;
     if (held->version >= layout.readable()) longest = std::max(longest, std::uint64_t{held->length});
     failed = failed || layout_.health.keeps_failing(server, layout.handle);
+    all_damaged = all_damaged && servers_.replica(server, layout.handle, false) == ServerTable::Replica::damaged;
   }
-  if (!failed) {
+  if (!failed && !all_damaged) {
     group_.spawn(layout_.activator.activate(layout.handle));  // an earlier failure may have been forgotten
     return;
   }

@@ -49,7 +49,7 @@ Duration PrimaryOrders::session_left(ServerId id) const {
   return std::max<Duration>(over - endpoint_.executor().now(), Duration{});
 }
 
-bus::Configure PrimaryOrders::order_for(ChunkHandle handle, const Chunk& chunk) const {
+bus::Configure PrimaryOrders::order_for(ChunkHandle handle, const Chunk& chunk) {
   const Configuration& configuration = chunk.configuration;
   bus::Configure order;
   order.handle = handle;
@@ -64,6 +64,9 @@ bus::Configure PrimaryOrders::order_for(ChunkHandle handle, const Chunk& chunk) 
   // After a restore, the size may be from before a truncation.
   const bool size_is_current = state_.epoch() == 1 || state_.epoch_confirmed();
   if (file != nullptr && size_is_current) order.synced = state_.synced_length(*file, chunk);
+  const Instant now = endpoint_.executor().now();
+  borrowed_.forget_if_old(now);
+  if (file == nullptr && size_is_current && order.salvage) order.synced = borrowed_.of(state_, handle, now);
   if (file == nullptr || !file->appends) return order;  // only files that take appends have sealed chunks
   order.before = state_.chunks().sealed_before(chunk.inode, chunk.index);
   const std::optional<Chunk> before = state_.chunks().find(order.before);

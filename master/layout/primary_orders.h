@@ -7,6 +7,7 @@
 
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/chunkserver_master.h"
+#include "master/layout/borrowed_lengths.h"
 #include "master/layout/member_health.h"
 
 namespace gfs::master {
@@ -26,13 +27,14 @@ class PrimaryOrders {
   Duration session_left(ServerId server) const;
 
  private:
-  bus::Configure order_for(ChunkHandle handle, const Chunk& chunk) const;
+  bus::Configure order_for(ChunkHandle handle, const Chunk& chunk);
 
   const MasterState& state_;
   const ServerTable& servers_;
   const MemberHealth& health_;
   bus::Endpoint& endpoint_;
   const Duration lease_;
+  BorrowedLengths borrowed_;
 };
 
 }  // namespace gfs::master

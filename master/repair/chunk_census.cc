@@ -56,6 +56,13 @@ ChunkCensus::Readable ChunkCensus::readable(ChunkHandle handle, const Chunk& chu
   return found;
 }
 
+bool ChunkCensus::has_all_reports() const {
+  return std::ranges::all_of(here_, [this](ServerId id) {
+    const Server* server = servers_.find(id);
+    return server == nullptr || server->reported;
+  });
+}
+
 void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   const Replicas replicas = look(handle, chunk);
   const std::size_t sound = std::min<std::size_t>(replicas.sound, 3);
@@ -63,7 +70,13 @@ void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   ++walking_.by_sound[sound];
   ++(replicas.enough ? walking_.full : sound == 0 ? walking_.lost : walking_.under);
   const bool lost = !replicas.enough && sound == 0, withheld = withheld_ && withheld_(handle, chunk);
-  if (lost && replicas.in_doubt_here && !withheld) ++walking_.only_in_doubt;
+  if (lost && replicas.in_doubt_here && !withheld) {
+    const Inode* file = state_.names().inode(chunk.inode);
+    const bool has_synced_bytes = file != nullptr
+                                      ? readable(handle, chunk, state_.synced_length(*file, chunk)).intact > 0
+                                      : !chunk.configuration.salvage;
+    if (has_synced_bytes) ++walking_.only_in_doubt;
+  }
   if (!lost && withheld) ++walking_.withheld;
   if (replicas.damaged) ++walking_.corrupt;
   if (replicas.in_doubt) ++walking_.suspect;

@@ -59,6 +59,8 @@ class ChunkCensus {
     std::uint64_t longest = 0;  // as last reported
   };
   Readable readable(ChunkHandle handle, const Chunk& chunk, std::uint64_t length) const;
+  // Whether all those servers have reported their replicas. Until then, readable() guesses.
+  bool has_all_reports() const;
 
  private:
   struct Replicas {

@@ -20,6 +20,8 @@ Task<bus::ListUsage::Reply> TreeService::list_usage(bus::ListUsage ask, bus::Cal
 
 Task<bus::ListAtRisk::Reply> TreeService::list_at_risk(bus::ListAtRisk ask, bus::Caller) {
   census_.advance(executor_->now());  // servers may have registered since its last step
+  if (!census_.has_all_reports())
+    co_await fail(Code::unavailable, "some chunkservers have not reported their replicas yet");
   co_return co_await master::list_at_risk(state_, census_, ask);
 }
 

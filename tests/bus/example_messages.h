@@ -252,7 +252,7 @@ void each_example_message(Visit&& visit) {
       InspectChunk::Reply{
           version, Version{4}, serial, 5000, true, true, true, true, crcs, {1}, {0x0123456789abcdef}, 0xdeadbeef, {}});
   visit("replica.prepare", PrepareVersion{handle, version, server});
-  visit("replica.prepare.reply", PrepareVersion::Reply{true, state});
+  visit("replica.prepare.reply", PrepareVersion::Reply{true, state, 4096, true});
   visit("replica.make_equal", MakeEqual{handle, version, member, true});
   visit("replica.make_equal.reply", MakeEqual::Reply{state, 65536});
   visit("replica.read", ReadReplica{handle, 65536, 100000});

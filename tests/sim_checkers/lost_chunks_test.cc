@@ -76,6 +76,28 @@ struct LostChunks : ClusterTest {
     work();
     restart_with([&](int server, SimPlatter::Image& disk) { disk = before[server]; });
   }
+  // The journals lose their last records, which alone had the end of the file.
+  void lose_end_with_journals(const std::function<void()>& then) {
+    write_range(0, 1000);
+    world.run_for(3s);
+    std::vector<std::map<std::string, std::string>> journals(plan.chunkservers);
+    for (int i = 0; i < plan.chunkservers; ++i) {
+      for (const std::string& path : cluster->disk(i).files()) {
+        if (path.starts_with("journal/")) journals[i][path] = cluster->disk(i).read_now(path).value_or("");
+      }
+    }
+    write_range(1000, 10);
+    then();
+    world.run_for(3s);
+    const std::string data = chunkserver::data_path(handle(0));
+    for (int i = 0; i < plan.chunkservers; ++i) {
+      cluster->kill_chunkserver(i);
+      cluster->disk(i).set_content(data, std::string(1000, 'x'));
+      for (const auto& [path, content] : journals[i]) cluster->disk(i).set_content(path, content);
+      cluster->start_chunkserver(i);
+    }
+    world.run_for(1min);
+  }
 
   Task<> read_by(std::string way) {
     const auto file = co_await filesystem->open("/f", Filesystem::Open::read);
@@ -190,6 +212,30 @@ TEST_F(LostChunks, ChunkShortenedByADamagedJournal) {
 
 TEST_F(LostChunks, EndThatOnlyADamagedJournalHad) {
   start(1);
+  lose_end_with_journals([] {});
+  expect_lost(0);
+  EXPECT_THAT(must(filesystem->diagnose()).summary, testing::HasSubstr("cannot be read"));
+}
+
+TEST_F(LostChunks, EndThatOnlyThreeDamagedJournalsHad) {
+  start(3);
+  lose_end_with_journals([] {});
+  expect_lost(0);
+}
+
+TEST_F(LostChunks, EndOfAChunkThatOnlyASnapshotHas) {
+  start(1);
+  lose_end_with_journals([this] {
+    must(filesystem->create_snapshot("/f", "/g"));
+    must(filesystem->remove_now("/f"));
+    must(filesystem->create_snapshot("/g", "/f"));
+    must(filesystem->remove_now("/g"));
+  });
+  expect_lost(0);
+}
+
+TEST_F(LostChunks, EndThatOnlyADeletedJournalHad) {
+  start(1);
   write_range(0, 1000);
   restart_with([](int, SimPlatter::Image&) {});
   write_range(1000, 10);
@@ -236,6 +282,16 @@ TEST_F(LostChunks, ServerThatIsDownIsNoLoss) {
     EXPECT_EQ(listed(Risk::unreadable), down == 3 ? Names{"/f"} : Names());
   }
   EXPECT_TRUE(client::is_temporary(world.run(file->read(0, 1), 60s).error().code));
+}
+
+TEST_F(LostChunks, ANewMasterDoesNotTakeUnreportedReplicasForIntact) {
+  plan.deadline = 30s;
+  start(1);
+  write_range(0, 1000);
+  cluster->power_cut_chunkserver(0);
+  cluster->kill_master();
+  cluster->start_master();
+  EXPECT_EQ(listed(Risk::unreadable), Names{"/f"});
 }
 
 TEST_F(LostChunks, HolesGapsAndUnsyncedTailsSurviveAPowerCut) {

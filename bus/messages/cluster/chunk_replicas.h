@@ -35,7 +35,9 @@ struct PrepareVersion {
   struct Reply {
     bool held = false;  // false: it has no replica of this chunk
     ReplicaState state;
-    GFS_FIELDS(held, state);
+    std::uint64_t unverified_length = 0;  // of its data file, if a damaged journal describes only a part of that
+    bool journal_damaged = false;         // the replica is in doubt, and may lack even synced bytes
+    GFS_FIELDS(held, state, unverified_length, journal_damaged);
   };
   ChunkHandle handle;
   Version version;

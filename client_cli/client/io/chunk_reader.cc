@@ -84,7 +84,10 @@ Task<ReadResult> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::ui
   while (bytes.size() < size) {
     const std::uint64_t from = offset + bytes.size();
     const std::uint64_t piece = std::min(kBlockSize - from % kBlockSize, size - bytes.size());
-    out = co_await read_whole(at, from, piece, deadline);
+    Result<ReadResult> block = co_await read_whole(at, from, piece, deadline).outcome();
+    // A timeout in the last moments says less than the first error.
+    if (!block && block.error().code == Code::deadline) co_return co_await std::move(whole);
+    out = co_await std::move(block);
     bytes += out.bytes.view();
     if (out.bytes.size() < piece) break;
   }

@@ -32,6 +32,7 @@ TEST_F(PaddedJournal, APowerCutDuringAWriteOrACheckpointLosesNothingSynced) {
     platter->power_cut();
     ASSERT_NO_FATAL_FAILURE(open(seed));
     ASSERT_TRUE(read(0, content.size()) == content) << seed;
+    ASSERT_FALSE(platter->read_now("journal_replaced")) << "a power cut was taken for damage: " << seed;
   }
 }
 

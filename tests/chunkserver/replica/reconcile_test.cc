@@ -44,6 +44,17 @@ TEST(Reconcile, OnlyATruncationGoesBelowTheSyncedLength) {
   EXPECT_EQ(choose_base({of(4, 10), of(4, 10), damaged}, false, 20).value(), 0u);
 }
 
+TEST(Reconcile, OnlyIntactJournalsConfirmAHoleAtTheEnd) {
+  MemberState intact{false, true, {Version{5}, Serial{3}, 10}};
+  intact.state.suspect = true;
+  const MemberState damaged{false, true, intact.state, 0, true}, longer{false, true, intact.state, 20, true};
+  EXPECT_TRUE(choose_base({damaged, damaged, damaged}, true, 10));
+  EXPECT_FALSE(choose_base({damaged, damaged, damaged}, true, 20));
+  EXPECT_TRUE(choose_base({damaged, intact}, true, 20));
+  EXPECT_FALSE(choose_base({longer, intact}, true, 20));
+  EXPECT_TRUE(choose_base({longer, intact, intact}, true, 20));
+}
+
 TEST(Reconcile, MostAdvancedMemberThatCountsIsTheBase) {
   const std::vector<Row> rows = {
       {"all equal: the first", {{5, 3}, {5, 3}, {5, 3}}, false, 0},

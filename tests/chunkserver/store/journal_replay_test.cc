@@ -66,7 +66,11 @@ TEST_F(JournalReplayTest, OlderRecordsNeitherOverwriteNorCutTheLastCopy) {
   platter->lose_file(journals().back());
   for (std::uint64_t version = 2; version <= 3; ++version) {
     open();
+    for (const std::string& path : platter->files()) {
+      if (path.starts_with("damaged/")) platter->lose_file(path);  // the operator may delete these
+    }
     EXPECT_FALSE(read_all());
+    EXPECT_EQ(world.run(store().copies().unverified_length(kChunk)).value(), 15u);
     CopyTarget own = target_of("monday", 1, 1);
     own.state.suspect = true;
     ASSERT_TRUE(promise(version));
