@@ -69,6 +69,7 @@ gfs_e2e(mounted_full mounted/writes FullCluster)
 gfs_e2e(mounted_mirror_databases mounted/mirror Databases)
 gfs_e2e(mounted_mirror_files mounted/mirror Files)
 gfs_e2e(mounted_mirror_disk mounted/mirror SmallDisk)
+gfs_e2e(mounted_mirror_restored mounted/mirror Restored)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
 
 gfs_e2e(s3_objects s3/objects)

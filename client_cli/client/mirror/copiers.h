@@ -10,7 +10,7 @@ struct Copiers {
   Context& context;
   Staging staging{context};
   KeptVersions kept{context};
-  OpenCopies open_copies{context};
+  OpenCopies open_copies{context, kept};
   DatabaseCopy databases{context, staging, kept};
   SmallCopy small{context, kept, open_copies};
   FileCopy files{context, staging, databases, kept, open_copies};

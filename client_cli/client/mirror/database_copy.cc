@@ -14,9 +14,6 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::string_view kIndexSuffix = "-shm";
-constexpr std::array kCompanionSuffixes{"-journal"sv, "-wal"sv, kIndexSuffix, ".wal"sv};  // the last is DuckDB's
-constexpr std::size_t kFileNameMax = 255;
 constexpr std::size_t kKnownDatabasesMax = 1024;
 
 Task<bool> is_any(std::vector<Task<bool>> checks) {
@@ -31,24 +28,6 @@ Task<bool> is_file_in(Target& target, std::string name) {
 }
 
 }  // namespace
-
-std::vector<std::string> companions_of(const std::string& name) {
-  std::vector<std::string> names;
-  for (const std::string_view suffix : kCompanionSuffixes) {
-    if (transfer::base_name(name).size() + suffix.size() <= kFileNameMax) names.push_back(name + std::string(suffix));
-  }
-  return names;
-}
-
-std::optional<std::string> main_file_of(std::string_view name) {
-  for (const std::string_view suffix : kCompanionSuffixes) {
-    if (name.ends_with(suffix) && transfer::base_name(name).size() > suffix.size())
-      return std::string(name.substr(0, name.size() - suffix.size()));
-  }
-  return std::nullopt;
-}
-
-bool is_copied_companion(std::string_view name) { return !name.ends_with(kIndexSuffix); }
 
 // An encrypted SQLite database has no header, but its journal and its log do.
 bool has_database_header(std::string_view start) {

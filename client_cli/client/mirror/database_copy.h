@@ -12,6 +12,7 @@
 
 #include <set>
 
+#include "base/database_files.h"
 #include "client_cli/client/mirror/kept_versions.h"
 #include "client_cli/client/mirror/staging.h"
 
@@ -19,12 +20,6 @@ namespace gfs::mirror {
 
 inline constexpr std::uint64_t kDatabaseHeader = 16;  // bytes
 
-// Returns the names that the companions of a database can have.
-std::vector<std::string> companions_of(const std::string& name);
-// Returns the main file to which a file with this name would belong.
-std::optional<std::string> main_file_of(std::string_view name);
-// Whether a companion is worth copying. SQLite rebuilds the index of its log, which programs map into their memory.
-bool is_copied_companion(std::string_view name);
 // Whether a file that begins with these bytes is a database or a companion of one.
 bool has_database_header(std::string_view start);
 Task<bool> has_database_header(ClusterFile& file);

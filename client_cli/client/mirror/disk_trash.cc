@@ -1,11 +1,13 @@
 #include "client_cli/client/mirror/disk_trash.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 
 #include "client_cli/client/transfer/local/local_files.h"
 #include "client_cli/client/transfer/paths.h"
@@ -30,6 +32,19 @@ Result<> make_private_directory(const std::string& path) {
   Result<> made = checked(path, ::mkdir(path.c_str(), 0700));
   struct stat found{};
   return made || (::lstat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode)) ? Result<>() : made;
+}
+
+std::uint64_t space_freed_by_deleting(const std::string& top) {
+  const auto space_of = [](const char* path) -> std::uint64_t {
+    struct stat found{};
+    const bool is_last_name = ::lstat(path, &found) == 0 && (found.st_nlink == 1 || S_ISDIR(found.st_mode));
+    return is_last_name ? static_cast<std::uint64_t>(found.st_blocks) * S_BLKSIZE : 0;
+  };
+  std::uint64_t bytes = space_of(top.c_str());
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator at(top, error), end; !error && at != end; at.increment(error))
+    bytes += space_of(at->path().c_str());
+  return bytes;
 }
 
 }  // namespace
@@ -113,14 +128,17 @@ void DiskTrash::expire(WallMs now) {
   (void)::rmdir(directory_.c_str());
 }
 
-bool DiskTrash::purge_oldest() {
+std::optional<std::uint64_t> DiskTrash::purge_oldest(std::uint64_t bytes) {
   if (oldest_.empty()) oldest_ = list();
-  while (!oldest_.empty()) {
-    const bool purged = transfer::DiskTree().discard(oldest_.front().second).has_value();
-    oldest_.pop_front();
-    if (purged) return true;
+  std::optional<std::uint64_t> freed;
+  for (; !oldest_.empty() && freed < bytes; oldest_.pop_front()) {
+    const std::uint64_t size = space_freed_by_deleting(oldest_.front().second);
+    if (transfer::DiskTree().discard(oldest_.front().second)) freed = freed.value_or(0) + size;
   }
-  return false;
+  // Btrfs releases the space only with its next transaction.
+  const int number = freed ? ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+  if (number >= 0) (void)transfer::SparseFile(number, directory_).sync_file_system();
+  return freed;
 }
 
 }  // namespace gfs::mirror

@@ -26,8 +26,8 @@ class DiskTrash {
   bool take_previous(const std::string& name, const std::string& path) const;
 
   void expire(WallMs now);
-  // Returns false if there was nothing to delete.
-  bool purge_oldest();
+  // Deletes the oldest entries until they add up to `bytes`, and at least one. Returns their size, or nothing if there were none.
+  std::optional<std::uint64_t> purge_oldest(std::uint64_t bytes);
 
  private:
   // Returns the path of a name in the directory of that second, after creating its parents.

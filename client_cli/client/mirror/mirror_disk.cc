@@ -152,15 +152,17 @@ Result<> MirrorDisk::remove(const std::string& name, WallMs now) {
 
 Result<std::uint64_t> MirrorDisk::make_room(std::uint64_t bytes) {
   if (Result<std::string> at = path(""); !at) return fail(std::move(at));
-  while (true) {
-    struct statfs disk{};
-    if (::statfs(top_.c_str(), &disk) != 0) return fail(local_error(top_, errno));
-    if (disk.f_blocks == 0) return UINT64_MAX;  // the file system does not report its size
-    const std::uint64_t free =
-        (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * static_cast<std::uint64_t>(disk.f_bsize);
-    const std::uint64_t usable = free - std::min(free, kMarkerReserve);
-    if (usable >= bytes || !trash_.purge_oldest()) return usable;
+  struct statfs disk{};
+  if (::statfs(top_.c_str(), &disk) != 0) return fail(local_error(top_, errno));
+  if (disk.f_blocks == 0) return UINT64_MAX;  // the file system does not report its size
+  std::uint64_t free = (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * static_cast<std::uint64_t>(disk.f_bsize);
+  // The freed space is counted, because a file system may show it late.
+  while (bytes > 0 && free < bytes + kMarkerReserve) {
+    const std::optional<std::uint64_t> freed = trash_.purge_oldest(bytes + kMarkerReserve - free);
+    if (!freed) break;
+    free += *freed;
   }
+  return free - std::min(free, kMarkerReserve);
 }
 
 Result<> MirrorDisk::sync(WallMs now) {

@@ -34,7 +34,7 @@ class MirrorDisk : public transfer::DiskTree {
   bool is_own(std::string_view name) const override { return is_reserved(name); }
   void keep_replaced(const std::string& name, transfer::Replacement how, WallMs now) override;
   bool take_similar(const std::string& name, const std::string& to) override;
-  bool purge_oldest() override { return trash_.purge_oldest(); }
+  bool purge_oldest() override { return trash_.purge_oldest(0).has_value(); }
   std::optional<DirectoryId> id_of_top() const;
 
   const std::string top_;

@@ -13,6 +13,11 @@ Task<> OpenCopies::load() {
     after = std::move(page.next);
   }
   for (const auto& [name, noted] : names_) context_.backlog.add(Lane::compare, {.name = name});
+  if (context_.marker_file.marker.restored && !names_.empty()) {
+    for (const auto& [name, noted] : names_) (void)co_await kept_.keep(place_of(name));
+    co_await context_.target.sync();
+    names_.clear();
+  }
   if (names_.empty()) co_await context_.target.discard(kOpenName);
 }
 
@@ -30,6 +35,7 @@ Task<> OpenCopies::drop(std::string name) {
   const auto is_affected = [&name](const auto& one) { return is_at_or_below(one.first, name); };
   const auto below = names_.lower_bound(name.empty() ? name : name + "/");
   if (!has(name) && (below == names_.end() || !is_affected(*below))) co_return;
+  co_await context_.check_source_unchanged();
   const bool all = std::ranges::all_of(names_, is_affected);
   const std::uint64_t before = notes_;
   co_await context_.target.discard(all ? kOpenName : place_of(name));

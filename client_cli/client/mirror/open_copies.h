@@ -3,17 +3,18 @@
 
 #include <map>
 
-#include "client_cli/client/mirror/context.h"
+#include "client_cli/client/mirror/kept_versions.h"
 
 namespace gfs::mirror {
 
 class OpenCopies {
  public:
-  explicit OpenCopies(Context& context) : context_(context) {}
+  OpenCopies(Context& context, KeptVersions& kept) : context_(context), kept_(kept) {}
 
   static std::string place_of(const std::string& name) { return kOpenName + "/" + name; }
 
-  // Finds the copies of an earlier process, and has their files compared.
+  // Finds the copies of an earlier process, and has their files compared. After a restore of the source, they may be the
+  // only ones, and become kept versions.
   Task<> load();
   bool has(const std::string& name) const { return names_.contains(name); }
   // Creates the directories of the copy, and returns its name.
@@ -25,6 +26,7 @@ class OpenCopies {
 
  private:
   Context& context_;
+  KeptVersions& kept_;
   std::map<std::string, std::uint64_t> names_;  // with the number of their last note
   std::uint64_t notes_ = 0;
 };

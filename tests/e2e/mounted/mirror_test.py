@@ -297,6 +297,21 @@ class Files(MountedMirror):
         self.assertEqual(str(done.stderr).count("cannot be compared"), 2, done.stderr)
 
 
+class Restored(MountedMirror):
+    masters = 1
+
+    def test_the_copy_of_an_open_file_is_kept(self):
+        (self.data / "run").write_bytes(b"trial")
+        self.once(*self.to_disk)
+        (self.disk / ".gfs-mirror.open").mkdir()
+        (self.disk / ".gfs-mirror.open/run").write_bytes(b"measurements")
+        self.cluster.master.kill()
+        self.cluster.master.start(["--adopt-new-epoch"]).wait_ready()
+        self.cluster.cli(*self.to_disk, "--once", key=self.key, check=False)
+        kept = self.disk.glob(".gfs-mirror.kept/*/.gfs-mirror.open/run")
+        self.assertEqual([content(path) for path in kept], [b"measurements"])
+
+
 class SmallDisk(MountedMirror):
 
     def setUp(self):
@@ -327,6 +342,17 @@ class SmallDisk(MountedMirror):
         (self.data / "later").write_bytes(b"later")
         self.assertEqual(process.wait(60 * SLOW), 9)
         self.assertEqual(os.listdir(self.disk), [])
+
+    def test_a_purge_counts_space_that_shows_late(self):
+        self.once(*self.to_disk)
+        items = [self.disk / f".gfs-mirror.trash/{int(time.time()) - age}/clip" for age in (30, 20, 10)]
+        for item in items:
+            item.parent.mkdir(parents=True)
+            item.write_bytes(bytes(MIB))
+        (self.disk / "other").write_bytes(bytes(shutil.disk_usage(self.disk).free - MIB // 2))
+        with open(items[0]):  # its space stays in use
+            self.once(*self.to_disk)
+        self.assertEqual([item.exists() for item in items], [False, True, True])
 
     def test_emptying_most_files_is_a_warning(self):
         for number in range(10):
