@@ -102,8 +102,14 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       trash_(state_, journal_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       retention_(
           executor_, state_, journal_, [this] { return collector_.held_back(); }, settings_.let_go_every),
+      restore_pause_(executor_, state_,
+                     [this] {
+                       const ClusterSpace space = admin_.space();
+                       return space.few_fit || space.nearly_full + space.full > 0;
+                     }),
       expiry_(
-          executor_, state_, journal_, open_inodes_, [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
+          executor_, state_, journal_, open_inodes_, restore_pause_, [this] { return collector_.held_back(); },
+          to_ms(settings_.trash)),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
@@ -166,6 +172,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   journal_.on_applied([this] {
     const std::vector<bus::Event> events = replica_.events.follow();
     events_.note(events);
+    expiry_.note(events);
     groups_.note_applied();
     if (settings_.history) replica_.history.events().note(events, state_);
   });
@@ -325,6 +332,7 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(trash_.run());
   group_.spawn(retention_.run());
   group_.spawn(expiry_.run());
+  group_.spawn(restore_pause_.run(&endpoint_, &servers_));
   group_.spawn(groups_.recover_groups());
   group_.spawn(replica_search_.run());
   group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_,

@@ -118,6 +118,7 @@ class Leadership {
   TrashService trash_;
   RetentionLoop retention_;
   OpenInodes open_inodes_{executor_};
+  RestorePause restore_pause_;
   ExpiryService expiry_;
   PolicyService policies_;
   Layout layout_;

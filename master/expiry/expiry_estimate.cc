@@ -4,18 +4,18 @@
 
 namespace gfs::master {
 
-void ExpiryEstimate::add(InodeId file, WallMs from, std::uint64_t bytes, bool in_use) {
+void ExpiryEstimate::add(InodeId file, FileTimes times, std::uint64_t bytes, bool in_use) {
   ++totals_.files;
   totals_.bytes += bytes;
   const bool is_oversized = rule_.is_too_large(bytes);
   if (in_use && is_oversized) oversized_in_use_ += bytes;
   if (in_use) return;
-  if (is_oversized || rule_.is_too_old(from, now_)) {
+  if (is_oversized || rule_.is_too_old(times.ages_from, now_)) {
     ++totals_.due_files;
     totals_.due_bytes += bytes;
   } else if (rule_.bytes > 0) {
     if (runs_.size() == kRunsMax) merge_runs();
-    runs_.push_back({from, file, 1, bytes});
+    runs_.push_back({times.order, file, 1, bytes});
   }
 }
 

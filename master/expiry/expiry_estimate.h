@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "bus/messages/client/policy.h"
+#include "master/expiry/file_facts.h"
 #include "master/expiry/state/expiry_rules.h"
 
 namespace gfs::master {
@@ -18,7 +19,7 @@ class ExpiryEstimate {
 
   ExpiryEstimate(ExpiryRule rule, WallMs now) : rule_(rule), now_(now) {}
 
-  void add(InodeId file, WallMs from, std::uint64_t bytes, bool in_use);
+  void add(InodeId file, FileTimes times, std::uint64_t bytes, bool in_use);
   bus::SetExpiry::Reply finish() &&;
 
  private:

@@ -11,22 +11,39 @@ namespace {
 constexpr std::size_t kExemptMax = 2 * ExpiryRules::kMax;
 constexpr std::size_t kCapacityMax = 1 << 17;
 
+// The main file goes first: the op stops once the size fits, and a database must not outlive its journal.
+void add_family(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule, ExpireFilesOp& op) {
+  for (const InodeId name : family) op.files.push_back({names.resolve(name), ages_from(names, name, rule)});
+}
+
 }  // namespace
 
-// Files in use get room of their own, or they could hide all others.
 void ExpiryQueue::add_file(InodeId file, WallMs now) {
   const ExpiryRule* rule = state_.expiry().find(holder_);
   if (rule == nullptr) return;
   const bool has_one_name = state_.names().further_names().of(file).empty();
   const InodeId name = has_one_name ? file : name_under_rule(state_, holder_, file);
   if (name.value == 0) return;
-  if (rule->is_too_large(state_.names().whole(name).bytes) && oversized_.size() < kCapacityMax) oversized_.insert(file);
-  const Entry entry{ages_from(state_.names(), name, *rule), file};
-  if (entry > horizon_ || !oldest_.insert(entry).second) return;
-  if (capacity_ < kCapacityMax && must_stay(name, now)) ++capacity_;
-  if (oldest_.size() <= capacity_) return;
-  oldest_.erase(std::prev(oldest_.end()));
-  horizon_ = *oldest_.rbegin();
+  if (rule->age > 0) add_to(by_age_, name, *rule, now);
+  if (rule->bytes == 0) return;
+  add_to(by_size_, name, *rule, now);
+  holes_.note(file);
+  const bool is_oversized =
+      rule->is_too_large(state_.names().whole(name).bytes) && rule->is_too_large(stored_bytes(state_, name));
+  if (is_oversized && oversized_.size() < kCapacityMax) oversized_.insert(file);
+}
+
+// Files in use get room of their own, or they could hide all others.
+void ExpiryQueue::add_to(Lane& lane, InodeId name, const ExpiryRule& rule, WallMs now) {
+  const Namespace& names = state_.names();
+  if (names.inode(name)->parent.value == 0 || times_of(names, {name}, rule).*lane.time > lane.horizon.first) return;
+  const std::vector<InodeId> family = family_of(names, name);
+  const Entry entry{times_of(names, family, rule).*lane.time, names.resolve(name)};
+  if (entry > lane.horizon || !lane.oldest.insert(entry).second) return;
+  if (lane.capacity < kCapacityMax && must_stay(family, now)) ++lane.capacity;
+  if (lane.oldest.size() <= lane.capacity) return;
+  lane.oldest.erase(std::prev(lane.oldest.end()));
+  lane.horizon = *lane.oldest.rbegin();
 }
 
 void ExpiryQueue::add_exempt(InodeId entry) {
@@ -44,22 +61,25 @@ std::uint64_t ExpiryQueue::exempt_bytes() const {
   return bytes + (holder_ == Namespace::kRoot && snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
 }
 
-bool ExpiryQueue::must_stay(InodeId name, WallMs now) const {
-  const InodeId file = state_.names().resolve(name);
-  return open_.contains(file) || is_in_use(state_, file, now) || has_running_job(state_, name, now);
+bool ExpiryQueue::must_stay(const std::vector<InodeId>& family, WallMs now) const {
+  return std::ranges::any_of(family, [&](InodeId name) {
+    const InodeId file = state_.names().resolve(name);
+    return open_.contains(file) || is_in_use(state_, file, now) || has_running_job(state_, name, now);
+  });
 }
 
 std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op) {
   std::uint64_t all = 0;
   for (auto at = oversized_.begin(); at != oversized_.end() && op.files.size() < kFilesPerOp;) {
     const InodeId file = *at++, name = name_under_rule(state_, holder_, file);
-    const std::uint64_t bytes = name.value != 0 ? state_.names().whole(name).bytes : 0;
+    const std::uint64_t bytes = name.value != 0 ? stored_bytes(state_, name) : 0;
     if (!rule.is_too_large(bytes)) {
       oversized_.erase(file);
       continue;
     }
     all += bytes;
-    if (!must_stay(name, now)) op.files.push_back({file, ages_from(state_.names(), name, rule)});
+    const std::vector<InodeId> family = family_of(state_.names(), name);
+    if (!must_stay(family, now)) add_family(state_.names(), family, rule, op);
   }
   return all;
 }
@@ -69,30 +89,47 @@ ExpireFilesOp ExpiryQueue::plan(WallMs now) {
   const ExpiryRule& rule = *state_.expiry().find(holder_);
   ExpireFilesOp op{.directory = holder_, .files = {}, .exempt = exempt_bytes()};
   std::uint64_t used = names.usage(holder_).bytes;
-  used -= std::min(used, op.exempt + plan_oversized(rule, now, op));
+  holes_.refresh_some();
+  used -= std::min(used, op.exempt + holes_.bytes() + plan_oversized(rule, now, op));
   if (!op.files.empty()) return op;
   // Sudden growth may be that of one file, which only a scan can find.
   const std::uint64_t before = std::exchange(used_before_, used).value_or(used);
   needs_scan_ = rule.is_too_large(used) && used > before + rule.bytes / 4;
   if (needs_scan_) return op;
-  const auto is_due = [&](WallMs from) { return rule.is_too_old(from, now) || rule.is_too_large(used); };
-  auto at = oldest_.begin();
-  while (at != oldest_.end() && is_due(at->first) && op.files.size() < kFilesPerOp) {
-    const auto [from, file] = *at;
-    const InodeId name = name_under_rule(state_, holder_, file);
-    const Entry current{name.value != 0 ? ages_from(names, name, rule) : INT64_MAX, file};
-    if (current != *at) {
-      if (current <= horizon_) oldest_.insert(current);
-      at = oldest_.erase(at);
+  // Files that are too old make space, so the size is judged when they are gone.
+  plan_lane(by_age_, used, now, op);
+  if (op.files.empty() && !needs_scan_) plan_lane(by_size_, used, now, op);
+  return op;
+}
+
+void ExpiryQueue::plan_lane(Lane& lane, std::uint64_t used, WallMs now, ExpireFilesOp& op) {
+  const Namespace& names = state_.names();
+  const ExpiryRule& rule = *state_.expiry().find(holder_);
+  const auto is_due = [&](WallMs time) {
+    return &lane == &by_age_ ? rule.is_too_old(time, now) : rule.is_too_large(used);
+  };
+  const auto is_set_aside = [&](InodeId name) {
+    return oversized_.contains(names.resolve(name)) || is_in_use(state_, names.resolve(name), now);
+  };
+  std::set<InodeId> databases;
+  auto at = lane.oldest.begin();
+  while (at != lane.oldest.end() && is_due(at->first) && op.files.size() < kFilesPerOp) {
+    const InodeId name = name_under_rule(state_, holder_, at->second);
+    const std::vector<InodeId> family = name.value != 0 ? family_of(names, name) : std::vector<InodeId>();
+    const Entry current{family.empty() ? INT64_MAX : times_of(names, family, rule).*lane.time, at->second};
+    // A companion that has outlived its database has become older, and keeps its turn.
+    if (current > *at) {
+      if (current <= lane.horizon) lane.oldest.insert(current);
+      at = lane.oldest.erase(at);
       continue;
     }
     ++at;
-    if (oversized_.contains(file) || is_in_use(state_, file, now)) continue;
-    if (!must_stay(name, now)) op.files.push_back({file, from});
-    used -= std::min(used, names.whole(name).bytes);
+    if (std::ranges::any_of(family, is_set_aside) || (family.size() > 1 && !databases.insert(family.front()).second))
+      continue;
+    if (!must_stay(family, now)) add_family(names, family, rule, op);
+    for (const InodeId member : family) used -= std::min(used, stored_bytes(state_, member));
   }
-  needs_scan_ = at == oldest_.end() && is_due(horizon_.first);
-  return op;
+  needs_scan_ = at == lane.oldest.end() && is_due(lane.horizon.first);
 }
 
 }  // namespace gfs::master

@@ -3,6 +3,9 @@
 // It has every file that ages from before its horizon. A file that is written later is younger than all of them, so the
 // tree is scanned again only when the queue has run out. Entries are checked against the state when they come up.
 //
+// Each limit has its own lane, because a file without a write time is the oldest, but ages only from when the rule was set.
+// A database and its companions count as their newest file.
+//
 // A file that exceeds the size limit by itself could never stay, so it goes first and displaces no others. A due file
 // that is open goes when it is closed, and no younger file goes in its place.
 //
@@ -14,8 +17,10 @@
 #include <utility>
 #include <vector>
 
+#include "master/expiry/file_facts.h"
 #include "master/expiry/open_inodes.h"
 #include "master/expiry/state/expiry_ops.h"
+#include "master/expiry/tree_holes.h"
 #include "master/state/state.h"
 
 namespace gfs::master {
@@ -26,9 +31,13 @@ class ExpiryQueue {
 
   // `now`: the master's time at the start of the scan.
   ExpiryQueue(const MasterState& state, const OpenInodes& open, InodeId holder, std::size_t capacity, WallMs now)
-      : state_(state), open_(open), holder_(holder), capacity_(capacity), horizon_(now, InodeId{UINT64_MAX}) {}
+      : state_(state),
+        open_(open),
+        holder_(holder),
+        by_age_{&FileTimes::ages_from, capacity, {now, InodeId{UINT64_MAX}}},
+        by_size_{&FileTimes::order, capacity, by_age_.horizon} {}
 
-  // For each file of the scan, and for each one that is moved into the tree.
+  // For each file of the scan, and for each one that is moved into the tree or gets a hole.
   void add_file(InodeId file, WallMs now);
   void add_exempt(InodeId entry);
 
@@ -39,18 +48,26 @@ class ExpiryQueue {
 
  private:
   using Entry = std::pair<WallMs, InodeId>;
+  struct Lane {
+    WallMs FileTimes::* time;
+    std::size_t capacity;
+    Entry horizon;
+    std::set<Entry> oldest = {};
+  };
 
   std::uint64_t exempt_bytes() const;
-  bool must_stay(InodeId name, WallMs now) const;
+  bool must_stay(const std::vector<InodeId>& family, WallMs now) const;
+  void add_to(Lane& lane, InodeId name, const ExpiryRule& rule, WallMs now);
+  // Adds the due files of a lane.
+  void plan_lane(Lane& lane, std::uint64_t used, WallMs now, ExpireFilesOp& op);
   // Adds the files that exceed the size limit by themselves, and returns their bytes.
   std::uint64_t plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op);
 
   const MasterState& state_;
   const OpenInodes& open_;
   const InodeId holder_;
-  std::size_t capacity_;
-  Entry horizon_;
-  std::set<Entry> oldest_;
+  Lane by_age_, by_size_;
+  TreeHoles holes_{state_, holder_};
   std::vector<InodeId> exempt_;
   std::uint64_t further_exempt_bytes_ = 0;  // of the entries that `exempt_` has no room for
   std::set<InodeId> oversized_;

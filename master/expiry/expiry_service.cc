@@ -48,7 +48,9 @@ Task<bus::SetExpiry::Reply> ExpiryService::estimate(InodeId holder, ExpiryRule r
   ExpiryEstimate estimate(rule, now);
   const auto add = [&](InodeId file) {
     const Namespace& names = state_.names();
-    estimate.add(file, ages_from(names, file, rule), names.whole(file).bytes, is_in_use(state_, file, now));
+    const std::vector<InodeId> family = family_of(names, names.main_name(file));
+    const auto in_use = [&](InodeId name) { return is_in_use(state_, names.resolve(name), now); };
+    estimate.add(file, times_of(names, family, rule), stored_bytes(state_, file), std::ranges::any_of(family, in_use));
   };
   ExpiryScan walk{holder, ignored_rule, add, [](InodeId) {}};
   co_await scan_for_expiry(&state_, &executor_, std::move(walk));
@@ -72,6 +74,19 @@ void ExpiryService::note_attached(InodeId directory, InodeId inode) {
   if (!trees_.contains(holder) || state_.names().is_unfinished(inode)) return;
   has_missed_attached_ = has_missed_attached_ || attached_.size() == kAttachedMax;
   if (!has_missed_attached_) attached_.emplace_back(holder, inode);
+}
+
+void ExpiryService::note(const std::vector<bus::Event>& events) {
+  if (trees_.empty()) return;
+  const Namespace& names = state_.names();
+  for (const bus::Event& event : events) {
+    const Inode* file = names.inode(event.inode);
+    if (file == nullptr || !file->is_regular() || stored_bytes(state_, event.inode) == names.whole(event.inode).bytes)
+      continue;
+    for (const InodeId name : names.names_of(event.inode)) {
+      if (const InodeId parent = names.inode(name)->parent; parent.value != 0) note_attached(parent, event.inode);
+    }
+  }
 }
 
 void ExpiryService::take_attached() {
@@ -111,10 +126,15 @@ Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
       co_await scan(holder, tree);
       continue;
     }
-    if (!has_limit(holder)) co_return;
+    if (!has_limit(holder) || has_missed_attached_) co_return;
     ExpireFilesOp op = tree->queue->plan(journal_.now());
     const bool is_outdated = rules_.at(holder).bytes > 0 && executor_.now() - tree->scanned > kExemptTrusted;
     if (op.files.empty() && !tree->queue->needs_scan()) co_return;
+    if (pause_.holds(holder)) {
+      log::write_limited(log::Level::info, "expiry_waits",
+                         {{"why", "the masters were restored less than three days ago"}});
+      co_return;
+    }
     if (op.files.empty() || is_outdated) {
       tree->queue.reset();
       continue;

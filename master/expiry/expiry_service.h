@@ -15,6 +15,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/client/policy.h"
 #include "master/expiry/expiry_queue.h"
+#include "master/expiry/restore_pause.h"
 #include "master/journal/journal.h"
 
 namespace gfs::master {
@@ -23,11 +24,12 @@ class ExpiryService {
  public:
   // `in_doubt` returns why nothing may be deleted now, or nothing. `trash` is the default time in the trash.
   ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open,
-                std::function<std::string()> in_doubt, WallMs trash)
+                const RestorePause& pause, std::function<std::string()> in_doubt, WallMs trash)
       : executor_(executor),
         state_(state),
         journal_(journal),
         open_(open),
+        pause_(pause),
         in_doubt_(std::move(in_doubt)),
         trash_(trash) {}
 
@@ -36,6 +38,8 @@ class ExpiryService {
   Task<> run();
   // An existing inode is getting a name in this directory.
   void note_attached(InodeId directory, InodeId inode);
+  // Finds the files that these events may have given holes.
+  void note(const std::vector<bus::Event>& events);
 
   Task<bus::SetExpiry::Reply> set_expiry(bus::SetExpiry ask, bus::Caller caller);
 
@@ -57,6 +61,7 @@ class ExpiryService {
   const MasterState& state_;
   Journal& journal_;
   OpenInodes& open_;
+  const RestorePause& pause_;
   const std::function<std::string()> in_doubt_;
   const WallMs trash_;
 

@@ -33,14 +33,17 @@ InodeId expiry_holder(const MasterState& state, InodeId directory) {
   }
 }
 
+bool is_under_rule(const MasterState& state, InodeId holder, InodeId name) {
+  const InodeId parent = state.names().inode(name)->parent;
+  return parent.value != 0 && expiry_holder(state, parent) == holder && !is_own_entry(entry_name(state.names(), name));
+}
+
 InodeId name_under_rule(const MasterState& state, InodeId holder, InodeId file) {
   const Namespace& names = state.names();
   const Inode* inode = names.inode(file);
   if (inode == nullptr || inode->type == FileType::directory || names.resolve(file) != file) return {};
   for (const InodeId name : names.names_of(file)) {
-    const InodeId parent = names.inode(name)->parent;
-    if (parent.value != 0 && expiry_holder(state, parent) == holder && !is_own_entry(entry_name(names, name)))
-      return name;
+    if (is_under_rule(state, holder, name)) return name;
   }
   return {};
 }

@@ -16,6 +16,7 @@ namespace gfs::master {
 InodeId expiry_holder(const MasterState& state, InodeId directory);
 // Names such as those of a mirror's working files.
 inline bool is_own_entry(std::string_view name) { return name.starts_with(".gfs-"); }
+bool is_under_rule(const MasterState& state, InodeId holder, InodeId name);
 // A name of the file to which the rule of `holder` applies. {0}: it has none.
 InodeId name_under_rule(const MasterState& state, InodeId holder, InodeId file);
 

@@ -3,6 +3,7 @@
 
 #include "base/runtime/sim_executor.h"
 #include "master/expiry/expiry_queue.h"
+#include "master/expiry/restore_pause.h"
 #include "tests/master/through_checkpoint.h"
 
 namespace gfs::master {
@@ -12,8 +13,8 @@ class ExpiryTest : public testing::Test {
  protected:
   static constexpr WallMs kMinute = 60'000;
 
-  ExpiryTest() {
-    run(SetLevelOp{kLevelOfExpiry});
+  explicit ExpiryTest(std::uint32_t level = kLevelOfExpiry) {
+    run(SetLevelOp{level});
     top = run(MakeDirectoryOp{"/top"}).info.inode;
   }
 
@@ -26,6 +27,7 @@ class ExpiryTest : public testing::Test {
   InodeId store(const std::string& path) {
     run(MakeDirectoryOp{path.substr(0, path.rfind('/')), true});
     files.push_back(run(CreateFileOp{path, 3}).info.inode);
+    run(AllocateChunkOp{files.back(), 0, ChunkHandle{files.back().value}, {server}, server});
     write(files.back());
     time += kMinute;
     return files.back();
@@ -41,6 +43,8 @@ class ExpiryTest : public testing::Test {
   bool exists(const std::string& path) const { return state.names().find(path).has_value(); }
 
   MasterState state;
+  Random random{1};
+  ServerId server = ServerId::random(random);
   SimExecutor clock;
   OpenInodes open{clock};
   WallMs time = 1000;
@@ -145,6 +149,56 @@ TEST_F(ExpiryTest, AFileAboveTheLimitDisplacesNoOthers) {
   EXPECT_EQ(expire(), 1U);
   EXPECT_EQ(expire(), 0U);
   EXPECT_FALSE(exists("/top/large"));
+}
+
+struct ExpiryAfterUpgrade : ExpiryTest {
+  ExpiryAfterUpgrade() : ExpiryTest(kLevelOfExpiry - 1) {}
+};
+
+TEST_F(ExpiryAfterUpgrade, OlderFilesGoFirstBySizeButAgeFromThePolicy) {
+  for (const char* path : {"/top/1", "/top/2"}) store(path);
+  run(SetLevelOp{kLevelOfExpiry});
+  store("/top/new");
+  run(SetExpiryOp{"/top", 2 * kMinute, 200});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_FALSE(exists("/top/1"));
+  time += kMinute;
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top/2"));
+}
+
+TEST_F(ExpiryTest, ADatabaseIsAsOldAsItsNewestFile) {
+  for (const char* path : {"/top/db", "/top/clip", "/top/db-wal"}) store(path);
+  run(SetExpiryOp{"/top", 3 * kMinute, 200});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_FALSE(exists("/top/clip"));
+  time += 2 * kMinute;
+  open.hold(files.front(), 0s);
+  EXPECT_EQ(expire(), 0U);
+  open.forget_lapsed();
+  EXPECT_EQ(expire(), 2U);
+}
+
+TEST_F(ExpiryTest, ADatabaseNeverOutlivesItsJournal) {
+  for (const char* path : {"/top/db-journal", "/top/db"}) store(path);
+  run(SetExpiryOp{"/top", 0, 100});
+  EXPECT_GE(expire(), 1U);
+  EXPECT_FALSE(exists("/top/db"));
+}
+
+TEST_F(ExpiryTest, ThePauseAfterARestoreLastsThreeDaysUnlessDisksFill) {
+  bool disks_fill = false;
+  RestorePause pause(clock, state, [&] { return disks_fill; });
+  EXPECT_FALSE(pause.holds(top));
+  ASSERT_TRUE(run(BeginEpochOp{2}).ok());
+  pause.note_epoch_age(71h);
+  pause.note_epoch_age(1h);  // a new server
+  for (const bool full : {true, false}) {
+    disks_fill = full;
+    EXPECT_EQ(pause.holds(top), !full);
+  }
+  clock.run_for(1h);
+  EXPECT_FALSE(pause.holds(top));
 }
 
 TEST_F(ExpiryTest, ACheckpointKeepsRulesAndAges) {

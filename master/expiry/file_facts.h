@@ -1,0 +1,25 @@
+// What the leader considers when it plans expiry, beyond what the op checks again (state/expirable.h).
+//
+// Pure.
+#pragma once
+
+#include <vector>
+
+#include "master/state/state.h"
+
+namespace gfs::master {
+
+// Returns the names of a database and its companions, with the main file first. Any other file is alone.
+std::vector<InodeId> family_of(const Namespace& names, InodeId name);
+
+struct FileTimes {
+  WallMs ages_from = 0;  // for the limit on age
+  WallMs order = 0;      // for the limit on size. Files without a write time are older than all others
+};
+// Returns the times of the newest of these names.
+FileTimes times_of(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule);
+
+// Returns a file's length without the ranges that have no chunk. The master does not know the holes within a chunk.
+std::uint64_t stored_bytes(const MasterState& state, InodeId name);
+
+}  // namespace gfs::master
