@@ -1,7 +1,7 @@
 // gossip: the members of an embedded cluster, as the master and a chunkserver see them.
 #include <gmock/gmock.h>
+#include <unistd.h>
 
-#include <chrono>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
@@ -22,8 +22,10 @@ std::vector<ordered_json> members(const std::string& text) {
 TEST_F(CliTest, GossipShowsTheMasterAndItsChunkservers) {
   const std::size_t servers = members(ok({"--json", "server", "ls"})).size();
   std::vector<ordered_json> rows;
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (rows.size() != servers + 1 && std::chrono::steady_clock::now() < end) rows = members(ok({"--json", "gossip"}));
+  for (int tries = 0; tries < 3000 && rows.size() != servers + 1; ++tries) {
+    ::usleep(10'000);
+    rows = members(ok({"--json", "gossip"}));
+  }
   ASSERT_EQ(rows.size(), servers + 1);
   EXPECT_EQ(rows[0]["role"], "master");
   EXPECT_EQ(rows[0]["self"], true);
