@@ -11,9 +11,17 @@ namespace {
 constexpr std::size_t kExemptMax = 2 * ExpiryRules::kMax;
 constexpr std::size_t kCapacityMax = 1 << 17;
 
+// The length decides, because a few scattered bytes count as many chunks.
+bool is_oversized(const MasterState& state, InodeId name, const ExpiryRule& rule) {
+  return rule.is_too_large(state.names().whole(name).bytes) && stored_bytes(state, name) > 0;
+}
+
 // The main file goes first: the op stops once the size fits, and a database must not outlive its journal.
 void add_family(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule, ExpireFilesOp& op) {
-  for (const InodeId name : family) op.files.push_back({names.resolve(name), ages_from(names, name, rule)});
+  for (const InodeId name : family) {
+    op.files.push_back({names.resolve(name), ages_from(names, name, rule)});
+    if (!names.further_names().of(names.resolve(name)).empty()) break;  // the op may remove another of its names
+  }
 }
 
 }  // namespace
@@ -28,9 +36,7 @@ void ExpiryQueue::add_file(InodeId file, WallMs now) {
   if (rule->bytes == 0) return;
   add_to(by_size_, name, *rule, now);
   holes_.note(file);
-  const bool is_oversized =
-      rule->is_too_large(state_.names().whole(name).bytes) && rule->is_too_large(stored_bytes(state_, name));
-  if (is_oversized && oversized_.size() < kCapacityMax) oversized_.insert(file);
+  if (is_oversized(state_, name, *rule) && oversized_.size() < kCapacityMax) oversized_.insert(file);
 }
 
 // Files in use get room of their own, or they could hide all others.
@@ -72,12 +78,11 @@ std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, WallMs now, Ex
   std::uint64_t all = 0;
   for (auto at = oversized_.begin(); at != oversized_.end() && op.files.size() < kFilesPerOp;) {
     const InodeId file = *at++, name = name_under_rule(state_, holder_, file);
-    const std::uint64_t bytes = name.value != 0 ? stored_bytes(state_, name) : 0;
-    if (!rule.is_too_large(bytes)) {
+    if (name.value == 0 || !is_oversized(state_, name, rule)) {
       oversized_.erase(file);
       continue;
     }
-    all += bytes;
+    all += stored_bytes(state_, name);
     const std::vector<InodeId> family = family_of(state_.names(), name);
     if (!must_stay(family, now)) add_family(state_.names(), family, rule, op);
   }
@@ -90,7 +95,8 @@ ExpireFilesOp ExpiryQueue::plan(WallMs now) {
   ExpireFilesOp op{.directory = holder_, .files = {}, .exempt = exempt_bytes()};
   std::uint64_t used = names.usage(holder_).bytes;
   holes_.refresh_some();
-  used -= std::min(used, op.exempt + holes_.bytes() + plan_oversized(rule, now, op));
+  used -= std::min(used, op.exempt + holes_.bytes());
+  if (rule.is_too_large(used)) used -= std::min(used, plan_oversized(rule, now, op));
   if (!op.files.empty()) return op;
   // Sudden growth may be that of one file, which only a scan can find.
   const std::uint64_t before = std::exchange(used_before_, used).value_or(used);
@@ -109,7 +115,8 @@ void ExpiryQueue::plan_lane(Lane& lane, std::uint64_t used, WallMs now, ExpireFi
     return &lane == &by_age_ ? rule.is_too_old(time, now) : rule.is_too_large(used);
   };
   const auto is_set_aside = [&](InodeId name) {
-    return oversized_.contains(names.resolve(name)) || is_in_use(state_, names.resolve(name), now);
+    return (&lane == &by_size_ && oversized_.contains(names.resolve(name))) ||
+           is_in_use(state_, names.resolve(name), now);
   };
   std::set<InodeId> databases;
   auto at = lane.oldest.begin();

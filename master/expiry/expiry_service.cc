@@ -80,9 +80,11 @@ void ExpiryService::note(const std::vector<bus::Event>& events) {
   if (trees_.empty()) return;
   const Namespace& names = state_.names();
   for (const bus::Event& event : events) {
+    if (event.kind == "quota.exceeded") pause_.note_quota_exceeded();
     const Inode* file = names.inode(event.inode);
-    if (file == nullptr || !file->is_regular() || stored_bytes(state_, event.inode) == names.whole(event.inode).bytes)
-      continue;
+    if (file == nullptr || !file->is_regular()) continue;
+    // A longer file is measured only once in a round.
+    if (file->chunks <= 1 && stored_bytes(state_, event.inode) == names.whole(event.inode).bytes) continue;
     for (const InodeId name : names.names_of(event.inode)) {
       if (const InodeId parent = names.inode(name)->parent; parent.value != 0) note_attached(parent, event.inode);
     }
@@ -90,6 +92,8 @@ void ExpiryService::note(const std::vector<bus::Event>& events) {
 }
 
 void ExpiryService::take_attached() {
+  std::ranges::sort(attached_);
+  attached_.erase(std::ranges::unique(attached_).begin(), attached_.end());
   for (const auto& [holder, inode] : std::exchange(attached_, {})) {
     const auto tree = trees_.find(holder);
     const Inode* moved = state_.names().inode(inode);

@@ -23,8 +23,8 @@ namespace gfs::master {
 class ExpiryService {
  public:
   // `in_doubt` returns why nothing may be deleted now, or nothing. `trash` is the default time in the trash.
-  ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open,
-                const RestorePause& pause, std::function<std::string()> in_doubt, WallMs trash)
+  ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open, RestorePause& pause,
+                std::function<std::string()> in_doubt, WallMs trash)
       : executor_(executor),
         state_(state),
         journal_(journal),
@@ -38,7 +38,7 @@ class ExpiryService {
   Task<> run();
   // An existing inode is getting a name in this directory.
   void note_attached(InodeId directory, InodeId inode);
-  // Finds the files that these events may have given holes.
+  // Finds the files that these events may have given holes, and notices full quotas.
   void note(const std::vector<bus::Event>& events);
 
   Task<bus::SetExpiry::Reply> set_expiry(bus::SetExpiry ask, bus::Caller caller);
@@ -61,7 +61,7 @@ class ExpiryService {
   const MasterState& state_;
   Journal& journal_;
   OpenInodes& open_;
-  const RestorePause& pause_;
+  RestorePause& pause_;
   const std::function<std::string()> in_doubt_;
   const WallMs trash_;
 

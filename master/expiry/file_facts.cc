@@ -37,7 +37,7 @@ std::uint64_t stored_bytes(const MasterState& state, InodeId name) {
   const InodeId file = state.names().resolve(name);
   const Inode& inode = *state.names().inode(file);
   const std::uint64_t length = state.names().whole(file).bytes;
-  if (!inode.is_regular() || inode.appends) return length;
+  if (!inode.is_regular()) return length;
   const std::optional<ChunkPart> part = state.chunks().part(file);
   std::uint64_t bytes = 0;
   state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle) {

@@ -33,16 +33,18 @@ bool RestorePause::is_over() const {
   return state_.epoch() == 1 || to_ms(executor_.now() - epoch_began_) >= MasterState::kKeptInNewEpoch;
 }
 
-// A quota may be above the directory or below it.
+// A quota may be above the directory or below it. It must have room for two more files of average size.
 bool RestorePause::is_near_quota(InodeId directory) const {
   const Namespace& names = state_.names();
-  const auto is_near = [](std::int64_t quota, std::uint64_t used) {
-    return quota > 0 && std::cmp_greater_equal(used, quota - quota / 10);
+  const auto is_near = [this](std::int64_t quota, std::uint64_t used, std::uint64_t files) {
+    const std::uint64_t margin = std::max(used / 8, 2 * used / std::max<std::uint64_t>(files, 1));
+    return quota > 0 && (std::cmp_greater_equal(used + margin, quota) || executor_.now() < quotas_fill_until_);
   };
   return !names.policies().all([&](InodeId limited) {
     const bus::Policy& policy = *names.policies().find(limited);
     const Usage used = names.usage(limited);
-    const bool fills = is_near(policy.quota_bytes, used.bytes) || is_near(policy.quota_files, used.names());
+    const bool fills =
+        is_near(policy.quota_bytes, used.bytes, used.files) || is_near(policy.quota_files, used.names(), used.names());
     return !fills || !(names.is_within(directory, limited) || names.is_within(limited, directory));
   });
 }

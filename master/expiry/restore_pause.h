@@ -21,6 +21,7 @@ class RestorePause {
   // Asks the chunkservers until the pause is over.
   Task<> run(bus::Endpoint* endpoint, const ServerTable* servers);
   void note_epoch_age(Duration age);
+  void note_quota_exceeded() { quotas_fill_until_ = executor_.now() + 1min; }
   // Whether the rule of this directory has to wait. It does not if the disks or a quota would fill.
   bool holds(InodeId directory) const;
 
@@ -32,6 +33,7 @@ class RestorePause {
   const MasterState& state_;
   const std::function<bool()> disks_fill_;
   Instant epoch_began_;  // at the latest
+  Instant quotas_fill_until_{};
 };
 
 }  // namespace gfs::master

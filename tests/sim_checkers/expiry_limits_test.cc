@@ -42,7 +42,9 @@ TEST_F(ExpiryLimits, AfterARestoreFilesExpireOnlyNearAQuota) {
     EXPECT_TRUE(clip_stays());
     cluster->adopt_epoch.reset();
   }
-  ASSERT_TRUE(works(filesystem->set_directory_policy("/cam/gate", {.quota_bytes = 105})));
+  ASSERT_TRUE(works(filesystem->set_directory_policy("/cam/gate", {.quota_bytes = 1000})));
+  EXPECT_TRUE(clip_stays());
+  EXPECT_FALSE(works(filesystem->truncate("/cam/gate/clip", 2000)));
   EXPECT_FALSE(clip_stays());
 }
 

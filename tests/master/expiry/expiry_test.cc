@@ -179,6 +179,16 @@ TEST_F(ExpiryTest, ADatabaseIsAsOldAsItsNewestFile) {
   EXPECT_EQ(expire(), 2U);
 }
 
+TEST_F(ExpiryTest, ASparseFileThatIsLongerThanTheLimitGoesFirstIfTheTreeIsTooLarge) {
+  store("/top/clip");
+  run(SetSizeOp{.inode = store("/top/sparse"), .size = 16 * state.chunk_size(), .complete = true});
+  run(SetExpiryOp{"/top", 0, 2 * state.chunk_size()});
+  EXPECT_EQ(expire(), 0U);
+  run(SetExpiryOp{"/top", 0, state.chunk_size()});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top/clip"));
+}
+
 TEST_F(ExpiryTest, ADatabaseNeverOutlivesItsJournal) {
   for (const char* path : {"/top/db-journal", "/top/db"}) store(path);
   run(SetExpiryOp{"/top", 0, 100});
