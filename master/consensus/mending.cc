@@ -18,6 +18,7 @@ namespace gfs::master {
 namespace {
 
 const std::string kPath = "mending";
+const std::string kMendingCopy = "mending.copy";  // counts only while the directory has no identity
 const std::string kDamagedDirectory = "damaged";
 const std::string kMasters = "masters";
 const std::string kMended = "mended";
@@ -46,7 +47,20 @@ Task<> save(Disk& disk, const Mending& mending) {
   std::string text;
   put(text, crc32c(what.view()));
   text += what.view();
-  co_await replace_small(disk, kPath, std::move(text));
+  co_await replace_small(disk, kPath, text);
+  co_await replace_small(disk, kMendingCopy, std::move(text));
+}
+
+// Returns nothing if the file is missing or damaged.
+Task<std::optional<Mending>> read_mending(Disk& disk, std::string path) {
+  const Result<Bytes> read = co_await read_small(disk, std::move(path), kSizeMax).outcome();
+  if (!read && !is_damage(read.error())) co_await fail(read.error());
+  const Bytes bytes = read.value_or(Bytes());
+  ByteReader in(bytes.view());
+  const std::uint32_t crc = in.u32();
+  if (bytes.size() <= 4 || crc != crc32c(bytes.view().substr(4))) co_return std::nullopt;
+  Mending mending = co_await bus::decode<Mending>(bytes.slice(4));
+  co_return std::move(mending);
 }
 
 }  // namespace
@@ -62,27 +76,20 @@ Task<> save_masters(Disk& disk, std::vector<bus::Address> masters) {
 }
 
 Task<std::optional<Mending>> load_mending(Disk& disk) {
-  const bool there = co_await disk.exists(kPath);
-  if (!there) co_return std::nullopt;
-  const Result<Bytes> read = co_await read_small(disk, kPath, kSizeMax).outcome();
-  if (!read && !is_damage(read.error())) co_await fail(read.error());
-  const Bytes bytes = read.value_or(Bytes());
-  ByteReader in(bytes.view());
-  const std::uint32_t crc = in.u32();
-  if (in.failed() || crc != crc32c(bytes.view().substr(4))) {
-    if (co_await kIdentityFile.exists(disk)) co_return std::nullopt;
+  std::optional<Mending> mending = co_await read_mending(disk, kPath);
+  if (mending || co_await kIdentityFile.exists(disk)) co_return mending;
+  mending = co_await read_mending(disk, kMendingCopy);
+  if (!mending && co_await disk.exists(kPath))
     co_await fail(Code::corrupt, "{} is damaged: empty the directory, and let this master join again", kPath);
-  }
-  Mending mending = co_await bus::decode<Mending>(bytes.slice(4));
-  co_return std::move(mending);
+  co_return mending;
 }
 
 Task<> remove_damaged_mending(Disk& disk) {
-  if (co_await disk.exists(kPath)) co_await end_mending(disk);
+  if (co_await disk.exists(kPath) || co_await disk.exists(kMendingCopy)) co_await end_mending(disk);
 }
 
 Task<> begin_mending(Disk& disk, Mending mending) {
-  const bool begun = co_await disk.exists(kPath);
+  const bool begun = co_await disk.exists(kPath) || !co_await kIdentityFile.exists(disk);
   if (!begun) {
     const std::size_t earlier = (co_await load_hints(disk, kMended)).size();
     co_await save_lines(disk, kMended, std::vector(std::min<std::size_t>(earlier + 1, 100), hex(mending.before)));
@@ -118,6 +125,7 @@ Task<> forget_mendings(Disk& disk) { return remove_if_there(disk, kMended); }
 
 Task<> end_mending(Disk& disk) {
   co_await disk.sync_directory("");  // make the identity durable first
+  co_await remove_if_there(disk, kMendingCopy);
   co_await remove_if_there(disk, kPath);
   co_await disk.sync_directory("");
 }

@@ -17,7 +17,7 @@ from timeline import note
 OPERATORS_FILE = "master/admin.key"
 TWINS = ("identity", "disk", "disks", "key")  # each has a .copy
 # These may be missing, and the daemon does not depend on their content.
-DISPOSABLE = ("LOCK", "reserve", "probe", "*.tmp", "index", "turnover", "scrub", "mending", "mended",
+DISPOSABLE = ("LOCK", "reserve", "probe", "*.tmp", "index", "turnover", "scrub", "mending*", "mended",
               "journal_damaged", "journal_replaced")  # only the names of these two matter
 REBUILT_AT_START = ("epochs_counted_since", "master_seen")  # a running daemon does not read these hints
 VERSIONS_PER_KIND = 4

@@ -4,6 +4,7 @@
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/shadow_master.h"
 #include "bus/messages/monitoring.h"
+#include "master/consensus/mending.h"
 #include "master/events/event_block.h"
 #include "master/recovery/log_repair.h"
 #include "tests/master/master_group_fixture.h"
@@ -105,6 +106,22 @@ TEST_F(MasterDamageTest, AMemberWhoseLogWasCutByHandRejoins) {
   world.clock.run_for(10s);
   EXPECT_EQ(voters(), 3u);
   EXPECT_EQ(ask(bus::ClusterStatus{}).value().files, 20u);
+}
+
+TEST_F(MasterDamageTest, AnInterruptedRejoinSurvivesDamageToItsRecord) {
+  make_group();
+  for (const FileFault fault : {FileFault::deleted, FileFault::junk}) {
+    world.clock.run_for(5s);
+    Node& node = *nodes[2];
+    const auto masters = ask(bus::ListMasters{}).value().masters;
+    const MasterId self = std::ranges::find(masters, node.address, &bus::ListMasters::Master::address)->id;
+    kill(node);
+    const Mending mending{client->cluster(), self, {nodes[0]->address, nodes[1]->address}, false};
+    ASSERT_TRUE(world.clock.run(begin_mending(*node.platter.mount(world.clock), mending)));
+    ASSERT_TRUE(damage_file(node.platter, {"mending", fault}, world.random));
+    ASSERT_TRUE(start(node, false));
+    EXPECT_TRUE(wait([&] { return voters() == 3; }));
+  }
 }
 
 TEST_F(MasterDamageTest, DamageRightAfterARejoinIsRepairedToo) {
