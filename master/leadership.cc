@@ -99,7 +99,6 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       lead_(state_, servers_, replica.log, endpoint_),
       files_(state_, journal_, {settings_.replicas, to_ms(settings_.trash)}),
       trees_(state_, census_),
-      trash_(state_, journal_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       retention_(
           executor_, state_, journal_, [this] { return collector_.held_back(); }, settings_.let_go_every),
       restore_pause_(executor_, state_,
@@ -110,10 +109,11 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       expiry_(
           executor_, state_, journal_, open_inodes_, restore_pause_, [this] { return collector_.held_back(); },
           to_ms(settings_.trash)),
+      trash_(state_, journal_, expiry_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),
-      snapshots_(state_, journal_, layout_, executor_, settings_.snapshot_step),
+      snapshots_(state_, journal_, layout_, expiry_, executor_, settings_.snapshot_step),
       scheduler_(state_, journal_, snapshots_, layout_.writers, executor_),
       syncer_(state_, servers_, layout_, endpoint_),
       written_(state_, journal_, servers_, syncer_),
@@ -220,6 +220,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   });
   admin_.watch_schedules([this] { return scheduler_.failing(); });
   admin_.watch_groups([this] { return groups_.monitor().any_stalled(); });
+  admin_.watch_deletions([this] { return expiry_.warnings(); });
   open_packs_.pause_while([this] { return backups_.is_being_written(); });
   admin_.watch_disk(replica.disk_watch);
   admin_.watch_directories(replica.faults);

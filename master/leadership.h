@@ -115,11 +115,11 @@ class Leadership {
   LeadCheck lead_;
   FileService files_;
   TreeService trees_;
-  TrashService trash_;
   RetentionLoop retention_;
   OpenInodes open_inodes_{executor_};
   RestorePause restore_pause_;
   ExpiryService expiry_;
+  TrashService trash_;
   PolicyService policies_;
   Layout layout_;
   LayoutService layouts_;

@@ -3,6 +3,9 @@
 // The library's own macro instantiates its templates for every message in every file that includes the header, which
 // took half of the build time. This one instantiates nothing before encode() or decode() of the message is
 // instantiated.
+//
+// A struct with `unused_fields()` leaves out that many of its last fields. An op that does not use a newer field then keeps
+// the digest that an older master computes.
 #pragma once
 
 #include <array>
@@ -61,9 +64,9 @@ class NamedFields {
       : all_{const_cast<void*>(static_cast<const void*>(&names_and_fields))...} {}
 
   template <typename Packer>
-  void pack(Packer& packer) const {
-    packer.pack_map(kCount);
-    pack_each(packer, std::make_index_sequence<kCount>());
+  void pack(Packer& packer, std::size_t unused = 0) const {
+    packer.pack_map(static_cast<std::uint32_t>(kCount - unused));
+    pack_each(packer, kCount - unused, std::make_index_sequence<kCount>());
   }
   bool unpack(Unpacker& in) const { return unpack_each(in, std::make_index_sequence<kCount>()); }
 
@@ -73,8 +76,10 @@ class NamedFields {
   using Pointer = __type_pack_element<I, NamesAndFields..., void>*;
 
   template <typename Packer, std::size_t... I>
-  void pack_each(Packer& packer, std::index_sequence<I...>) const {
-    ((pack_name(packer, *Pointer<2 * I>(all_[2 * I])), packer.pack(*Pointer<2 * I + 1>(all_[2 * I + 1]))), ...);
+  void pack_each(Packer& packer, [[maybe_unused]] std::size_t count, std::index_sequence<I...>) const {
+    (void)((I < count && (pack_name(packer, *Pointer<2 * I>(all_[2 * I])),
+                          packer.pack(*Pointer<2 * I + 1>(all_[2 * I + 1])), true)) &&
+           ...);
   }
 
   // Senders pack the fields in this order, so the next name is nearly always that of the next field. The names that are
@@ -104,12 +109,19 @@ auto named_fields(NamesAndFields&... names_and_fields) {
   return NamedFields<NamesAndFields...>(names_and_fields...);
 }
 
+template <typename Later, class Message>
+std::size_t unused_fields_of(const Message& message) {
+  if constexpr (requires { message.unused_fields(); }) return message.unused_fields();
+  return 0;
+}
+
 }  // namespace gfs::bus
 
 #define GFS_FIELDS(...)                                                                   \
   template <typename Packer>                                                              \
   void msgpack_pack(Packer& packer) const {                                               \
-    gfs::bus::named_fields<Packer> MSGPACK_DEFINE_MAP_IMPL(__VA_ARGS__).pack(packer);     \
+    gfs::bus::named_fields<Packer> MSGPACK_DEFINE_MAP_IMPL(__VA_ARGS__)                   \
+        .pack(packer, gfs::bus::unused_fields_of<Packer>(*this));                         \
   }                                                                                       \
   template <typename Later = gfs::bus::Unpacker>                                          \
   bool unpack_fields(Later& in) {                                                         \

@@ -90,7 +90,7 @@ struct Policy {
   GFS_FIELDS(replicas, minimum_for_writing, ack, trash_ms, quota_files, quota_bytes);
 };
 
-// What a user sets on a file, directory or link, as on a local disk. The system itself does not act on it.
+// What a user sets on a file, directory or link, as on a local disk.
 struct Attributes {
   static constexpr std::int64_t kKeep = -1;
   static constexpr std::int64_t kKeepTime = INT64_MIN;
@@ -100,8 +100,11 @@ struct Attributes {
   std::int64_t uid = kKeep, gid = kKeep;
   std::int64_t mtime_ms = kKeepTime;
   std::uint32_t mtime_ns = 0;  // after that millisecond, below 1,000,000
+  // A mirror gives a copy the FileInfo::written_ms of its source. 0: unchanged. It is ignored below log level 8.
+  std::int64_t written_ms = 0;
+  std::size_t unused_fields() const { return written_ms == 0 ? 1 : 0; }
   bool operator==(const Attributes&) const = default;
-  GFS_FIELDS(mode, uid, gid, mtime_ms, mtime_ns);
+  GFS_FIELDS(mode, uid, gid, mtime_ms, mtime_ns, written_ms);
 };
 
 struct FileInfo {
@@ -123,8 +126,12 @@ struct FileInfo {
   SpecialFile special = SpecialFile::none;
   bool incomplete = false;  // a writer has changed the file, and has not closed it
   bool xattrs = false;      // it has extended attributes
+  // The last write of the content, by which a size limit orders files. Negative: before log level 7; 0: unknown.
+  std::int64_t written_ms = 0;
+  bool size_limited = false;  // such a limit applies to the file
+  std::size_t unused_fields() const { return size_limited ? 0 : written_ms != 0 ? 1 : 2; }
   GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin,
-             appends, special, incomplete, xattrs);
+             appends, special, incomplete, xattrs, written_ms, size_limited);
 };
 
 // A chunkserver as others reach it.

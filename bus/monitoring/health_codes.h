@@ -102,6 +102,14 @@ inline constexpr std::array kHealthCodes{
         "check the output of its workers"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
+    HealthCode{"GFS_TRASH_PURGED",
+               "removed files were purged from the trash early; `health detail` names their directory"},
+    HealthCode{"GFS_EXPIRY_OVERTAKES",
+               "files expire before a mirror or a consumer group has had them; check `mirror ls` and `group ls`, and "
+               "look for the files with `trash ls`"},
+    HealthCode{"GFS_MASS_DELETION",
+               "most files of a directory were removed or have expired; restore them with `trash restore`, or confirm "
+               "it with `health mute GFS_MASS_DELETION 1s`"},
     HealthCode{"GFS_SNAPSHOTS_FAILING", "a scheduled snapshot has failed; `snapshot schedule` shows the reason"},
     HealthCode{"GFS_COLLECTION_REFUSED",
                "some servers have reached their limit for quarantining deleted chunks; check `gc status`, and run `gc "

@@ -107,6 +107,7 @@ struct PrimaryChunk {
   bool imported = false;                    // the records of the previous chunk are here
   std::uint64_t last_cut = 0;               // number of the last truncation order that was carried out
   int closed = 0;                           // seals and truncations under way: the chunk must not grow
+  bool is_open_pack = false;                // snapshots share its bytes although it is not frozen
   bool sealing = false;                     // the seal is ordered: nothing that grows the chunk may follow
   bool sealed = false;                      // on every member
   bool seal_logged = false;                 // the master has logged the seal

@@ -83,6 +83,8 @@ Result<> WriteService::may_begin(const bus::WriteChunk& ask, const PrimaryChunk&
     PROBE("a write that its client had given up was refused");
     return fail(Code::expired, "chunk {}: its client has cancelled request {}", ask.handle, id);
   }
+  if (chunk.is_open_pack)
+    return fail(Code::stale_version, "chunk {}: in this version, it is a pack that only takes new files", ask.handle);
   const bool grows = ask.offset + ask.size > chunk.end;
   if (chunk.sealed && grows) return fail(Code::sealed, "chunk {}: it is sealed at {} bytes", ask.handle, chunk.end);
   if (chunk.closed > 0 || (chunk.sealing && grows)) {
@@ -239,6 +241,7 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
     co_await fail(Code::sealed, "chunk {}: {} more bytes do not fit after {}", ask.handle, size, chunk->end);
   co_await order_.room(*chunk);
   co_await disks_.store_of(ask.handle).room_for(size);
+  chunk->is_open_pack = true;
   const bool overlaps = MUTANT("pack_ignores_pending") && !chunk->pending.empty();
   const std::uint64_t offset = overlaps ? chunk->pending.begin()->second->before : chunk->end;
   Mutation mutation;

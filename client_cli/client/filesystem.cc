@@ -354,6 +354,11 @@ Task<bus::CreateSnapshot::Reply> create_snapshot(Filesystem& filesystem, bus::Cr
   co_return std::move(reply);
 }
 
+Task<> lock_snapshots(Filesystem& filesystem, bus::LockSnapshots ask) {
+  Context& context = filesystem.parts().context;
+  (void)co_await context.master.change_aside(ask, ask.locked ? "lock" : "unlock", context.deadline());
+}
+
 Task<bus::ListSnapshots::Reply> Filesystem::snapshots_page(std::string after) {
   bus::ListSnapshots ask{std::move(after)};
   co_return co_await parts_->context.master.ask(std::move(ask), "list snapshots", parts_->context.deadline());

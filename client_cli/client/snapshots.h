@@ -1,4 +1,4 @@
-// Creates a snapshot with options that Filesystem::create_snapshot() does not have.
+// The calls on snapshots that Filesystem does not have.
 #pragma once
 
 #include "client_cli/client/filesystem.h"
@@ -7,5 +7,7 @@ namespace gfs::client {
 
 // Sets `wait_ms`, and repeats the request while the master reports progress.
 Task<bus::CreateSnapshot::Reply> create_snapshot(Filesystem& filesystem, bus::CreateSnapshot ask);
+
+Task<> lock_snapshots(Filesystem& filesystem, bus::LockSnapshots ask);
 
 }  // namespace gfs::client

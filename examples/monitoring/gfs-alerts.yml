@@ -189,6 +189,21 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The trash has trash_items items: the oldest go early"}
+      - alert: GfsTrashPurged
+        expr: max by (code) (gfs_health_check{code="GFS_TRASH_PURGED"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Removed files were purged from the trash early"}
+      - alert: GfsExpiryOvertakes
+        expr: max by (code) (gfs_health_check{code="GFS_EXPIRY_OVERTAKES"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Files expire before a mirror or a consumer group has had them"}
+      - alert: GfsMassDeletion
+        expr: max by (code) (gfs_health_check{code="GFS_MASS_DELETION"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Most files of a directory were removed or have expired"}
       - alert: GfsSnapshotsFailing
         expr: max by (code) (gfs_health_check{code="GFS_SNAPSHOTS_FAILING"}) == 1 unless on (code) gfs_health_muted == 1
         for: 15m

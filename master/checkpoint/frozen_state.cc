@@ -38,7 +38,11 @@ FrozenState::FrozenState(const MasterState& state)
       expired_gaps_(state.tables_.names.retention().freeze_gaps()),
       mounts_(state.tables_.mounts.freeze()),
       directory_groups_(state.tables_.directory_groups.freeze()),
-      expiry_(state.tables_.expiry.freeze()) {
+      expiry_(state.tables_.expiry.freeze()),
+      deletions_(state.deletions().freeze()),
+      snapshot_locks_(state.names().snapshots().freeze_locks()),
+      schedule_locks_(state.schedules().freeze_locks()) {
+  if (state.tables_.order_lead > 0) put(order_lead_, static_cast<std::uint64_t>(state.tables_.order_lead));
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
   put(head_, static_cast<std::uint64_t>(state.last_time_));
@@ -187,6 +191,18 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::expiry:
       piece = std::exchange(expiry_, {});
       return !piece.empty();
+    case PieceKind::order_lead:
+      piece = std::exchange(order_lead_, {});
+      return !piece.empty();
+    case PieceKind::deletions:
+      piece = std::exchange(deletions_, {});
+      return !piece.empty();
+    case PieceKind::snapshot_locks:
+      piece = std::exchange(snapshot_locks_, {});
+      return !piece.empty();
+    case PieceKind::schedule_locks:
+      piece = std::exchange(schedule_locks_, {});
+      return !piece.empty();
   }
   return false;
 }
@@ -287,6 +303,14 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.directory_groups.load(piece);
     case PieceKind::expiry:
       return state_.tables_.expiry.load(piece);
+    case PieceKind::order_lead:
+      return add_order_lead(piece);
+    case PieceKind::deletions:
+      return state_.tables_.deletions.load(piece);
+    case PieceKind::snapshot_locks:
+      return state_.tables_.names.snapshots().load_locks(piece);
+    case PieceKind::schedule_locks:
+      return state_.tables_.schedules.load_locks(piece);
   }
   return fail(Code::malformed, "a piece of the unknown kind {}", static_cast<int>(kind));
 }
@@ -376,6 +400,15 @@ Result<> StateLoader::add_names(std::string_view piece) {
       return fail(Code::malformed, "the name '{}' is damaged, or that of an unknown server", name.substr(0, 100));
     server->second.name = std::move(name);
   }
+  return {};
+}
+
+Result<> StateLoader::add_order_lead(std::string_view piece) {
+  ByteReader reader(piece);
+  const std::uint64_t lead = reader.u64();
+  if (reader.failed() || !reader.done() || lead > MasterState::kShownMax)
+    return fail(Code::malformed, "the order clock is damaged");
+  state_.tables_.order_lead = static_cast<WallMs>(lead);
   return {};
 }
 

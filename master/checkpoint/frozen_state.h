@@ -53,9 +53,13 @@ enum class PieceKind : std::uint8_t {
   confirmed_epoch = 33,
   cursor_paths = 34,
   directory_groups = 35,
-  expiry = 36
+  expiry = 36,
+  order_lead = 37,
+  deletions = 38,
+  snapshot_locks = 39,
+  schedule_locks = 40
 };
-inline constexpr PieceKind kLastPiece = PieceKind::expiry;
+inline constexpr PieceKind kLastPiece = PieceKind::schedule_locks;
 
 class FrozenState {
  public:
@@ -93,7 +97,7 @@ class FrozenState {
   std::string losses_, confirmed_epoch_;
   std::vector<std::string> directory_groups_;
   std::size_t next_of_directory_groups_ = 0;
-  std::string expiry_;
+  std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.
@@ -114,6 +118,7 @@ class StateLoader {
   Result<> add_disks(std::string_view piece);
   Result<> add_masters(std::string_view piece);
   Result<> add_names(std::string_view piece);
+  Result<> add_order_lead(std::string_view piece);
   Result<> add_confirmed_epoch(std::string_view piece);
 
   MasterState state_;

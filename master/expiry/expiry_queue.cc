@@ -11,15 +11,10 @@ namespace {
 constexpr std::size_t kExemptMax = 2 * ExpiryRules::kMax;
 constexpr std::size_t kCapacityMax = 1 << 17;
 
-// The length decides, because a few scattered bytes count as many chunks.
-bool is_oversized(const MasterState& state, InodeId name, const ExpiryRule& rule) {
-  return rule.is_too_large(state.names().whole(name).bytes) && stored_bytes(state, name) > 0;
-}
-
-// The main file goes first: the op stops once the size fits, and a database must not outlive its journal.
+// The main file goes first: below log level 8, the op stops once the size fits, and a database must not outlive its journal.
 void add_family(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule, ExpireFilesOp& op) {
   for (const InodeId name : family) {
-    op.files.push_back({names.resolve(name), ages_from(names, name, rule)});
+    op.files.push_back({names.resolve(name), ages_from(names, name, rule), name != family.front()});
     if (!names.further_names().of(names.resolve(name)).empty()) break;  // the op may remove another of its names
   }
 }
@@ -53,15 +48,50 @@ void ExpiryQueue::add_to(Lane& lane, InodeId name, const ExpiryRule& rule, WallM
 }
 
 void ExpiryQueue::add_exempt(InodeId entry) {
-  if (exempt_.size() < kExemptMax) return exempt_.push_back(entry);
-  further_exempt_bytes_ += state_.names().whole(entry).bytes;
+  if (exempt_.size() < kExemptMax) exempt_.insert(entry);
+  if (!exempt_.contains(entry)) further_exempt_bytes_ += state_.names().whole(entry).bytes;
+}
+
+bool ExpiryQueue::is_exempt(InodeId entry) const {
+  const Namespace& names = state_.names();
+  return entry_is_within(names, entry, holder_) && expiry_holder(state_, names.inode(entry)->parent) == holder_ &&
+         (is_own_entry(entry_name(names, entry)) || state_.expiry().find(entry) != nullptr);
+}
+
+std::uint64_t ExpiryQueue::used_bytes() const {
+  const std::uint64_t all = state_.names().usage(holder_).bytes;
+  return all - std::min(all, exempt_bytes() + holes_.bytes());
+}
+
+std::optional<bool> ExpiryQueue::has_room(std::uint64_t bytes, WallMs order) const {
+  const ExpiryRule& rule = *state_.expiry().find(holder_);
+  if (rule.is_too_large(bytes)) return false;
+  std::uint64_t used = used_bytes() + bytes;
+  for (const auto& [time, file] : by_size_.oldest) {
+    if (!rule.is_too_large(used) || time >= order) break;
+    const InodeId name = name_under_rule(state_, holder_, file);
+    if (name.value != 0 && times_of(state_.names(), family_of(state_.names(), name), rule).order < order)
+      used -= std::min(used, stored_bytes(state_, name));
+  }
+  if (!rule.is_too_large(used)) return true;
+  return order <= by_size_.horizon.first ? std::optional(false) : std::nullopt;
+}
+
+WallMs ExpiryQueue::lifetime(WallMs now) const {
+  const ExpiryRule& rule = *state_.expiry().find(holder_);
+  const WallMs by_age = rule.age > 0 ? rule.age : INT64_MAX;
+  const std::uint64_t used = used_bytes();
+  const WallMs oldest = (by_size_.oldest.empty() ? by_size_.horizon : *by_size_.oldest.begin()).first;
+  if (rule.bytes == 0 || used <= rule.bytes / 2 || oldest < 0) return by_age;
+  const double share = static_cast<double>(used) / static_cast<double>(rule.bytes);
+  return std::min(by_age, static_cast<WallMs>(static_cast<double>(state_.order_at(now) - oldest) / share));
 }
 
 std::uint64_t ExpiryQueue::exempt_bytes() const {
   const Namespace& names = state_.names();
   std::uint64_t bytes = further_exempt_bytes_;
   for (const InodeId entry : exempt_) {
-    if (entry_is_within(names, entry, holder_)) bytes += names.whole(entry).bytes;
+    if (is_exempt(entry)) bytes += names.whole(entry).bytes;
   }
   const InodeId snapshots = names.snapshots().directory();
   return bytes + (holder_ == Namespace::kRoot && snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
@@ -90,12 +120,11 @@ std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, WallMs now, Ex
 }
 
 ExpireFilesOp ExpiryQueue::plan(WallMs now) {
-  const Namespace& names = state_.names();
+  std::erase_if(exempt_, [this](InodeId entry) { return !is_exempt(entry); });
   const ExpiryRule& rule = *state_.expiry().find(holder_);
   ExpireFilesOp op{.directory = holder_, .files = {}, .exempt = exempt_bytes()};
-  std::uint64_t used = names.usage(holder_).bytes;
   holes_.refresh_some();
-  used -= std::min(used, op.exempt + holes_.bytes());
+  std::uint64_t used = used_bytes();
   if (rule.is_too_large(used)) used -= std::min(used, plan_oversized(rule, now, op));
   if (!op.files.empty()) return op;
   // Sudden growth may be that of one file, which only a scan can find.

@@ -3,7 +3,7 @@
 // It has every file that ages from before its horizon. A file that is written later is younger than all of them, so the
 // tree is scanned again only when the queue has run out. Entries are checked against the state when they come up.
 //
-// Each limit has its own lane, because a file without a write time is the oldest, but ages only from when the rule was set.
+// Each limit has its own lane, because a file that is brought back keeps its order, but ages from its return.
 // A database and its companions count as their newest file.
 //
 // A file that exceeds the size limit by itself could never stay, so it goes first and displaces no others. A due file
@@ -35,7 +35,7 @@ class ExpiryQueue {
         open_(open),
         holder_(holder),
         by_age_{&FileTimes::ages_from, capacity, {now, InodeId{UINT64_MAX}}},
-        by_size_{&FileTimes::order, capacity, by_age_.horizon} {}
+        by_size_{&FileTimes::order, capacity, {state.order_at(now), InodeId{UINT64_MAX}}} {}
 
   // For each file of the scan, and for each one that is moved into the tree or gets a hole.
   void add_file(InodeId file, WallMs now);
@@ -46,6 +46,11 @@ class ExpiryQueue {
   // After plan() has returned no files: whether one that the queue lacks may be due.
   bool needs_scan() const { return needs_scan_; }
 
+  // Whether so many more bytes would displace only files that are older than `order`. Nothing: only a scan can tell.
+  std::optional<bool> has_room(std::uint64_t bytes, WallMs order) const;
+  // Returns for how long files stay at the present rate of writes, or INT64_MAX.
+  WallMs lifetime(WallMs now) const;
+
  private:
   using Entry = std::pair<WallMs, InodeId>;
   struct Lane {
@@ -55,7 +60,9 @@ class ExpiryQueue {
     std::set<Entry> oldest = {};
   };
 
+  bool is_exempt(InodeId entry) const;
   std::uint64_t exempt_bytes() const;
+  std::uint64_t used_bytes() const;
   bool must_stay(const std::vector<InodeId>& family, WallMs now) const;
   void add_to(Lane& lane, InodeId name, const ExpiryRule& rule, WallMs now);
   // Adds the due files of a lane.
@@ -68,7 +75,7 @@ class ExpiryQueue {
   const InodeId holder_;
   Lane by_age_, by_size_;
   TreeHoles holes_{state_, holder_};
-  std::vector<InodeId> exempt_;
+  std::set<InodeId> exempt_;
   std::uint64_t further_exempt_bytes_ = 0;  // of the entries that `exempt_` has no room for
   std::set<InodeId> oversized_;
   std::optional<std::uint64_t> used_before_;  // at the last plan

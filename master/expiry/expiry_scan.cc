@@ -30,7 +30,7 @@ Task<> scan_for_expiry(const MasterState* state, Executor* executor, ExpiryScan 
   visitor.enters = [&](InodeId directory) {
     return directory != names.snapshots().directory() && !is_exempt(entry_name(names, directory), directory);
   };
-  for (std::string after; is_live(names, scan.holder);) {
+  for (std::string after; names.inode(scan.holder) != nullptr;) {
     after = TreeWalk(names).run(scan.holder, after, visitor);
     if (after.empty()) break;
     co_await executor->sleep(kScanPause);

@@ -2,12 +2,17 @@
 
 #include <algorithm>
 
+#include "base/database_files.h"
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
+#include "base/units.h"
 #include "bus/messages/client/mount.h"
 #include "master/expiry/expiry_estimate.h"
 #include "master/expiry/expiry_scan.h"
 #include "master/expiry/state/expirable.h"
+#include "master/expiry/state/write_order.h"
+#include "master/namespace/path.h"
 
 namespace gfs::master {
 
@@ -24,7 +29,10 @@ constexpr std::size_t kAttachedMax = 1 << 16;
 
 }  // namespace
 
-void ExpiryService::serve(bus::Endpoint& endpoint) { endpoint.serve<&ExpiryService::set_expiry>(*this); }
+void ExpiryService::serve(bus::Endpoint& endpoint) {
+  endpoint.serve<&ExpiryService::set_expiry>(*this);
+  endpoint.serve<&ExpiryService::check_fit>(*this);
+}
 
 Task<bus::SetExpiry::Reply> ExpiryService::set_expiry(bus::SetExpiry ask, bus::Caller caller) {
   SetExpiryOp op{std::move(ask.path), ask.age_ms, ask.bytes, ask.inherit};
@@ -50,11 +58,93 @@ Task<bus::SetExpiry::Reply> ExpiryService::estimate(InodeId holder, ExpiryRule r
     const Namespace& names = state_.names();
     const std::vector<InodeId> family = family_of(names, names.main_name(file));
     const auto in_use = [&](InodeId name) { return is_in_use(state_, names.resolve(name), now); };
-    estimate.add(file, times_of(names, family, rule), stored_bytes(state_, file), std::ranges::any_of(family, in_use));
+    estimate.add(file, times_of(names, family, rule), stored_bytes(state_, file), std::ranges::any_of(family, in_use),
+                 is_oversized(state_, file, rule));
   };
   ExpiryScan walk{holder, ignored_rule, add, [](InodeId) {}};
   co_await scan_for_expiry(&state_, &executor_, std::move(walk));
   co_return std::move(estimate).finish();
+}
+
+Task<bus::Done> ExpiryService::check_fit(bus::CheckFit ask, bus::Caller) {
+  (void)co_await reserve(std::move(ask.path), std::min(ask.bytes, state_.size_max()), ask.written_ms);
+  co_return bus::Done{};
+}
+
+Task<std::unique_ptr<ExpiryService::Admission>> ExpiryService::admit(InodeId head, std::string path) {
+  const Namespace& names = state_.names();
+  if (limit_at(path).value == 0 || names.find(path) || state_.expiry().find(head) != nullptr) co_return nullptr;
+  // The first file of a database that returns decides for the others.
+  std::vector<std::string> family = companions_of(main_file_of(path).value_or(path));
+  family.push_back(main_file_of(path).value_or(path));
+  if (std::ranges::any_of(family, [&names](const std::string& one) { return names.find(one).has_value(); }))
+    co_return nullptr;
+  std::uint64_t bytes = 0;
+  WallMs oldest = INT64_MAX;
+  const auto add = [&](InodeId file) {
+    bytes += stored_bytes(state_, file);
+    oldest = std::min(oldest, order_of(*names.inode(names.resolve(file))));
+  };
+  if (names.inode(head)->type == FileType::directory) {
+    ExpiryScan walk{head, {}, add, [](InodeId) {}};
+    co_await scan_for_expiry(&state_, &executor_, std::move(walk));
+  } else {
+    add(head);
+  }
+  co_return co_await reserve(std::move(path), bytes, oldest);
+}
+
+InodeId ExpiryService::limit_at(std::string_view path) const {
+  const Result<std::vector<std::string_view>> components = split_path(path);
+  if (!components || components->empty() || is_own_entry(components->back()) || MUTANT("undelete_ignores_limit"))
+    return {};
+  const InodeId holder = expiry_holder(state_, state_.names().nearest(*components).directory);
+  return holder.value != 0 && state_.expiry().find(holder)->bytes > 0 ? holder : InodeId();
+}
+
+// If even a scan cannot tell, the entry is admitted. Its order still keeps it from displacing newer files.
+Task<std::unique_ptr<ExpiryService::Admission>> ExpiryService::reserve(std::string path, std::uint64_t bytes,
+                                                                       WallMs order) {
+  const Semaphore::Held turn = co_await turn_.take(1);
+  follow_rules();
+  const InodeId holder = limit_at(path);
+  if (holder.value == 0 || bytes == 0) co_return nullptr;
+  const ExpiryRule rule = rules_.at(holder);
+  Tree& tree = trees_[holder];
+  const auto has_room = [&]() -> std::optional<bool> {
+    take_attached();
+    const std::uint64_t more = bytes + *tree.admitted;
+    if (!has_limit(holder) || !rule.is_too_large(state_.names().usage(holder).bytes + more)) return true;
+    return tree.queue ? tree.queue->has_room(more, order) : std::nullopt;
+  };
+  std::optional<bool> fits = has_room();
+  if (!fits && (!tree.queue || executor_.now() >= tree.next_scan)) {
+    co_await scan(holder, &tree);
+    fits = has_room();
+  }
+  if (fits == false) {
+    co_await fail(Code::refused,
+                  "{} would expire immediately, because it does not fit beside the newer files in the {} of {}; raise "
+                  "that limit with `gfs-cli setpolicy --expire`, or use another path",
+                  path, format_size(rule.bytes), state_.names().name_of(holder));
+  }
+  co_return std::make_unique<Admission>(tree.admitted, bytes);
+}
+
+std::vector<DeletionWarning> ExpiryService::warnings() const {
+  std::vector<DeletionWarning> all = recent_losses(state_, state_.time_at(executor_.now()));
+  for (const auto& [holder, tree] : trees_) all.insert(all.end(), tree.warnings.begin(), tree.warnings.end());
+  return all;
+}
+
+std::vector<ExpireFilesOp::Mirror> ExpiryService::mirrors_of(InodeId holder) const {
+  constexpr std::size_t kMirrorsMax = 32;
+  const std::string path = holder == Namespace::kRoot ? "" : state_.names().path_of(holder);
+  std::vector<ExpireFilesOp::Mirror> mirrors = mirrors_;
+  std::erase_if(mirrors, [&path](const auto& one) { return !is_in(one.source, path) && !is_in(path, one.source); });
+  std::ranges::sort(mirrors, {}, &ExpireFilesOp::Mirror::has_until);
+  mirrors.resize(std::min(mirrors.size(), kMirrorsMax));
+  return mirrors;
 }
 
 Task<> ExpiryService::run() {
@@ -80,13 +170,19 @@ void ExpiryService::note(const std::vector<bus::Event>& events) {
   if (trees_.empty()) return;
   const Namespace& names = state_.names();
   for (const bus::Event& event : events) {
-    if (event.kind == "quota.exceeded") pause_.note_quota_exceeded();
+    if (event.kind == "quota.exceeded") pause_.note_quota_exceeded(event);
     const Inode* file = names.inode(event.inode);
-    if (file == nullptr || !file->is_regular()) continue;
+    if (file == nullptr) continue;
     // A longer file is measured only once in a round.
-    if (file->chunks <= 1 && stored_bytes(state_, event.inode) == names.whole(event.inode).bytes) continue;
+    const bool is_unusual =
+        file->is_regular() && (file->chunks > 1 || order_of(*file) < state_.order_at(file->written) ||
+                               stored_bytes(state_, event.inode) != names.whole(event.inode).bytes);
     for (const InodeId name : names.names_of(event.inode)) {
-      if (const InodeId parent = names.inode(name)->parent; parent.value != 0) note_attached(parent, event.inode);
+      const InodeId parent = names.inode(name)->parent;
+      const auto tree = trees_.find(parent.value != 0 ? expiry_holder(state_, parent) : InodeId());
+      if (tree == trees_.end()) continue;
+      tree->second.newest = std::max<WallMs>(tree->second.newest, file->written);
+      if (is_unusual || is_own_entry(entry_name(names, name))) note_attached(parent, name);
     }
   }
 }
@@ -99,20 +195,39 @@ void ExpiryService::take_attached() {
     const Inode* moved = state_.names().inode(inode);
     if (tree == trees_.end() || moved == nullptr) continue;
     std::optional<ExpiryQueue>& queue = tree->second.queue;
-    if (moved->type == FileType::directory) queue.reset();
-    if (queue) queue->add_file(inode, journal_.now());
+    if (!queue) continue;
+    if (moved->parent.value != 0 && is_own_entry(entry_name(state_.names(), inode))) {
+      queue->add_exempt(inode);
+    } else if (moved->type == FileType::directory) {
+      queue.reset();
+    } else {
+      queue->add_file(state_.names().resolve(inode), journal_.now());
+    }
   }
 }
 
+void ExpiryService::follow_rules() {
+  if (!std::exchange(has_missed_attached_, false) && rules_ == state_.expiry().all()) return;
+  rules_ = state_.expiry().all();
+  trees_.clear();
+}
+
 Task<> ExpiryService::round() {
-  if (std::exchange(has_missed_attached_, false) || rules_ != state_.expiry().all()) {
-    rules_ = state_.expiry().all();
-    trees_.clear();
-  }
+  const Semaphore::Held turn = co_await turn_.take(1);
+  follow_rules();
+  if (!rules_.empty()) mirrors_ = known_mirrors(state_.cursors());
   for (const auto& [holder, rule] : rules_) {
     if (has_limit(holder)) co_await enforce(holder, &trees_[holder]);
   }
   take_attached();
+  const WallMs now = journal_.now();
+  for (auto& [holder, tree] : trees_) {
+    if (!has_limit(holder) || pause_.holds(holder)) {
+      tree.warnings.clear();
+    } else if (tree.queue) {
+      tree.warnings = slow_readers(state_, {holder, tree.queue->lifetime(now), tree.newest, mirrors_of(holder)}, now);
+    }
+  }
 }
 
 bool ExpiryService::has_limit(InodeId holder) const {
@@ -145,6 +260,7 @@ Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
     }
     if (rules_ != state_.expiry().all()) co_return;  // other entries may be exempt by now
     op.keep = trash_;
+    op.mirrors = mirrors_of(holder);
     const Decision done = co_await journal_.commit(std::move(op));
     PROBE("files expired");
     log::write_limited(log::Level::info, "files_expired",
@@ -156,9 +272,11 @@ Task<> ExpiryService::scan(InodeId holder, Tree* tree) {
   const Instant start = executor_.now();
   const WallMs now = journal_.now();
   ExpiryQueue queue(state_, open_, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
-  ExpiryScan walk{.holder = holder,
-                  .on_file = [&](InodeId file) { queue.add_file(file, now); },
-                  .on_exempt = [&](InodeId entry) { queue.add_exempt(entry); }};
+  const auto add = [&](InodeId file) {
+    queue.add_file(file, now);
+    tree->newest = std::max<WallMs>(tree->newest, state_.names().inode(file)->written);
+  };
+  ExpiryScan walk{.holder = holder, .on_file = add, .on_exempt = [&](InodeId entry) { queue.add_exempt(entry); }};
   co_await scan_for_expiry(&state_, &executor_, std::move(walk));
   tree->queue.emplace(std::move(queue));
   tree->scanned = executor_.now();

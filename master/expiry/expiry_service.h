@@ -8,14 +8,17 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/policy.h"
 #include "master/expiry/expiry_queue.h"
 #include "master/expiry/restore_pause.h"
+#include "master/expiry/slow_readers.h"
 #include "master/journal/journal.h"
 
 namespace gfs::master {
@@ -38,19 +41,48 @@ class ExpiryService {
   Task<> run();
   // An existing inode is getting a name in this directory.
   void note_attached(InodeId directory, InodeId inode);
-  // Finds the files that these events may have given holes, and notices full quotas.
+  // Finds the files that these events may have given holes or an earlier order, and notices full quotas.
   void note(const std::vector<bus::Event>& events);
 
   Task<bus::SetExpiry::Reply> set_expiry(bus::SetExpiry ask, bus::Caller caller);
+  Task<bus::Done> check_fit(bus::CheckFit ask, bus::Caller caller);
+
+  // While it exists, the bytes of an entry that is being brought back count as used.
+  class Admission {
+   public:
+    Admission(std::shared_ptr<std::uint64_t> total, std::uint64_t bytes) : total_(std::move(total)), bytes_(bytes) {
+      *total_ += bytes_;
+    }
+    Admission(const Admission&) = delete;
+    Admission& operator=(const Admission&) = delete;
+    ~Admission() { *total_ -= bytes_; }
+
+   private:
+    const std::shared_ptr<std::uint64_t> total_;
+    const std::uint64_t bytes_;
+  };
+  // refused: at this path, the file, or the oldest file of the tree, would expire immediately.
+  Task<std::unique_ptr<Admission>> admit(InodeId head, std::string path);
+
+  // Returns the recent losses, and the readers that expiry is about to overtake.
+  std::vector<DeletionWarning> warnings() const;
 
  private:
   struct Tree {
     std::optional<ExpiryQueue> queue;  // none: the tree must be scanned
     Instant scanned{};
     Instant next_scan{};  // not before, so that scans take a small share of the time
+    WallMs newest = 0;    // as in ExpiringTree
+    std::vector<DeletionWarning> warnings = {};
+    std::shared_ptr<std::uint64_t> admitted = std::make_shared<std::uint64_t>(0);
   };
 
   Task<> round();
+  void follow_rules();
+  // Returns the directory whose size limit would apply to a new entry, or {0}.
+  InodeId limit_at(std::string_view path) const;
+  Task<std::unique_ptr<Admission>> reserve(std::string path, std::uint64_t bytes, WallMs order);
+  std::vector<ExpireFilesOp::Mirror> mirrors_of(InodeId holder) const;
   void take_attached();
   Task<> enforce(InodeId holder, Tree* tree);
   Task<> scan(InodeId holder, Tree* tree);
@@ -65,7 +97,9 @@ class ExpiryService {
   const std::function<std::string()> in_doubt_;
   const WallMs trash_;
 
-  std::map<InodeId, ExpiryRule> rules_;  // for which the trees were scanned
+  std::map<InodeId, ExpiryRule> rules_;         // for which the trees were scanned
+  std::vector<ExpireFilesOp::Mirror> mirrors_;  // at the start of the round
+  Semaphore turn_{1};                           // for the trees
   std::map<InodeId, Tree> trees_;
   std::vector<std::pair<InodeId, InodeId>> attached_;  // since the last round: the rule's directory, and the inode
   bool has_missed_attached_ = false;

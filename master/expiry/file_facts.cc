@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/database_files.h"
+#include "base/mutant.h"
 #include "master/expiry/state/expirable.h"
+#include "master/expiry/state/write_order.h"
 
 namespace gfs::master {
 
@@ -16,19 +18,16 @@ std::vector<InodeId> family_of(const Namespace& names, InodeId name) {
   };
   const std::string own(entry_name(names, name)), main = main_file_of(own).value_or(own);
   add(main);
-  if (family.empty()) return {name};
+  if (family.empty() || MUTANT("database_expires_alone")) return {name};
   for (const std::string& companion : companions_of(main)) add(companion);
   return std::ranges::count(family, name) > 0 ? family : std::vector{name};
 }
 
 FileTimes times_of(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule) {
-  constexpr WallMs kBeforeAllWrites = INT64_MIN / 2;
   FileTimes newest{INT64_MIN, INT64_MIN};
   for (const InodeId name : family) {
-    const WallMs known = ages_from(names, name, ExpiryRule());
     newest.ages_from = std::max(newest.ages_from, ages_from(names, name, rule));
-    newest.order =
-        std::max(newest.order, known != 0 ? known : kBeforeAllWrites + names.inode(names.resolve(name))->mtime);
+    newest.order = std::max(newest.order, order_of(*names.inode(names.resolve(name))));
   }
   return newest;
 }
@@ -37,7 +36,7 @@ std::uint64_t stored_bytes(const MasterState& state, InodeId name) {
   const InodeId file = state.names().resolve(name);
   const Inode& inode = *state.names().inode(file);
   const std::uint64_t length = state.names().whole(file).bytes;
-  if (!inode.is_regular()) return length;
+  if (!inode.is_regular() || MUTANT("holes_count")) return length;
   const std::optional<ChunkPart> part = state.chunks().part(file);
   std::uint64_t bytes = 0;
   state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle) {
@@ -46,6 +45,10 @@ std::uint64_t stored_bytes(const MasterState& state, InodeId name) {
     return true;
   });
   return std::min(bytes, length);
+}
+
+bool is_oversized(const MasterState& state, InodeId name, const ExpiryRule& rule) {
+  return rule.is_too_large(state.names().whole(name).bytes) && stored_bytes(state, name) > 0;
 }
 
 }  // namespace gfs::master

@@ -14,12 +14,15 @@ std::vector<InodeId> family_of(const Namespace& names, InodeId name);
 
 struct FileTimes {
   WallMs ages_from = 0;  // for the limit on age
-  WallMs order = 0;      // for the limit on size. Files without a write time are older than all others
+  WallMs order = 0;      // for the limit on size (state/write_order.h)
 };
 // Returns the times of the newest of these names.
 FileTimes times_of(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule);
 
 // Returns a file's length without the ranges that have no chunk. The master does not know the holes within a chunk.
 std::uint64_t stored_bytes(const MasterState& state, InodeId name);
+
+// Whether the file exceeds the size limit by itself. Its length decides, because a few scattered bytes count as many chunks.
+bool is_oversized(const MasterState& state, InodeId name, const ExpiryRule& rule);
 
 }  // namespace gfs::master

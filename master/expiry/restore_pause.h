@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 
 #include "bus/endpoint.h"
 #include "master/servers/server_table.h"
@@ -21,7 +22,8 @@ class RestorePause {
   // Asks the chunkservers until the pause is over.
   Task<> run(bus::Endpoint* endpoint, const ServerTable* servers);
   void note_epoch_age(Duration age);
-  void note_quota_exceeded() { quotas_fill_until_ = executor_.now() + 1min; }
+  // The quota that has refused a change counts as used up for a minute.
+  void note_quota_exceeded(const bus::Event& event);
   // Whether the rule of this directory has to wait. It does not if the disks or a quota would fill.
   bool holds(InodeId directory) const;
 
@@ -33,7 +35,7 @@ class RestorePause {
   const MasterState& state_;
   const std::function<bool()> disks_fill_;
   Instant epoch_began_;  // at the latest
-  Instant quotas_fill_until_{};
+  std::map<InodeId, Instant> full_until_;
 };
 
 }  // namespace gfs::master

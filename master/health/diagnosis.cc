@@ -60,6 +60,8 @@ std::string advice_on_space(const bus::ClusterStatus::Space& space) {
   return std::string(std::ranges::max_element(uses, {}, [](const auto& use) { return use.first; })->second);
 }
 
+HealthCause cause_of_code(const HealthFacts& facts, const std::string& code);
+
 // Collects each machine's part in the active codes, and the first cause for each code.
 class HealthFindings {
  public:
@@ -69,6 +71,7 @@ class HealthFindings {
     look_at(facts.overdue);
     look_at_warnings(facts.warning_cursors);
     look_at(facts.groups);
+    look_at(facts.deletions);
   }
 
   const std::vector<Diagnosis::Finding>& all() const { return all_; }
@@ -189,6 +192,15 @@ class HealthFindings {
     const std::string text = "the consumer group " + list_of_names(clauses);
     all_.push_back({code, {}, text});
     first_.try_emplace(code, HealthCause{text, "`gfs-cli group ls` shows its backlog and retries."});
+  }
+
+  void look_at(const std::vector<DeletionWarning>& deletions) {
+    std::map<std::string, std::vector<std::string>> by_code;
+    for (const DeletionWarning& one : deletions) by_code[one.code].push_back(one.text);
+    for (const auto& [code, clauses] : by_code) {
+      all_.push_back({code, {}, list_of_names(clauses)});
+      first_.try_emplace(code, HealthCause{clauses.front(), cause_of_code(facts_, code).advice});
+    }
   }
 
   const HealthFacts& facts_;

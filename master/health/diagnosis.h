@@ -16,6 +16,7 @@
 #include "bus/messages/client/group.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/monitoring.h"
+#include "master/deletion/deletion_warnings.h"
 
 namespace gfs::master {
 
@@ -59,6 +60,7 @@ struct HealthFacts {
   std::vector<std::string> warning_cursors = {};
   std::uint64_t only_in_doubt = 0, withheld = 0;  // chunks, as in ChunkCounts
   std::vector<bus::ListGroups::Group> groups = {};
+  std::vector<DeletionWarning> deletions = {};
 };
 
 struct Diagnosis {

@@ -12,6 +12,7 @@ void hide_outside(std::string_view directory, const Cursors& cursors, HealthFact
   std::erase_if(facts.overdue, [&](const HealthFacts::OverdueCursor& one) { return hidden(one.name); });
   std::erase_if(facts.warning_cursors, hidden);
   facts.groups.clear();
+  facts.deletions.clear();
 }
 
 }  // namespace
@@ -48,6 +49,7 @@ Task<HealthService::Report> HealthService::report() {
     if (!cursor.status.warning().empty()) facts.warning_cursors.push_back(name);
   }
   facts.groups = from_.groups.list();
+  facts.deletions = from_.admin.deletions();
   report.diagnosis = diagnose(facts);
   co_return report;
 }

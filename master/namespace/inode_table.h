@@ -1,7 +1,7 @@
 // InodeTable: the attributes of files and directories, by inode number. Names are not part of them.
 //
 // Numbers are given in order and never reused. So the table is an array of pages in an array of blocks. A page or block
-// is made with its first inode and freed with its last one. An inode costs 64 bytes. compact() shrinks the pages
+// is made with its first inode and freed with its last one. An inode costs 72 bytes. compact() shrinks the pages
 // that have lost many inodes, so a file that outlives its neighbours does not keep a whole page in memory.
 //
 // Pure. A pointer from change() is valid until its inode is erased, or until freeze() or compact().
@@ -56,6 +56,8 @@ struct Inode {
   // restored or copied. 0: unknown.
   WallMs written : 44 = 0;
   std::uint32_t writer : 20 = 0;  // of an incomplete file: writer_of() the mount that writes it; 0: another client
+  // Files, from log level 8 on: the last write of the content (master/expiry/state/write_order.h). 0: see `written`.
+  WallMs order = 0;
   bool operator==(const Inode&) const = default;
 
   // Never 0. Two mounts may have the same number.
@@ -70,13 +72,13 @@ struct Inode {
   bool has_attributes() const { return has_mode || timed || mtime_ns != 0 || owner != 0; }
   // Whether it has what InodeTable::FrozenDetails stores.
   bool has_details() const {
-    return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0;
+    return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0 || order != 0;
   }
   bool is_regular() const { return type == FileType::file && special == Special::none; }
   // The size as clients see it.
   std::uint64_t bytes() const { return special == Special::none ? size : 0; }
 };
-static_assert(sizeof(Inode) == 64, "a million files make this count");
+static_assert(sizeof(Inode) == 72, "a million files make this count");
 
 class InodeTable {
  public:
@@ -150,6 +152,7 @@ class InodeTable {
   FrozenAttributes freeze_attributes() const;
   // The fields of log level 6: rows of {inode u64, special u8 (the top bits: `has_atime`, `incomplete`, has `written`),
   // ctime u64, atime u64 if it has one, and written << 20 | writer u64 if it has that}, only of inodes that have some.
+  // From level 8 on, the next bit says that `order` u64 follows.
   class FrozenDetails {
    public:
     bool next(std::string& piece);

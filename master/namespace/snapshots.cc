@@ -31,10 +31,27 @@ Result<> Snapshots::load(std::string_view piece) {
     origin.time = static_cast<WallMs>(taker.number<std::uint64_t>());
     origin.path = taker.text();
     if (taker.failed()) break;
-    if (full() || !origins_.emplace(head, std::move(origin)).second)
+    if (size() >= kMaxWithLocked || !origins_.emplace(head, std::move(origin)).second)
       return fail(Code::malformed, "snapshot {} comes twice, or there are too many", head);
   }
   if (taker.failed() || directory_.value == 0) return fail(Code::malformed, "the last snapshot is cut off");
+  return {};
+}
+
+std::string Snapshots::freeze_locks() const {
+  std::string piece;
+  for (const auto& [head, origin] : origins_) {
+    if (origin.locked) put(piece, head.value);
+  }
+  return piece;
+}
+
+Result<> Snapshots::load_locks(std::string_view piece) {
+  for (ByteReader reader(piece); !reader.done();) {
+    const InodeId head{reader.u64()};
+    if (reader.failed() || !origins_.contains(head)) return fail(Code::malformed, "a lock belongs to no snapshot");
+    set_locked(head, true);
+  }
   return {};
 }
 
@@ -42,7 +59,7 @@ std::string Snapshots::dump() const {
   std::string text;
   if (directory_.value != 0) text += fmt::format("snapshots in {}\n", directory_);
   for (const auto& [head, origin] : origins_)
-    text += fmt::format("snapshot {} of {} at {}\n", head, origin.path, origin.time);
+    text += fmt::format("snapshot {} of {} at {}{}\n", head, origin.path, origin.time, origin.locked ? " locked" : "");
   return text;
 }
 

@@ -37,9 +37,13 @@ Result<> check_free(const Namespace& names, const Namespace::Place& to, std::str
   return fail(Code::already_exists, "{}{} exists already", named ? "snapshot " : "", target);
 }
 
-Result<> check_count(const Namespace& names, bool named) {
-  if (!named || !names.snapshots().full()) return {};
-  return fail(Code::too_large, "there are {} snapshots already, which is the limit", Snapshots::kMax);
+Result<> check_count(const Namespace& names, bool named, bool locked) {
+  if (!named || names.snapshots().size() < (locked ? Snapshots::kMaxWithLocked : Snapshots::kMax)) return {};
+  return fail(Code::too_large, "there are {} snapshots already, which is the limit", names.snapshots().size());
+}
+
+Result<> check_quota_of_copy(const Namespace& names, const Namespace::Place& to, const Usage& what, bool locked) {
+  return locked ? Result<>() : check_quota(names, to.parent.value != 0 ? to.parent : Namespace::kRoot, what);
 }
 
 // Creates the directory of the snapshots if the copy is the first one in it.
@@ -106,25 +110,25 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
 }
 
 Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named,
-                    std::uint64_t names_max, OnlyNames only) {
+                    std::uint64_t names_max, OnlyNames only, bool locked) {
   Result<InodeId> from = names.find(source);
   if (!from) return fail(std::move(from));
   Result<Namespace::Place> to = place_of_copy(names, target, named);
   if (!to) return fail(std::move(to));
-  if (Result<> free = check_free(names, *to, target, named); !free) return free;
+  if (Result<> free = check_free(names, *to, target, named); !free && !locked) return free;
   for (InodeId above = to->parent; above.value != 0 && !(named && *from == Namespace::kRoot);
        above = names.inode(above)->parent) {
     if (above == *from)
       return fail(Code::invalid_argument, "{} cannot be copied into itself ({})", source,
                   named ? fmt::format("/{}", kSnapshotsName) : std::string(target));
   }
-  if (Result<> allowed = check_count(names, named); !allowed) return allowed;
+  if (Result<> allowed = check_count(names, named, locked); !allowed) return allowed;
   const Usage what = copied_usage(names, *from, only);
   if (what.names() > names_max) {
     return fail(Code::too_large, "{} has {} files and directories: at most {} can be copied at once", source,
                 what.names(), names_max);
   }
-  return check_quota(names, to->parent.value != 0 ? to->parent : Namespace::kRoot, what);
+  return check_quota_of_copy(names, *to, what, locked);
 }
 
 Usage copied_usage(const Namespace& names, InodeId source, OnlyNames only) {
@@ -154,18 +158,22 @@ InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
   return copy;
 }
 
-Result<> name_copy(Namespace& names, InodeId head, const CopyRequest& request, WallMs taken, WallMs now) {
+Result<> name_copy(Namespace& names, InodeId head, const CopyRequest& request, WallMs taken, WallMs now, bool locked) {
   Result<Namespace::Place> to = place_of_copy(names, request.target, request.named);
   if (!to) return fail(std::move(to));
+  // A client must not be able to stop a locked schedule by taking its names.
+  std::string other_name;
+  for (int number = 2; locked && !check_free(names, *to, request.target, true); ++number)
+    to->name = other_name = fmt::format("{}-{}", request.target.substr(0, kComponentMax - 8), number);
   for (const Result<>& allowed :
-       {check_free(names, *to, request.target, request.named), check_count(names, request.named),
-        check_quota(names, to->parent.value != 0 ? to->parent : Namespace::kRoot, names.whole(head))}) {
+       {check_free(names, *to, request.target, request.named), check_count(names, request.named, locked),
+        check_quota_of_copy(names, *to, names.whole(head), locked)}) {
     if (!allowed) return allowed;
   }
   prepare_place(names, *to, now);
   names.attach(*to, head, now);
   names.notify(&NamespaceObserver::after_graft, head);
-  if (request.named) names.snapshots().add(head, {request.source, taken});
+  if (request.named) names.snapshots().add(head, {request.source, taken, locked});
   return {};
 }
 

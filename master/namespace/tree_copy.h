@@ -31,14 +31,15 @@ Result<CopiedTree> copy_tree(Namespace& names, std::string_view source, std::str
                              OnlyNames only = {});
 // The error that copy_tree() would return: not_found, already_exists, invalid_argument (a copy into itself, or a bad
 // name), quota_exceeded, too_large (the tree has more than `names_max` names, or there are too many snapshots).
+// No quota applies to the snapshot of a `locked` schedule, because clients can set quotas.
 Result<> check_copy(const Namespace& names, std::string_view source, std::string_view target, bool named,
-                    std::uint64_t names_max = kCopiedAtOnce, OnlyNames only = {});
+                    std::uint64_t names_max = kCopiedAtOnce, OnlyNames only = {}, bool locked = false);
 // The usage of a copy. A copy of the root does not contain the snapshots.
 Usage copied_usage(const Namespace& names, InodeId source, OnlyNames only = {});
 // Copies one inode, without its entries and chunks. `parent`: of the copy, which gets no entry there.
 InodeId copy_inode(Namespace& names, InodeId source, InodeId parent);
 // Gives a complete copy its name. The errors are those of check_copy() that concern the target.
-Result<> name_copy(Namespace& names, InodeId head, const CopyRequest& request, WallMs taken, WallMs now);
+Result<> name_copy(Namespace& names, InodeId head, const CopyRequest& request, WallMs taken, WallMs now, bool locked);
 // The path that a copy gets.
 std::string path_of_copy(std::string_view target, bool named);
 // All files that a copy of the tree would have. The order is the same for the source and its copy.

@@ -227,6 +227,9 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (garbage.deleted > 0) reply.codes.emplace_back("GFS_COLLECTION_REFUSED");
   if (garbage.unknown > 0) reply.codes.emplace_back("GFS_UNKNOWN_CHUNKS");
   if (reply.up < settings_.replicas) reply.codes.emplace_back("GFS_FEW_SERVERS");
+  for (const DeletionWarning& one : deletions()) {
+    if (std::ranges::count(reply.codes, one.code) == 0) reply.codes.push_back(one.code);
+  }
   const bool error = std::ranges::any_of(reply.codes, bus::is_critical);
   reply.health = error ? "ERROR" : reply.codes.empty() ? "OK" : "WARN";
   co_return reply;

@@ -10,6 +10,7 @@
 #include "gossip/gossip_service.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/consensus/raft_driver.h"
+#include "master/deletion/deletion_warnings.h"
 #include "master/journal/disk_watch.h"
 #include "master/journal/log_reserve.h"
 #include "master/journal/log_store.h"
@@ -62,6 +63,8 @@ class AdminService {
   void advance_space_census(Instant now) { space_census_.advance(now); }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
   void watch_groups(std::function<bool()> stalled) { group_stalled_ = std::move(stalled); }
+  void watch_deletions(std::function<std::vector<DeletionWarning>()> warnings) { deletions_ = std::move(warnings); }
+  std::vector<DeletionWarning> deletions() const { return deletions_ ? deletions_() : std::vector<DeletionWarning>(); }
   // The number of servers that a new chunk needs.
   std::size_t needed_for_writing() const;
   // Of the servers that are up.
@@ -103,6 +106,7 @@ class AdminService {
       state_, servers_, [this](ChunkHandle pack) { return compactor_ != nullptr ? compactor_->dead_bytes(pack) : 0; }};
   const RaftDriver* group_ = nullptr;
   std::function<bool()> schedule_fails_, group_stalled_;
+  std::function<std::vector<DeletionWarning>()> deletions_;
   std::string address_;
   std::string host_;
   const gossip::GossipService* members_ = nullptr;

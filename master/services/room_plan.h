@@ -24,4 +24,15 @@ struct RoomPlan {
 RoomPlan plan_room(const MasterState& state, std::uint64_t due, const std::function<bool(const Chunk&)>& frees_room,
                    const std::optional<TrashItem>& after);
 
+// The same for the items that are turnover (master/deletion/state/areas.h), beginning with the area that has the most.
+RoomPlan plan_room_from_turnover(const MasterState& state, std::uint64_t due,
+                                 const std::function<bool(const Chunk&)>& frees_room,
+                                 const std::optional<TrashItem>& after);
+
+// Adds the other files of each database among the items, if they were removed together with it.
+void add_companions(const Trash& trash, std::vector<InodeId>& items);
+
+// For the limits on the number of items and on memory. Returns up to `count` items, none of which lingers.
+std::vector<InodeId> least_valuable_items(const MasterState& state, std::size_t count);
+
 }  // namespace gfs::master

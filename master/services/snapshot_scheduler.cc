@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/units.h"
+#include "master/namespace/path.h"
 #include "master/namespace/tree_copy.h"
 
 namespace gfs::master {
@@ -39,6 +40,7 @@ std::string interval_text(WallMs every) {
 
 void SnapshotScheduler::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&SnapshotScheduler::set>(*this);
+  endpoint.serve<&SnapshotScheduler::lock>(*this);
   endpoint.serve<&SnapshotScheduler::list>(*this);
 }
 
@@ -61,11 +63,27 @@ Task<> SnapshotScheduler::run() {
 }
 
 Task<bus::Done> SnapshotScheduler::set(bus::SetSnapshotSchedule ask, bus::Caller caller) {
-  const SetScheduleOp op{ask.path, ask.every_ms, ask.keep};
-  (void)co_await journal_.commit(op, caller.request, 0, caller.index);
+  SetScheduleOp op{ask.path, ask.every_ms, ask.keep};
+  const std::uint32_t digest = digest_of(op);
+  op.despite_lock = !caller.sender || caller.role == bus::kAdmin;
+  (void)co_await journal_.commit(op, caller.request, digest, caller.index);
   // An operator who has removed the cause of a failure need not wait for the next attempt.
   if (const auto failure = failures_.find({op.path, op.every}); failure != failures_.end()) failure->second.again = {};
   std::erase_if(failures_, [this](const auto& one) { return find(one.first) == nullptr; });
+  co_return bus::Done{};
+}
+
+Task<bus::Done> SnapshotScheduler::lock(bus::LockSnapshots ask, bus::Caller caller) {
+  if (!state_.has_level(kLevelOfDeletionRules))
+    co_await fail(Code::unknown_kind, "snapshots can be locked after `gfs-cli upgrade finalize`");
+  if (!ask.name.empty() && !ask.path.empty())
+    co_await fail(Code::invalid_argument, "name a snapshot or a schedule, but not both");
+  if (ask.name.size() > kComponentMax)
+    co_await fail(Code::invalid_argument, "the name of a snapshot has at most {} bytes", kComponentMax);
+  if (!ask.path.empty()) (void)co_await split_path(ask.path);
+  const LockSnapshotsOp op{ask};
+  if (!ask.name.empty() || !ask.path.empty()) (void)co_await journal_.commit(op, caller.request, 0, caller.index);
+  for (auto& [key, failure] : failures_) failure.again = {};
   co_return bus::Done{};
 }
 
@@ -78,7 +96,8 @@ Task<bus::ListSnapshotSchedules::Reply> SnapshotScheduler::list(bus::ListSnapsho
                                .snapshots = static_cast<std::uint32_t>(schedule.snapshots.size()),
                                .newest = schedule.snapshots.empty() ? "" : name_of_snapshot(schedule.snapshots.back()),
                                .due_in_ms = std::max<WallMs>(schedule.due - journal_.now(), 0),
-                               .error = failures_.contains(key) ? failures_.at(key).why : ""});
+                               .error = failures_.contains(key) ? failures_.at(key).why : "",
+                               .locked = schedule.locked});
   }
   co_return reply;
 }
@@ -126,7 +145,7 @@ Task<> SnapshotScheduler::delete_surplus(Key key) {
     };
     const WallMs taken = state_.names().snapshots().find(head)->time - journal_.ahead();
     const bool hold = state_.level() >= kLevelOfOrigins && state_.pack_holds().backup_needs(taken, journal_.now());
-    const RemoveSnapshotOp op{name_of_snapshot(head), hold && !MUTANT("expired_snapshot_not_held")};
+    const RemoveSnapshotOp op{name_of_snapshot(head), hold && !MUTANT("expired_snapshot_not_held"), find(key)->locked};
     Result<Decision> removed = co_await journal_.commit_if(unchanged, op).outcome();
     if (!removed && removed.error().code != Code::conflict) co_await fail(std::move(removed));
   }

@@ -26,6 +26,7 @@ class SnapshotScheduler {
   bool failing() const { return !failures_.empty(); }
 
   Task<bus::Done> set(bus::SetSnapshotSchedule ask, bus::Caller caller);
+  Task<bus::Done> lock(bus::LockSnapshots ask, bus::Caller caller);
   Task<bus::ListSnapshotSchedules::Reply> list(bus::ListSnapshotSchedules ask, bus::Caller caller);
 
  private:

@@ -26,6 +26,12 @@ BeginCopyOp begin_op(const CopyRequest& request, InodeId inode) {
           request.id.client, request.id.sequence, request.digest, request.every};
 }
 
+bool is_possible(const MasterState& state, const CopyRequest& request) {
+  const bool locked = state.schedules().is_locked({request.source, request.every});
+  return check_copy(state.names(), request.source, request.target, request.named, UINT64_MAX, request.only, locked)
+      .has_value();
+}
+
 // No request could name an entry whose path is longer than kPathMax. A mount can create such paths, though, and they must
 // not prevent the snapshots of all directories above them.
 Result<> check_longest_path(const MasterState& state, const CopyRequest& request, std::size_t below) {
@@ -93,6 +99,12 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
                       digest_of(SnapshotOp{ask.source, ask.target, named, 0})};
   const std::set<std::string> only(ask.only.begin(), ask.only.end());
   if (state_.level() >= kLevelOfOrigins) request.only.assign(only.begin(), only.end());
+  std::unique_ptr<ExpiryService::Admission> admitted;
+  const Result<InodeId> head = state_.names().find(ask.source);
+  const bool is_new = !attempts_.flies({request.id, request.digest}) && !is_pending(request) &&
+                      !state_.repeated({request.id, request.digest, 0});
+  if (!named && is_new && head && state_.names().is_in_snapshot(*head))
+    admitted = co_await expiry_.admit(*head, ask.target);
   const Duration wait = ask.wait_ms == 0 ? Duration(24h) : std::max<Duration>(ask.wait_ms * 1ms, kWaitMin);
   bus::CreateSnapshot::Reply reply;
   Result<Decision> made = fail(Code::deadline, "");
@@ -165,8 +177,7 @@ Task<Decision> SnapshotService::attempt(CopyRequest request, bool in_steps, Sema
     if (!earlier && names.pending_copy()) co_await fail(std::move(earlier));
   }
   for (int round = 0; round < kSourcesMax; ++round) {
-    const bool possible = !state_.repeated({request.id, request.digest, 0}) &&
-                          check_copy(names, request.source, request.target, request.named, UINT64_MAX, request.only);
+    const bool possible = !state_.repeated({request.id, request.digest, 0}) && is_possible(state_, request);
     Task<Decision> next;
     if (possible) {
       next = capture(request, in_steps, *names.find(request.source));
@@ -190,8 +201,7 @@ Task<Decision> SnapshotService::capture(CopyRequest request, bool in_steps, Inod
   co_await freeze.prepare();
   const auto still_possible = [&] {
     const Result<InodeId> source = names.find(request.source);
-    return source && *source == head &&
-           check_copy(names, request.source, request.target, request.named, UINT64_MAX, request.only);
+    return source && *source == head && is_possible(state_, request);
   };
   const Journal::Condition is_frozen = [&]() -> Result<> {
     if (!still_possible()) return fail(Code::conflict, "{} was replaced meanwhile", request.source);

@@ -17,6 +17,7 @@
 #include "base/runtime/single_flight.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/snapshot.h"
+#include "master/expiry/expiry_service.h"
 #include "master/journal/journal.h"
 #include "master/layout/layout.h"
 #include "master/layout/tree_freeze.h"
@@ -28,8 +29,9 @@ class SnapshotService {
   static constexpr Duration kFreezeTime = TreeFreeze::kFreezeTime;
 
   // `step`: the names and chunks that one log entry copies.
-  SnapshotService(const MasterState& state, Journal& journal, Layout& layout, Executor& executor, std::uint32_t step)
-      : state_(state), journal_(journal), layout_(layout), executor_(executor), step_(step) {}
+  SnapshotService(const MasterState& state, Journal& journal, Layout& layout, ExpiryService& expiry, Executor& executor,
+                  std::uint32_t step)
+      : state_(state), journal_(journal), layout_(layout), expiry_(expiry), executor_(executor), step_(step) {}
 
   void serve(bus::Endpoint& endpoint);
   // Completes pending copies that no request is working on, such as that of the previous leader. Never returns.
@@ -60,6 +62,7 @@ class SnapshotService {
   const MasterState& state_;
   Journal& journal_;
   Layout& layout_;
+  ExpiryService& expiry_;
   Executor& executor_;
   const std::uint32_t step_;
 

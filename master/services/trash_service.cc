@@ -32,8 +32,11 @@ Task<bus::ListTrash::Reply> TrashService::list(bus::ListTrash ask, bus::Caller) 
 }
 
 Task<bus::FileInfo> TrashService::restore(bus::RestoreTrash ask, bus::Caller caller) {
+  std::unique_ptr<ExpiryService::Admission> admitted;
   if (const auto item = state_.names().trash().find(ask.item)) {
     co_await check_path_lengths(state_.names(), ask.item, item->path, ask.path);
+    const bool is_repeat = state_.repeated({caller.request, 0, 0}).has_value();
+    if (!is_repeat && state_.names().trash().contains(ask.item)) admitted = co_await expiry_.admit(ask.item, ask.path);
   }
   RestoreOp op{ask.item, ask.path, ask.parents};
   Decision restored = co_await journal_.commit(std::move(op), caller.request, 0, caller.index);
@@ -119,18 +122,46 @@ Task<> TrashService::make_room() {
       return std::ranges::any_of(chunk.configuration.members, is_short);
     };
   }
-  for (const Given& one : given_) due -= std::min(due, one.bytes);
+  if (had_space_at_ == 0 || (due == 0 && !space.few_fit)) had_space_at_ = journal_.now() + to_ms(kTick);
+  std::uint64_t from_turnover = 0;
+  for (const Given& one : given_) {
+    due -= std::min(due, one.bytes);
+    if (one.is_turnover) from_turnover += one.bytes;
+  }
   const std::optional<TrashItem> after = std::exchange(searched_, std::nullopt);
   if (due == 0) co_return;
-  RoomPlan plan = plan_room(state_, due, frees_room, after);
+  RoomPlan plan = co_await find_turnover(due, frees_room);
+  const bool is_turnover = !plan.items.empty();
+  // `due` includes a margin, which is not worth other items while turnover provides much of it.
+  if (!is_turnover && from_turnover >= due / 4 && from_turnover > 0) co_return;
+  if (!is_turnover) plan = plan_room(state_, due, frees_room, after);
   if (plan.items.empty()) {
     searched_ = std::move(plan.last);
     if (!searched_ && given_.empty() && space_(0).due_from_trash > 0) co_await release_held_packs();
     co_return;
   }
   log::write_limited(log::Level::warn, "trash_gives_way", {{"items", plan.items.size()}, {"bytes", plan.bytes}});
-  given_.push_back({now, plan.bytes});
-  ExpireOp expire{std::move(plan.items)};
+  given_.push_back({now, plan.bytes, is_turnover});
+  co_await purge_early(std::move(plan.items), std::max(had_space_at_, journal_.now() - to_ms(10min)));
+}
+
+Task<RoomPlan> TrashService::find_turnover(std::uint64_t due, std::function<bool(const Chunk&)> frees_room) {
+  Executor& executor = endpoint_->executor();
+  if (executor.now() >= no_turnover_until_) {
+    no_turnover_.reset();
+    no_turnover_until_ = executor.now() + 1min;
+  }
+  while (true) {
+    RoomPlan plan = plan_room_from_turnover(state_, due, frees_room, no_turnover_);
+    if (!plan.items.empty() || !plan.last) co_return plan;
+    no_turnover_ = std::move(plan.last);
+    co_await executor.sleep(2ms);
+  }
+}
+
+Task<> TrashService::purge_early(std::vector<InodeId> items, WallMs needed_since) {
+  add_companions(state_.names().trash(), items);
+  ExpireOp expire{std::move(items), needed_since};
   (void)co_await journal_.commit(std::move(expire));
 }
 
@@ -149,16 +180,14 @@ Task<> TrashService::free_memory() {
   const Trash& trash = state_.names().trash();
   if (const std::optional<TrashItem> next = trash.first(); !next || next->until == Trash::kNow) co_return;
   ExpireOp expire;
-  std::uint64_t names = 0, examined = 0;
-  trash.walk(0, {}, [&](const TrashItem& item) {
-    if (item.removed == kLingering) return ++examined < kLingeringMin;
-    expire.items.push_back(item.inode);
-    names += state_.names().whole(item.inode).names();
-    return names < kPurgedAtOnce && expire.items.size() < kPurgedAtOnce;
-  });
+  std::uint64_t names = 0;
+  for (const InodeId item : least_valuable_items(state_, kPurgedAtOnce)) {
+    if (names < kPurgedAtOnce) expire.items.push_back(item);
+    names += state_.names().whole(item).names();
+  }
   if (expire.items.empty()) co_return;
   log::write_limited(log::Level::warn, "trash_gives_way", {{"items", expire.items.size()}, {"for", "memory"}});
-  (void)co_await journal_.commit(std::move(expire));
+  co_await purge_early(std::move(expire.items), journal_.now() - to_ms(1min));
 }
 
 Task<> TrashService::delete_due() {
@@ -175,11 +204,15 @@ Task<> TrashService::delete_due() {
       log::write_limited(log::Level::warn, "trash_full", {{"items", items}, {"path", next->path}});
       ExpireOp expire;
       const std::size_t many = std::min<std::size_t>(items - settings_.items_max, kPurgedAtOnce);
-      trash.walk(0, {}, [&](const TrashItem& item) {
-        if ((item.removed == kLingering) == lingering) expire.items.push_back(item.inode);
-        return expire.items.size() < many;
-      });
-      (void)co_await journal_.commit(std::move(expire));
+      if (lingering) {
+        trash.walk(0, {}, [&](const TrashItem& item) {
+          if (item.removed == kLingering) expire.items.push_back(item.inode);
+          return expire.items.size() < many;
+        });
+      } else {
+        expire.items = least_valuable_items(state_, many);
+      }
+      co_await purge_early(std::move(expire.items), journal_.now());
     }
     PurgeOp purge{kPerOp};
     (void)co_await journal_.commit(std::move(purge));

@@ -16,8 +16,10 @@
 #include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/trash.h"
+#include "master/expiry/expiry_service.h"
 #include "master/journal/journal.h"
 #include "master/servers/cluster_space.h"
+#include "master/services/room_plan.h"
 
 namespace gfs::master {
 
@@ -31,8 +33,9 @@ class TrashService {
   static constexpr Duration kTick = 1s;
 
   // `held_back` returns the reason why nothing may be deleted now; empty: deletion is allowed.
-  TrashService(const MasterState& state, Journal& journal, std::function<std::string()> held_back, Settings settings)
-      : state_(state), journal_(journal), held_back_(std::move(held_back)), settings_(settings) {}
+  TrashService(const MasterState& state, Journal& journal, ExpiryService& expiry,
+               std::function<std::string()> held_back, Settings settings)
+      : state_(state), journal_(journal), expiry_(expiry), held_back_(std::move(held_back)), settings_(settings) {}
 
   void serve(bus::Endpoint& endpoint);
   // `space` says how much the disks need, if they are about to receive so many bytes. `memory` outlives this.
@@ -51,8 +54,10 @@ class TrashService {
   Task<> delete_due();
   Task<> note_time();
   Task<> drop_unfinished();
-  // Makes the oldest items due, as far as the disks need their space.
+  // Makes turnover and then the oldest items due, as far as the disks need their space.
   Task<> make_room();
+  Task<RoomPlan> find_turnover(std::uint64_t due, std::function<bool(const Chunk&)> frees_room);
+  Task<> purge_early(std::vector<InodeId> items, WallMs needed_since);
   // Of all files outside the snapshots, including the trash.
   std::uint64_t stored_bytes() const;
   std::uint64_t expected_bytes(Instant now);
@@ -61,14 +66,19 @@ class TrashService {
 
   const MasterState& state_;
   Journal& journal_;
+  ExpiryService& expiry_;
   const std::function<std::string()> held_back_;
   const Settings settings_;
   std::function<ClusterSpace(std::uint64_t expected)> space_;
   const MemoryGuard* memory_ = nullptr;
-  std::optional<TrashItem> searched_;  // the items up to here free nothing
+  std::optional<TrashItem> searched_;     // the items up to here free nothing
+  std::optional<TrashItem> no_turnover_;  // among the items up to here
+  Instant no_turnover_until_{};
+  WallMs had_space_at_ = 0;  // the disks, by the master's time. Later items were removed to make space
   struct Given {
     Instant when{};
     std::uint64_t bytes = 0;
+    bool is_turnover = false;
   };
   std::deque<Given> given_;    // a moment ago: the servers have not freed it yet
   std::deque<Given> written_;  // during the same time

@@ -92,6 +92,13 @@ bus::Event& EventBuilder::add(std::string kind) {
   return event;
 }
 
+void EventBuilder::add_for_audit(std::string kind, std::string path, std::string reason) {
+  if (state_.level() < kLevelOfDeletionRules) return;
+  bus::Event& event = add(std::move(kind));
+  event.path = std::move(path);
+  event.reason = std::move(reason);
+}
+
 void EventBuilder::add_draft(bus::Event draft) {
   draft.epoch = state_.epoch();
   draft.index = state_.index();

@@ -60,6 +60,8 @@ class EventBuilder final : public StateObserver {
   bus::Event& add_of_file(std::string kind, InodeId inode);
   bus::Event& add_of_chunk(std::string kind, ChunkHandle handle);
 
+  // Adds an event that exists from log level 8 on.
+  void add_for_audit(std::string kind, std::string path, std::string reason = {});
   // For ops that create missing directories.
   void remember_existing(std::string_view path);
   void report_made_directories(std::string_view path);

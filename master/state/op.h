@@ -61,7 +61,7 @@ using OpBody = std::variant<
     FinishPackOp, SetRetentionOp, TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp,
     MovePackedOp, SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
     OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp, TakeFilesOp,
-    AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp>;
+    AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp, LockSnapshotsOp>;
 
 struct Op {
   OpHeader header;
@@ -70,7 +70,7 @@ struct Op {
 
 // The level of a log says how new a program must be to read it and its checkpoints. After an update a master writes only
 // what the log's level has, so that the program before can go on with it. `upgrade finalize` ends that.
-inline constexpr std::uint32_t kLevel = 7;
+inline constexpr std::uint32_t kLevel = 8;
 std::uint32_t level_of(const OpBody& body);
 
 // Never 0.

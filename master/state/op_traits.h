@@ -46,6 +46,8 @@ inline constexpr std::uint32_t kLevelOfExpiry = 7;
 inline constexpr std::uint32_t kLevelOfRepacking = 7;
 // The log level that has objects.
 inline constexpr std::uint32_t kLevelOfObjects = 7;
+// The log level that has the order of files, locked snapshots, and the records and events of deletions.
+inline constexpr std::uint32_t kLevelOfDeletionRules = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

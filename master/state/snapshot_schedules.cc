@@ -6,6 +6,14 @@
 
 namespace gfs::master {
 
+namespace {
+
+auto no_such_schedule(const SnapshotSchedules::Key& key) {
+  return fail(Code::not_found, "{} has no schedule{}", key.path, key.every == 0 ? "" : " with this interval");
+}
+
+}  // namespace
+
 Result<> SnapshotSchedules::set(const Key& key, std::uint32_t keep, WallMs now) {
   if (key.every < kEveryMin || key.every > kEveryMax)
     return fail(Code::invalid_argument, "the interval of a schedule must be between 1 second and 366 days");
@@ -24,11 +32,19 @@ Result<> SnapshotSchedules::set(const Key& key, std::uint32_t keep, WallMs now) 
 }
 
 Result<> SnapshotSchedules::end(const Key& key) {
-  const auto matches = [&key](const auto& one) {
-    return one.first.path == key.path && (key.every == 0 || one.first.every == key.every);
-  };
-  if (std::erase_if(schedules_, matches) > 0) return {};
-  return fail(Code::not_found, "{} has no schedule{}", key.path, key.every == 0 ? "" : " with this interval");
+  if (std::erase_if(schedules_, [&key](const auto& one) { return key.selects(one.first); }) > 0) return {};
+  return no_such_schedule(key);
+}
+
+Result<std::vector<InodeId>> SnapshotSchedules::set_locked(const Key& key, bool locked) {
+  Result<std::vector<InodeId>> heads = no_such_schedule(key);
+  for (auto& [other, schedule] : schedules_) {
+    if (!key.selects(other)) continue;
+    schedule.locked = locked;
+    if (!heads) heads = std::vector<InodeId>();
+    heads->insert(heads->end(), schedule.snapshots.begin(), schedule.snapshots.end());
+  }
+  return heads;
 }
 
 void SnapshotSchedules::note_created(const Key& key, InodeId head, WallMs now) {
@@ -64,7 +80,7 @@ Result<> SnapshotSchedules::load(std::string_view piece) {
     const auto keep = reader.number<std::uint32_t>();
     const auto due = static_cast<WallMs>(reader.number<std::uint64_t>());
     const auto count = reader.number<std::uint32_t>();
-    const bool sound = !reader.failed() && due >= 0 && count <= Snapshots::kMax && split_path(key.path) &&
+    const bool sound = !reader.failed() && due >= 0 && count <= Snapshots::kMaxWithLocked && split_path(key.path) &&
                        !schedules_.contains(key) && set(key, keep, due);
     if (!sound) return fail(Code::malformed, "a snapshot schedule is damaged, or comes twice");
     std::vector<InodeId>& snapshots = schedules_.at(key).snapshots;
@@ -74,12 +90,25 @@ Result<> SnapshotSchedules::load(std::string_view piece) {
   return {};
 }
 
+std::string SnapshotSchedules::freeze_locks() const {
+  std::string piece;
+  for (const auto& [key, schedule] : schedules_) piece += static_cast<char>(schedule.locked);
+  return piece.contains('\1') ? piece : std::string();
+}
+
+Result<> SnapshotSchedules::load_locks(std::string_view piece) {
+  if (piece.size() != schedules_.size()) return fail(Code::malformed, "the locks do not match the schedules");
+  ByteReader reader(piece);
+  for (auto& [key, schedule] : schedules_) schedule.locked = reader.u8() != 0;
+  return {};
+}
+
 std::string SnapshotSchedules::dump() const {
   std::string text;
   for (const auto& [key, schedule] : schedules_) {
     text += fmt::format("schedule {} every {} keep {} due {}:", key.path, key.every, schedule.keep, schedule.due);
     for (const InodeId head : schedule.snapshots) text += fmt::format(" {}", head);
-    text += '\n';
+    text += schedule.locked ? " locked\n" : "\n";
   }
   return text;
 }

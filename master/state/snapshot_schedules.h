@@ -29,11 +29,14 @@ class SnapshotSchedules {
     std::string path;
     WallMs every = 0;
     auto operator<=>(const Key&) const = default;
+    // An interval of 0 selects all schedules of the path.
+    bool selects(const Key& other) const { return other.path == path && (every == 0 || other.every == every); }
   };
   struct Schedule {
     std::uint32_t keep = 0;
     WallMs due = 0;                       // of the next snapshot
     std::vector<InodeId> snapshots = {};  // their heads, the oldest first
+    bool locked = false;
   };
 
   const std::map<Key, Schedule>& all() const { return schedules_; }
@@ -42,6 +45,9 @@ class SnapshotSchedules {
   Result<> set(const Key& key, std::uint32_t keep, WallMs now);
   // With an interval of 0, ends all schedules of the path. not_found.
   Result<> end(const Key& key);
+  // Returns the snapshots of the selected schedules. not_found.
+  Result<std::vector<InodeId>> set_locked(const Key& key, bool locked);
+  bool is_locked(const Key& key) const { return schedules_.contains(key) && schedules_.at(key).locked; }
   // Adds a snapshot to the schedule, if that still exists. The next one is due at the first of its times after `now`.
   void note_created(const Key& key, InodeId head, WallMs now);
   void note_removed(InodeId head);
@@ -50,6 +56,9 @@ class SnapshotSchedules {
   std::string freeze() const;
   // Loads what freeze() returned; malformed.
   Result<> load(std::string_view piece);
+  // The locks have their own piece, which is empty if there are none, and is loaded afterwards.
+  std::string freeze_locks() const;
+  Result<> load_locks(std::string_view piece);
   std::string dump() const;
 
  private:

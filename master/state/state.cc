@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/encoding/hash64.h"
 #include "base/mutant.h"
+#include "master/expiry/state/write_order.h"
 #include "master/namespace/consistency.h"
 #include "master/namespace/path.h"
 #include "master/state/state_update.h"
@@ -16,6 +18,16 @@ Result<> check_path(std::string_view path) {
   Result<std::vector<std::string_view>> components = split_path(path);
   if (!components) return fail(std::move(components));
   return {};
+}
+
+// A mirror with --every reads a snapshot, whose files count as limited if any directory has an expiry policy.
+bool has_size_limit(const MasterState& state, InodeId directory) {
+  if (state.expiry().all().empty()) return false;
+  for (; directory.value != 0; directory = state.names().inode(directory)->parent) {
+    if (directory == state.names().snapshots().directory()) return true;
+    if (const ExpiryRule* rule = state.expiry().find(directory)) return rule->bytes > 0;
+  }
+  return false;
 }
 
 // Rejects ops that no state makes possible.
@@ -37,6 +49,18 @@ Result<> check_form(const T& op) {
 Result<> check_form(const SetCursorOp& op) { return op.path.empty() ? Result<>() : check_path(op.path); }
 
 Result<> check_form(const TruncateOp& op) { return op.by_inode() ? Result<>() : check_path(op.path); }
+
+// No leader logs such values. They would fail a check, or give a checkpoint that no master can load.
+template <class T>
+bool has_impossible_value(const T& op) {
+  if constexpr (std::same_as<T, AddServerOp>) return op.level > kLevel;
+  if constexpr (std::same_as<T, NoteServerOp>) return op.presence < Presence::heard || op.presence > Presence::left;
+  if constexpr (std::same_as<T, SetPolicyOp>) return op.ack != bus::AckMode::all && op.ack != bus::AckMode::primary;
+  if constexpr (std::same_as<T, ReplaceChunkOp>) return op.handle.value == 0;
+  if constexpr (std::same_as<T, MovePackedOp>) return has_impossible_value(op.first);
+  if constexpr (std::same_as<T, RepackOp>) return has_impossible_value(op.copy);
+  return false;
+}
 
 template <class T>
 std::optional<Decision> decide_early(const MasterState& state, const T& op) {
@@ -68,10 +92,18 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   // The group has taken the members from the entry already, whatever its request was.
   const bool members = std::holds_alternative<SetMastersOp>(op.body);
   tables_.level = std::max(tables_.level, level_of(op.body));
+  if (tables_.level >= kLevelOfDeletionRules)
+    tables_.order_lead = std::max(tables_.order_lead, shown_time_ - last_time_);
+  if (MUTANT("order_by_wall_clock")) tables_.order_lead = shown_time_ - last_time_;
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
   if (observer_ != nullptr) observer_->before(op);
   StateUpdate update(*this, tables_, dropped_, attached_);
-  Decision decision = std::visit([&](const auto& one) { return apply_op(update, one); }, op.body);
+  Decision decision = std::visit(
+      [&](const auto& one) {
+        return has_impossible_value(one) ? refusal(Code::conflict, "the op has an impossible value")
+                                         : apply_op(update, one);
+      },
+      op.body);
   decision.index = index;
   tables_.names.inodes().compact();
   if (observer_ != nullptr) observer_->after(op, decision, update.events.take());
@@ -167,6 +199,8 @@ bus::FileInfo MasterState::info(InodeId id, std::string path) const {
     info.ack = inode->ack;
     info.appends = inode->appends;
     info.incomplete = inode->incomplete;
+    info.written_ms = order_of(*inode);
+    info.size_limited = has_size_limit(*this, inode->parent);
   }
   info.xattrs = tables_.names.xattrs().size() > 0 && !tables_.names.xattrs().find(id).empty();
   return info;
@@ -189,6 +223,9 @@ std::string MasterState::dump() const {
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
   if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
   if (tables_.confirmed_epoch > 1) text += fmt::format("confirmed epoch {}\n", tables_.confirmed_epoch);
+  if (const std::string records = tables_.deletions.freeze(); tables_.level >= kLevelOfDeletionRules)
+    text +=
+        fmt::format("order lead {} deletions {:016x}\n", tables_.order_lead, hash64(records.data(), records.size()));
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
          tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump() +
          tables_.directory_groups.dump() + tables_.expiry.dump();

@@ -70,6 +70,9 @@ class MasterState {
   const PackHolds& pack_holds() const { return tables_.pack_holds; }
   const SnapshotSchedules& schedules() const { return tables_.schedules; }
   const ExpiryRules& expiry() const { return tables_.expiry; }
+  const DeletionRecords& deletions() const { return tables_.deletions; }
+  // The order of a file that is written at this time of the master.
+  WallMs order_at(WallMs time) const { return time + tables_.order_lead; }
   // Positions of event consumers.
   const Cursors& cursors() const { return tables_.cursors; }
   const ConsumerGroups& groups() const { return tables_.groups; }

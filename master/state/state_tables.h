@@ -9,6 +9,7 @@
 
 #include "bus/messages/cluster/masters.h"
 #include "master/chunks/chunk_table.h"
+#include "master/deletion/state/deletion_records.h"
 #include "master/expiry/state/expiry_rules.h"
 #include "master/keys/state/key_table.h"
 #include "master/mounts/state/mount_sessions.h"
@@ -55,6 +56,8 @@ struct StateTables {
   KeyTable keys;
   LossTable losses;
   ExpiryRules expiry;
+  DeletionRecords deletions;
+  WallMs order_lead = 0;              // of the order clock over the master's time (write_order.h)
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };
 

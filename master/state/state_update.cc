@@ -4,6 +4,8 @@
 
 #include "base/mutant.h"
 #include "bus/messages/client/object.h"
+#include "master/deletion/state/areas.h"
+#include "master/expiry/state/write_order.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/tree_copy.h"
 #include "master/namespace/uploads.h"
@@ -51,7 +53,7 @@ TrashPeriod StateUpdate::trash_period(InodeId directory, WallMs keep) const {
 Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes) {
   if (!renamed) return refusal(std::move(renamed).error());
   for (InodeId gone : renamed->dropped) (void)drop_chunks(gone, 0);
-  set_attributes(names, renamed->inode, attributes);
+  apply_attributes(renamed->inode, attributes);
   Decision decision;
   decision.info = state.info(renamed->inode, {});
   return decision;
@@ -72,10 +74,33 @@ void StateUpdate::drop_description(InodeId file) {
     (void)change_xattr(names, file, bus::kObjectXattr, {});
 }
 
+void StateUpdate::apply_attributes(InodeId inode, const bus::Attributes& attributes) {
+  set_attributes(names, inode, attributes);
+  if (attributes.written_ms == 0 || tables.level < kLevelOfDeletionRules || MUTANT("copy_loses_order")) return;
+  if (names.inode(inode)->is_regular())
+    names.inodes().change(inode)->order = std::min(attributes.written_ms, state.order_at(now));
+}
+
+void StateUpdate::renew_age(InodeId inode, WallMs from) {
+  if (names.inode(inode)->written >= from) return;
+  Inode* changed = names.inodes().change(inode);
+  if (changed->type != FileType::directory) changed->order = order_of(*changed);
+  changed->written = std::min(from, MasterState::kShownMax);
+}
+
+// An entry that leaves a restored tree keeps the age that it had there.
+void StateUpdate::carry_age(InodeId inode, InodeId old_directory) {
+  if (tables.level < kLevelOfDeletionRules || (names.inode(inode)->is_regular() && names.inode(inode)->written == 0))
+    return;
+  for (InodeId at = old_directory; at.value != 0; at = names.inode(at)->parent)
+    renew_age(inode, names.inode(at)->written);
+}
+
 void StateUpdate::note_written(InodeId inode) {
   if (tables.level < kLevelOfExpiry) return;
   Inode* changed = names.inodes().change(inode);
   changed->written = std::clamp<WallMs>(now, 1, MasterState::kShownMax);
+  if (tables.level >= kLevelOfDeletionRules) changed->order = state.order_at(now);
   if (mount != 0 && changed->incomplete) changed->writer = Inode::writer_of(mount);
 }
 
@@ -153,13 +178,20 @@ void StateUpdate::after_create(const NamePlace& at, InodeId name) {
 }
 
 void StateUpdate::after_graft(InodeId name) {
-  note_written(names.resolve(name));
+  if (tables.level >= kLevelOfDeletionRules && !MUTANT("undelete_makes_newest")) {
+    renew_age(names.resolve(name), now);
+    const InodeId area = area_of(state, name);
+    tables.deletions.note_return(names.path_of(area), usage_of_area(names, area).files);
+  } else {
+    note_written(names.resolve(name));
+  }
   arrivals().note_added(name);
 }
 
 void StateUpdate::after_rename(const NamePlace& from, const NamePlace& to, InodeId name) {
   const InodeId inode = names.resolve(name);
   events.renamed(from, to, inode);
+  carry_age(inode, from.parent);
   // No writer ever closes a log. It is complete when it is rotated, or moved into a queue with its directory.
   for (const InodeId log : arrivals().note_moved(name, from)) publish_file(log);
   if (names.inode(inode)->appends) publish_file(inode);
@@ -167,6 +199,8 @@ void StateUpdate::after_rename(const NamePlace& from, const NamePlace& to, Inode
 
 void StateUpdate::after_exchange(const NamePlace& one, const NamePlace& other) {
   events.exchanged(one, other);
+  carry_age(names.child(other.parent, other.name), one.parent);
+  carry_age(names.child(one.parent, one.name), other.parent);
   arrivals().note_moved(names.entries().find(other.parent, other.name), one);
   arrivals().note_moved(names.entries().find(one.parent, one.name), other);
 }
@@ -174,6 +208,9 @@ void StateUpdate::after_exchange(const NamePlace& one, const NamePlace& other) {
 void StateUpdate::before_remove(const NamePlace& at, InodeId name, bool replaced) {
   events.removed(at, names.resolve(name), replaced);
   arrivals().note_leaving(name);
+  if (tables.level < kLevelOfDeletionRules || at.path.contains("/.gfs-") || !is_live(names, name)) return;
+  const InodeId area = area_of(state, name);
+  tables.deletions.note_removal(names.path_of(area), usage_of_area(names, area), names.whole(name), replaced, now);
 }
 
 void StateUpdate::after_erase_directory(InodeId id) {

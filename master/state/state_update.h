@@ -58,7 +58,9 @@ class StateUpdate : private NamespaceObserver {
   void resize_written(InodeId file, std::uint64_t size, bool overwritten);
   // The content has changed, so the file's ETag and checksum no longer hold.
   void drop_description(InodeId file);
-  // Restarts the age of a file, or of a tree.
+  // Includes the order, which is never later than now.
+  void apply_attributes(InodeId inode, const bus::Attributes& attributes);
+  // The content of the file has changed, which restarts its age and makes it the newest.
   void note_written(InodeId inode);
   // A writer has begun to change the file, and will call complete_file() when it closes it.
   void begin_writing(InodeId file);
@@ -93,6 +95,9 @@ class StateUpdate : private NamespaceObserver {
   void after_exchange(const NamePlace& one, const NamePlace& other) override;
   void before_remove(const NamePlace& at, InodeId name, bool replaced) override;
   void after_erase_directory(InodeId id) override;
+  // The file or tree ages from this time at the earliest, and keeps its order.
+  void renew_age(InodeId inode, WallMs from);
+  void carry_age(InodeId inode, InodeId old_directory);
   // Leaves the ctime alone, because programs take a new one for a change of the file.
   void set_incomplete(InodeId file, bool incomplete);
   // The directory whose policy applies to the path's last name; {0} if there is none.

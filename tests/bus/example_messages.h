@@ -368,6 +368,8 @@ void each_example_message(Visit&& visit) {
   visit("master.list_snapshots.reply",
         ListSnapshots::Reply{{ListSnapshots::Snapshot{"monday", "/a", 1767225600123, FileType::directory, 2, 1, 5000}},
                              true});
+  visit("master.lock_snapshots", LockSnapshots{true, "monday", InodeId{7}, "/logs", 3'600'000, 24});
+  visit("master.check_fit", CheckFit{"/cameras/clip", 4096, 1'700'000'000'000});
   visit("master.remove_snapshot", RemoveSnapshot{"monday"});
   visit("master.remove_snapshot.reply", RemoveSnapshot::Reply{2, 1});
   visit("master.compare_trees", CompareTrees{"/.snapshots/monday", "/a", "b/c", 10});

@@ -176,7 +176,7 @@ TEST(Completion, VerbsAndPaths) {
       {"ls --hu", "man ", {}},
       {"pwd; st", "at", {"stat", "status"}},
       {"nonsense /l", "", {}},
-      {"snapshot ", "", {"create", "diff", "ls", "restore", "rm", "schedule"}},
+      {"snapshot ", "", {"create", "diff", "ls", "restore", "rm", "schedule", "unlock"}},
       {"snapshot rm m", "onday ", {}},
       {"snapshot rm monday t", "uesday ", {}},
       {"snapshot diff ", "", {"monday", "one", "tuesday"}},

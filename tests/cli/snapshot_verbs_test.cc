@@ -62,7 +62,7 @@ TEST_F(CliSnapshot, ListsByName) {
     ordered_json one = ordered_json::parse(line);
     if (one["name"] == name_) found = one;
   }
-  EXPECT_EQ(keys(found), "v name path source type files directories bytes time_ms");
+  EXPECT_EQ(keys(found), "v name path source type files directories bytes time_ms locked");
   EXPECT_EQ(found["path"], inside());
   EXPECT_EQ(found["source"], top_);
   EXPECT_EQ(found["type"], "dir");

@@ -133,6 +133,7 @@ def events(sources: Sources) -> Iterator[str]:
             if kind not in kinds:
                 yield f"event {kind}"
         yield from (f"event {kind}" for kind in re.findall(r'\.kind = "([\w.]+)"', source.text))
+        yield from (f"event {kind}" for kind in re.findall(r'add_for_audit\(\s*"([\w.]+)"', source.text))
         for word in re.findall(r'\bkind_of\([^"()]*"(\w+)"', source.text):
             yield f"event dir.{word}"
             yield f"event file.{word}"

@@ -177,6 +177,8 @@ class RandomOps {
   }
 
   OpBody expiring(const MasterState& state) {
+    if (state.level() >= kLevelOfDeletionRules && random_.chance(0.2))
+      return LockSnapshotsOp{{random_.chance(0.5), random_.chance(0.5) ? snapshot() : "", {}, "/", 1000, 1}};
     if (random_.chance(0.5))
       return SetExpiryOp{path(), static_cast<WallMs>(random_.below(1000)), random_.below(1 << 20), random_.chance(0.2)};
     ExpireFilesOp op;

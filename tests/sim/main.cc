@@ -3,7 +3,7 @@
 //   gfs-sim --seed N --minutes M [--seeds K] [--jobs J] [--faults all|none|LIST] [--masters N]
 //           [--keys on|off] [--hardware fast|slow] [--mutant NAME [--control]] [--probes] [--verbose]
 //   gfs-sim --site [--procedures LIST] --seed N --minutes M [the same options, except --faults and --masters]
-//   gfs-sim --mirror --seed N --minutes M [--seeds K] [--jobs J] [--keys on|off] [--probes] [--verbose]
+//   gfs-sim --mirror [--deletion] --seed N --minutes M [--seeds K] [--jobs J] [--keys on|off] [--probes] [--verbose]
 //   gfs-sim --mount --seed N --minutes M [the same options as the first form, except --masters]
 //   gfs-sim --guarantees --seed N --minutes M [the same options as the first form, except --faults and --masters]
 //   gfs-sim --load [--traits LIST] --seed N [--seeds K] [--jobs J] [--keys on|off] [--mutant NAME] [--verbose]
@@ -27,6 +27,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "tests/sim/deletion/deletion_run.h"
 #include "tests/sim/guarantees/guarantees_run.h"
 #include "tests/sim/load/load_plan.h"
 #include "tests/sim/load/load_run.h"
@@ -55,7 +56,7 @@ struct Options {
   bool list_mutants = false;
   bool liveness = false;
   bool site = false;
-  bool mirror = false;
+  bool mirror = false, deletion = false;
   bool mount = false;
   bool guarantees = false;
   bool load = false;
@@ -93,6 +94,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   if (!options.traits.empty()) deployment += fmt::format(" --traits {}", fmt::join(options.traits, ","));
   if (options.aging) deployment += " --aging";
   if (options.objects) deployment += " --objects";
+  if (options.deletion) deployment += " --deletion";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
   if (!options.keys.empty()) deployment += " --keys " + options.keys;
   if (!options.hardware.empty()) deployment += " --hardware " + options.hardware;
@@ -142,6 +144,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   plan.mount = options.mount;
   plan.guarantees = options.guarantees;
   plan.load = options.load;
+  if (options.deletion) plan.procedures = {"deletion"};
   if (options.aging) plan.procedures = {"aging"};
   if (options.objects) plan.procedures = {"objects"};
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
@@ -150,13 +153,14 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   if (!options.traits.empty()) plan.procedures = {options.traits.begin(), options.traits.end()};
   if (options.control) plan.mutant.clear();
   if (options.verbose && !plan.mirror && !plan.mount && !plan.load) fmt::print(stderr, "{}\n", plan.text());
-  gfs::sim::RunResult run = plan.load         ? gfs::sim::run_load(plan)
-                            : plan.matrix     ? gfs::sim::matrix::run_directed(plan)
-                            : plan.mirror     ? gfs::sim::run_mirror(plan)
-                            : plan.mount      ? gfs::sim::run_mount(plan)
-                            : plan.guarantees ? gfs::sim::guarantees::run(plan)
-                            : plan.site       ? gfs::sim::run_site(plan)
-                                              : gfs::sim::run(plan);
+  gfs::sim::RunResult run = plan.load                              ? gfs::sim::run_load(plan)
+                            : plan.matrix                          ? gfs::sim::matrix::run_directed(plan)
+                            : plan.procedures.contains("deletion") ? gfs::sim::run_deletion(plan)
+                            : plan.mirror                          ? gfs::sim::run_mirror(plan)
+                            : plan.mount                           ? gfs::sim::run_mount(plan)
+                            : plan.guarantees                      ? gfs::sim::guarantees::run(plan)
+                            : plan.site                            ? gfs::sim::run_site(plan)
+                                                                   : gfs::sim::run(plan);
   gfs::sim::SeedResult result;
   result.seed = seed;
   result.violations = std::move(run.violations);
@@ -249,6 +253,7 @@ int main(int argc, char** argv) {
   app.add_flag("--objects", options.objects, "With --guarantees: run two S3 gateways in every seed")
       ->needs("--guarantees")
       ->excludes("--aging");
+  app.add_flag("--deletion", options.deletion, "With --mirror: judge each file that expires")->needs("--mirror");
   app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::procedure_names()))

@@ -63,6 +63,7 @@ void losing_log_end(Plan& plan) { damaged_by(plan, "lost_log_end"); }
 void losing_vote(Plan& plan) { damaged_by(plan, "lost_vote"); }
 void forgetting_writes(Plan& plan) { damaged_by(plan, "forgotten_writes"); }
 void restoring_late(Plan& plan) { guarantees_with(plan, "late_restore"); }
+void deleting(Plan& plan) { mirror_with(plan, "deletion"); }
 void expiring(Plan& plan) { guarantees_with(plan, "expiry"); }
 void storing_objects(Plan& plan) { guarantees_with(plan, "objects"); }
 
@@ -608,6 +609,17 @@ const std::vector<Mutant>& mutants() {
        "-", kCrashes, hard},
       {"repacked_at_old_offset", kMaster, "a file keeps its offset when it moves to another pack", "-", kCrashes,
        packing},
+      {"undelete_makes_newest", kMaster, "a restored file displaces newer ones", "-", {}, deleting},
+      {"undelete_ignores_limit", kMaster, "a restored file expires immediately", "-", {}, deleting},
+      {"copy_loses_order", kMaster, "a fetched file displaces newer ones", "-", {}, deleting},
+      {"holes_count", kMaster, "a sparse file displaces others", "-", {}, deleting},
+      {"order_by_wall_clock", kMaster, "files are ordered by the wall clock", "-", {}, deleting},
+      {"disk_trash_by_wall_clock", kClient, "a step of the clock empties a mirror's trash", "-", {}, deleting},
+      {"no_pause_after_restore", kMaster, "files expire right after a restore", "-", {}, deleting},
+      {"database_expires_alone", kMaster, "a database expires without its log", "-", {}, deleting},
+      {"silent_expiry_before_mirror", kMaster, "expiry overtakes a mirror silently", "-", {}, deleting},
+      {"silent_expiry_of_jobs", kMaster, "expiry overtakes a group silently", "-", {}, deleting},
+      {"silent_mass_deletion", kMaster, "health ignores a mass deletion", "-", {}, deleting},
       {"expiry_by_mtime", kMaster, "a file with an old mtime expires as soon as it is stored", "-", {}, expiring},
       {"open_file_expires", kMaster, "a file expires while its writer has it open", "-", {}, expiring},
       {"expired_snapshot_not_held",

@@ -29,6 +29,8 @@ TEST_F(ExpiryLimits, HolesDisplaceNoFiles) {
   EXPECT_TRUE(clip_stays());
   ASSERT_TRUE(works(filesystem->create_snapshot("/cam/yard", "/cam/tree")));
   EXPECT_TRUE(clip_stays());
+  ASSERT_TRUE(put("/cam/.gfs-own", "") && works(filesystem->truncate("/cam/.gfs-own", 100)));
+  EXPECT_TRUE(clip_stays());
   ASSERT_TRUE(put("/cam/yard/sparse", std::string(100, 's')));
   EXPECT_FALSE(clip_stays());
 }
@@ -43,6 +45,9 @@ TEST_F(ExpiryLimits, AfterARestoreFilesExpireOnlyNearAQuota) {
     cluster->adopt_epoch.reset();
   }
   ASSERT_TRUE(works(filesystem->set_directory_policy("/cam/gate", {.quota_bytes = 1000})));
+  ASSERT_TRUE(works(filesystem->make_directory("/other")) &&
+              works(filesystem->set_directory_policy("/other", {.quota_files = 1})));
+  EXPECT_FALSE(works(filesystem->make_directory("/other/a/b", true)));
   EXPECT_TRUE(clip_stays());
   EXPECT_FALSE(works(filesystem->truncate("/cam/gate/clip", 2000)));
   EXPECT_FALSE(clip_stays());

@@ -39,6 +39,23 @@ struct FullDisk : ClusterTest {
 
 TEST_F(FullDisk, ARingOfFilesRunsForEver) { record(true); }
 
+TEST_F(FullDisk, AFloodLosesItsOwnTrashFirstAndOtherPurgesAreReported) {
+  plan.disk_capacity = 40 << 20;
+  start(3);
+  const std::string text(256 << 10, 'x');
+  const auto is_reported = [&] {
+    return std::ranges::count(world.run(filesystem->status())->codes, "GFS_TRASH_PURGED") > 0;
+  };
+  for (const char* directory : {"/home", "/camera"}) ASSERT_TRUE(world.run(filesystem->make_directory(directory)));
+  ASSERT_TRUE(put("/home/thesis", text) && world.run(remove(*filesystem, "/home/thesis", false)));
+  for (int i = 0; i < 250; ++i, world.run_for(500ms))
+    ASSERT_TRUE(put("/camera/clip", text) && world.run(remove(*filesystem, "/camera/clip", false))) << i;
+  EXPECT_EQ(world.run(filesystem->trash_page())->items.at(0).path, "/home/thesis");
+  EXPECT_FALSE(is_reported());
+  for (int i = 0; i < 200 && !is_reported() && put("/camera/" + std::to_string(i), text); ++i) world.run_for(500ms);
+  EXPECT_TRUE(is_reported());
+}
+
 TEST_F(FullDisk, OneOfThreeStopsNoWriter) {
   start(3);
   constexpr int kFiles = 9;

@@ -33,9 +33,9 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # Folders that are joined by "|" form one part.
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
-    "|consensus/state|expiry/state|packs/state|objects/state"
+    "|consensus/state|deletion/state|expiry/state|packs/state|objects/state"
     " < journal < events servers < keys checkpoint < layout < overload queues repair recovery < backup < consensus"
-    " < expiry packs < objects < services < health mounts < alerts shadow < web < .",
+    " < deletion < expiry packs < objects < services < health mounts < alerts shadow < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
     " < objects operations transfer < mirror",
@@ -51,6 +51,7 @@ PURE = (
     "master/chunks",
     "master/consensus/raft",
     "master/consensus/state",
+    "master/deletion",
     "master/expiry/state",
     "master/keys/state",
     "master/mounts/state",

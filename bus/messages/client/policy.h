@@ -52,9 +52,10 @@ struct SetExpiry {
   static constexpr Roles senders = kWriters;
   Places places() const { return {.below = {path}}; }
   struct Reply {
-    std::uint64_t files = 0, bytes = 0;          // to which the rule applies; 0 if it has no limit
-    std::uint64_t due_files = 0, due_bytes = 0;  // of these, what is about to be removed
-    GFS_FIELDS(files, bytes, due_files, due_bytes);
+    std::uint64_t files = 0, bytes = 0;                 // to which the rule applies; 0 if it has no limit
+    std::uint64_t due_files = 0, due_bytes = 0;         // of these, what is about to be removed
+    std::int64_t oldest_due_ms = 0, newest_due_ms = 0;  // when those files were last written
+    GFS_FIELDS(files, bytes, due_files, due_bytes, oldest_due_ms, newest_due_ms);
   };
   std::string path;
   std::int64_t age_ms = 0;  // 0: no such limit
@@ -62,6 +63,19 @@ struct SetExpiry {
   bool inherit = false;     // removes the rule
   bool dry_run = false;     // changes nothing
   GFS_FIELDS(path, age_ms, bytes, inherit, dry_run);
+};
+
+// Asks whether a file that was last written at this time would stay if it were brought back to this path.
+//   refused: newer files fill the size limit of its directory
+struct CheckFit {
+  static constexpr std::string_view kind = "master.check_fit";
+  static constexpr Roles senders = kWriters;
+  Places places() const { return {.below = {path}}; }
+  using Reply = Done;
+  std::string path;
+  std::uint64_t bytes = 0;
+  std::int64_t written_ms = 0;
+  GFS_FIELDS(path, bytes, written_ms);
 };
 
 // Asks for the rules that apply to a file or directory.

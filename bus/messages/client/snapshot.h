@@ -50,7 +50,8 @@ struct ListSnapshots {
     std::int64_t time_ms = 0;
     FileType type = FileType::directory;
     std::uint64_t files = 0, directories = 0, bytes = 0;
-    GFS_FIELDS(name, source, time_ms, type, files, directories, bytes);
+    bool locked = false;
+    GFS_FIELDS(name, source, time_ms, type, files, directories, bytes, locked);
   };
   struct Reply {
     std::vector<Snapshot> snapshots;
@@ -62,7 +63,7 @@ struct ListSnapshots {
   GFS_FIELDS(after, limit);
 };
 
-// Deletes a named snapshot for good, with the chunks that no other file has. not_found.
+// Deletes a named snapshot for good, with the chunks that no other file has. not_found; refused: it is locked.
 struct RemoveSnapshot {
   static constexpr std::string_view kind = "master.remove_snapshot";
   static constexpr Roles senders = kWriters;
@@ -79,6 +80,7 @@ struct RemoveSnapshot {
 // by its path and interval. `keep` 0 ends it, or, if `every_ms` is 0, all schedules of the path; their snapshots stay.
 //   not_found: the path, or the schedule to end
 //   invalid_argument, too_large: a value is out of range, or there are too many schedules
+//   not_allowed: the schedule is locked, and the sender is not an admin
 struct SetSnapshotSchedule {
   static constexpr std::string_view kind = "master.set_snapshot_schedule";
   static constexpr Roles senders = kWriters;
@@ -87,6 +89,23 @@ struct SetSnapshotSchedule {
   std::int64_t every_ms = 0;
   std::uint32_t keep = 0;
   GFS_FIELDS(path, every_ms, keep);
+};
+
+// Locks or unlocks a snapshot, or a schedule and its snapshots. With neither `name` nor `path`, it only checks that the
+// sender could do so.
+//   not_found · unknown_kind: the log level is below 8
+struct LockSnapshots {
+  static constexpr std::string_view kind = "master.lock_snapshots";
+  static constexpr Roles senders = kWriters;
+  static constexpr bool for_admins = true;
+  using Reply = Done;
+  bool locked = false;
+  std::string name = {};
+  InodeId inode = {};  // that the snapshot must have; 0: any
+  std::string path = {};
+  std::int64_t every_ms = 0;  // 0: all schedules of the path
+  std::uint32_t keep = 0;     // if it is not 0, the schedule is set first, as by SetSnapshotSchedule
+  GFS_FIELDS(locked, name, inode, path, every_ms, keep);
 };
 
 // Asks for all schedules, by path and interval.
@@ -101,7 +120,8 @@ struct ListSnapshotSchedules : Done {
     std::string newest;           // the name of the latest one; empty: it has none
     std::int64_t due_in_ms = 0;   // until the next snapshot; 0: it is due
     std::string error;            // of the latest attempt; empty: that succeeded
-    GFS_FIELDS(path, every_ms, keep, snapshots, newest, due_in_ms, error);
+    bool locked = false;
+    GFS_FIELDS(path, every_ms, keep, snapshots, newest, due_in_ms, error, locked);
   };
   struct Reply {
     std::vector<Schedule> schedules;

@@ -15,7 +15,8 @@ struct ListTrash {
     FileType type = FileType::file;
     std::uint64_t files = 0, directories = 0, bytes = 0;
     std::int64_t removed_ms = 0, until_ms = 0;  // by the master's time, which no setting of a clock changes
-    GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms);
+    std::int64_t written_ms = 0;                // as in FileInfo
+    GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms, written_ms);
   };
   struct Reply {
     std::vector<Item> items;
@@ -32,7 +33,7 @@ struct ListTrash {
 };
 
 // Moves an item back to a path. already_exists; not_found: the item is gone, or (without `parents`) the parent
-// directory does not exist.
+// directory does not exist; refused: as for CheckFit.
 struct RestoreTrash {
   static constexpr std::string_view kind = "master.restore_trash";
   static constexpr Roles senders = kWriters;

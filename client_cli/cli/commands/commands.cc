@@ -104,6 +104,7 @@ const std::vector<const Command*>& commands() {
                                                &kSnapshotDiff,
                                                &kSnapshotRestore,
                                                &kSnapshotRm,
+                                               &kSnapshotUnlock,
                                                &kSnapshotSchedule,
                                                &kWatch,
                                                &kEventsTail,

@@ -10,7 +10,8 @@ extern const Command kLn, kChmod, kChown, kTouch;
 extern const Command kAppend, kRappend, kRecords, kTruncate, kSetpolicy, kGetpolicy, kSetrep;
 extern const Command kHead, kRmdir, kFind, kLcd, kLpwd, kClear, kCompletion;
 extern const Command kTrashLs, kTrashRestore, kTrashPurge;
-extern const Command kSnapshotCreate, kSnapshotLs, kSnapshotDiff, kSnapshotRestore, kSnapshotRm, kSnapshotSchedule;
+extern const Command kSnapshotCreate, kSnapshotLs, kSnapshotDiff, kSnapshotRestore, kSnapshotRm, kSnapshotUnlock,
+    kSnapshotSchedule;
 extern const Command kStatus, kHealth, kWhy, kServerLs, kServerInfo, kServerDrain, kServerUndrain, kServerMaint;
 extern const Command kKeyInit, kKeyRequire, kKeyInvite, kKeyLs, kKeyRevoke, kKeyRenew, kS3KeyAdd, kJoin, kSetup;
 extern const Command kServerReplace, kServerForget, kMasterLs, kMasterAdd, kMasterRemove, kMasterTransfer,

@@ -4,6 +4,7 @@
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/mirror/backlog.h"
+#include "client_cli/client/mirror/kept_versions.h"
 #include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/mirror/options.h"
 #include "client_cli/client/mirror/throttle.h"
@@ -63,6 +64,7 @@ struct Context {
   Totals& totals;
   Backlog backlog{executor, options.backlog_bytes};
   Throttle throttle{executor, options.rate};
+  KeptVersions kept{*this};
   Semaphore names_turn{1};  // held by the Reconciler's rounds, and while the files of a database get their names
   bool online = true;       // no new work starts while the target does not respond
 };

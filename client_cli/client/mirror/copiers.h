@@ -9,11 +9,10 @@ namespace gfs::mirror {
 struct Copiers {
   Context& context;
   Staging staging{context};
-  KeptVersions kept{context};
-  OpenCopies open_copies{context, kept};
-  DatabaseCopy databases{context, staging, kept};
-  SmallCopy small{context, kept, open_copies};
-  FileCopy files{context, staging, databases, kept, open_copies};
+  OpenCopies open_copies{context};
+  DatabaseCopy databases{context, staging};
+  SmallCopy small{context, open_copies};
+  FileCopy files{context, staging, databases, open_copies};
 };
 
 }  // namespace gfs::mirror

@@ -156,7 +156,7 @@ Task<> DatabaseCopy::install(const Files& files) {
   }
   const auto changes =
       std::ranges::count_if(files, [](const File& file) { return is_copied_companion(file.name) && file.changes(); });
-  if (changes > 0) co_await kept_.before_replacing(std::move(names), true);
+  if (changes > 0) co_await context_.kept.before_replacing(std::move(names), true);
   const Semaphore::Held turn = co_await context_.names_turn.take(1);
   const bool switches = main.there && main.changes() && changes > 1 && !MUTANT("database_switched_in_place");
   if (switches) co_await begin_switch(files);
@@ -183,7 +183,7 @@ Task<> DatabaseCopy::begin_switch(const Files& files) {
   PROBE("a mirror switched a database and its companions");
   Target& target = context_.target;
   const std::string building = kPartsName + "/next";
-  if (co_await target.find(building)) co_await target.discard(building);
+  if (co_await target.find(building)) co_await context_.kept.erase(building, Deletion::working);
   (void)co_await context_.make_directories(parent_name(building + "/" + files.front().name));
   for (const File& file : files) {
     if (!file.changes()) continue;
@@ -219,7 +219,7 @@ Task<> DatabaseCopy::finish_switch() {
       for (const Entry& file : files | std::views::reverse)
         co_await target.replace(file.name, name_of(file), {file.incomplete});
     }
-    co_await target.discard(kNextName);
+    co_await context_.kept.erase(kNextName, Deletion::working);
   }
   may_be_switching_ = replaces_similar_ = false;
 }

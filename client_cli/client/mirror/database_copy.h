@@ -13,7 +13,7 @@
 #include <set>
 
 #include "base/database_files.h"
-#include "client_cli/client/mirror/kept_versions.h"
+#include "client_cli/client/mirror/context.h"
 #include "client_cli/client/mirror/staging.h"
 
 namespace gfs::mirror {
@@ -26,8 +26,7 @@ Task<bool> has_database_header(ClusterFile& file);
 
 class DatabaseCopy {
  public:
-  DatabaseCopy(Context& context, Staging& staging, KeptVersions& kept)
-      : context_(context), staging_(staging), kept_(kept) {}
+  DatabaseCopy(Context& context, Staging& staging) : context_(context), staging_(staging) {}
 
   // Whether the file, or a companion of it, has the header of a database on either side.
   Task<bool> is_database(std::string name);
@@ -62,7 +61,6 @@ class DatabaseCopy {
 
   Context& context_;
   Staging& staging_;
-  KeptVersions& kept_;
   std::set<std::string> known_;  // main files
   bool may_be_switching_ = true;
   bool replaces_similar_ = false;  // the main file of the switch in progress

@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -20,7 +22,7 @@ namespace {
 using transfer::checked;
 using transfer::join;
 
-constexpr Duration kDiskTrashTime = 72h;
+constexpr const char* kClockKey = "user.gfs.clock";
 constexpr WallMs kSecondsPerHour = 3600;
 constexpr WallMs kVersionsPerHour = 3;
 constexpr WallMs kSecondsTried = 60;
@@ -51,6 +53,25 @@ std::uint64_t space_freed_by_deleting(const std::string& top) {
 
 DiskTrash::DiskTrash(const std::string& top) : directory_(join(top, kTrashName)) {}
 
+WallMs DiskTrash::advance_clock(Clocks now) {
+  if (std::array<char, 1024> saved{}; !clock_) {
+    (void)::lgetxattr(directory_.c_str(), kClockKey, saved.data(), saved.size() - 1);
+    clock_.emplace(saved.data());
+  }
+  if (clock_->advance(now) || now.since_boot >= next_save_) {
+    const std::string text = clock_->text();
+    const bool is_saved = ::lsetxattr(directory_.c_str(), kClockKey, text.data(), text.size(), 0) == 0;
+    if (!is_saved) (void)::lremovexattr(directory_.c_str(), kClockKey);
+    next_save_ = is_saved ? now.since_boot + to_ms(1h) : 0;
+  }
+  return clock_->now();
+}
+
+WallMs DiskTrash::second_of_entry(Clocks now) {
+  (void)make_private_directory(directory_);
+  return advance_clock(now) / 1000;
+}
+
 Result<std::string> DiskTrash::make_place(WallMs second, const std::string& name) const {
   std::string place = fmt::format("{}/{}/{}", directory_, second, name);
   for (std::size_t slash = directory_.size(); slash != std::string::npos; slash = place.find('/', slash + 1)) {
@@ -59,9 +80,10 @@ Result<std::string> DiskTrash::make_place(WallMs second, const std::string& name
   return place;
 }
 
-Result<> DiskTrash::move_in(const std::string& path, const std::string& name, WallMs now) const {
+Result<> DiskTrash::move_in(const std::string& path, const std::string& name, Clocks now) {
+  const WallMs second = second_of_entry(now);
   for (WallMs later = 0;; ++later) {
-    Result<> moved = transfer::if_ok(make_place(now / 1000 + later, name), [&](const std::string& place) {
+    Result<> moved = transfer::if_ok(make_place(second + later, name), [&](const std::string& place) {
       return checked(place, transfer::rename_to_new(path, place));
     });
     if (moved || moved.error().code != Code::already_exists || later == kSecondsTried) return moved;
@@ -69,8 +91,8 @@ Result<> DiskTrash::move_in(const std::string& path, const std::string& name, Wa
 }
 
 // The first versions of the hour stay, and the last place has the latest one.
-Result<> DiskTrash::keep_version(const std::string& path, const std::string& name, WallMs now) const {
-  const WallMs hour = now / 1000 / kSecondsPerHour * kSecondsPerHour;
+Result<> DiskTrash::keep_version(const std::string& path, const std::string& name, Clocks now) {
+  const WallMs hour = second_of_entry(now) / kSecondsPerHour * kSecondsPerHour;
   for (WallMs number = 0;; ++number) {
     const bool last = number + 1 == kVersionsPerHour;
     Result<> kept = transfer::if_ok(make_place(hour + number, name), [&](const std::string& place) {
@@ -86,11 +108,12 @@ std::string DiskTrash::place_of_previous(const std::string& name) const {
                      transfer::base_name(name).substr(0, kPreviousNameMax));
 }
 
-Result<> DiskTrash::keep_previous(const std::string& path, const std::string& name) const {
+Result<> DiskTrash::keep_previous(const std::string& path, const std::string& name, Clocks now) {
   for (const std::string& directory : {directory_, join(directory_, kPreviousName)}) {
     if (Result<> made = make_private_directory(directory); !made) return made;
   }
   const std::string place = place_of_previous(name);
+  (void)advance_clock(now);
   (void)::unlink(place.c_str());
   return checked(place, ::link(path.c_str(), place.c_str()));
 }
@@ -118,14 +141,18 @@ std::deque<std::pair<WallMs, std::string>> DiskTrash::list() const {
   return all;
 }
 
-void DiskTrash::expire(WallMs now) {
+void DiskTrash::expire(Clocks now) {
   oldest_.clear();
+  const WallMs time = advance_clock(now);
   for (const auto& [second, path] : list()) {
-    if (second < (now - to_ms(kDiskTrashTime)) / 1000) (void)transfer::DiskTree().discard(path);
+    // The kernel has stamped the previous versions. A directory also has versions of the hour after its time.
+    const WallMs present = (path.starts_with(join(directory_, kPreviousName)) ? now.wall : time) / 1000;
+    if (second < present && clock_->is_due((present - second - kSecondsPerHour) * 1000))
+      (void)transfer::DiskTree().discard(path);
   }
   // These fail unless the directory is empty.
   (void)::rmdir(join(directory_, kPreviousName).c_str());
-  (void)::rmdir(directory_.c_str());
+  if (::rmdir(directory_.c_str()) == 0 || errno == ENOENT) clock_.reset();
 }
 
 std::optional<std::uint64_t> DiskTrash::purge_oldest(std::uint64_t bytes) {

@@ -9,6 +9,7 @@
 #include "client_cli/client/mirror/database_progress.h"
 #include "client_cli/client/mirror/log_layout.h"
 #include "client_cli/client/transfer/jobs.h"
+#include "client_cli/client/transfer/size_limits.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 
@@ -17,6 +18,7 @@ namespace gfs::mirror {
 namespace {
 
 constexpr std::uint64_t kFetchedAtOnce = 1 << 20;
+constexpr std::size_t kSortedMax = 1 << 19;  // files, of about 100 bytes each
 // The bytes of an open file are readable before its mtime changes, so times this close do not show which copy is newer.
 constexpr WallMs kMtimeLagMs = 5000;
 
@@ -43,8 +45,9 @@ class FetchBack {
       Page page = co_await from_.list("", after);
       std::erase_if(page.entries,
                     [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
-      co_await fetch_page(std::move(page.entries));
+      co_await fetch_page(std::move(page.entries), false);
       after = std::move(page.next);
+      if (after.empty() || waiting_ >= kSortedMax) co_await fetch_limited();
     }
     co_await into_->discard(kPartsName);
     for (const std::string& name : {kKeptName, kOpenName}) {
@@ -55,11 +58,69 @@ class FetchBack {
   }
 
  private:
-  Task<> fetch_page(std::vector<Entry> entries) {
+  struct Limited {
+    WallMs written_ms = 0;
+    std::string name;
+    std::uint64_t bytes = 0;
+    auto operator<=>(const Limited&) const = default;
+  };
+
+  static WallMs order_of(const Entry& copy) {
+    return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
+  }
+
+  // Returns whether a size limit applies, so that the file waits for fetch_limited().
+  Task<bool> defer_if_limited(Entry copy) {
+    const std::string holder = co_await limits_.holder_of(source_.path(parent_name(copy.name)));
+    if (holder.empty()) co_return false;
+    Limited file{order_of(copy), copy.name, copy.size - copy.begin};
+    for (const std::string& name :
+         co_await is_database(copy.name) ? companions_of(copy.name) : std::vector<std::string>()) {
+      const std::optional<Entry> companion = co_await from_.find(name);
+      if (companion) file = {std::max(file.written_ms, order_of(*companion)), copy.name, file.bytes + companion->size};
+    }
+    limited_[holder].push_back(std::move(file));
+    ++waiting_;
+    co_return true;
+  }
+
+  // The newest come first, so that no file is fetched only to be displaced by the next.
+  Task<> fetch_limited() {
+    waiting_ = 0;
+    for (auto& [holder, files] : std::exchange(limited_, {})) {
+      std::ranges::sort(files, std::greater());
+      for (auto file = files.begin(); file != files.end();) {
+        std::vector<Entry> batch;
+        for (std::uint64_t bytes = 0; file != files.end() && batch.size() < transfer::kInFlight; ++file) {
+          const bus::CheckFit ask{source_.path(file->name), bytes + file->bytes, file->written_ms};
+          if (const std::string why = co_await limits_.objection(ask); !why.empty()) {
+            options_.warn("left in the mirror: " + why);
+          } else if (std::optional<Entry> copy = co_await from_.find(file->name)) {
+            batch.push_back(*std::move(copy));
+            bytes = ask.bytes;
+          }
+        }
+        // Expiry removes the directories that it empties.
+        for (const Entry& copy : batch) {
+          if (!co_await source_.find(parent_name(copy.name))) co_await into_->make_directory({parent_name(copy.name)});
+        }
+        co_await fetch_page(std::move(batch), true);
+      }
+    }
+  }
+
+  Task<> fetch_page(std::vector<Entry> entries, bool fit) {
     std::optional<Error> outage;
     const auto fetch_one = [&](std::size_t number, bool directories) -> Task<> {
       if (outage || entries[number].is_directory() != directories) co_return;
-      Result<> done = co_await fetch(entries[number]).outcome();
+      Result<> done = co_await fetch(entries[number], fit).outcome();
+      // Older files have to expire first.
+      Executor& executor = source_.filesystem().executor();
+      while (fit && !done && done.error().code == Code::quota_exceeded && executor.now() < last_progress_ + 1min) {
+        co_await executor.sleep(2s);
+        done = co_await fetch(entries[number], fit).outcome();
+      }
+      if (done) last_progress_ = executor.now();
       if (done) co_return;
       if (client::is_temporary(done.error().code) && !co_await source_.find("").outcome()) outage = done.error();
       options_.warn(fmt::format("cannot fetch {}: {}", source_.path(entries[number].name), done.error().message));
@@ -71,7 +132,7 @@ class FetchBack {
     if (outage) co_await fail(*std::move(outage));
   }
 
-  Task<> fetch(Entry copy) {
+  Task<> fetch(Entry copy, bool fits) {
     const std::optional<Entry> present = co_await source_.find(copy.name);
     if (!copy.special.empty()) co_return;
     if (present && present->type != copy.type)
@@ -87,6 +148,7 @@ class FetchBack {
       co_return;
     }
     if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
+    if (!present && !fits && co_await defer_if_limited(copy)) co_return;
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
     const std::optional<bool> longer = co_await compared(continues_source(copy, present));
     if (!longer.value_or(is_newer(copy, present))) co_return;
@@ -225,6 +287,7 @@ class FetchBack {
   }
 
   Task<> fetch_file(Entry copy) {
+    copy.attributes.written_ms = order_of(copy);
     const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
     if (content->size() <= Filesystem::kSmallFile && !copy.log && !copy.incomplete && !copy.has_xattrs) {
       std::vector<Filesystem::SmallFile> one{
@@ -276,6 +339,10 @@ class FetchBack {
   const std::unique_ptr<Target> into_;
   Target& from_;
   Totals& totals_;
+  transfer::SizeLimits limits_{source_.filesystem()};
+  std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
+  std::size_t waiting_ = 0;
+  Instant last_progress_{};
 };
 
 }  // namespace

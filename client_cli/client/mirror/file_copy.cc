@@ -15,10 +15,11 @@ Task<Copied> FileCopy::copy(Work& work) {
 }
 
 Task<> FileCopy::yield_space(Work& work) {
-  if (co_await context_.target.find(part_name(work.name))) co_await context_.target.discard(part_name(work.name));
+  if (co_await context_.target.find(part_name(work.name)))
+    co_await context_.kept.erase(part_name(work.name), Deletion::working);
   const std::uint64_t free = co_await context_.target.make_room(0);
   work.needs = free == UINT64_MAX ? 0 : free + 1;
-  if (!open_copies_.has(work.name)) co_await open_copies_.drop("");
+  if (!open_copies_.has(work.name)) co_await open_copies_.drop("", Deletion::for_space);
 }
 
 Task<Copied> FileCopy::attempt(Work& work) {
@@ -66,7 +67,7 @@ Task<Copied> FileCopy::copy_ordinary(const Work& work, ClusterFile& source, std:
     const std::optional<Staged> staged = co_await stage(work.name, base, open);
     if (!staged || staged->entry.incomplete != open || staged->entry.log) co_return Copied::compare_again;
     if (staged->is_new()) {
-      if (to.there) co_await kept_.before_replacing({to.place});
+      if (to.there) co_await context_.kept.before_replacing({to.place});
       Result<> replaced = co_await context_.target.replace(staged->copy, to.place, {open, staged->similar}).outcome();
       if (to.place != work.name) open_copies_.note(work.name);
       co_await std::move(replaced);

@@ -17,8 +17,8 @@ namespace gfs::mirror {
 
 class FileCopy {
  public:
-  FileCopy(Context& context, Staging& staging, DatabaseCopy& databases, KeptVersions& kept, OpenCopies& open_copies)
-      : context_(context), staging_(staging), databases_(databases), kept_(kept), open_copies_(open_copies) {}
+  FileCopy(Context& context, Staging& staging, DatabaseCopy& databases, OpenCopies& open_copies)
+      : context_(context), staging_(staging), databases_(databases), open_copies_(open_copies) {}
 
   // Updates what `work` has to remember for its next attempt.
   Task<Copied> copy(Work& work);
@@ -46,7 +46,6 @@ class FileCopy {
   Context& context_;
   Staging& staging_;
   DatabaseCopy& databases_;
-  KeptVersions& kept_;
   OpenCopies& open_copies_;
   Pacer pacer_;
 };

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "client_cli/client/mirror/context.h"
 
 namespace gfs::mirror {
 
@@ -29,6 +30,16 @@ Task<> KeptVersions::before_replacing(std::vector<std::string> names, bool toget
   (void)co_await keep_together(std::move(names));
 }
 
+Task<> KeptVersions::erase(std::string name, Deletion how) {
+  Target& target = context_.target;
+  if (how != Deletion::working) co_await context_.check_source_unchanged();
+  if (how == Deletion::working || !context_.marker_file.marker.held || MUTANT("held_mirror_keeps_nothing"))
+    co_return co_await (how == Deletion::to_trash ? target.remove(name) : target.discard(name));
+  if (!co_await target.find(name)) co_return;
+  const std::string directory = co_await directory_for(name);
+  co_await target.rename(name, directory + name);
+}
+
 bool KeptVersions::needs_keeping(const Entry& old) {
   const WallMs since = context_.marker_file.marker.held_ms;
   if (std::exchange(kept_since_, since) != since) kept_.clear();
@@ -37,22 +48,26 @@ bool KeptVersions::needs_keeping(const Entry& old) {
 
 Task<std::string> KeptVersions::keep(std::string name) { return keep_together({std::move(name)}); }
 
-Task<std::string> KeptVersions::keep_together(std::vector<std::string> names) {
+Task<std::string> KeptVersions::directory_for(std::string name) {
   Marker& marker = context_.marker_file.marker;
   if (marker.held && !std::exchange(marker.has_kept, true)) co_await context_.marker_file.save();
   const WallMs now = context_.executor.wall_now() / 1000;
-  std::string directory;
   for (WallMs second = marker.held && marker.held_ms > 0 ? marker.held_ms / 1000 : now;;
        second = std::max(now, second + 1)) {
-    directory = fmt::format("{}/{}/", kKeptName, second);
-    const std::string place = directory + names.front();
-    if (!co_await context_.target.find(place) && co_await context_.make_directories(parent_name(place))) break;
+    const std::string directory = fmt::format("{}/{}/", kKeptName, second);
+    const std::string place = directory + name;
+    if (!co_await context_.target.find(place) && co_await context_.make_directories(parent_name(place)))
+      co_return directory;
   }
+}
+
+Task<std::string> KeptVersions::keep_together(std::vector<std::string> names) {
+  const std::string directory = co_await directory_for(names.front());
   for (const std::string& name : names) {
     if (!co_await context_.target.find(directory + name)) co_await context_.target.link(name, directory + name);
   }
   PROBE("a mirror kept a version that it replaced");
-  if (marker.held && kept_.size() < kKeptNamesMax) kept_.insert(names.front());
+  if (context_.marker_file.marker.held && kept_.size() < kKeptNamesMax) kept_.insert(names.front());
   co_return directory + names.front();
 }
 

@@ -83,15 +83,14 @@ Task<bool> is_start_of(Target& target, std::string name, ClusterFile& log, LogLa
   co_return true;
 }
 
-Task<> remove_gaps(Context& context, Staging& staging, KeptVersions& kept, Entry copy, std::uint64_t begin,
-                   LogLayout layout) {
+Task<> remove_gaps(Context& context, Staging& staging, Entry copy, std::uint64_t begin, LogLayout layout) {
   Target& target = context.target;
   const std::uint64_t chunk_size = context.chunk_size();
   const std::unique_ptr<Content> old = co_await target.open(copy.name, false);
   const ExpiredGaps expired = co_await find_expired_gaps(*old, begin, begin - layout.in_copy(begin), chunk_size);
   co_await staging.prepare_parts();
   const std::string part = part_name(copy.name);
-  co_await target.discard(part);
+  co_await context.kept.erase(part, Deletion::working);
   const std::unique_ptr<Content> gapless = co_await target.open(part, true);
   std::uint64_t to = 0;
   for (std::uint64_t chunk = 0; chunk < old->size(); chunk += chunk_size) {
@@ -110,7 +109,7 @@ Task<> remove_gaps(Context& context, Staging& staging, KeptVersions& kept, Entry
   if (!expired.is_certain) {
     context.options.warn(
         fmt::format("the expired part of {} has zeros that may be data or gaps; its old copy stays as {}",
-                    context.shown(copy.name), co_await kept.keep(copy.name)));
+                    context.shown(copy.name), co_await context.kept.keep(copy.name)));
   }
   const std::string name = std::exchange(copy.name, part);
   co_await target.set_attributes(std::move(copy));

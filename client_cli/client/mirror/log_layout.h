@@ -5,7 +5,7 @@
 // log on a disk has the bytes that a mount shows.
 #pragma once
 
-#include "client_cli/client/mirror/kept_versions.h"
+#include "client_cli/client/mirror/context.h"
 #include "client_cli/client/mirror/staging.h"
 
 namespace gfs::mirror {
@@ -33,7 +33,6 @@ inline constexpr std::uint64_t kLogTail = 4096;
 Task<bool> is_start_of(Target& target, std::string name, ClusterFile& log, LogLayout layout, bool thorough);
 
 // Replaces a copy that has the gaps of its log as zeros, as 0.4.0 made it, with one that has the gapless layout.
-Task<> remove_gaps(Context& context, Staging& staging, KeptVersions& kept, Entry copy, std::uint64_t begin,
-                   LogLayout layout);
+Task<> remove_gaps(Context& context, Staging& staging, Entry copy, std::uint64_t begin, LogLayout layout);
 
 }  // namespace gfs::mirror

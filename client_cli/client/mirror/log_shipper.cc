@@ -29,7 +29,7 @@ Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Do
   }
   const bool has_gaps = layout_.is_gapless() && there->size > source_->begin() &&
                         co_await is_start_of(context_.target, name_, *source_, LogLayout(), true);
-  if (has_gaps) co_await remove_gaps(context_, staging_, kept_, *there, source_->begin(), layout_);
+  if (has_gaps) co_await remove_gaps(context_, staging_, *there, source_->begin(), layout_);
   co_return has_gaps;
 }
 
@@ -71,15 +71,14 @@ Task<Copied> LogShipper::copy(Doubt doubt) {
 
 // The trash is purged, so it is no place for records that have expired at the source or were lost in its restore.
 Task<> LogShipper::set_aside() {
-  Target& target = context_.target;
   const std::string problem = context_.shown(name_) + " no longer continues its copy, and is copied again";
   co_await context_.check_source_unchanged();
   if (source_->begin() == 0 && !context_.marker_file.marker.held) {
     context_.options.warn(problem + "; the old copy goes to the trash");
-    co_return co_await target.remove(name_);
+    co_return co_await context_.kept.erase(name_, Deletion::to_trash);
   }
-  const std::string kept = co_await kept_.keep(name_);
-  co_await target.discard(name_);
+  const std::string kept = co_await context_.kept.keep(name_);
+  co_await context_.kept.erase(name_, Deletion::working);
   context_.options.warn(fmt::format("{}; the old copy is now {} in the target", problem, kept));
 }
 

@@ -12,8 +12,8 @@ namespace gfs::mirror {
 class LogShipper {
  public:
   // `bursts` limits the number of logs that hold data in memory.
-  LogShipper(Context& context, Staging& staging, KeptVersions& kept, Semaphore& bursts, std::string name)
-      : context_(context), staging_(staging), kept_(kept), bursts_(bursts), name_(std::move(name)) {}
+  LogShipper(Context& context, Staging& staging, Semaphore& bursts, std::string name)
+      : context_(context), staging_(staging), bursts_(bursts), name_(std::move(name)) {}
 
   // Copies the log up to its present end, durably.
   Task<Copied> copy(Doubt doubt);
@@ -43,7 +43,6 @@ class LogShipper {
 
   Context& context_;
   Staging& staging_;
-  KeptVersions& kept_;
   Semaphore& bursts_;
   const std::string name_;
   std::unique_ptr<ClusterFile> source_;

@@ -107,6 +107,8 @@ Report Report::parse(const std::string& note) {
   read_field(json, "missed", report.missed);
   read_field(json, "reported_ms", report.reported_ms);
   read_field(json, "allowed_ms", report.allowed_ms);
+  report.lag_ms = 0;
+  read_field(json, "lag_ms", report.lag_ms);
   return report;
 }
 
@@ -120,7 +122,8 @@ std::string Report::note() const {
                        {"waiting", waiting},
                        {"missed", missed},
                        {"reported_ms", reported_ms},
-                       {"allowed_ms", allowed_ms}});
+                       {"allowed_ms", allowed_ms},
+                       {"lag_ms", lag_ms}});
     if (!warning.empty()) json["warning"] = warning.substr(0, std::max<std::size_t>(most, 1));
     std::string text = json_line(json);
     if (text.size() <= kNoteSizeMax || most == 0) return text;

@@ -60,6 +60,9 @@ struct Report {
   WallMs reported_ms = 0;       // by the mirror's clock
   std::int64_t allowed_ms = 0;  // the last `mirror allow` that the mirror has acted on
 
+  // When the mirror last reported that it had caught up, it had the files from this long before. -1: it never has.
+  WallMs lag_ms = -1;
+
   // Returns an empty report for a note that it does not understand.
   static Report parse(const std::string& note);
   // Shortens the texts until the note fits.

@@ -24,6 +24,8 @@ using transfer::local_error;
 constexpr std::uint64_t kMarkerReserve = 256 << 10;  // bytes that no copy may use
 constexpr std::uint64_t kFreeShare = 20;             // the trash leaves one part in so many of the disk free
 constexpr Duration kExpireEvery = 1min;
+// Entry::written_ms of a file under a size limit, for --fetch.
+const std::string kOrderKey = "gfs.written", kStoredOrderKey = "user.mirror." + kOrderKey;
 
 std::set<std::string> mount_points_in(const char* table) {
   std::set<std::string> points;
@@ -75,7 +77,13 @@ Result<std::string> MirrorDisk::path(const std::string& name) const {
 
 Entry MirrorDisk::describe(std::string name, transfer::Node node, const std::string& path) const {
   Entry entry = DiskTree::describe(std::move(name), std::move(node), path);
-  entry.has_xattrs = entry.type != FileType::link && ::llistxattr(path.c_str(), nullptr, 0) > 0;
+  ssize_t keys = entry.type == FileType::link ? 0 : ::llistxattr(path.c_str(), nullptr, 0);
+  if (std::array<char, 24> text{};
+      keys > 0 && ::lgetxattr(path.c_str(), kStoredOrderKey.c_str(), text.data(), text.size() - 1) > 0) {
+    entry.written_ms = std::strtoll(text.data(), nullptr, 10);
+    keys -= std::ssize(kStoredOrderKey) + 1;
+  }
+  entry.has_xattrs = keys > 0;
   entry.incomplete = entry.is_plain_file() && (entry.attributes.mode & S_ISVTX) != 0;
   if (entry.incomplete) entry.attributes.mode &= ~std::int64_t{S_ISVTX};
   if (struct stat found{}; entry.name == kPartsName && ::lstat(path.c_str(), &found) == 0) entry.inode = {found.st_ino};
@@ -99,6 +107,7 @@ Result<> MirrorDisk::prepare() {
 // The owner keeps the permissions that the mirror needs for later changes.
 bus::Attributes MirrorDisk::storable(const Entry& entry) const {
   bus::Attributes attributes = transfer::attributes_here(entry.attributes, entry.type);
+  if (entry.size_limited && !entry.log) attributes.written_ms = entry.written_ms;
   if (entry.type == FileType::link) attributes.mode = bus::Attributes::kKeep;
   if (attributes.mode == bus::Attributes::kKeep) return attributes;
   attributes.mode |= entry.is_directory() ? S_IRWXU : S_IRUSR;
@@ -107,11 +116,33 @@ bus::Attributes MirrorDisk::storable(const Entry& entry) const {
   return attributes;
 }
 
+Result<transfer::Xattrs> MirrorDisk::xattrs(const std::string& name) const {
+  Result<transfer::Xattrs> all = DiskTree::xattrs(name);
+  if (all) all->erase(kOrderKey);
+  return all;
+}
+
+// If this fails, the mtime serves as the order.
+void MirrorDisk::store_order(const std::string& name, WallMs written_ms) {
+  (void)set_xattr(name, kOrderKey, written_ms != 0 ? std::optional(std::to_string(written_ms)) : std::nullopt);
+}
+
+Result<std::vector<Result<>>> MirrorDisk::store(const std::vector<Filesystem::SmallFile>& files, Clocks now) {
+  Result<std::vector<Result<>>> stored = DiskTree::store(files, now);
+  for (std::size_t i = 0; stored && i < files.size(); ++i) {
+    const auto& [name, bytes, finish] = files[i];
+    if ((*stored)[i] && finish.attributes.written_ms != 0) store_order(name, finish.attributes.written_ms);
+  }
+  return stored;
+}
+
 Result<> MirrorDisk::set_attributes(const Entry& entry) {
   Result<std::optional<Entry>> there = find(entry.name);
   if (!there) return fail(std::move(there));
   if (!*there) return fail(local_error(join(top_, entry.name), ENOENT));
   Entry wanted = **there;
+  if (wanted.is_plain_file() && wanted.written_ms != entry.attributes.written_ms)
+    store_order(entry.name, entry.attributes.written_ms);
   wanted.attributes = entry.attributes;
   if (wanted.incomplete && wanted.attributes.mode != bus::Attributes::kKeep) wanted.attributes.mode |= S_ISVTX;
   return DiskTree::set_attributes(wanted);
@@ -127,11 +158,11 @@ Result<> MirrorDisk::set_incomplete(const std::string& name, bool incomplete) {
 }
 
 // The old version is not worth the failure of the new one.
-void MirrorDisk::keep_replaced(const std::string& name, transfer::Replacement how, WallMs now) {
+void MirrorDisk::keep_replaced(const std::string& name, transfer::Replacement how, Clocks now) {
   const std::optional<Entry> old = find(name).value_or(std::nullopt);
   if (!old || !old->is_plain_file() || old->size == 0) return;
   (void)with_room(name, 0, [&](const std::string& at) {
-    if (how.similar) return trash_.keep_previous(at, name);
+    if (how.similar) return trash_.keep_previous(at, name, now);
     return is_reserved(name) ? Result<>() : trash_.keep_version(at, name, now);
   });
 }
@@ -141,7 +172,7 @@ bool MirrorDisk::take_similar(const std::string& name, const std::string& to) {
   return at && trash_.take_previous(name, *at);
 }
 
-Result<> MirrorDisk::remove(const std::string& name, WallMs now) {
+Result<> MirrorDisk::remove(const std::string& name, Clocks now) {
   Result<std::optional<Entry>> there = find(name);
   if (!there) return fail(std::move(there));
   if (!*there) return {};
@@ -165,10 +196,10 @@ Result<std::uint64_t> MirrorDisk::make_room(std::uint64_t bytes) {
   return free - std::min(free, kMarkerReserve);
 }
 
-Result<> MirrorDisk::sync(WallMs now) {
+Result<> MirrorDisk::sync(Clocks now) {
   if (Result<std::string> at = path(""); !at) return fail(std::move(at));
-  if (struct statfs disk{}; std::abs(now - expired_at_) >= to_ms(kExpireEvery) && ::statfs(top_.c_str(), &disk) == 0) {
-    expired_at_ = now;
+  if (struct statfs disk{}; now.since_boot >= next_expiry_ && ::statfs(top_.c_str(), &disk) == 0) {
+    next_expiry_ = now.since_boot + to_ms(kExpireEvery);
     (void)make_room(disk.f_blocks * static_cast<std::uint64_t>(disk.f_bsize) / kFreeShare);
     trash_.expire(now);
   }

@@ -19,12 +19,14 @@ class MirrorDisk : public transfer::DiskTree {
   Result<Target::Identity> identify() override;
   Result<> prepare() override;
   bus::Attributes storable(const Entry& entry) const override;
+  Result<transfer::Xattrs> xattrs(const std::string& name) const override;
+  Result<std::vector<Result<>>> store(const std::vector<Filesystem::SmallFile>& files, Clocks now) override;
   Result<> set_attributes(const Entry& entry) override;
   Result<> set_incomplete(const std::string& name, bool incomplete) override;
-  Result<> remove(const std::string& name, WallMs now) override;
+  Result<> remove(const std::string& name, Clocks now) override;
   Result<std::uint64_t> make_room(std::uint64_t bytes) override;
   // Also purges the trash.
-  Result<> sync(WallMs now) override;
+  Result<> sync(Clocks now) override;
 
  private:
   using DirectoryId = std::pair<std::uint64_t, std::uint64_t>;  // device and inode
@@ -32,15 +34,16 @@ class MirrorDisk : public transfer::DiskTree {
   Result<std::string> path(const std::string& name) const override;
   Entry describe(std::string name, transfer::Node node, const std::string& path) const override;
   bool is_own(std::string_view name) const override { return is_reserved(name); }
-  void keep_replaced(const std::string& name, transfer::Replacement how, WallMs now) override;
+  void keep_replaced(const std::string& name, transfer::Replacement how, Clocks now) override;
   bool take_similar(const std::string& name, const std::string& to) override;
   bool purge_oldest() override { return trash_.purge_oldest(0).has_value(); }
+  void store_order(const std::string& name, WallMs written_ms);
   std::optional<DirectoryId> id_of_top() const;
 
   const std::string top_;
   DiskTrash trash_;
   std::optional<DirectoryId> identified_;
-  WallMs expired_at_ = 0;
+  WallMs next_expiry_ = 0;  // since the boot
 };
 
 }  // namespace gfs::mirror

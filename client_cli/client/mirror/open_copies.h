@@ -3,13 +3,13 @@
 
 #include <map>
 
-#include "client_cli/client/mirror/kept_versions.h"
+#include "client_cli/client/mirror/context.h"
 
 namespace gfs::mirror {
 
 class OpenCopies {
  public:
-  OpenCopies(Context& context, KeptVersions& kept) : context_(context), kept_(kept) {}
+  OpenCopies(Context& context) : context_(context) {}
 
   static std::string place_of(const std::string& name) { return kOpenName + "/" + name; }
 
@@ -22,11 +22,10 @@ class OpenCopies {
   // The file may have a copy. Call this after writing one, because drop() may have run since prepare().
   void note(const std::string& name) { names_[name] = ++notes_; }
   // Deletes the copies at and below a name.
-  Task<> drop(std::string name);
+  Task<> drop(std::string name, Deletion how = Deletion::working);
 
  private:
   Context& context_;
-  KeptVersions& kept_;
   std::map<std::string, std::uint64_t> names_;  // with the number of their last note
   std::uint64_t notes_ = 0;
 };

@@ -63,6 +63,8 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   const bool adopted = !has_marker || !problem.empty();
   if (adopted) {
     co_await prepare_target();
+    co_await keep_open_copies();
+    report_.lag_ms = -1;
     marker = {.id = hex(random.next()),
               .cluster = source_.filesystem().cluster().text(),
               .inode = inode_.value,
@@ -145,6 +147,16 @@ Task<> Pairing::prepare_target() {
   co_await std::move(apart);
 }
 
+Task<> Pairing::keep_open_copies() {
+  if (!co_await target_.find(kOpenName)) co_return;
+  std::string directory;
+  for (WallMs second = source_.filesystem().executor().wall_now() / 1000;
+       directory.empty() || co_await target_.find(directory); ++second)
+    directory = fmt::format("{}/{}", kKeptName, second);
+  for (const std::string& name : {kKeptName, directory}) co_await target_.make_directory({name});
+  co_await target_.rename(kOpenName, directory + "/" + kOpenName);
+}
+
 Task<std::string> Pairing::objection(bool has_marker) {
   const Marker& marker = marker_file_.marker;
   if (has_marker && (marker.cluster != source_.filesystem().cluster().text() || marker.inode != inode_.value))
@@ -209,6 +221,7 @@ Task<std::int64_t> Pairing::write_cursor(Status status) {
   report_.waiting = status.waiting;
   report_.missed = std::max(report_.missed, status.missed);
   report_.reported_ms = source_.filesystem().executor().wall_now();
+  if (status.caught_up) report_.lag_ms = to_ms(source_.filesystem().executor().now() - status.has_until);
   bus::SetCursor ask = cursor_with(options_, report_, status.done);
   ask.caught_up = status.caught_up;
   Result<bus::SetCursor::Reply> reply = co_await source_.filesystem().set_cursor(ask).outcome();

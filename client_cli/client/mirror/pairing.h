@@ -35,6 +35,7 @@ class Pairing {
     std::uint64_t waiting = 0, missed = 0;
     std::optional<bus::EventPosition> done = {};  // the cursor stays if this is empty
     bool caught_up = false;
+    Instant has_until{};  // if it has caught up: with the source of this time
   };
   // Updates the cursor. Returns true if an operator has confirmed the held removals.
   Task<bool> report(Status status);
@@ -51,6 +52,8 @@ class Pairing {
   Result<> check_no_overlap(const std::string& target) const;
   // Prepares the target, and refuses one that is a mount of the source.
   Task<> prepare_target();
+  // The copies of open files are from another source, and may be the only ones.
+  Task<> keep_open_copies();
   // Returns the reason why the mirror needs `mirror allow` to use the target, or "".
   Task<std::string> objection(bool has_marker);
   Task<> refuse(std::string why);

@@ -123,10 +123,11 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   if (co_await leave_to_database(pair, work)) co_return;
   const bool has_no_open_copy = !source || source->log || source->type == FileType::link ||
                                 (source->is_directory() && copiers_.open_copies.has(work.name));
-  if (has_no_open_copy) co_await copiers_.open_copies.drop(work.name);
+  if (has_no_open_copy) co_await copiers_.open_copies.drop(work.name, Deletion::to_trash);
   if (!source) {
     transfers_.recall(work.name);
-    if (work.size > 0 && copiers_.staging.has_parts()) co_await context_.target.discard(part_name(work.name));
+    if (work.size > 0 && copiers_.staging.has_parts())
+      co_await context_.kept.erase(part_name(work.name), Deletion::working);
     if (!there || work.name == kLostAndFound) co_return;
     if (there->is_directory()) directories_[work.name] = false;
     const auto known = directories_.find(parent);
@@ -154,7 +155,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   if (source->type == FileType::link) {
     if (there && transfer::same_content(*source, *there)) co_return co_await context_.update_attributes(*source, there);
     transfers_.recall(work.name);
-    if (there) co_await copiers_.kept.before_replacing({work.name});
+    if (there) co_await context_.kept.before_replacing({work.name});
     co_await context_.target.make_link(*source, true);
     if (!there) context_.totals.turnover.note_created();
     ++context_.totals.files;

@@ -107,7 +107,7 @@ Task<bool> Removals::admit(Files files) {
 }
 
 Task<> Removals::remove(std::string name, Files files) {
-  co_await context_.target.remove(std::move(name));
+  co_await context_.kept.erase(std::move(name), Deletion::to_trash);
   context_.totals.removed += files.total();
 }
 

@@ -96,7 +96,7 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
     co_return false;
   }
   if (!co_await context_.make_directories(parent_name(rename.to))) co_return false;
-  if (replaced) co_await copiers_.kept.before_replacing({rename.to});
+  if (replaced) co_await context_.kept.before_replacing({rename.to});
   // FileCopy compares an incomplete copy before it completes it.
   co_await context_.target.replace(old.name, rename.to, {.incomplete = open || (old.incomplete && !old.log)});
   PROBE("a mirror renamed a file");
@@ -108,8 +108,7 @@ Task<> Renames::drop_old_name(std::string name) {
   if (context_.options.remove || co_await context_.source.find(name)) co_return;
   const std::optional<std::string> main = main_file_of(name);
   if (main && co_await context_.target.find(*main)) co_return;
-  co_await copiers_.kept.before_replacing({name});
-  co_await context_.target.remove(name);
+  co_await context_.kept.erase(name, Deletion::to_trash);
   if (main || !co_await copiers_.databases.has_companions(name) || !co_await copiers_.databases.is_database(name))
     co_return;
   for (std::string& companion : companions_of(name)) co_await drop_old_name(std::move(companion));

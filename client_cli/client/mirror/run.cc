@@ -112,6 +112,7 @@ Task<> Run::supervise() {
 Task<> Run::checkpoint() {
   co_await pairing_.check_source();
   const Backlog::Summary summary = context_.backlog.summary();
+  const Instant began = context_.executor.now();
   Result<> synced = co_await sync_target(summary).outcome();
   if (!synced && synced.error().code == Code::conflict) co_await std::move(synced);
   if (synced && !context_.online) context_.backlog.hurry();
@@ -120,6 +121,7 @@ Task<> Run::checkpoint() {
 
   Pairing::Status status = status_of(summary);
   status.caught_up = synced && summary.done >= goal_ && summary.held + summary.failing == 0 && status.state != "held";
+  status.has_until = context_.continuous() && summary.names == 0 ? began : goal_time_;
   status.warning = synced ? (co_await warning_of(summary).outcome()).value_or(warning_) : warning_;
   if (std::exchange(warning_, status.warning) != status.warning && !warning_.empty()) context_.options.warn(warning_);
   if (synced) status.done = std::min(summary.done, limit_);
@@ -130,7 +132,10 @@ Task<> Run::checkpoint() {
   }
   const bool caught_up = status.caught_up;
   if (co_await pairing_.report(std::move(status))) context_.backlog.release_held();
-  if (caught_up && context_.continuous()) goal_ = context_.backlog.position();
+  if (caught_up && context_.continuous()) {
+    goal_ = context_.backlog.position();
+    goal_time_ = context_.executor.now();
+  }
   if (!context_.continuous()) co_await std::move(synced);
 }
 

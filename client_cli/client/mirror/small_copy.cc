@@ -95,14 +95,15 @@ Task<> SmallCopy::read_and_store(std::vector<Work> batch) {
     context_.totals.files += result ? 1 : 0;
     if (result && !storing[i].replaces) context_.totals.turnover.note_created();
     if (result) result = co_await open_copies_.drop(storing[i].name).outcome();
-    if (!result && is_lack_of_space(result.error().code)) (void)co_await open_copies_.drop("").outcome();
+    if (!result && is_lack_of_space(result.error().code))
+      (void)co_await open_copies_.drop("", Deletion::for_space).outcome();
     context_.finish(std::move(storing[i]), result);
   }
 }
 
 Task<std::vector<Result<>>> SmallCopy::store(std::vector<Filesystem::SmallFile> files,
                                              std::vector<std::string> replaced) {
-  co_await kept_.before_replacing(std::move(replaced));
+  co_await context_.kept.before_replacing(std::move(replaced));
   co_return co_await context_.target.store(std::move(files));
 }
 

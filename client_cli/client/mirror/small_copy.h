@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "client_cli/client/mirror/kept_versions.h"
+#include "client_cli/client/mirror/context.h"
 #include "client_cli/client/mirror/open_copies.h"
 #include "client_cli/client/transfer/packed_reads.h"
 
@@ -11,8 +11,7 @@ namespace gfs::mirror {
 
 class SmallCopy {
  public:
-  SmallCopy(Context& context, KeptVersions& kept, OpenCopies& open_copies)
-      : context_(context), kept_(kept), open_copies_(open_copies) {}
+  SmallCopy(Context& context, OpenCopies& open_copies) : context_(context), open_copies_(open_copies) {}
 
   // Copies one batch from Lane::small. It first calls `claim` with each name.
   Task<> copy_batch(std::function<void(const std::string&)> claim);
@@ -26,7 +25,6 @@ class SmallCopy {
   Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files, std::vector<std::string> replaced);
 
   Context& context_;
-  KeptVersions& kept_;
   OpenCopies& open_copies_;
   std::set<std::string> storing_;
 };

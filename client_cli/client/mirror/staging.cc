@@ -62,7 +62,7 @@ Task<> Staging::store_small(ClusterFile& source, std::string part) {
   Bytes bytes = co_await source.read(0, source.size());
   co_await context_.throttle.pay(Throttle::Traffic::files, bytes.size());
   context_.totals.bytes += bytes.size();
-  if (co_await context_.target.find(part)) co_await context_.target.discard(part);
+  if (co_await context_.target.find(part)) co_await context_.kept.erase(part, Deletion::working);
   std::vector<Filesystem::SmallFile> files{{std::move(part), std::move(bytes), {.replace = true}}};
   std::vector<Result<>> stored = co_await context_.target.store(std::move(files));
   co_await std::move(stored.front());
@@ -212,7 +212,7 @@ Task<bool> Staging::is_damaged(std::string name) {
 
 Task<bool> Staging::finds_damage(std::string name, const Work& work) {
   if (work.failures < kFailuresBeforeCheck || work.lacks_space) co_return false;
-  if (co_await is_damaged(part_name(name))) co_await context_.target.discard(part_name(name));
+  if (co_await is_damaged(part_name(name))) co_await context_.kept.erase(part_name(name), Deletion::working);
   co_return co_await is_damaged(std::move(name));
 }
 
@@ -239,7 +239,7 @@ Task<> Staging::prepare_parts() {
 Task<> Staging::clean_up() {
   if (!untidy_) co_return;
   parts_made_at_.reset();
-  if (co_await context_.target.find(kPartsName)) co_await context_.target.discard(kPartsName);
+  if (co_await context_.target.find(kPartsName)) co_await context_.kept.erase(kPartsName, Deletion::working);
   co_await remove_snapshot();
   untidy_ = false;
 }

@@ -1,7 +1,9 @@
 #include "master/expiry/state/expiry_ops.h"
 
 #include <algorithm>
+#include <span>
 
+#include "base/mutant.h"
 #include "bus/messages/client/policy.h"
 #include "master/expiry/state/expirable.h"
 #include "master/namespace/removal.h"
@@ -24,6 +26,49 @@ std::size_t discard(StateUpdate& update, InodeId name, TrashPeriod period, Decis
   decision.files += removed.what.files;
   decision.directories += removed.what.directories;
   return path.size();
+}
+
+// Returns whether a file and its companions are unchanged, unused and still beyond a limit.
+bool is_still_due(const StateUpdate& update, const ExpireFilesOp& op, std::span<const ExpireFilesOp::File> family) {
+  const ExpiryRule& rule = *update.tables.expiry.find(op.directory);
+  const std::uint64_t used = update.names.usage(op.directory).bytes;
+  return std::ranges::all_of(family, [&](const ExpireFilesOp::File& file) {
+    const InodeId name = name_under_rule(update.state, op.directory, file.inode);
+    if (name.value == 0 || ages_from(update.names, name, rule) != file.from) return false;
+    if (is_in_use(update.state, file.inode, update.now) || has_running_job(update.state, name, update.now))
+      return false;
+    return rule.is_too_old(file.from, update.now) || rule.is_too_large(used - std::min(used, op.exempt));
+  });
+}
+
+// The file or one of its directories may have been moved here, which changes the ctime but not the mtime.
+WallMs arrival_of(const StateUpdate& update, InodeId name) {
+  const Namespace& names = update.names;
+  WallMs arrival = ages_from(names, name, {});
+  for (InodeId at = name; at.value != 0; at = names.inode(at)->parent) {
+    const Inode& inode = *names.inode(names.resolve(at));
+    const WallMs changed = inode.ctime_ns / kNsPerMs;
+    if (changed <= update.shown && changed > inode.mtime)
+      arrival = std::max(arrival, update.now - (update.shown - changed));
+    if (update.tables.expiry.find(names.inode(at)->parent) != nullptr) break;
+  }
+  return arrival;
+}
+
+void note_missed(StateUpdate& update, const ExpireFilesOp& op, InodeId name) {
+  using enum DeletionRecords::Kind;
+  const std::vector<std::string> groups = update.arrivals().note_expiring(name);
+  if (update.tables.level < kLevelOfDeletionRules) return;
+  const auto note = [&](DeletionRecords::Kind kind, const std::string& reader) {
+    update.tables.deletions.note_loss({kind, update.names.path_of(op.directory), reader}, 1, update.now);
+  };
+  for (const std::string& group : groups) {
+    if (!MUTANT("silent_expiry_of_jobs")) note(missed_by_group, group);
+  }
+  for (const ExpireFilesOp::Mirror& mirror : op.mirrors) {
+    if (arrival_of(update, name) > mirror.has_until && is_in(mirror.source, entry_path(update.names, name)))
+      note(missed_by_mirror, mirror.name);
+  }
 }
 
 }  // namespace
@@ -61,19 +106,22 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
   const Namespace& names = update.names;
   Decision decision;
   std::size_t path_bytes = 0;
-  for (const ExpireFilesOp::File& file : op.files) {
-    const InodeId name = name_under_rule(update.state, op.directory, file.inode);
-    if (name.value == 0 || ages_from(names, name, *rule) != file.from) continue;
-    if (is_in_use(update.state, file.inode, update.now) || has_running_job(update.state, name, update.now)) continue;
-    const std::uint64_t used = names.usage(op.directory).bytes;
-    if (!rule->is_too_old(file.from, update.now) && !rule->is_too_large(used - std::min(used, op.exempt))) continue;
-    update.arrivals().note_expiring(name);
+  const auto follows = [&](const ExpireFilesOp::File& file) {
+    return file.follows && update.tables.level >= kLevelOfDeletionRules;
+  };
+  bool is_due = false;
+  for (auto file = op.files.begin(); file != op.files.end(); ++file) {
+    if (!follows(*file))
+      is_due = path_bytes < kPathBytesMax &&
+               is_still_due(update, op, {file, std::find_if_not(file + 1, op.files.end(), follows)});
+    const InodeId name = is_due ? name_under_rule(update.state, op.directory, file->inode) : InodeId();
+    if (name.value == 0) continue;
+    note_missed(update, op, name);
     InodeId parent = names.inode(name)->parent;
     path_bytes += discard(update, name, update.trash_period(parent, op.keep), decision);
     while (names.inode(parent)->size == 0 && path_bytes < kPathBytesMax && !is_referenced(update.state, parent) &&
            !awaits_upload(names, parent))
       path_bytes += discard(update, std::exchange(parent, names.inode(parent)->parent), {update.now, 0}, decision);
-    if (path_bytes >= kPathBytesMax) break;
   }
   update.events.give_reason(bus::kExpiredReason);
   return decision;

@@ -23,14 +23,22 @@ struct ExpireFilesOp {
   static constexpr OpTraits traits{"expire_files", kLevelOfExpiry};
   struct File {
     InodeId inode;
-    WallMs from = 0;  // ages_from(); a file that has been written since is skipped
-    GFS_FIELDS(inode, from);
+    WallMs from = 0;       // ages_from(); a file that has been written since is skipped
+    bool follows = false;  // from log level 8 on, it goes or stays with the file before it
+    std::size_t unused_fields() const { return follows ? 0 : 1; }
+    GFS_FIELDS(inode, from, follows);
+  };
+  struct Mirror {
+    std::string name, source;  // the root is ""
+    WallMs has_until = 0;      // it may lack files that arrived later
+    GFS_FIELDS(name, source, has_until);
   };
   InodeId directory;
   std::vector<File> files;   // the oldest first
   std::uint64_t exempt = 0;  // bytes below the directory to which its rule does not apply
   WallMs keep = 0;           // as in RemoveOp
-  GFS_FIELDS(directory, files, exempt, keep);
+  std::vector<Mirror> mirrors = {};
+  GFS_FIELDS(directory, files, exempt, keep, mirrors);
 };
 Decision apply_op(StateUpdate& update, const ExpireFilesOp& op);
 

@@ -30,7 +30,7 @@ Result<> name_packed(StateUpdate& update, const FinishPackOp& op, const bus::Fin
   const Replacement replace{file.replace, update.trash_period(file.path, op.keep)};
   Result<NamedInode> made = add_packed(update.names, file.path, inode, replace, update.shown);
   if (!made) return fail(std::move(made));
-  set_attributes(update.names, made->inode, file.attributes);
+  update.apply_attributes(made->inode, file.attributes);
   update.events.completed_as(file.path, made->inode);
   if (file.size > 0) give_part(update, made->inode, op.handle, {file.offset, file.size});
   // Not before: what is replaced may have been the last file of this pack.

@@ -92,11 +92,16 @@ void Arrivals::note_leaving(InodeId name) {
   });
 }
 
-void Arrivals::note_expiring(InodeId name) {
+std::vector<std::string> Arrivals::note_expiring(InodeId name) {
   const InodeId file = names_.resolve(name);
-  each_group_above(names_.inode(name)->parent, [&](InodeId top, DirectoryGroup& group) {
-    if (!is_covered_outside(names_, top, group, file, name)) group.note_expiring(file);
-  });
+  std::vector<std::string> missed;
+  for (InodeId top = names_.inode(name)->parent; top.value != 0; top = names_.inode(top)->parent) {
+    for (auto& [key, group] : groups_.of(top)) {
+      if (!is_covered_outside(names_, top, group, file, name) && group.note_expiring(file))
+        missed.push_back(key.second);
+    }
+  }
+  return missed;
 }
 
 void Arrivals::note_complete(InodeId file) {

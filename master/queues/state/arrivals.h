@@ -28,7 +28,8 @@ class Arrivals {
   // Before the name is removed.
   void note_leaving(InodeId name);
   // Before expiry removes the name of a file.
-  void note_expiring(InodeId name);
+  // Returns the names of the groups that have not processed the file.
+  std::vector<std::string> note_expiring(InodeId name);
 
   void note_complete(InodeId file);
   void note_incomplete(InodeId file);

@@ -52,8 +52,10 @@ void DirectoryGroup::withdraw(InodeId file) {
   if (job->second.member.nil()) (void)extract(file);
 }
 
-void DirectoryGroup::note_expiring(InodeId file) {
-  if (jobs_.contains(file) || waiting_.next_after(InodeId{file.value - 1}) == file) ++expired_;
+bool DirectoryGroup::note_expiring(InodeId file) {
+  if (!jobs_.contains(file) && waiting_.next_after(InodeId{file.value - 1}) != file) return false;
+  ++expired_;
+  return true;
 }
 
 void DirectoryGroup::settle(const SettledParts& settled, WallMs now) {

@@ -61,8 +61,8 @@ class DirectoryGroup {
   void add(InodeId file, WallMs now);
   // The file has left the directory, or is being rewritten.
   void withdraw(InodeId file);
-  // Counts the file if it is not done yet.
-  void note_expiring(InodeId file);
+  // Counts the file if it is not done yet, and returns whether that is so.
+  bool note_expiring(InodeId file);
   std::uint64_t expired() const { return expired_; }
 
   void settle(const SettledParts& settled, WallMs now);

@@ -1,6 +1,7 @@
 #include "master/queues/state/queue_ops.h"
 
 #include "base/mutant.h"
+#include "master/state/event_builder.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
@@ -81,6 +82,10 @@ Decision apply_op(StateUpdate& update, const RemoveGroupOp& op) {
   update.tables.groups.remove(op.inode, op.group);
   update.tables.directory_groups.remove({op.inode, op.group});
   return {};
+}
+
+void report(EventBuilder& events, const RemoveGroupOp& op, const Decision&) {
+  events.add_for_audit("group.removed", events.state().names().path_of(op.inode), op.group);
 }
 
 }  // namespace gfs::master

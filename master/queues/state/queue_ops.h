@@ -68,5 +68,6 @@ struct RemoveGroupOp {
 };
 Result<> precheck(const MasterState& state, const RemoveGroupOp& op);
 Decision apply_op(StateUpdate& update, const RemoveGroupOp& op);
+void report(EventBuilder& events, const RemoveGroupOp& op, const Decision& decision);
 
 }  // namespace gfs::master

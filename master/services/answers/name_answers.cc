@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "master/expiry/state/write_order.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
@@ -73,6 +74,7 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
     shown.files = below.files;
     shown.directories = below.directories + !file;
     shown.bytes = below.bytes;
+    shown.written_ms = order_of(inode);
     bytes += item.path.size();
     reply.items.push_back(std::move(shown));
     return true;

@@ -180,6 +180,7 @@ bus::ListSnapshots::Reply answer(const MasterState& state, const bus::ListSnapsh
     one.name = name;
     one.source = origin.path;
     one.time_ms = origin.time;
+    one.locked = origin.locked;
     one.type = inode.type;
     const bool file = inode.type != FileType::directory;
     const Usage below = file ? Usage{.files = 1, .bytes = inode.bytes()} : names.usage(head);

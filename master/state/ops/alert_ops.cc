@@ -6,6 +6,7 @@ namespace gfs::master {
 
 Decision apply_op(StateUpdate& update, const NoteAlertOp& op) {
   Result<> noted = update.tables.alerts.note(op, update.now);
+  if (noted && op.muted_until > 0) update.tables.deletions.dismiss(op.code);
   return noted ? Decision() : refusal(std::move(noted).error());
 }
 

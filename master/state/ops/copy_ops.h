@@ -1,6 +1,7 @@
 // Ops that copy a tree in steps (master/state/stepwise_copy.h), and the schedules of such copies (op_traits.h).
 #pragma once
 
+#include "bus/messages/client/snapshot.h"
 #include "master/state/op_traits.h"
 
 namespace gfs::master {
@@ -47,8 +48,19 @@ struct SetScheduleOp {
   std::string path;
   WallMs every = 0;
   std::uint32_t keep = 0;
-  GFS_FIELDS(path, every, keep);
+  bool despite_lock = false;  // an admin has asked
+  std::size_t unused_fields() const { return despite_lock ? 0 : 1; }
+  GFS_FIELDS(path, every, keep, despite_lock);
 };
 Decision apply_op(StateUpdate& update, const SetScheduleOp& op);
+void report(EventBuilder& events, const SetScheduleOp& op, const Decision& decision);
+
+struct LockSnapshotsOp {
+  static constexpr OpTraits traits{"lock_snapshots", kLevelOfDeletionRules};
+  bus::LockSnapshots request;
+  GFS_FIELDS(request);
+};
+Decision apply_op(StateUpdate& update, const LockSnapshotsOp& op);
+void report(EventBuilder& events, const LockSnapshotsOp& op, const Decision& decision);
 
 }  // namespace gfs::master

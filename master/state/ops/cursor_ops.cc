@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "master/state/event_builder.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
@@ -51,6 +52,10 @@ Decision apply_op(StateUpdate& update, const RemoveCursorOp& op) {
   if (!there) return refusal(std::move(there).error());
   update.tables.cursors.remove(op.name);
   return {};
+}
+
+void report(EventBuilder& events, const RemoveCursorOp& op, const Decision&) {
+  events.add_for_audit("cursor.removed", {}, op.name);
 }
 
 }  // namespace gfs::master

@@ -54,5 +54,6 @@ struct RemoveCursorOp {
 };
 Result<> precheck(const MasterState& state, const RemoveCursorOp& op);
 Decision apply_op(StateUpdate& update, const RemoveCursorOp& op);
+void report(EventBuilder& events, const RemoveCursorOp& op, const Decision& decision);
 
 }  // namespace gfs::master

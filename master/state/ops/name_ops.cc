@@ -135,7 +135,7 @@ Decision apply_op(StateUpdate& update, const SetAttributesOp& op) {
   Result<> changeable = update.names.check_changeable(found);
   if (!changeable) return refusal(std::move(changeable).error());
   const bool changes = would_change(update.state.info(found, {}), op.attributes);
-  set_attributes(update.names, found, op.attributes);
+  update.apply_attributes(found, op.attributes);
   if (changes) update.events.changed(found, "attributes", op.path);
   Decision decision;
   decision.info = update.state.info(found, {});

@@ -42,6 +42,10 @@ void report(EventBuilder& events, const SnapshotOp& op, const Decision& decision
 
 Decision apply_op(StateUpdate& update, const RemoveSnapshotOp& op) {
   const InodeId head = update.names.child(update.names.snapshots().directory(), op.name);
+  if (const auto* origin = update.names.snapshots().find(head); origin != nullptr && origin->locked && !op.despite_lock)
+    return refusal(
+        Code::refused,
+        fmt::format("snapshot {} is locked; an admin can unlock it with `gfs-cli snapshot unlock`", op.name));
   Result<RemovedTree> removed =
       remove_snapshot(update.names, op.name, update.shown, op.hold ? update.now + PackHolds::kHoldMax : 0);
   if (!removed) return refusal(std::move(removed).error());

@@ -40,16 +40,9 @@ struct RemoveSnapshotOp {
   std::string name;
   bool hold = false;  // a backup needs its chunks (pack_holds.h); from log level 7 on
 
-  // Without the field that came later if it is not set, as in SnapshotOp.
-  template <typename Packer>
-  void msgpack_pack(Packer& packer) const {
-    if (!hold) return bus::named_fields<Packer>("name", name).pack(packer);
-    bus::named_fields<Packer>("name", name, "hold", hold).pack(packer);
-  }
-  template <typename Later = bus::Unpacker>
-  bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("name", name, "hold", hold).unpack(in);
-  }
+  bool despite_lock = false;  // its own schedule removes it
+  std::size_t unused_fields() const { return despite_lock ? 0 : hold ? 1 : 2; }
+  GFS_FIELDS(name, hold, despite_lock);
 };
 Decision apply_op(StateUpdate& update, const RemoveSnapshotOp& op);
 void report(EventBuilder& events, const RemoveSnapshotOp& op, const Decision& decision);

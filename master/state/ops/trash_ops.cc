@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "master/deletion/state/areas.h"
 #include "master/namespace/hard_links.h"
 #include "master/namespace/removal.h"
 #include "master/namespace/uploads.h"
@@ -10,6 +11,30 @@
 #include "master/state/state_update.h"
 
 namespace gfs::master {
+
+namespace {
+
+std::vector<TrashItem> restorable_items(const MasterState& state, const ExpireOp& op) {
+  std::vector<TrashItem> items;
+  for (const InodeId id : std::set(op.items.begin(), op.items.end())) {
+    std::optional<TrashItem> item = state.names().trash().find(id);
+    if (item && item->removed != kLingering && item->until > state.last_time()) items.push_back(*std::move(item));
+  }
+  return items;
+}
+
+void note_purged_early(StateUpdate& update, const ExpireOp& op) {
+  for (const TrashItem& item : restorable_items(update.state, op)) {
+    const Usage lost = update.names.whole(item.inode);
+    if (item.removed >= op.needed_since || lost.bytes == 0 || item.path.contains("/.gfs-") ||
+        turnover_around(update.state, item) > 0)
+      continue;
+    const std::string area = update.names.path_of(area_of(update.state, item.path));
+    update.tables.deletions.note_loss({DeletionRecords::Kind::purged_early, area}, lost.files, update.now);
+  }
+}
+
+}  // namespace
 
 Decision apply_op(StateUpdate& update, const RestoreOp& op) {
   Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents, update.now, update.shown);
@@ -30,9 +55,26 @@ void report(EventBuilder& events, const RestoreOp& op, const Decision& decision)
 
 Decision apply_op(StateUpdate& update, const ExpireOp& op) {
   Decision decision;
+  if (op.needed_since > 0 && update.tables.level >= kLevelOfDeletionRules) note_purged_early(update, op);
   for (InodeId item : std::set<InodeId>(op.items.begin(), op.items.end()))
     decision.files += update.names.trash().expire(item);
   return decision;
+}
+
+void remember(EventBuilder& events, const ExpireOp& op) {
+  for (const TrashItem& item : restorable_items(events.state(), op)) events.earlier().files.push_back(item.inode);
+}
+
+// The events of one op must fit into one block, so after many long paths they name only the top directory.
+void report(EventBuilder& events, const ExpireOp& op, const Decision&) {
+  constexpr std::size_t kPurgedPathBytesMax = 1 << 20;
+  std::size_t bytes = 0;
+  for (const InodeId id : events.earlier().files) {
+    std::string path = events.state().names().trash().find(id)->path;
+    bytes += path.size();
+    if (bytes > kPurgedPathBytesMax) path = path.substr(0, path.find('/', 1));
+    events.add_for_audit("trash.purged", std::move(path), op.needed_since > 0 ? "early" : "");
+  }
 }
 
 // Deleting a leaf counts more the deeper it is, because it updates all directories above it.

@@ -20,9 +20,14 @@ void report(EventBuilder& events, const RestoreOp& op, const Decision& decision)
 struct ExpireOp {
   static constexpr OpTraits traits{"expire", 1};
   std::vector<InodeId> items;
-  GFS_FIELDS(items);
+  // If this is not 0, the master needs the space. Items that were removed before then count as losses, except for turnover.
+  WallMs needed_since = 0;
+  std::size_t unused_fields() const { return needed_since == 0 ? 1 : 0; }
+  GFS_FIELDS(items, needed_since);
 };
 Decision apply_op(StateUpdate& update, const ExpireOp& op);
+void remember(EventBuilder& events, const ExpireOp& op);
+void report(EventBuilder& events, const ExpireOp& op, const Decision& decision);
 
 // Deletes up to `limit` names and chunks of trash items that are due.
 struct PurgeOp {

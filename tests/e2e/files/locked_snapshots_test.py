@@ -350,6 +350,40 @@ class Commands(ClusterTest):
         trash = set(self.column("path", "trash ls"))
         self.assertLessEqual({"/data/changed", "/data/added", "/data/index.db-wal"}, trash)
 
+    def test_a_rollback_makes_room_first_and_prefers_the_newest_files(self):
+        self.store({name: bytes(100_000) for name in "abc"})
+        self.expect(0, "snapshot create /data monday")
+        self.expect(0, "rm --now /data/a /data/b /data/c")
+        self.store({name: bytes(100_000) for name in "yz"})
+        self.expect(0, "setpolicy /data --expire 250KiB")
+        self.assertIn(b"/data/a would", self.expect(PARTLY, "snapshot restore -f --delete monday /data").stderr)
+        self.assertEqual(set(self.files()), {"b", "c"})
+
+    def test_a_rolled_back_log_keeps_its_group(self):
+        self.store({})
+        self.expect(0, "rappend /data/log", stdin=b"done\n")
+        self.expect(0, "consume /data/log --group g -n 1")
+        self.expect(0, "snapshot create /data monday")
+        self.expect(0, "rappend /data/log", stdin=b"wrong\n")
+        self.expect(0, "snapshot restore -f monday /data")
+        self.expect(0, "rappend /data/log", stdin=b"next\n")
+        self.assertEqual(self.expect(0, "consume /data/log --group g -n 1").stdout, b"next\n")
+
+    def test_a_journal_stays_in_the_trash_with_its_database(self):
+        self.store({"db": bytes(100_000), "db-wal": b"commit", "newer": bytes(200_000)})
+        self.expect(0, "rm /data/db /data/db-wal")
+        self.expect(0, "setpolicy /data --expire 250KiB")
+        self.cluster.cli("trash", "restore", "-r", "/data", check=False)
+        self.assertEqual(self.column("path", "trash ls"), ["/data/db", "/data/db-wal"])
+
+    def test_a_mirror_of_a_new_source_keeps_the_copies_of_open_files(self):
+        self.store({"run.csv": b"closed"})
+        disk = Path(self.work, "disk")
+        (disk / ".gfs-mirror.open").mkdir(parents=True)
+        (disk / ".gfs-mirror.open/run.csv").write_text("only copy")
+        self.expect(0, f"mirror /data {disk} --to local --once")
+        self.assertEqual([path.read_text() for path in disk.glob(".gfs-mirror.kept/*/*/run.csv")], ["only copy"])
+
     def test_a_rollback_replaces_nothing_without_a_trash(self):
         self.store({"a": b"old"})
         self.expect(0, "snapshot create /data monday")

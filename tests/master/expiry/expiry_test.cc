@@ -13,7 +13,7 @@ class ExpiryTest : public testing::Test {
  protected:
   static constexpr WallMs kMinute = 60'000;
 
-  explicit ExpiryTest(std::uint32_t level = kLevelOfExpiry) {
+  explicit ExpiryTest(std::uint32_t level = kLevel) {
     run(SetLevelOp{level});
     top = run(MakeDirectoryOp{"/top"}).info.inode;
   }
@@ -115,6 +115,45 @@ TEST_F(ExpiryTest, AFileFromTheTrashAgesAnew) {
   EXPECT_EQ(expire(), 0U);
 }
 
+TEST_F(ExpiryTest, ARestoredTreeKeepsItsOrderAndPassesOnItsNewAge) {
+  for (const char* path : {"/top/day/old", "/top/new"}) store(path);
+  const InodeId item = run(RemoveOp{"/top/day", true, kMinute}).info.inode;
+  ASSERT_TRUE(run(RestoreOp{item, "/top/day"}).ok() && run(RenameOp{"/top/day/old", "/top/old"}).ok());
+  run(SetExpiryOp{"/top", 2 * kMinute, 0});
+  EXPECT_EQ(expire(), 0U);
+  run(SetExpiryOp{"/top", 0, 100});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top/new"));
+}
+
+TEST_F(ExpiryTest, AMirrorMissesAnOldFileThatWasMovedInLater) {
+  for (const char* path : {"/stage/moved", "/top/copied"}) store(path);
+  run(RenameOp{"/stage/moved", "/top/moved"});
+  run(SetExpiryOp{"/top", kMinute, 0});
+  ExpireFilesOp planned = scan().plan(time);
+  planned.mirrors = {{"usb", "/top", time - 1}};
+  ASSERT_EQ(run(planned).files, 2U);
+  ASSERT_EQ(state.deletions().losses().size(), 1U);
+  EXPECT_EQ(state.deletions().losses().begin()->second.files, 1U);
+}
+
+TEST_F(ExpiryTest, AGivenOrderIsNeverLaterThanNow) {
+  store("/top/copy");
+  run(SetAttributesOp{"/top/copy", {.written_ms = INT64_MAX}});
+  store("/top/new");
+  run(SetExpiryOp{"/top", 0, 100});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top/new"));
+}
+
+TEST_F(ExpiryTest, ACommitAfterThePlanKeepsItsDatabase) {
+  for (const char* path : {"/top/db", "/top/db-wal"}) store(path);
+  run(SetExpiryOp{"/top", kMinute, 0});
+  const ExpireFilesOp planned = scan().plan(time);
+  write(files.back());
+  EXPECT_EQ(run(planned).files, 0U);
+}
+
 TEST_F(ExpiryTest, AQueueThatHasRunOutAsksForAScan) {
   for (const char* path : {"/top/1", "/top/2", "/top/3"}) store(path);
   run(SetExpiryOp{"/top", 1, 0});
@@ -192,7 +231,7 @@ TEST_F(ExpiryTest, ASparseFileThatIsLongerThanTheLimitGoesFirstIfTheTreeIsTooLar
 TEST_F(ExpiryTest, ADatabaseNeverOutlivesItsJournal) {
   for (const char* path : {"/top/db-journal", "/top/db"}) store(path);
   run(SetExpiryOp{"/top", 0, 100});
-  EXPECT_GE(expire(), 1U);
+  EXPECT_EQ(expire(), 2U);
   EXPECT_FALSE(exists("/top/db"));
 }
 

@@ -46,6 +46,7 @@ class MirrorProcess {
   MirrorProcess(Side& source, Side& target, std::uint64_t seed, mirror::Options options);
   // The error with which it has exited, which no fault of the simulation justifies.
   const std::optional<Error>& exit_error() const { return exit_error_; }
+  void step_wall(Duration by) { source_.node.step_wall(by); }
 
  private:
   ClientProcess source_;

@@ -29,6 +29,20 @@ struct Lifetime {
   bool has_limit() const { return age_ms > 0 || bytes > 0; }
 };
 
+// Also takes "30 days" and "1y".
+Result<Duration> parse_age(const std::string& text) {
+  using Word = std::pair<std::string_view, std::string_view>;
+  const std::size_t end = std::min(text.find_first_not_of("0123456789. "), text.size());
+  std::string_view unit = std::string_view(text).substr(end);
+  if (unit.ends_with('s')) unit.remove_suffix(1);
+  for (const auto& [word, letters] : {Word{"minute", "min"}, Word{"hour", "h"}, Word{"day", "d"}, Word{"week", "w"}}) {
+    if (unit == word) return parse_duration(text.substr(0, end).append(letters));
+  }
+  const Result<Duration> days = parse_duration(text.substr(0, end) + "d");
+  if ((unit == "y" || unit == "year") && days && *days <= 100 * 24h) return 365 * *days;
+  return parse_duration(text);
+}
+
 // "7d", "10GiB", or both with a comma between them. A number alone is refused: "7" would be 7 bytes, and nearly
 // everything would go.
 Result<Lifetime> lifetime_of(const Arguments& arguments, const LifetimeOption& option) {
@@ -38,12 +52,12 @@ Result<Lifetime> lifetime_of(const Arguments& arguments, const LifetimeOption& o
   for (std::size_t at = 0; at <= text.size();) {
     const std::size_t comma = std::min(text.find(',', at), text.size());
     const std::string part = text.substr(at, comma - at);
-    at = comma + 1;
+    at = comma + (text.compare(comma, 2, ", ") == 0 ? 2 : 1);
     if (!part.empty() && std::ranges::all_of(part, [](char c) { return c >= '0' && c <= '9'; })) {
       return fail(Code::invalid_argument, "--{} {}: the unit is missing: 7d for a time, 10GiB for a size, or {}",
                   option.name, shown, option.unlimited);
     }
-    const Result<Duration> age = parse_duration(part);
+    const Result<Duration> age = parse_age(part);
     const Result<std::uint64_t> size = parse_size(part);
     if (option.refuses_ambiguous && size && part.find_last_of("mM") == part.size() - 1) {
       return fail(Code::invalid_argument,
@@ -142,13 +156,18 @@ Result<int> set_expiry(Session& session, const Arguments& arguments) {
   Output& out = session.out();
   if (!out.json() && (ask.dry_run || (!out.quiet() && (limits->has_limit() || done->files > 0))))
     out.line(describe_expiry(*done, ask.dry_run));
+  if (!out.json() && ask.dry_run && done->newest_due_ms > 0)
+    out.line(fmt::format("they were last written between {} and {}", format_wall(done->oldest_due_ms),
+                         format_wall(done->newest_due_ms)));
   print_mutation(session, arguments,
                  {{"path", *path},
                   {"dry_run", ask.dry_run},
                   {"files", done->files},
                   {"bytes", done->bytes},
                   {"due_files", done->due_files},
-                  {"due_bytes", done->due_bytes}});
+                  {"due_bytes", done->due_bytes},
+                  {"oldest_due_ms", done->oldest_due_ms},
+                  {"newest_due_ms", done->newest_due_ms}});
   return kOk;
 }
 

@@ -11,6 +11,8 @@ Result<int> run_snapshot_create(Session& session, const Arguments& arguments) {
   if (!source) return fail(std::move(source));
   const std::string& text = arguments[1];
   const bool named = !text.starts_with('/') || text.starts_with(snapshot_path(""));
+  if (!named && arguments.has("lock"))
+    return fail(Code::invalid_argument, "--lock needs a NAME: a writable copy cannot be locked");
   Result<std::string> target = named ? snapshot_name(text) : session.path(text);
   if (!target) return fail(std::move(target));
   return make_snapshot(session, arguments, *source, *target);
@@ -21,7 +23,7 @@ Result<int> run_snapshot_create(Session& session, const Arguments& arguments) {
 const Command kSnapshotCreate{
     .name = "snapshot create",
     .group = "Snapshots",
-    .usage = "SOURCE NAME|PATH",
+    .usage = "SOURCE NAME|PATH [--lock]",
     .summary = "snapshot or clone a file or directory",
     .help =
         "With NAME, creates a read-only snapshot at /.snapshots/NAME. With PATH, creates\n"
@@ -30,7 +32,7 @@ const Command kSnapshotCreate{
         "(copy-on-write).\n"
         "Piped output is tab-separated: path, files, directories and chunks.\n"
         "Example: snapshot create /logs monday",
-    .options = with_request_options(),
+    .options = with_request_options({{0, "lock", "", "keep the snapshot until an admin unlocks it (role admin)"}}),
     .arguments_min = 2,
     .arguments_max = 2,
     .run = run_snapshot_create,

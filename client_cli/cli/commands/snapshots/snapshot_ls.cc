@@ -12,7 +12,8 @@ Json as_json(const Snapshot& snapshot) {
   return {{"name", snapshot.name},     {"path", snapshot_path(snapshot.name)},
           {"source", snapshot.source}, {"type", snapshot.type == FileType::directory ? "dir" : "file"},
           {"files", snapshot.files},   {"directories", snapshot.directories},
-          {"bytes", snapshot.bytes},   {"time_ms", snapshot.time_ms}};
+          {"bytes", snapshot.bytes},   {"time_ms", snapshot.time_ms},
+          {"locked", snapshot.locked}};
 }
 
 Result<int> run_snapshot_ls(Session& session, const Arguments&) {
@@ -27,7 +28,8 @@ Result<int> run_snapshot_ls(Session& session, const Arguments&) {
     }
     any = true;
     const std::string slash = terminal && snapshot.type == FileType::directory && snapshot.source != "/" ? "/" : "";
-    table.add({out.name(snapshot.name), terminal ? format_wall(snapshot.time_ms) : std::to_string(snapshot.time_ms),
+    table.add({out.name(snapshot.name) + (terminal && snapshot.locked ? " (locked)" : ""),
+               terminal ? format_wall(snapshot.time_ms) : std::to_string(snapshot.time_ms),
                std::to_string(snapshot.files), std::to_string(snapshot.directories),
                terminal ? format_size(snapshot.bytes) : std::to_string(snapshot.bytes),
                out.name(snapshot.source) + slash});

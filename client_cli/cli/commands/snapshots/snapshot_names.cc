@@ -1,7 +1,9 @@
 #include "client_cli/cli/commands/snapshots/snapshot_names.h"
 
+#include "base/after_effects.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/client/snapshots.h"
 
 namespace gfs::cli {
 
@@ -9,6 +11,16 @@ namespace {
 
 constexpr std::string_view kDirectory = "/.snapshots/";
 constexpr std::size_t kNameMax = 255;
+
+Task<bus::CreateSnapshot::Reply> create_and_lock(Filesystem& filesystem, std::string source, std::string target,
+                                                 bool lock) {
+  if (lock) co_await client::lock_snapshots(filesystem, {.locked = true});
+  const bus::CreateSnapshot::Reply made = co_await filesystem.create_snapshot(source, target);
+  const Result<> locked =
+      lock ? co_await client::lock_snapshots(filesystem, {true, target, made.info.inode}).outcome() : Result<>();
+  if (!locked) co_await fail(after_effects(locked.error(), "the snapshot was created, but may not be locked"));
+  co_return made;
+}
 
 }  // namespace
 
@@ -55,7 +67,9 @@ Result<Snapshot> find_snapshot(Session& session, const std::string& name) {
 Result<int> make_snapshot(Session& session, const Arguments& arguments, std::string source, std::string target) {
   using Made = bus::CreateSnapshot::Reply;
   Output& out = session.out();
-  auto make = [source, target](Filesystem& filesystem) { return filesystem.create_snapshot(source, target); };
+  auto make = [&](Filesystem& filesystem) {
+    return create_and_lock(filesystem, source, target, arguments.has("lock"));
+  };
   Result<Made> made = mutate<Made>(session, arguments, 1, make);
   if (!made) return fail(std::move(made));
   const std::string path = made->info.path;
@@ -77,6 +91,10 @@ Result<int> make_snapshot(Session& session, const Arguments& arguments, std::str
     out.line(line);
   }
   return kOk;
+}
+
+Result<> set_lock(Session& session, bus::LockSnapshots ask) {
+  return session.run<void>([&ask](Filesystem& filesystem) { return client::lock_snapshots(filesystem, ask); });
 }
 
 }  // namespace gfs::cli

@@ -25,7 +25,9 @@ Result<> walk_snapshots(Session& session, std::string after, const VisitSnapshot
 // Error: not_found.
 Result<Snapshot> find_snapshot(Session& session, const std::string& name);
 
-// Creates a snapshot, or a writable copy, under --req if that was given, and prints the result.
+// Creates a snapshot, or a writable copy, under --req if that was given, locks it with --lock, and prints the result.
 Result<int> make_snapshot(Session& session, const Arguments& arguments, std::string source, std::string target);
+
+Result<> set_lock(Session& session, bus::LockSnapshots ask);
 
 }  // namespace gfs::cli

@@ -1,10 +1,34 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/snapshots/snapshot_names.h"
+#include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/client/transfer/rollback.h"
 
 namespace gfs::cli {
 
 namespace {
+
+Result<int> restore_in_place(Session& session, const Arguments& arguments, std::string source, std::string target) {
+  using Totals = transfer::Rollback::Totals;
+  if (arguments.has("req") || arguments.has("show-req")) return fail(Code::invalid_argument, "-f takes no request id");
+  if (session.options().stale_ok) return fail(Code::invalid_argument, "a rollback cannot use --stale-ok");
+  const transfer::Rollback rollback{std::move(source), std::move(target), arguments.has("delete"),
+                                    [&session](const std::string& text) { session.warn(text); }};
+  Result<Totals> done =
+      session.run<Totals>([&rollback](Filesystem& filesystem) { return transfer::roll_back(filesystem, rollback); });
+  if (!done) return fail(std::move(done));
+  if (session.out().json()) {
+    session.out().object({{"path", rollback.target},
+                          {"restored", done->restored},
+                          {"removed", done->removed},
+                          {"kept", done->kept},
+                          {"failed", done->failed}});
+  } else {
+    session.out().note(
+        fmt::format("{} restored, {} removed, {} newer entries kept", done->restored, done->removed, done->kept));
+  }
+  return done->failed > 0 ? kPartly : kOk;
+}
 
 Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
   // NAME, or something in it.
@@ -18,6 +42,8 @@ Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
   if (!source) return fail(std::move(source));
   Result<std::string> target = session.path(arguments[1]);
   if (!target) return fail(std::move(target));
+  if (arguments.has("force")) return restore_in_place(session, arguments, *source, *target);
+  if (arguments.has("delete")) return fail(Code::invalid_argument, "--delete needs -f");
   return make_snapshot(session, arguments, *source, *target);
 }
 
@@ -26,14 +52,17 @@ Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
 const Command kSnapshotRestore{
     .name = "snapshot restore",
     .group = "Snapshots",
-    .usage = "NAME[/PATH] TARGET",
+    .usage = "[-f [--delete]] NAME[/PATH] TARGET",
     .summary = "create a writable copy of a snapshot",
     .help =
         "You can also restore a single file or directory from the snapshot. TARGET must\n"
         "not exist, so nothing is overwritten. The snapshot is kept. Piped output is the\n"
         "same as for `snapshot create`.\n"
+        "With -f, an existing TARGET is rolled back in place, so its policies, consumer\n"
+        "groups and mirrors continue. Replaced files go to the trash.\n"
         "Example: snapshot restore monday /logs-of-monday",
-    .options = with_request_options(),
+    .options = with_request_options({{'f', "force", "", "roll an existing TARGET back"},
+                                     {0, "delete", "", "with -f: move entries that the snapshot lacks to the trash"}}),
     .arguments_min = 2,
     .arguments_max = 2,
     .run = run_snapshot_restore,

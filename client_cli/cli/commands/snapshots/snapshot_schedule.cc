@@ -1,5 +1,6 @@
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/snapshots/snapshot_names.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
 
@@ -16,7 +17,8 @@ Json schedule_json(const Schedule& schedule) {
           {"snapshots", schedule.snapshots},
           {"newest", schedule.newest.empty() ? Json(nullptr) : Json(schedule.newest)},
           {"due_in_ms", schedule.due_in_ms},
-          {"error", schedule.error.empty() ? Json(nullptr) : Json(schedule.error)}};
+          {"error", schedule.error.empty() ? Json(nullptr) : Json(schedule.error)},
+          {"locked", schedule.locked}};
 }
 
 Result<int> list_schedules(Session& session) {
@@ -33,8 +35,9 @@ Result<int> list_schedules(Session& session) {
       out.object(schedule_json(one));
       continue;
     }
-    table.add({out.name(one.path), time(one.every_ms), std::to_string(one.keep), std::to_string(one.snapshots),
-               time(one.due_in_ms), one.newest.empty() ? "-" : out.name(one.newest),
+    table.add({out.name(one.path) + (out.to_terminal() && one.locked ? " (locked)" : ""), time(one.every_ms),
+               std::to_string(one.keep), std::to_string(one.snapshots), time(one.due_in_ms),
+               one.newest.empty() ? "-" : out.name(one.newest),
                one.error.empty() ? "ok" : "failed: " + out.name(one.error)});
   }
   if (!out.json() && !schedules->empty()) table.print(out);
@@ -43,9 +46,12 @@ Result<int> list_schedules(Session& session) {
 
 Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) {
   const bool off = arguments.has("off"), has_every = arguments.has("every"), has_keep = arguments.has("keep");
-  if (arguments.count() == 0 && !off && !has_every && !has_keep) return list_schedules(session);
-  if (arguments.count() == 0 || (off ? has_keep : !has_every || !has_keep))
-    return fail(Code::invalid_argument, "give a PATH, and either --every and --keep, or --off");
+  const bool lock = arguments.has("lock"), unlock = arguments.has("unlock");
+  if ((lock && unlock) || (off && (lock || unlock)))
+    return fail(Code::invalid_argument, "give only one of --lock, --unlock and --off");
+  if (arguments.count() == 0 && !off && !has_every && !has_keep && !lock && !unlock) return list_schedules(session);
+  if (arguments.count() == 0 || (has_keep ? off || !has_every : !off && !lock && !unlock))
+    return fail(Code::invalid_argument, "give a PATH, and either --every and --keep, or --off, --lock or --unlock");
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
   const Result<Duration> every = has_every ? parse_duration(arguments.value("every")) : Duration::zero();
@@ -56,7 +62,9 @@ Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) 
   auto work = [&](Filesystem& filesystem) {
     return filesystem.set_snapshot_schedule(*path, *every, static_cast<std::uint32_t>(*keep));
   };
-  Result<> done = session.run<void>(work);
+  const bus::LockSnapshots change{
+      .locked = lock, .path = *path, .every_ms = to_ms(*every), .keep = static_cast<std::uint32_t>(*keep)};
+  Result<> done = lock || unlock ? set_lock(session, change) : session.run<void>(work);
   if (!done) return fail(std::move(done));
   return kOk;
 }
@@ -66,7 +74,7 @@ Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) 
 const Command kSnapshotSchedule{
     .name = "snapshot schedule",
     .group = "Snapshots",
-    .usage = "[PATH --every TIME --keep N | PATH --off]",
+    .usage = "[PATH --every TIME --keep N | PATH --off] [--lock|--unlock]",
     .summary = "set, list or end snapshot schedules",
     .help =
         "The leader snapshots PATH now and then at each interval, and deletes all but the\n"
@@ -77,7 +85,9 @@ const Command kSnapshotSchedule{
         "Example: snapshot schedule /photos --every 1d --keep 7",
     .options = {{0, "every", "TIME", "the interval, such as 1h or 1d"},
                 {0, "keep", "N", "the number of snapshots to keep"},
-                {0, "off", "", "end the path's schedules, or the one with --every"}},
+                {0, "off", "", "end the path's schedules, or the one with --every"},
+                {0, "lock", "", "let only admins change the schedule and its snapshots"},
+                {0, "unlock", "", "unlock the schedule and its snapshots (role admin)"}},
     .arguments_max = 1,
     .run = run_snapshot_schedule,
     .takes = {Takes::new_path},

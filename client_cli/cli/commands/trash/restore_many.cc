@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "base/database_files.h"
 #include "base/units.h"
 #include "client_cli/cli/commands/trash/trash_items.h"
 #include "client_cli/cli/session/time_option.h"
@@ -34,6 +36,7 @@ Result<Since> since_of(const std::string& text) {
 struct Chosen {
   InodeId item;
   std::int64_t removed_ms = 0;
+  std::int64_t written_ms = 0;
 };
 // Ordered by depth, so that a directory is restored before items that were removed from it earlier.
 using Selection = std::map<std::pair<std::ptrdiff_t, std::string>, Chosen>;
@@ -53,7 +56,7 @@ Result<Selection> select(Session& session, const std::string& root, std::optiona
   Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t ahead) {
     const std::int64_t from = !since ? 0 : since->is_age ? now_ms - since->ms : since->ms - ahead;
     if (item.until_ms <= now_ms || item.removed_ms < from || !is_at_or_below(item.path, root)) return true;
-    const Chosen candidate{item.item, item.removed_ms};
+    const Chosen candidate{item.item, item.removed_ms, item.written_ms};
     Chosen& chosen = selection.try_emplace({std::ranges::count(item.path, '/'), item.path}, candidate).first->second;
     if (since ? item.removed_ms < chosen.removed_ms : item.removed_ms >= chosen.removed_ms) chosen = candidate;
     return true;
@@ -74,23 +77,46 @@ Task<Moved> restore_one(Filesystem& filesystem, InodeId item, std::string path, 
     if ((co_await filesystem.policy(parent_of(path))).effective.trash_ms == 0) {
       co_await fail(Code::refused, "{} was not replaced, because its directory has no trash", path);
     }
-    co_await filesystem.remove(path, true);
+    const bus::Remove::Reply current = co_await filesystem.remove(path, true);
     restored = co_await filesystem.restore_trash(item, path, true).outcome();
+    if (!restored) (void)co_await filesystem.restore_trash(current.item, path, true).outcome();
   }
   co_await std::move(restored);
   co_return Moved{};
 }
 
+Task<Moved> restore_companion(Filesystem& filesystem, InodeId item, std::string path, bool replace) {
+  if (!co_await filesystem.exists(main_file_of(path).value_or(path)))
+    co_await fail(Code::refused, "{} stays in the trash with its database", path);
+  co_return co_await restore_one(filesystem, item, path, replace);
+}
+
 Result<> restore_all(Session& session, const Selection& selection, bool replace, JobsDone& done) {
   constexpr std::size_t kBatch = 4096;
-  for (auto at = selection.begin(); at != selection.end() && !done.halted();) {
+  using Item = const Selection::value_type*;
+  // Items with others below them come by depth. The rest follows with the newest first, which a size limit prefers.
+  std::set<std::string> parents;
+  for (const auto& [place, chosen] : selection) {
+    for (std::string above = parent_of(place.second); parents.insert(above).second;) above = parent_of(above);
+  }
+  constexpr std::ptrdiff_t kCompanions = PTRDIFF_MAX;
+  const auto stage = [&](Item item) {
+    const auto& [depth, path] = item->first;
+    if (parents.contains(path)) return depth;
+    return selection.contains({depth, main_file_of(path).value_or("")}) ? kCompanions : kCompanions - 1;
+  };
+  std::vector<Item> items;
+  for (const auto& item : selection) items.push_back(&item);
+  std::ranges::sort(items, {}, [&](Item item) { return std::pair(stage(item), -1 - item->second.written_ms); });
+  for (auto at = items.begin(); at != items.end() && !done.halted();) {
     std::vector<FileJob> jobs;
-    for (const std::ptrdiff_t depth = at->first.first;
-         at != selection.end() && at->first.first == depth && jobs.size() < kBatch; ++at) {
-      auto restore = [at, replace](Filesystem& filesystem) {
-        return restore_one(filesystem, at->second.item, at->first.second, replace);
+    for (const std::ptrdiff_t current = stage(*at); at != items.end() && stage(*at) == current && jobs.size() < kBatch;
+         ++at) {
+      auto restore = [item = *at, replace, current](Filesystem& filesystem) {
+        return (current == kCompanions ? restore_companion : restore_one)(filesystem, item->second.item,
+                                                                          item->first.second, replace);
       };
-      jobs.push_back({at->first.second, 0, std::move(restore)});
+      jobs.push_back({(*at)->first.second, 0, std::move(restore)});
     }
     if (Result<> ran = run_jobs(session, kCommand, std::move(jobs), done); !ran) return ran;
   }

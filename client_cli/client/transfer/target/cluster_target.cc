@@ -60,6 +60,11 @@ class ClusterTarget final : public Target {
     co_await make_directory({});
   }
   bool has_chunks() const override { return true; }
+  bus::Attributes storable(const Entry& entry) const override {
+    bus::Attributes attributes = entry.attributes;
+    if (!entry.log) attributes.written_ms = entry.written_ms;
+    return attributes;
+  }
 
   Task<std::unique_ptr<Content>> open(std::string name, bool write) override {
     const Filesystem::Open how = write ? Filesystem::Open::create : Filesystem::Open::read;

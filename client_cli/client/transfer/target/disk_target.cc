@@ -72,7 +72,7 @@ class DiskTarget final : public Target {
     const std::uint64_t size = co_await on_worker(worker_.get(), file, &SparseFile::size);
     co_return std::make_unique<DiskContent>(worker_.get(), tree_, std::move(file), size);
   }
-  WallMs now() const { return executor_.wall_now(); }
+  Clocks now() const { return {executor_.wall_now(), to_ms(executor_.now().time_since_epoch())}; }
 
   Task<std::optional<Entry>> find(std::string name) override { return call(&DiskTree::find, name); }
   Task<Page> list(std::string directory, std::string after) override { return call(&DiskTree::list, directory, after); }

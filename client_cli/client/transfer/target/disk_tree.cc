@@ -173,7 +173,7 @@ Result<> DiskTree::write(const std::shared_ptr<SparseFile>& file, std::uint64_t 
   return with_room("", bytes.size(), [&](const std::string&) { return file->write(offset, bytes.view()); });
 }
 
-Result<std::vector<Result<>>> DiskTree::store(const std::vector<Filesystem::SmallFile>& files, WallMs now) {
+Result<std::vector<Result<>>> DiskTree::store(const std::vector<Filesystem::SmallFile>& files, Clocks now) {
   LocalArrivals arrivals;
   std::vector<Result<>> results;
   results.reserve(files.size());
@@ -249,7 +249,7 @@ Result<> DiskTree::rename(const std::string& from, const std::string& to) {
   return with_room(to, 0, [&](const std::string& at) { return checked(at, rename_to_new(*old_path, at)); });
 }
 
-Result<> DiskTree::replace(const std::string& from, const std::string& to, Replacement how, WallMs now) {
+Result<> DiskTree::replace(const std::string& from, const std::string& to, Replacement how, Clocks now) {
   Result<std::string> old_path = path(from);
   if (!old_path) return fail(std::move(old_path));
   if (Result<> marked = set_incomplete(from, how.incomplete); !marked) return marked;
@@ -257,7 +257,7 @@ Result<> DiskTree::replace(const std::string& from, const std::string& to, Repla
   return with_room(to, 0, [&](const std::string& at) { return checked(at, ::rename(old_path->c_str(), at.c_str())); });
 }
 
-Result<> DiskTree::retire(const std::string& name, Replacement how, WallMs now) {
+Result<> DiskTree::retire(const std::string& name, Replacement how, Clocks now) {
   keep_replaced(name, how, now);
   return discard(name);
 }

@@ -25,6 +25,10 @@ auto if_ok(Result<T> result, Next next) {
 // Makes a directory of this user writable. If that fails, the next change in the directory reports the error.
 void open_directory(const std::string& path);
 
+struct Clocks {
+  WallMs wall = 0, since_boot = 0;
+};
+
 class DiskTree {
  public:
   explicit DiskTree(Stop stop = {}) : stop_(std::move(stop)) {}
@@ -33,7 +37,7 @@ class DiskTree {
   Result<std::optional<Entry>> find(const std::string& name) const;
   Result<Page> list(const std::string& directory, const std::string& after);
   Result<std::uint64_t> count_files(const std::string& directory) const;
-  Result<Xattrs> xattrs(const std::string& name) const;
+  virtual Result<Xattrs> xattrs(const std::string& name) const;
 
   virtual Result<Target::Identity> identify() { return {}; }
   virtual Result<> prepare() { return {}; }
@@ -41,7 +45,7 @@ class DiskTree {
 
   Result<std::shared_ptr<SparseFile>> open(const std::string& name, bool write);
   Result<> write(const std::shared_ptr<SparseFile>& file, std::uint64_t offset, const Bytes& bytes);
-  Result<std::vector<Result<>>> store(const std::vector<Filesystem::SmallFile>& files, WallMs now);
+  virtual Result<std::vector<Result<>>> store(const std::vector<Filesystem::SmallFile>& files, Clocks now);
   Result<> make_directory(const Target::NewDirectory& directory);
   Result<> make_link(const Entry& link, bool replace);
   virtual Result<> set_attributes(const Entry& entry);
@@ -49,14 +53,14 @@ class DiskTree {
   virtual Result<> set_incomplete(const std::string& /*name*/, bool /*incomplete*/) { return {}; }
 
   Result<> rename(const std::string& from, const std::string& to);
-  Result<> replace(const std::string& from, const std::string& to, Replacement how, WallMs now);
-  Result<> retire(const std::string& name, Replacement how, WallMs now);
+  Result<> replace(const std::string& from, const std::string& to, Replacement how, Clocks now);
+  Result<> retire(const std::string& name, Replacement how, Clocks now);
   Result<std::uint64_t> clone(const std::string& from, const std::string& to);
   Result<> link(const std::string& from, const std::string& to);
-  virtual Result<> remove(const std::string& name, WallMs /*now*/) { return discard(name); }
+  virtual Result<> remove(const std::string& name, Clocks /*now*/) { return discard(name); }
   Result<> discard(const std::string& name) const;
   virtual Result<std::uint64_t> make_room(std::uint64_t /*bytes*/) { return UINT64_MAX; }
-  virtual Result<> sync(WallMs /*now*/) { return {}; }
+  virtual Result<> sync(Clocks /*now*/) { return {}; }
 
  protected:
   virtual Result<std::string> path(const std::string& name) const { return name; }
@@ -64,7 +68,7 @@ class DiskTree {
   // Whether the name belongs to the target itself. Listings from above leave out what is below such a name.
   virtual bool is_own(std::string_view /*name*/) const { return false; }
   // Called before a file is replaced.
-  virtual void keep_replaced(const std::string& /*name*/, Replacement /*how*/, WallMs /*now*/) {}
+  virtual void keep_replaced(const std::string& /*name*/, Replacement /*how*/, Clocks /*now*/) {}
   // Moves a similar earlier version of `name` to `to`. Returns false if there is none.
   virtual bool take_similar(const std::string& /*name*/, const std::string& /*to*/) { return false; }
   // Deletes something from the trash. Returns false if it is empty.

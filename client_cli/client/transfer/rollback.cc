@@ -1,0 +1,238 @@
+#include "client_cli/client/transfer/rollback.h"
+
+#include <climits>
+#include <map>
+#include <ranges>
+#include <set>
+
+#include "base/database_files.h"
+#include "base/encoding/hash64.h"
+#include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/transfer/comparison.h"
+#include "client_cli/client/transfer/jobs.h"
+#include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/size_limits.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/descriptions.h"
+
+namespace gfs::transfer {
+
+namespace {
+
+class TreeRollback {
+ public:
+  TreeRollback(Filesystem& filesystem, Rollback rollback) : filesystem_(filesystem), plan_(std::move(rollback)) {}
+
+  Task<Rollback::Totals> run() {
+    // The removals come first, because they make space under a quota or a size limit.
+    co_await undo_all(true);
+    co_await undo_all(false);
+    std::string after;
+    const std::optional<Entry> top = co_await source_->find("");
+    if (top) co_await count_failure("", restore_attributes(*top));
+    for (bool more = top && top->is_directory(); more; more = !after.empty()) {
+      const Page page = co_await source_->list("", after);
+      co_await for_each(page.entries.size(), kInFlight, [&](std::size_t number) {
+        return count_failure(page.entries[number].name, restore_attributes(page.entries[number]));
+      });
+      if (outage_) co_await fail(*outage_);
+      after = page.next;
+    }
+    co_return totals_;
+  }
+
+ private:
+  using Difference = bus::CompareTrees::Difference;
+  using Change = bus::CompareTrees::Change;
+
+  static std::string path_in(const std::string& top, const std::string& name) {
+    return name.empty() ? top : join(top, name);
+  }
+
+  Task<> count_failure(std::string name, Task<> work) {
+    if (outage_) co_await fail(*outage_);
+    const Result<> done = co_await std::move(work).outcome();
+    if (done) co_return;
+    if (client::is_temporary(done.error().code)) outage_ = done.error();
+    plan_.warn(fmt::format("cannot roll back {}: {}", path_in(plan_.target, name), done.error().message));
+    ++totals_.failed;
+  }
+
+  // The newest entries come first, so that none is restored only to be displaced by the next.
+  Task<> undo_all(bool additions) {
+    constexpr std::size_t kSortedDifferencesMax = 1 << 18;
+    std::multimap<WallMs, Difference, std::greater<>> newest;
+    std::string after;
+    for (bool more = true; more; more = !after.empty()) {
+      const bus::CompareTrees::Reply page = co_await filesystem_.compare_page(plan_.source, plan_.target, after);
+      for (const Difference& one : page.differences) {
+        if ((one.change == Change::added) != additions) continue;
+        const Entry old = additions ? Entry() : (co_await source_->find(one.path)).value_or(Entry());
+        newest.emplace(old.written_ms != 0 ? old.written_ms : old.attributes.mtime_ms, one);
+      }
+      after = page.next;
+      if (!after.empty() && newest.size() < kSortedDifferencesMax) continue;
+      for (const auto& [order, one] : newest) co_await count_failure(one.path, undo(one));
+      newest.clear();
+    }
+  }
+
+  Task<> undo(Difference one) {
+    const std::string from = path_in(plan_.source, one.path), to = path_in(plan_.target, one.path);
+    const bool has_directory = one.left == bus::FileType::directory || one.right == bus::FileType::directory;
+    if (const std::optional<std::string> main = main_file_of(one.path); main && !has_directory) {
+      const std::optional<Entry> database = co_await source_->find(*main);
+      if (database && database->is_plain_file())
+        co_return co_await restore_file(path_in(plan_.source, *main), path_in(plan_.target, *main));
+    }
+    if (one.change == Change::added) {
+      if (plan_.remove && base_name(to) != ".gfs-uploads") co_return co_await move_to_trash(to);
+      ++totals_.kept;
+      co_return;
+    }
+    if (!has_directory) co_return co_await restore_file(from, to);
+    if (one.path.empty()) co_await fail(Code::invalid_argument, "only one of it and {} is a directory", from);
+    if (one.change == Change::changed) co_await move_to_trash(to);
+    (void)co_await filesystem_.create_snapshot(from, to);
+    ++totals_.restored;
+    if (has_warned_of_policy_) co_return;
+    const bus::GetPolicy::Reply policy = co_await filesystem_.policy(to);
+    has_warned_of_policy_ =
+        policy.expire_ms > 0 || policy.expire_bytes > 0 || policy.keep_ms > 0 || policy.keep_bytes > 0;
+    if (has_warned_of_policy_)
+      plan_.warn(
+          fmt::format("removed directories, such as {}, come back with the expiry and retention of their parents; if "
+                      "one had its own policy, set it again",
+                      to));
+  }
+
+  // A log that has only grown keeps its inode, and so its consumer groups. Returns false for any other file.
+  Task<bool> truncate_log(Entry old, Entry present) {
+    if (!old.log || !present.log || present.begin > old.begin) co_return false;
+    const std::unique_ptr<Content> then = co_await cluster_->open(old.name, false),
+                                   now = co_await cluster_->open(present.name, false);
+    if (now->size() < then->size() || !co_await same_bytes(*then, *now, then->size(), filesystem_.chunk_size()))
+      co_return false;
+    if (now->size() == then->size()) co_return true;
+    const std::string longer = present.name + ".rolled-back";
+    co_await cluster_->link(present.name, longer);
+    co_await cluster_->remove(longer);
+    (void)co_await filesystem_.truncate(present.name, then->size());
+    ++totals_.restored;
+    co_return true;
+  }
+
+  Task<> pass_on_retention(std::string present, std::string clone) {
+    const bus::GetPolicy::Reply policy = co_await filesystem_.policy(present);
+    if (policy.keep_from == present)
+      (void)co_await filesystem_.set_retention({clone, policy.keep_ms, policy.keep_bytes});
+    plan_.warn(fmt::format(
+        "the log {} no longer continues its snapshot, so it is replaced, and any consumer groups start again",
+        present));
+  }
+
+  // Returns the file and its companions, as far as they exist.
+  Task<std::vector<Entry>> family_of(std::string path) {
+    std::vector<std::string> paths = companions_of(path);
+    paths.insert(paths.begin(), path);
+    std::vector<Entry> family;
+    for (const std::string& one : paths) {
+      const std::optional<Entry> file = base_name(one).size() > NAME_MAX ? std::nullopt : co_await cluster_->find(one);
+      if (file && !file->is_directory()) family.push_back(*file);
+    }
+    co_return family;
+  }
+
+  // A database is missing while its companions change, so that it is never beside the wrong journal.
+  Task<> restore_file(std::string from, std::string to) {
+    if (databases_.contains(to)) co_return;
+    const std::vector<Entry> old = co_await family_of(from), present = co_await family_of(to);
+    if (old.empty()) co_await fail(Code::not_found, "{} no longer exists", from);
+    const bool is_database = old.size() > 1 || (!present.empty() && present.back().name != to);
+    if (is_database) databases_.insert(to);
+    if (!present.empty()) co_await check_trash(to);
+    const bool is_log = !is_database && !present.empty() && present.front().log && old.front().is_plain_file();
+    if (is_log && co_await truncate_log(old.front(), present.front())) co_return;
+    co_await check_fit(to, old, present);
+    const auto clone_of = [&to](const Entry& file) {
+      return join(parent_of(to), fmt::format(".gfs-rollback-{:016x}", hash64(file.name.data(), file.name.size())));
+    };
+    for (const Entry& file : old) {
+      if (co_await filesystem_.exists(clone_of(file))) co_await cluster_->discard(clone_of(file));
+      co_await cluster_->link(file.name, clone_of(file));
+    }
+    if (is_log) co_await pass_on_retention(to, clone_of(old.front()));
+    for (const Entry& file : present) {
+      if (is_database) co_await cluster_->remove(file.name);
+    }
+    for (const Entry& file : old | std::views::reverse)
+      co_await cluster_->replace(clone_of(file), to + file.name.substr(from.size()), {});
+    totals_.restored += old.size();
+  }
+
+  Task<> check_fit(std::string path, const std::vector<Entry>& old, const std::vector<Entry>& present) {
+    bus::CheckFit ask{std::move(path), 0, INT64_MIN};
+    for (const Entry& file : old) {
+      ask.bytes += file.size - file.begin;
+      ask.written_ms = std::max(ask.written_ms, file.written_ms);
+    }
+    for (const Entry& file : present) ask.bytes -= std::min(ask.bytes, file.size - file.begin);
+    if (const std::string why = co_await limits_.objection(ask); !why.empty()) co_await fail(Code::refused, "{}", why);
+  }
+
+  Task<> move_to_trash(std::string path) {
+    co_await check_trash(path);
+    (void)co_await filesystem_.remove(path, true);
+    ++totals_.removed;
+  }
+
+  Task<> check_trash(std::string path) {
+    if ((co_await filesystem_.policy(parent_of(path))).effective.trash_ms == 0)
+      co_await fail(Code::refused, "its directory has no trash; set one with `gfs-cli setpolicy --trash`");
+  }
+
+  // A file that could not be replaced must not get the time of its older version.
+  Task<> restore_attributes(Entry wanted) {
+    const std::optional<Entry> there = co_await target_->find(wanted.name);
+    if (!there || there->type != wanted.type) co_return;
+    if (wanted.is_directory() || totals_.failed > 0) wanted.attributes.mtime_ms = bus::Attributes::kKeepTime;
+    if (!transfer::same_attributes(wanted.attributes, there->attributes)) co_await target_->set_attributes(wanted);
+    if (!wanted.has_xattrs && !there->has_xattrs) co_return;
+    const Xattrs old = co_await source_->xattrs(wanted.name), present = co_await target_->xattrs(wanted.name);
+    const bool is_other_object = old.contains(kDescription) &&
+                                 (!present.contains(kDescription) || present.at(kDescription) != old.at(kDescription));
+    if (is_other_object && wanted.is_plain_file() && totals_.failed == 0)
+      co_return co_await restore_file(path_in(plan_.source, wanted.name), path_in(plan_.target, wanted.name));
+    for (const auto& [key, value] : present) {
+      if (key.starts_with("user.") && !old.contains(key)) co_await target_->set_xattr(wanted.name, key, {});
+    }
+    for (const auto& [key, value] : old) {
+      if (key.starts_with("user.") && (!present.contains(key) || present.at(key) != value))
+        co_await target_->set_xattr(wanted.name, key, value);
+    }
+  }
+
+  Filesystem& filesystem_;
+  const Rollback plan_;
+  const std::unique_ptr<Target> source_ = cluster_target(filesystem_, plan_.source);
+  const std::unique_ptr<Target> target_ = cluster_target(filesystem_, plan_.target);
+  const std::unique_ptr<Target> cluster_ = cluster_target(filesystem_, "");
+  SizeLimits limits_{filesystem_};
+  std::set<std::string> databases_;  // that have had their turn
+  bool has_warned_of_policy_ = false;
+  Rollback::Totals totals_;
+  std::optional<Error> outage_;
+};
+
+}  // namespace
+
+Task<Rollback::Totals> roll_back(Filesystem& filesystem, Rollback rollback) {
+  if (!co_await filesystem.exists(rollback.target)) {
+    (void)co_await filesystem.create_snapshot(rollback.source, rollback.target);
+    co_return Rollback::Totals{.restored = 1};
+  }
+  TreeRollback work(filesystem, std::move(rollback));
+  co_return co_await work.run();
+}
+
+}  // namespace gfs::transfer

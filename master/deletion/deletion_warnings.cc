@@ -1,0 +1,30 @@
+#include "master/deletion/deletion_warnings.h"
+
+namespace gfs::master {
+
+namespace {
+
+std::string describe_loss(const DeletionRecords::Subject& subject, const DeletionRecords::Loss& loss) {
+  using enum DeletionRecords::Kind;
+  if (subject.kind == mass_deletion)
+    return fmt::format("{} of the {} files in {} were removed or have expired", loss.files, loss.files_before,
+                       subject.path);
+  const std::string files = fmt::format("{} {} from {}", loss.files, loss.files == 1 ? "file" : "files", subject.path);
+  if (subject.kind == purged_early) return fmt::format("the trash has purged {} early", files);
+  if (subject.reader.empty()) return files + " expired before other mirrors or groups had caught up";
+  return fmt::format("{} expired before the {} {} had caught up", files,
+                     subject.kind == missed_by_mirror ? "mirror" : "consumer group", subject.reader);
+}
+
+}  // namespace
+
+std::vector<DeletionWarning> recent_losses(const MasterState& state, WallMs now) {
+  std::vector<DeletionWarning> warnings;
+  for (const auto& [subject, loss] : state.deletions().losses()) {
+    if (loss.is_recent(now))
+      warnings.push_back({std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss)});
+  }
+  return warnings;
+}
+
+}  // namespace gfs::master

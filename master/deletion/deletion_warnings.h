@@ -1,0 +1,20 @@
+// The warnings about deleted files that health reports.
+//
+// Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "master/state/state.h"
+
+namespace gfs::master {
+
+struct DeletionWarning {
+  std::string code, text;
+};
+
+// Returns the losses of the last day.
+std::vector<DeletionWarning> recent_losses(const MasterState& state, WallMs now);
+
+}  // namespace gfs::master
