@@ -105,10 +105,11 @@ InodeId ExpiryService::limit_at(std::string_view path) const {
 // If even a scan cannot tell, the entry is admitted. Its order still keeps it from displacing newer files.
 Task<std::unique_ptr<ExpiryService::Admission>> ExpiryService::reserve(std::string path, std::uint64_t bytes,
                                                                        WallMs order) {
+  if (bytes == 0 || limit_at(path).value == 0) co_return nullptr;
   const Semaphore::Held turn = co_await turn_.take(1);
   follow_rules();
   const InodeId holder = limit_at(path);
-  if (holder.value == 0 || bytes == 0) co_return nullptr;
+  if (holder.value == 0) co_return nullptr;
   const ExpiryRule rule = rules_.at(holder);
   Tree& tree = trees_[holder];
   const auto has_room = [&]() -> std::optional<bool> {

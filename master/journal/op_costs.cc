@@ -26,6 +26,7 @@ bool frees_space(const OpBody& body) {
     return std::ranges::all_of(batch->steps,
                                [](const bus::MountStep& step) { return step.kind == bus::MountStep::Kind::remove; });
   }
+  if (const auto* lock = std::get_if<LockSnapshotsOp>(&body)) return !lock->request.locked && lock->request.keep == 0;
   if (const auto* holds = std::get_if<HoldPacksOp>(&body)) return !holds->backup;
   return is_one_of<RemoveOp, ExpireOp, PurgeOp, TruncateOp, CloseClientOp, RemoveSnapshotOp, TrimHeadOp, CloseMountOp,
                    SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp>(body);

@@ -100,8 +100,8 @@ void add_companions(const Trash& trash, std::vector<InodeId>& items) {
   const std::set<InodeId> chosen(items.begin(), items.end());
   std::map<WallMs, std::set<std::pair<WallMs, std::string>>> by_time;
   for (const InodeId id : chosen) {
-    const TrashItem item = *trash.find(id);
-    if (item.removed != kLingering) by_time[item.until].insert(database_of(item));
+    const std::optional<TrashItem> item = trash.find(id);
+    if (item && item->removed != kLingering) by_time[item->until].insert(database_of(*item));
   }
   std::size_t examined = 0;
   for (const auto& [until, databases] : by_time) {
@@ -113,14 +113,16 @@ void add_companions(const Trash& trash, std::vector<InodeId>& items) {
   }
 }
 
-std::vector<InodeId> least_valuable_items(const MasterState& state, std::size_t count) {
-  std::vector<InodeId> turnover, others;
-  (void)walk_after(state.names().trash(), {}, [&](const TrashItem& item) {
-    if (item.removed != kLingering) (turnover_around(state, item) > 0 ? turnover : others).push_back(item.inode);
-    return turnover.size() < count && others.size() < kExaminedMax;
-  });
-  others.resize(std::min(others.size(), count));
-  return turnover.empty() ? others : turnover;
+std::vector<InodeId> least_valuable_items(const MasterState& state, const RoomPlan& turnover, std::size_t count) {
+  const Trash& trash = state.names().trash();
+  std::vector<InodeId> items;
+  const auto add = [&](InodeId item) {
+    if (items.size() < count && !trash.lingering().contains(item)) items.push_back(item);
+    return items.size() < count;
+  };
+  std::ranges::for_each(turnover.items, add);
+  if (items.empty()) (void)walk_after(trash, {}, [&](const TrashItem& item) { return add(item.inode); });
+  return items;
 }
 
 }  // namespace gfs::master

@@ -33,6 +33,6 @@ RoomPlan plan_room_from_turnover(const MasterState& state, std::uint64_t due,
 void add_companions(const Trash& trash, std::vector<InodeId>& items);
 
 // For the limits on the number of items and on memory. Returns up to `count` items, none of which lingers.
-std::vector<InodeId> least_valuable_items(const MasterState& state, std::size_t count);
+std::vector<InodeId> least_valuable_items(const MasterState& state, const RoomPlan& turnover, std::size_t count);
 
 }  // namespace gfs::master

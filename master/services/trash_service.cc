@@ -131,18 +131,23 @@ Task<> TrashService::make_room() {
   const std::optional<TrashItem> after = std::exchange(searched_, std::nullopt);
   if (due == 0) co_return;
   RoomPlan plan = co_await find_turnover(due, frees_room);
-  const bool is_turnover = !plan.items.empty();
-  // `due` includes a margin, which is not worth other items while turnover provides much of it.
-  if (!is_turnover && from_turnover >= due / 4 && from_turnover > 0) co_return;
-  if (!is_turnover) plan = plan_room(state_, due, frees_room, after);
+  due -= std::min(due, plan.bytes);
+  from_turnover += plan.bytes;
+  const auto purge_planned = [&](bool is_turnover) {
+    log::write_limited(log::Level::warn, "trash_gives_way", {{"items", plan.items.size()}, {"bytes", plan.bytes}});
+    given_.push_back({now, plan.bytes, is_turnover});
+    return purge_early(plan.items, std::max(had_space_at_, journal_.now() - to_ms(10min)));
+  };
+  if (!plan.items.empty()) co_await purge_planned(true);
+  // `due` includes a margin, which is not worth other items while turnover provides much of it, or has more to give.
+  if (from_turnover > due / 4 || plan.items.size() >= kPurgedAtOnce) co_return;
+  plan = plan_room(state_, due, frees_room, after);
   if (plan.items.empty()) {
     searched_ = std::move(plan.last);
     if (!searched_ && given_.empty() && space_(0).due_from_trash > 0) co_await release_held_packs();
     co_return;
   }
-  log::write_limited(log::Level::warn, "trash_gives_way", {{"items", plan.items.size()}, {"bytes", plan.bytes}});
-  given_.push_back({now, plan.bytes, is_turnover});
-  co_await purge_early(std::move(plan.items), std::max(had_space_at_, journal_.now() - to_ms(10min)));
+  co_await purge_planned(false);
 }
 
 Task<RoomPlan> TrashService::find_turnover(std::uint64_t due, std::function<bool(const Chunk&)> frees_room) {
@@ -180,8 +185,9 @@ Task<> TrashService::free_memory() {
   const Trash& trash = state_.names().trash();
   if (const std::optional<TrashItem> next = trash.first(); !next || next->until == Trash::kNow) co_return;
   ExpireOp expire;
+  const RoomPlan turnover = co_await find_turnover(UINT64_MAX, {});
   std::uint64_t names = 0;
-  for (const InodeId item : least_valuable_items(state_, kPurgedAtOnce)) {
+  for (const InodeId item : least_valuable_items(state_, turnover, kPurgedAtOnce)) {
     if (names < kPurgedAtOnce) expire.items.push_back(item);
     names += state_.names().whole(item).names();
   }
@@ -210,7 +216,7 @@ Task<> TrashService::delete_due() {
           return expire.items.size() < many;
         });
       } else {
-        expire.items = least_valuable_items(state_, many);
+        expire.items = least_valuable_items(state_, co_await find_turnover(UINT64_MAX, {}), many);
       }
       co_await purge_early(std::move(expire.items), journal_.now());
     }

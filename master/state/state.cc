@@ -56,6 +56,12 @@ bool has_impossible_value(const T& op) {
   if constexpr (std::same_as<T, AddServerOp>) return op.level > kLevel;
   if constexpr (std::same_as<T, NoteServerOp>) return op.presence < Presence::heard || op.presence > Presence::left;
   if constexpr (std::same_as<T, SetPolicyOp>) return op.ack != bus::AckMode::all && op.ack != bus::AckMode::primary;
+  if constexpr (std::same_as<T, SetMastersOp>) {
+    const auto comes_twice = [&op](const auto& one) {
+      return std::ranges::count(op.masters, one.id, &bus::MasterInfo::id) > 1;
+    };
+    return std::ranges::any_of(op.masters, comes_twice);
+  }
   if constexpr (std::same_as<T, ReplaceChunkOp>) return op.handle.value == 0;
   if constexpr (std::same_as<T, MovePackedOp>) return has_impossible_value(op.first);
   if constexpr (std::same_as<T, RepackOp>) return has_impossible_value(op.copy);

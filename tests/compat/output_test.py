@@ -27,7 +27,8 @@ ln -s file /made/link | chmod 644 /made/file | chown 1:2 /made/file | touch /mad
 truncate /made/file 3 | setrep 2 /made/file | setpolicy /made --ack primary | rm /made/moved
 mkdir /made/empty | rmdir /made/empty
 trash ls | trash restore /made/moved | trash purge --all
-snapshot create /made one | snapshot ls | snapshot diff monday /tree | snapshot restore one /again | snapshot rm one
+snapshot create /made one --lock | snapshot unlock one
+snapshot ls | snapshot diff monday /tree | snapshot restore one /again | snapshot rm one
 snapshot schedule /made --every 1d --keep 1 | snapshot schedule | snapshot schedule /made --off
 cursor set me beginning | cursor ls | cursor rm me | events tail -n 100000 | watch / --from beginning -n 50
 mirror /made COPY --to local --name usb --once --due 1h | mirror ls | mirror allow usb | mounts

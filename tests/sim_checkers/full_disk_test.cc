@@ -56,6 +56,19 @@ TEST_F(FullDisk, AFloodLosesItsOwnTrashFirstAndOtherPurgesAreReported) {
   EXPECT_TRUE(is_reported());
 }
 
+TEST_F(FullDisk, ATrickleOfTurnoverDoesNotShieldOtherTrash) {
+  plan.disk_capacity = 24 << 20;
+  plan.deadline = 5s;
+  start(3);
+  const std::string text(256 << 10, 'x');
+  for (const char* directory : {"/old", "/sensor"}) ASSERT_TRUE(world.run(filesystem->make_directory(directory)));
+  for (int i = 0; i < 100; ++i, world.run_for(700ms)) {
+    if (i == 50) ASSERT_TRUE(world.run(filesystem->remove("/old", true)));
+    ASSERT_TRUE(put((i < 50 ? "/old/" : "/") + std::to_string(i), text)) << i;
+    ASSERT_TRUE(put("/sensor/value", "1") && world.run(remove(*filesystem, "/sensor/value", false))) << i;
+  }
+}
+
 TEST_F(FullDisk, OneOfThreeStopsNoWriter) {
   start(3);
   constexpr int kFiles = 9;

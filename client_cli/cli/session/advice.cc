@@ -36,6 +36,8 @@ constexpr Subject kSubjects[] = {
     {Code::refused, "the key /", "check --key and GFS_KEY"},
     {Code::malformed, "key file", "check --key and GFS_KEY"},
     {Code::malformed, "token", kGetToken},
+    {Code::not_allowed, "master.lock_snapshots",
+     "only an admin can lock or unlock snapshots; use an admin key (--key FILE)"},
     {Code::not_allowed, "this token", "ask an admin for a new token (`key invite`)"},
     {{}, "this invitation", "ask an admin for a new token with the right role (`key invite --role ROLE`)"},
     {Code::already_exists, "there is a key at", "replace it with `join -f`, or choose another file with --key"},
@@ -50,6 +52,7 @@ constexpr Subject kSubjects[] = {
     {Code::not_found, "no master", "`master ls` lists the masters"},
     {Code::not_found, "no machine", "`machine ls` lists the machines"},
     {Code::not_found, "no key", "`key ls` lists the keys"},
+    {Code::not_found, "no schedule", "`snapshot schedule` lists the schedules"},
     {Code::not_found, "no snapshot", "`snapshot ls` lists the snapshots"},
     {Code::already_exists, "tracks the events of",
      "choose another --name, or release the cursor from its path with `cursor set`"},
@@ -135,6 +138,7 @@ std::string not_found_advice(const Error& error, std::string_view verb) {
 std::string exists_advice(std::string_view verb) {
   if (is_one_of(verb, {"put", "get", "cp", "mv", "ln"})) return fmt::format("use `{} -f` to replace it", verb);
   if (verb == "mkdir") return "use `mkdir -p` if the directory may exist, or choose another name";
+  if (verb == "snapshot restore") return "add -f to roll it back in place, or choose another name";
   if (verb == "snapshot create") return "choose another name; `snapshot ls` lists the snapshots";
   if (is_one_of(family_of(verb), {"key", "machine"})) return "`key ls` lists the keys and their names";
   if (is_about_cluster(verb)) return see_help(verb);

@@ -43,6 +43,7 @@ Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std:
 }
 
 Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description) const {
+  wanted.erase(kOrderKey);  // the --fetch of 0.5.0 copies it into the source
   const transfer::Xattrs present = co_await target.xattrs(name);
   if (!present.contains(kDescription) || present.at(kDescription) != wanted[kDescription]) wanted.erase(kDescription);
   if (!description.empty()) wanted[kDescription] = std::move(description);

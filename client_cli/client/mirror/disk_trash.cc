@@ -145,8 +145,10 @@ void DiskTrash::expire(Clocks now) {
   oldest_.clear();
   const WallMs time = advance_clock(now);
   for (const auto& [second, path] : list()) {
-    // The kernel has stamped the previous versions. A directory also has versions of the hour after its time.
-    const WallMs present = (path.starts_with(join(directory_, kPreviousName)) ? now.wall : time) / 1000;
+    // The kernel has stamped the previous versions, and an older mirror uses the wall clock too.
+    // A directory also has versions of the hour after its time.
+    const WallMs present =
+        (path.starts_with(join(directory_, kPreviousName)) || second <= now.wall / 1000 ? now.wall : time) / 1000;
     if (second < present && clock_->is_due((present - second - kSecondsPerHour) * 1000))
       (void)transfer::DiskTree().discard(path);
   }

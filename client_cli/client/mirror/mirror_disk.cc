@@ -24,8 +24,7 @@ using transfer::local_error;
 constexpr std::uint64_t kMarkerReserve = 256 << 10;  // bytes that no copy may use
 constexpr std::uint64_t kFreeShare = 20;             // the trash leaves one part in so many of the disk free
 constexpr Duration kExpireEvery = 1min;
-// Entry::written_ms of a file under a size limit, for --fetch.
-const std::string kOrderKey = "gfs.written", kStoredOrderKey = "user.mirror." + kOrderKey;
+const std::string kStoredOrderKey = "user.mirror." + kOrderKey;
 
 std::set<std::string> mount_points_in(const char* table) {
   std::set<std::string> points;

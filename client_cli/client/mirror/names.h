@@ -25,6 +25,8 @@ inline const std::string kOpenName = ".gfs-mirror.open";    // copies of open fi
 inline const std::string kNextName = ".gfs-mirror.next";    // the files of a database that is being switched
 // The records of a bucket's multipart uploads refer to unfinished files, which only their own cluster has.
 inline const std::string kUploadsName = ".gfs-uploads";
+// The extended attribute in which a disk has Entry::written_ms of a file under a size limit.
+inline const std::string kOrderKey = "gfs.written";
 // The top of an ext4 file system has this directory. It is copied like any other, but never removed.
 inline const std::string kLostAndFound = "lost+found";
 

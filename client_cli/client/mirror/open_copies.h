@@ -9,7 +9,7 @@ namespace gfs::mirror {
 
 class OpenCopies {
  public:
-  OpenCopies(Context& context) : context_(context) {}
+  explicit OpenCopies(Context& context) : context_(context) {}
 
   static std::string place_of(const std::string& name) { return kOpenName + "/" + name; }
 

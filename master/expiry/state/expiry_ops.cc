@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "bus/messages/client/policy.h"
 #include "master/expiry/state/expirable.h"
+#include "master/namespace/path.h"
 #include "master/namespace/removal.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"

@@ -58,6 +58,7 @@ const Command kHealthMute{
         "change that happened in the meantime. The mute applies to all masters and\n"
         "survives restarts. If you mute a machine, the failure of another one is still\n"
         "reported.\n"
+        "Muting a reported loss, such as GFS_MASS_DELETION, also confirms and clears it.\n"
         "Example: health mute GFS_SERVERS_LOST 4h",
     .options = with_request_options({{0, "machine", "NAME", "with a CODE: only on this machine"}}),
     .arguments_min = 2,

@@ -24,8 +24,8 @@ Result<int> restore_in_place(Session& session, const Arguments& arguments, std::
                           {"kept", done->kept},
                           {"failed", done->failed}});
   } else {
-    session.out().note(
-        fmt::format("{} restored, {} removed, {} newer entries kept", done->restored, done->removed, done->kept));
+    session.out().note(fmt::format("files or whole trees: {} restored, {} removed, {} newer ones kept", done->restored,
+                                   done->removed, done->kept));
   }
   return done->failed > 0 ? kPartly : kOk;
 }
@@ -55,9 +55,9 @@ const Command kSnapshotRestore{
     .usage = "[-f [--delete]] NAME[/PATH] TARGET",
     .summary = "create a writable copy of a snapshot",
     .help =
-        "You can also restore a single file or directory from the snapshot. TARGET must\n"
-        "not exist, so nothing is overwritten. The snapshot is kept. Piped output is the\n"
-        "same as for `snapshot create`.\n"
+        "You can also restore a single file or directory from the snapshot. Without -f,\n"
+        "TARGET must not exist, and piped output is the same as for `snapshot create`.\n"
+        "The snapshot is kept. Files that would expire immediately are not restored.\n"
         "With -f, an existing TARGET is rolled back in place, so its policies, consumer\n"
         "groups and mirrors continue. Replaced files go to the trash.\n"
         "Example: snapshot restore monday /logs-of-monday",

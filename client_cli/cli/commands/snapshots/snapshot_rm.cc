@@ -35,7 +35,7 @@ const Command kSnapshotRm{
     .summary = "permanently delete snapshots",
     .help =
         "Snapshots are not moved to the trash. Chunks that only this snapshot uses are\n"
-        "deleted, and shared chunks are kept.\n"
+        "deleted, and shared chunks are kept. An admin must unlock a locked one first.\n"
         "Example: snapshot rm monday",
     .options = with_request_options(),
     .arguments_min = 1,

@@ -55,7 +55,7 @@ const Command kTrashLs{
     .summary = "list the contents of the trash",
     .help =
         "Lists the removed files and directories that can be restored, in the order in\n"
-        "which they will be purged. With PATH, lists only items that were at or below\n"
+        "which they expire. With PATH, lists only items that were at or below\n"
         "that path.\n"
         "Piped output is tab-separated: item, time of removal, time of expiry (both in\n"
         "milliseconds), files, bytes and path.\n"

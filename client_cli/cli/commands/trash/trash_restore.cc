@@ -44,6 +44,7 @@ const Command kTrashRestore{
         "or replaced since TIME, as they were at that time. TIME is an age such as 2h, or\n"
         "a UTC time such as 2026-11-24T03:00. Both skip paths that exist, unless -f is\n"
         "given, which moves the current entries to the trash.\n"
+        "Files that would expire immediately under `--expire SIZE` stay in the trash.\n"
         "Example: trash restore /logs/today /logs/yesterday\n"
         "Example: trash restore -f --since 2h /photos",
     .options = with_request_options({{'p', "parents", "", "create missing parents"},
