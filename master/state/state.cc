@@ -106,8 +106,9 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   StateUpdate update(*this, tables_, dropped_, attached_);
   Decision decision = std::visit(
       [&](const auto& one) {
-        return has_impossible_value(one) ? refusal(Code::conflict, "the op has an impossible value")
-                                         : apply_op(update, one);
+        return tables_.level >= kLevelOfDeletionRules && has_impossible_value(one)
+                   ? refusal(Code::conflict, "the op has an impossible value")
+                   : apply_op(update, one);
       },
       op.body);
   decision.index = index;

@@ -92,6 +92,7 @@ Task<> stall_leader_in_burst(Operator& op) {
     if (!created) co_return site.found("availability", "a change in a burst failed: " + created.error().text());
   }
   (void)co_await client->run(client->filesystem.remove_now(directory, true));
+  co_await client->run(client->filesystem.mute("GFS_MASS_DELETION", 1s));  // the operator has meant it
   co_await op.pause(2s, 20);
 }
 
