@@ -63,7 +63,7 @@ struct ListSnapshots {
   GFS_FIELDS(after, limit);
 };
 
-// Deletes a named snapshot for good, with the chunks that no other file has. not_found; refused: it is locked.
+// Permanently deletes a named snapshot, with the chunks that no other file has. not_found; refused: it is locked.
 struct RemoveSnapshot {
   static constexpr std::string_view kind = "master.remove_snapshot";
   static constexpr Roles senders = kWriters;
