@@ -16,6 +16,7 @@
 #include "chunkserver/disks/disk_set.h"
 #include "chunkserver/disks/identity.h"
 #include "chunkserver/heartbeat/heartbeat_loop.h"
+#include "chunkserver/heartbeat/journal_marks.h"
 #include "chunkserver/heartbeat/link_test_service.h"
 #include "chunkserver/heartbeat/master_memory.h"
 #include "chunkserver/heartbeat/new_server.h"
@@ -74,6 +75,7 @@ struct ChunkServer::Parts {
     ReadService reads;
     InspectService inspections;
     ForkService forks;
+    JournalMarks journal_marks;
     LinkTestService link_tests;
     ProbeService probes;
     LocalSocketService local_sockets;
@@ -186,6 +188,7 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       reads(parts.endpoint, parts.store, replica.marks(), growth, gate, session, heartbeats, pace, identity.server),
       inspections(parts.store, gate, identity.server),
       forks(parts.store),
+      journal_marks(parts.executor, parts.disk),
       link_tests(parts.endpoint),
       probes(parts.endpoint, identity.server, parts.settings.chunk_size),
       local_sockets(parts.bus, parts.bound.control, parts.settings.advertise.control),
@@ -346,6 +349,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   };
   to.quarantine.serve(endpoint);
   to.node.serve();
+  endpoint.serve<&JournalMarks::mark>(to.journal_marks);
   endpoint.serve<&Scrubber::status>(to.scrubber);
   endpoint.serve<&Scrubber::control>(to.scrubber);
   endpoint.serve<&ReservationService::reserve>(to.reservations);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 #include "base/config.h"
 #include "base/home.h"
@@ -17,6 +18,12 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kFollowMax = 16;  // addresses; a group has fewer masters
+
+// It does not follow links, because the disk may hang.
+std::string absolute_directory(const std::string& path) {
+  std::error_code unknown;
+  return (std::filesystem::absolute(path, unknown) / "").lexically_normal().parent_path();
+}
 
 // 0: the next epoch.
 Result<std::uint64_t> epoch_from(const std::string& text) {
@@ -40,6 +47,7 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   config->get("http", file.http);
   config->get("follow", file.follow);
   config->get("join", file.join);
+  config->get("backup_to", file.backup_to);
   config->get("replicas", settings.replicas);
   config->get("minimum_for_writing", settings.minimum_for_writing);
   config->get_duration("heartbeat", settings.heartbeat);
@@ -90,6 +98,7 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
   if (options.advertise.empty()) options.advertise = file.advertise;
   if (options.follow.empty()) options.follow = file.follow;
   if (options.join.empty()) options.join = file.join;
+  if (options.backup_to.empty()) options.backup_to = file.backup_to;
   options.insecure = options.insecure || file.insecure;
   if (options.http.empty()) options.http = file.http;
   return {};
@@ -98,7 +107,8 @@ Result<> read_file(const std::string& path, Options& options, Settings& settings
 Result<> complete(Options& options) {
   for (std::string* address : {&options.listen, &options.advertise})
     *address = bus::complete_address(*address, bus::kMasterPort);
-  for (std::string* path : {&options.data, &options.restore, &options.key, &options.monitor.trace.to}) {
+  for (std::string* path :
+       {&options.data, &options.restore, &options.backup_to, &options.key, &options.monitor.trace.to}) {
     if (Result<> expanded = expand_home(*path); !expanded) return expanded;
   }
   return bus::check_http_setting(options.http);
@@ -156,6 +166,12 @@ Result<> apply(const Options& options, Settings& settings) {
   if (!addresses) return addresses;
   settings.gossip = *bus::gossip_at(options.listen);
   if (!options.advertise.empty()) settings.gossip_advertise = *bus::gossip_at(options.advertise);
+  if (!options.backup_to.empty()) {
+    settings.backup.path = absolute_directory(options.backup_to);
+    if ((settings.backup.path + "/").starts_with(absolute_directory(options.data) + "/"))
+      return fail(Code::invalid_argument, "--backup-to: {} is in the data directory, and would be lost with it",
+                  options.backup_to);
+  }
   settings.format = options.format;
   settings.recover_alone = options.recover_alone;
   if (!options.join.empty() && !bus::Token::looks_like_one(options.join)) {

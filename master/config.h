@@ -19,6 +19,7 @@ struct Options {
   bool recover_alone = false;
   bool format = false;
   std::string restore;  // the file of a backup
+  std::string backup_to;
   bool master_is_off = false;
   bool adopt_new_epoch = false;
   std::string epoch;  // to adopt; empty: the next epoch

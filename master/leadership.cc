@@ -173,6 +173,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     const std::vector<bus::Event> events = replica_.events.follow();
     events_.note(events);
     expiry_.note(events);
+    journal_marker_.note(events);
     groups_.note_applied();
     if (settings_.history) replica_.history.events().note(events, state_);
   });

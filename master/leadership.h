@@ -12,6 +12,7 @@
 #include "gossip/gossip_service.h"
 #include "master/alerts/alert_service.h"
 #include "master/backup/backup_service.h"
+#include "master/backup/journal_marker.h"
 #include "master/backup/orphan_service.h"
 #include "master/backup/replica_search.h"
 #include "master/consensus/masters_service.h"
@@ -145,6 +146,7 @@ class Leadership {
   KeyService keys_;
   BackupService backups_;
   ReplicaSearch replica_search_;
+  JournalMarker journal_marker_{state_, servers_, endpoint_, settings_.backup.disk != nullptr};
   OrphanService orphans_;
   MastersService masters_;
   HealthService health_;

@@ -31,6 +31,7 @@
 #include "bus/zmq/zmq_context.h"
 #include "gossip/gossip_service.h"
 #include "master/alerts/alert_sender.h"
+#include "master/backup/continuous/local_backup_disk.h"
 #include "master/backup/restore.h"
 #include "master/config.h"
 #include "master/recovery/identity.h"
@@ -109,6 +110,7 @@ int run_shadow(const Options& options, ShadowSettings settings) {
   bus::Monitor monitor(loop, "shadow", options.advertise.empty() ? options.listen : options.advertise, options.monitor);
   settings.report = monitor.reporter();
   std::unique_ptr<PosixDisk> disk;
+  if (!options.backup_to.empty()) log::warn("no_backup", {{"why", "a shadow uses backup_to only after its promotion"}});
   if (!options.data.empty()) {
     Result<std::unique_ptr<PosixDisk>> opened = PosixDisk::open(options.data, loop);
     if (opened) {
@@ -354,6 +356,9 @@ int run(const Options& options, Settings settings) {
   settings.measure_heap = [meter = std::make_shared<HeapMeter>()] { return meter->measure(); };
   const bus::HttpService* page = nullptr;
   settings.page_url = [&page](const std::string& host) { return page == nullptr ? std::string() : page->url(host); };
+  LocalBackupDisk backup_disk;
+  if (const Result<> opened = backup_disk.open(loop, settings.backup); !opened)
+    return complain("cannot open " + options.backup_to, opened.error());
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);
   Result<> started = loop.run(master.start());
   if (!started) remove_restored_keys(options);
@@ -398,10 +403,15 @@ int parse_and_run(int argc, char** argv) {
                  "control address: tcp://HOST:PORT (events use PORT+2, gossip PORT+3) or ipc://PATH")
       ->type_name("ADDR");
   app.add_flag("--format", options.format, "create a new cluster in an empty or missing directory, then serve it");
-  app.add_option("--restore", options.restore,
-                 "replace a lost master: restore this backup (from `gfs-cli backup`) into an empty or missing "
-                 "directory, then serve it")
+  app.add_option(
+         "--restore", options.restore,
+         "replace a lost master: restore this backup (from `gfs-cli backup` or --backup-to) into an empty or missing "
+         "directory, then serve it")
       ->type_name("FILE");
+  app.add_option("--backup-to", options.backup_to,
+                 "keep a continuous backup in this directory, which should be on another disk. It contains the "
+                 "master's secret key")
+      ->type_name("DIR");
   app.add_flag("--master-is-off", options.master_is_off,
                "with --restore: confirm that the lost master's machine is off or dead. Required unless a majority of "
                "the chunkservers confirm that they have no master");
@@ -479,6 +489,9 @@ int parse_and_run(int argc, char** argv) {
   if (ready) ready = check_follow(options);
   if (ready && !options.restore.empty()) {
     Result<std::shared_ptr<const Backup>> backup = open_backup(options.restore);
+    for (const std::string& name : backups_set_aside(options.restore))
+      log::warn("backup_not_used",
+                {{"file", name}, {"why", "it was set aside; compare it with `gfs-cli backup --check`"}});
     if (backup) {
       Backup given = **backup;
       given.master_is_off = options.master_is_off;

@@ -94,6 +94,12 @@ struct Settings {
   std::function<Task<std::string>(std::string part)> report;     // of the process (bus::Monitor); empty: it has none
   std::function<HeapUse()> measure_heap;                         // empty: memory sets no limit
   std::shared_ptr<DiskLock> lock;  // the directory's, if the caller has taken it; the master keeps it to its end
+
+  struct BackupTo {
+    Disk* disk = nullptr;  // of the continuous backup; null: there is none
+    std::string path = {};
+    std::function<Future<void>()> create = {};  // creates the disk's root before its first use
+  } backup;
 };
 
 class Master {

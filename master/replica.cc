@@ -100,8 +100,9 @@ Task<> Replica::restore() {
   identity = co_await master::restore(environment.disk, checkpoints, log, backup, epoch);
   log::info("restored", {{"cluster", identity.cluster},
                          {"epoch", epoch},
-                         {"index", backup.about.index},
-                         {"made_ms", backup.about.time_ms}});
+                         {"index", state.index()},
+                         {"made_ms", state.index() > backup.about.index ? state.shown_time() : backup.about.time_ms}});
+  for (const std::string& key : describe_valid_keys(state)) log::warn("key_valid_after_restore", {{"key", key}});
 }
 
 Task<> Replica::join(Newcomer newcomer) {
@@ -329,6 +330,7 @@ void Replica::start(bus::Address address, const bus::Address& bound) {
   tasks.spawn(scrubber.emplace(*this).run());
   if (settings.history) tasks.spawn(copy_history(*this));
   group->start();
+  if (settings.backup.disk != nullptr) tasks.spawn(continuous_backup.emplace(*this).run());
 }
 
 Task<> Replica::tidy() {
@@ -375,6 +377,7 @@ Task<> Replica::leave_alone(std::uint64_t checkpoint) {
 
 Task<> Replica::stop() {
   if (group) co_await group->stop();
+  if (continuous_backup) co_await continuous_backup->flush();
   tasks.cancel();
   endpoint.stop();
   co_await checkpointer.stop();

@@ -9,6 +9,7 @@
 
 #include "bus/endpoint.h"
 #include "bus/monitoring/node_service.h"
+#include "master/backup/continuous/continuous_backup.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/consensus/follower_service.h"
 #include "master/consensus/group_survey.h"
@@ -96,6 +97,7 @@ struct Replica {
   std::unique_ptr<LogService> log_service;
   EventShipping past_events{events};
   std::optional<DirectoryScrubber> scrubber;
+  std::optional<ContinuousBackup> continuous_backup;
   TaskGroup tasks;
 
  private:

@@ -30,18 +30,18 @@ std::unexpected<Error> failure(const boost::system::error_code& error, std::stri
 }
 
 // O_NONBLOCK: opening a named pipe must not block a worker. It has no effect on files and directories.
-Result<std::shared_ptr<const Descriptor>> open_descriptor(const std::string& path, int flags) {
+Result<std::shared_ptr<const Descriptor>> open_descriptor(const std::string& path, int flags, mode_t mode = 0640) {
   int number = -1;
   do {
-    number = ::open(path.c_str(), flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0640);
+    number = ::open(path.c_str(), flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, mode);
   } while (number < 0 && errno == EINTR);
   if (number < 0 && errno == ELOOP) return fail(Code::io_error, "cannot open {}: it is a symbolic link", path);
   if (number < 0) return errno_failure(errno, "open", path);
   return std::make_shared<const Descriptor>(number, path);
 }
 
-Result<std::shared_ptr<const Descriptor>> open_plain_file(const std::string& path, int flags) {
-  Result<std::shared_ptr<const Descriptor>> opened = open_descriptor(path, flags);
+Result<std::shared_ptr<const Descriptor>> open_plain_file(const std::string& path, int flags, mode_t mode = 0640) {
+  Result<std::shared_ptr<const Descriptor>> opened = open_descriptor(path, flags, mode);
   if (!opened) return opened;
   struct stat status{};
   if (::fstat((*opened)->number(), &status) != 0) return errno_failure(errno, "look at", path);
@@ -157,6 +157,7 @@ bool copies_on_write(const std::string& path) {
 struct PosixDisk::Parts {
   std::shared_ptr<DiskWorkers> workers;
   std::shared_ptr<BufferPool> buffers;
+  bool is_private = false;
 };
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open(std::string root, Executor& executor) {
@@ -173,7 +174,7 @@ Result<std::unique_ptr<PosixDisk>> PosixDisk::open(std::string root, Executor& e
   Result<std::shared_ptr<DiskWorkers>> workers =
       DiskWorkers::start(executor, fmt::format("the disk at {}", root), options.workers, options.queue_max);
   if (!workers) return fail(std::move(workers));
-  auto parts = std::make_unique<Parts>(Parts{std::move(*workers), BufferPool::create()});
+  auto parts = std::make_unique<Parts>(Parts{std::move(*workers), BufferPool::create(), options.is_private});
   return std::unique_ptr<PosixDisk>(new PosixDisk(resolved->native(), std::move(boot_id), std::move(parts)));
 }
 
@@ -192,7 +193,7 @@ std::string PosixDisk::full(const std::string& path) const {
 Future<std::shared_ptr<File>> PosixDisk::open(std::string path, Mode mode) {
   auto work = [path = full(path), mode, parts = *parts_]() -> Result<std::shared_ptr<File>> {
     int flags = mode == Mode::read ? O_RDONLY : mode == Mode::write ? O_RDWR | O_CREAT : O_RDWR | O_CREAT | O_EXCL;
-    Result<std::shared_ptr<const Descriptor>> opened = open_plain_file(path, flags);
+    Result<std::shared_ptr<const Descriptor>> opened = open_plain_file(path, flags, parts.is_private ? 0600 : 0640);
     if (!opened) return fail(std::move(opened));
     return std::make_shared<PosixFile>(std::move(*opened), mode != Mode::read, parts.workers, parts.buffers);
   };

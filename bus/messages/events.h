@@ -250,10 +250,13 @@ struct ListCursors {
     GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms, path);
   };
   struct Reply {
-    std::vector<Cursor> cursors;  // by name
-    EventPosition oldest, last;   // as in ReadEvents
-    std::uint64_t bytes = 0;      // of events that are kept
-    GFS_FIELDS(cursors, oldest, last, bytes);
+    std::vector<Cursor> cursors;     // by name
+    EventPosition oldest, last;      // as in ReadEvents
+    std::uint64_t bytes = 0;         // of events that are kept
+    EventPosition restored_to = {};  // the last entry that the latest restore has kept; epoch 0: none is recorded
+    std::int64_t restored_ms = 0;    // files that were written after it have at least this FileInfo::written_ms
+    std::size_t unused_fields() const { return restored_ms == 0 ? 2 : 0; }
+    GFS_FIELDS(cursors, oldest, last, bytes, restored_to, restored_ms);
   };
   std::uint32_t reserved = 0;
   GFS_FIELDS(reserved);

@@ -110,6 +110,7 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_MASS_DELETION",
                "most files of a directory were removed or have expired; restore them with `trash restore`, or confirm "
                "it with `health mute GFS_MASS_DELETION 1s`"},
+    HealthCode{"GFS_BACKUP_FAILING", "a master's continuous backup is not current; check the disk of its `backup_to`"},
     HealthCode{"GFS_SNAPSHOTS_FAILING", "a scheduled snapshot has failed; `snapshot schedule` shows the reason"},
     HealthCode{"GFS_COLLECTION_REFUSED",
                "some servers have reached their limit for quarantining deleted chunks; check `gc status`, and run `gc "

@@ -140,6 +140,12 @@ void AppendRecords::drop(Clients::iterator client, const Evicted& evicted) {
   clients_.erase(client);
 }
 
+std::int64_t AppendRecords::latest_ms() const {
+  std::int64_t latest = expired_ms_;
+  for (const auto& [client, batches] : clients_) latest = std::max(latest, batches.back().time_ms);
+  return latest;
+}
+
 std::uint32_t AppendRecords::digest() const { return empty() ? 0 : crc32c(encode_batches()); }
 
 std::string AppendRecords::encode() const {

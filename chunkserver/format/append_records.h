@@ -84,6 +84,8 @@ class AppendRecords {
   bool empty() const { return clients_.empty() && expired_ms_ == 0; }
   std::size_t size() const { return size_; }
   std::int64_t expired_ms() const { return expired_ms_; }
+  // The time of the newest record, kept or expired.
+  std::int64_t latest_ms() const;
   const std::optional<ChunkOrigin>& origin() const { return origin_; }
   void set_origin(std::optional<ChunkOrigin> origin) { origin_ = origin; }
   // bus::TruncateChunk::ctime_ns of the last truncation. 0: none was recorded.

@@ -221,6 +221,7 @@ Task<> HeartbeatLoop::register_here() {
   page_ = std::clamp<std::size_t>(reply.report_page, 1, 16384);
   session_.answered(sent, lease_, endpoint_.executor().now());
   heard(reply.now_ms);
+  append_lead_ms_ = reply.append_lead_ms;
 }
 
 Task<> HeartbeatLoop::report_chunks() {
@@ -302,6 +303,7 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   ask.disks = disks_.disks();
   ask.chunks = disks_.count();
   ask.seen = memory_.seen();
+  if (appended_ms_ > append_now()) ask.appended_ms = appended_ms_;
   ask.quarantined = disks_.quarantined().size();
   ask.quarantined_bytes = disks_.quarantined().bytes();
   ask.quarantined_since_ms = disks_.quarantined().oldest();
@@ -359,6 +361,7 @@ Task<bool> HeartbeatLoop::beat() {
   beat_time_.answered(endpoint_.executor().now() - sent);
   call_time_.answered(endpoint_.executor().now() - sent);
   heard(reply->now_ms);
+  append_lead_ms_ = reply->append_lead_ms;
   disks_.set_log_level(reply->level);
   if (!reply->compares) on_comparison({});
   master_host_ = std::move(reply->host);

@@ -61,6 +61,8 @@ class HeartbeatLoop final : public MasterLink {
   std::int64_t master_now() const override;
   // The same by the latest answer alone: after a restart of the master it may be earlier.
   std::int64_t master_says() const;
+  std::int64_t append_now() const override { return master_says() + append_lead_ms_; }
+  void report_future_appends(std::int64_t time_ms) override { appended_ms_ = std::max(appended_ms_, time_ms); }
   std::int64_t epoch_since() const override { return memory_.epoch_since_ms(); }
   Task<bus::FindChunk::Reply> find_chunk(ChunkHandle handle) override;
   Task<Version> report_member(ChunkHandle handle, Version version, ServerId member, bool by_itself,
@@ -160,6 +162,7 @@ class HeartbeatLoop final : public MasterLink {
     std::int64_t ms = 0;
     Instant at{};
   } said_;
+  std::int64_t append_lead_ms_ = 0, appended_ms_ = 0;
   std::int64_t master_ms_ = 0;  // the master's time at its last answer ...
   Instant master_at_{};         // ... and our clock then
 };

@@ -22,6 +22,10 @@ class MasterLink {
 
   // The master's time in ms: that of its last answer, plus the time since then. Never goes back; 0: not known yet.
   virtual std::int64_t master_now() const = 0;
+  // The time by which the master lets clients date their appends.
+  virtual std::int64_t append_now() const = 0;
+  // A chunk remembers appends up to this time, which append_now() has not reached. The next heartbeats report it.
+  virtual void report_future_appends(std::int64_t time_ms) = 0;
   // The master's time at which this server first saw the current epoch of the master's log; 0: not known.
   virtual std::int64_t epoch_since() const = 0;
   // The members of the chunk and the other servers that hold it. unavailable: no master has registered this server.

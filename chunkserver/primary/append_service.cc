@@ -105,9 +105,9 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
   while (true) {
     chunk = co_await order_.primary_of(ask.handle, ask.version);
     // Only now is the master's time known: a server that has not registered yet is not a primary.
-    if (ask.asked_ms > master_.master_now() + kSkewMaxMs) {
+    if (ask.asked_ms > std::max(master_.master_now(), master_.append_now()) + kSkewMaxMs) {
       co_await fail(Code::invalid_argument, "chunk {}: an append dated {} ms, but the master's time is {} ms",
-                    ask.handle, ask.asked_ms, master_.master_now());
+                    ask.handle, ask.asked_ms, master_.append_now());
     }
     co_await order_.check_current(chunk);
     co_await import(chunk);
@@ -117,6 +117,10 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     const std::uint64_t last = client == chunk->appending.end() ? 0 : client->second.last;
     Result<std::optional<AppendRecord>> known =
         co_await disks_.store_of(ask.handle).reads().check_append(ask.handle, question, last).outcome();
+    if (!known && known.error().code == Code::record_expired) {
+      const AppendRecords records = co_await disks_.store_of(ask.handle).reads().records(ask.handle);
+      if (records.expired_ms() > master_.append_now()) master_.report_future_appends(records.latest_ms() + 1);
+    }
     if (chunk->ended || chunk->changes != changes) continue;  // the state may have changed: check again
     if (!known && MUTANT("order_ignored") && known.error().code != Code::invalid_argument)
       known = std::optional<AppendRecord>();
@@ -168,7 +172,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     mutation.count = question.count;
     mutation.index = chunk->configuration.index;
     // Not before `asked_ms`: otherwise the record could expire while a repeat of the request is still allowed.
-    mutation.time_ms = std::max(master_.master_now(), ask.asked_ms);
+    mutation.time_ms = std::max(master_.append_now(), ask.asked_ms);
     mutation.checksums = placed_checksums(chunk->end, batch->bytes, batch->wire);
     mutation.sync_follows = ask.sync;
     const bool with_bytes = !ask.payload.empty();
@@ -229,7 +233,7 @@ Task<> AppendService::import_now(PrimaryOrder::Chunk chunk) {
       mutation.what = MutationKind::import_records;
       mutation.bytes = there->payload;
       mutation.digest = crc32c(there->payload.span());
-      mutation.time_ms = master_.master_now();
+      mutation.time_ms = master_.append_now();
       Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), {}, Delivery::attached);
       std::shared_ptr<OrderedWrite> write = co_await std::move(ordered);
       co_await order_.done(chunk, write);

@@ -30,8 +30,9 @@ std::vector<Job> DirectoryConsumer::accept(const bus::TakeFiles::Reply& reply) {
     next_number_ = one.number + 1;
     std::string identity = settings().group;
     for (const std::uint64_t number : {directory_.value, one.inode.value, one.version}) put(identity, number);
-    Job job = open_job({0, 0, Bytes::of(std::string(one.path))}, {one.number, one.number + 1}, one.tries,
-                       bus::as_file_job(job_id_of(std::move(identity))), one.since_ms);
+    Job job =
+        open_job({0, 0, Bytes::of(std::string(one.path))}, {one.number, one.number + 1}, one.tries,
+                 bus::as_file_job(job_id_of(std::move(identity))), one.tries > 1 || one.repeated ? one.since_ms : 0);
     job.path = one.path;
     if (job.path.empty()) {
       job.done();

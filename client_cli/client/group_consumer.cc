@@ -74,6 +74,8 @@ Task<bus::TakeRecords::Reply> GroupConsumer::take(bus::RecordRange range, std::u
   const bool takes = range.from < range.to;
   if (takes) taking_ = {range, bus::Fate::again, tries == 0 ? 1 : tries - 1};
   const bus::TakeRecords::Reply reply = co_await ask(range, tries, watch);
+  repeats_to_ = reply.repeats_to;
+  repeats_since_ms_ = reply.repeats_since_ms;
   const std::uint64_t before = std::exchange(generation_, reply.generation);
   const bool lost = std::exchange(loss_stamp_, reply.loss_stamp) < reply.loss_stamp;
   if (before != 0 && (before != reply.generation || lost)) {
@@ -101,7 +103,10 @@ Task<std::vector<Job>> GroupConsumer::take_jobs(std::size_t most) {
     const bool last = &record == &taken.records.back();
     range.to = last ? taken.range.to : record.after;
     const ClientId id = job_id(record.offset);
-    opened.push_back(open_job(std::move(record), range, taken.tries, id, taken.since_ms));
+    std::int64_t since_ms = taken.tries > 1 ? taken.since_ms : 0;
+    if (record.offset < repeats_to_)
+      since_ms = since_ms == 0 ? repeats_since_ms_ : std::min(since_ms, repeats_since_ms_);
+    opened.push_back(open_job(std::move(record), range, taken.tries, id, since_ms));
     range.from = range.to;
   }
   co_return opened;

@@ -79,9 +79,11 @@ class GroupConsumer : public JobSource {
   Task<> stand_by();
   Task<> renew();
 
-  std::unique_ptr<RecordFollower> reader_;     // after begin()
-  std::optional<std::uint64_t> read_to_;       // the reader's position, if it is known
-  std::uint64_t generation_ = 0;               // of the group, in the master's latest answer
+  std::unique_ptr<RecordFollower> reader_;  // after begin()
+  std::optional<std::uint64_t> read_to_;    // the reader's position, if it is known
+  std::uint64_t generation_ = 0;            // of the group, in the master's latest answer
+  std::uint64_t repeats_to_ = 0;            // these two are from the same answer
+  std::int64_t repeats_since_ms_ = 0;
   std::vector<bus::RecordRange> held_;         // given by next(), not acknowledged
   std::vector<bus::RecordRange> done_;         // finished ranges that the master does not know of yet
   std::optional<bus::SettledRecords> taking_;  // perhaps this consumer's already, but not given to the caller yet

@@ -26,7 +26,7 @@ JobSource::JobSource(Filesystem& filesystem, std::string path, GroupSettings set
 
 Job JobSource::open_job(Record record, bus::RecordRange range, std::uint32_t tries, ClientId id,
                         std::int64_t since_ms) {
-  if (tries > 1) filesystem_.parts().context.jobs.note(id, since_ms);
+  filesystem_.parts().context.jobs.note(id, since_ms);
   return {std::move(record), range, tries, ledger_.open(range, tries), *this, id};
 }
 

@@ -60,6 +60,7 @@ class JobSource {
   // They use the subclass, so its destructor must cancel them.
   TaskGroup& tasks() { return tasks_; }
 
+  // `since_ms`: a time before the earlier attempts of the job; 0: there were none.
   Job open_job(Record record, bus::RecordRange range, std::uint32_t tries, ClientId id, std::int64_t since_ms);
   // Syncs the client's appends if the report, or the rest of the request, acknowledges work. Nothing: appends were
   // lost, so the work so far must be redelivered; prepare the request again.

@@ -194,6 +194,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Removed files were purged from the trash early"}
+      - alert: GfsBackupFailing
+        expr: max by (code) (gfs_health_check{code="GFS_BACKUP_FAILING"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A master's continuous backup is not current"}
       - alert: GfsExpiryOvertakes
         expr: max by (code) (gfs_health_check{code="GFS_EXPIRY_OVERTAKES"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m

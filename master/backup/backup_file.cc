@@ -19,10 +19,10 @@ constexpr std::size_t kCrcSize = 4;
 
 }  // namespace
 
-std::string BackupEncoder::begin(const BackupAbout& about) {
+std::string BackupEncoder::begin(const BackupAbout& about, std::uint32_t format) {
   const Bytes packed = bus::encode(about);
   std::string text(kMagic);
-  put(text, kBackupFormat);
+  put(text, format);
   put_text(text, packed.view());
   crc_ = crc32c(text);
   return text;
@@ -42,8 +42,9 @@ Result<> BackupDecoder::decode_about() {
   if (left_.size() < kFixed) return {};
   ByteReader in(std::string_view(left_).substr(kMagic.size()));
   const std::uint32_t format = in.u32(), size = in.u32();
-  if (format != kBackupFormat)
-    return fail(Code::wrong_version, "format {}, this program reads {}", format, kBackupFormat);
+  continuous_ = format == kContinuousFormat;
+  if (format != kBackupFormat && !continuous_)
+    return fail(Code::wrong_version, "format {}, this program reads up to {}", format, kContinuousFormat);
   if (size > kAboutMax) return fail(Code::corrupt, "its header is damaged");
   if (left_.size() < kFixed + size) return {};
   Result<BackupAbout> about = bus::decode<BackupAbout>(Bytes::of(left_.substr(kFixed, size)));
@@ -67,12 +68,41 @@ Result<> BackupDecoder::feed(std::string_view bytes) {
   taken_ += checkpoint.size();
   crc_ = crc32c(checkpoint, crc_);
   left_ += bytes.substr(checkpoint.size());
-  if (left_.size() > kCrcSize) return fail(Code::corrupt, "there are bytes after its end");
-  return checkpoint.empty() ? Result<>() : take_(checkpoint);
+  if (!continuous_ && left_.size() > kCrcSize) return fail(Code::corrupt, "there are bytes after its end");
+  Result<> taken = checkpoint.empty() ? Result<>() : take_(checkpoint);
+  return taken && continuous_ ? decode_log() : taken;
+}
+
+Result<> BackupDecoder::decode_log() {
+  const std::string name = segment_name(about_.index + 1);
+  if (log_.end == 0) {
+    if (left_.size() < kCrcSize + kSegmentHeaderSize) return {};
+    if (ByteReader(left_).u32() != crc_) return fail(Code::corrupt, "its checksum does not match");
+    Result<SegmentContent> begun = begin_segment(name, Bytes::of(left_.substr(kCrcSize, kSegmentHeaderSize)), nullptr);
+    if (!begun) return fail(std::move(begun));
+    log_ = std::move(*begun);
+    left_.erase(0, kCrcSize + kSegmentHeaderSize);
+  }
+  const std::uint64_t before = log_.end;
+  Result<> good = continue_segment(name, Bytes::of(std::string(left_)), SegmentPiece::inner, log_, nullptr);
+  left_.erase(0, log_.end - before);
+  if (good && take_entries_ && !log_.records.empty()) good = take_entries_(log_.records);
+  log_.records.clear();
+  constexpr std::size_t kTornMax = 4 * kRecordMax;  // more than one write
+  return good && left_.size() > kTornMax ? check_end_of_log(SegmentPiece::rest) : good;
+}
+
+Result<> BackupDecoder::check_end_of_log(SegmentPiece piece) const {
+  SegmentContent rest = log_;
+  if (continue_segment({}, Bytes::of(std::string(left_)), piece, rest, nullptr)) return {};
+  return fail(Code::corrupt,
+              "its log is damaged at entry {}; to use the entries before that, truncate a copy of the file to {} bytes",
+              log_.next, log_begins_at() + log_.end);
 }
 
 Result<> BackupDecoder::finish() const {
   if (!has_about()) return fail(Code::corrupt, "it is empty, or truncated in its header");
+  if (log_.end != 0) return check_end_of_log(SegmentPiece::rest_of_last);
   if (left_.size() < kCrcSize)
     return fail(Code::corrupt, "it is truncated: it has {} of {} bytes", begins_at_ + taken_ + left_.size(),
                 begins_at_ + about_.size + kCrcSize);

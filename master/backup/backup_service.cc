@@ -82,7 +82,7 @@ Task<> BackupService::write(std::uint64_t number) {
   about.size = co_await checkpoints_.check(written.index);
   about.time_ms = endpoint_->executor().wall_now();
   about.program = "gfs-master " GFS_VERSION;
-  about.key = own_key();
+  about.key = key_for_backup(state_, keys_, directory_, about.cluster);
   if (endorsements_ && !about.key.empty()) about.endorsements = endorsements_();
   const auto kept = backups_.find(number);
   if (kept == backups_.end()) co_return;
@@ -112,14 +112,15 @@ Task<> BackupService::hold_packs(WallMs release_before) {
   if (!held) log::warn("packs_not_held", {{"why", held.error().text()}});
 }
 
-std::string BackupService::own_key() const {
-  if (keys_ == nullptr || !keys_->used() || state_.keys().empty()) return {};
+std::string key_for_backup(const MasterState& state, const bus::Keyring* keys, const KeyDirectory& directory,
+                           ClusterId cluster) {
+  if (keys == nullptr || !keys->used() || state.keys().empty()) return {};
   bus::KeyFile file;
-  file.cluster = endpoint_->cluster();
+  file.cluster = cluster;
   file.role = file.name = bus::name_of(bus::kMaster);
-  file.pair = keys_->own();
-  file.beside = state_.keys().open();
-  for (bus::MasterKey& one : directory_.masters()) {
+  file.pair = keys->own();
+  file.beside = state.keys().open();
+  for (bus::MasterKey& one : directory.masters()) {
     if (one.key == file.pair.key) file.masters.push_back({std::move(one.address), one.key});
   }
   return file.text();

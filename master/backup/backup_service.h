@@ -23,6 +23,10 @@
 
 namespace gfs::master {
 
+// Returns the text of this master's key file, or an empty string in a cluster without keys.
+std::string key_for_backup(const MasterState& state, const bus::Keyring* keys, const KeyDirectory& directory,
+                           ClusterId cluster);
+
 class BackupService {
  public:
   static constexpr std::size_t kMost = 4;
@@ -65,7 +69,6 @@ class BackupService {
   Result<OpenBackup*> find(std::uint64_t number);
   // Logs that a backup needs the current chunks (pack_holds.h). The backup does not depend on the outcome.
   Task<> hold_packs(WallMs release_before);
-  std::string own_key() const;
 
   const MasterState& state_;
   Journal& journal_;

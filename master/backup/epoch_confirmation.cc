@@ -1,5 +1,7 @@
 #include "master/backup/epoch_confirmation.h"
 
+#include "base/log.h"
+
 namespace gfs::master {
 namespace {
 
@@ -34,6 +36,10 @@ Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout,
     if (state->level() < kLevelOfLosses || layout->restores.awaits_search()) continue;
     co_await sizes.update();
     layout->restores.note_sizes_updated();
+    if (state->restored().is_unsettled()) {
+      if (!co_await journal->commit(SettleRestoreOp{state->epoch()}).outcome()) continue;
+      log::info("restore_settled");
+    }
     if (state->epoch_confirmed() || !co_await restore_old_chunks(state, layout, executor).outcome()) continue;
     const ConfirmEpochOp op{state->epoch()};
     (void)co_await journal->commit(op).outcome();

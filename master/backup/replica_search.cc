@@ -47,6 +47,7 @@ Task<> ReplicaSearch::run() {
     const bool enough = restores_.enough_reported(executor.now());
     const bool searched = co_await search_servers();
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
+    if (!co_await journals_.set_aside().outcome()) continue;
     if (!co_await adopt_copies().outcome() || !co_await repeat_truncations().outcome()) continue;
     if (!co_await objects_.drop_outdated(truncated_).outcome()) continue;
     truncated_.clear();
@@ -64,6 +65,7 @@ Task<bool> ReplicaSearch::search_servers() {
     Result<> done = co_await empty_quarantine(id).outcome();
     if (done && restores_.awaits_search() && state_.level() >= kLevelOfOrigins)
       done = co_await read_origins(id).outcome();
+    if (done && state_.restored().is_unsettled()) done = co_await read_marks(id).outcome();
     if (done || done.error().code == Code::unknown_kind) {
       searched_.insert(id);
     } else {
@@ -115,6 +117,12 @@ Task<> ReplicaSearch::read_origins(ServerId server) {
     }
     for (const auto& [handle, ctime_ns] : reply.truncated) truncated_[handle] = std::max(truncated_[handle], ctime_ns);
   }
+}
+
+Task<> ReplicaSearch::read_marks(ServerId server) {
+  bus::Peer peer = co_await reach(server);
+  const bus::MarkJournals::Reply reply = co_await endpoint_.call(std::move(peer), bus::MarkJournals{});
+  for (const bus::MarkJournals::Mark& mark : reply.marks) journals_.note(mark);
 }
 
 Task<> ReplicaSearch::adopt_copies() {

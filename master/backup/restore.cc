@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 namespace gfs::master {
 
@@ -57,25 +58,47 @@ Result<std::shared_ptr<LocalFile>> open_file(const std::string& path) {
 Result<std::shared_ptr<const Backup>> read_backup(const std::string& path) {
   Result<std::shared_ptr<LocalFile>> file = open_file(path);
   if (!file) return fail(std::move(file));
-  CheckpointDecoder checkpoint([](PieceKind, std::string_view) { return Result<>(); });
-  BackupDecoder decoder([&](std::string_view bytes) { return checkpoint.feed(bytes); });
-  for (std::uint64_t at = 0;;) {
-    const Result<Bytes> piece = (*file)->read(at, kPiece);
-    if (!piece) return fail(Error(piece.error()));
-    if (piece->empty()) break;
-    if (Result<> sound = decoder.feed(piece->view()); !sound) return fail(std::move(sound));
-    at += piece->size();
+  return verify_backup([file = *file](std::uint64_t offset) { return file->read(offset, kPiece); });
+}
+
+// Returns the log entries of a backup, piece by piece.
+class BackupEntries {
+ public:
+  explicit BackupEntries(const Backup& backup) : backup_(backup) {}
+
+  // Returns none at the end.
+  Result<std::vector<LogRecord>> next() {
+    while (backup_.read_file && records_.empty()) {
+      const Result<Bytes> piece = backup_.read_file(at_);
+      if (!piece) return fail(Error(piece.error()));
+      if (Result<> good = piece->empty() ? decoder_.finish() : decoder_.feed(piece->view()); !good)
+        return fail(std::move(good));
+      if (piece->empty()) break;
+      at_ += piece->size();
+    }
+    return std::exchange(records_, {});
   }
-  if (Result<> whole = decoder.finish(); !whole) return fail(std::move(whole));
-  if (Result<> whole = checkpoint.finish(); !whole) return fail(std::move(whole));
-  const BackupAbout& about = decoder.about();
-  const CheckpointHeader& header = checkpoint.header();
-  if (header.cluster != about.cluster || header.epoch != about.epoch || header.index != about.index)
-    return fail(Code::corrupt, "its header does not match its content");
-  auto read = [file = *file, begin = decoder.begins_at(), size = about.size](std::uint64_t offset) {
-    return file->read(begin + offset, size - std::min(size, offset));
-  };
-  return std::make_shared<const Backup>(about, std::move(read));
+
+ private:
+  const Backup& backup_;
+  std::uint64_t at_ = 0;
+  std::vector<LogRecord> records_;
+  BackupDecoder decoder_{[](std::string_view) { return Result<>(); },
+                         [this](const std::vector<LogRecord>& records) {
+                           records_ = records;
+                           return Result<>();
+                         }};
+};
+
+Task<> append_entries(LogStore& log, const Backup& backup) {
+  for (BackupEntries entries(backup);;) {
+    const std::vector<LogRecord> records = co_await entries.next();
+    if (records.empty()) co_return;
+    std::vector<std::string> ops;
+    for (const LogRecord& record : records) ops.push_back(record.op.str());
+    log.set_term(std::max(log.term(), records.back().header.term));
+    (void)co_await log.append(std::move(ops));
+  }
 }
 
 Task<> remove_folder(Disk& disk, std::string folder) {
@@ -93,9 +116,73 @@ Task<bool> is_unfinished(Disk& disk) {
 
 }  // namespace
 
+Result<std::shared_ptr<const Backup>> verify_backup(ReadBackupFile read) {
+  CheckpointDecoder checkpoint([](PieceKind, std::string_view) { return Result<>(); });
+  BackupDecoder decoder([&](std::string_view bytes) { return checkpoint.feed(bytes); });
+  for (std::uint64_t at = 0;;) {
+    const Result<Bytes> piece = read(at);
+    if (!piece) return fail(Error(piece.error()));
+    if (piece->empty()) break;
+    if (Result<> sound = decoder.feed(piece->view()); !sound) return fail(std::move(sound));
+    at += piece->size();
+  }
+  if (Result<> whole = decoder.finish(); !whole) return fail(std::move(whole));
+  if (Result<> whole = checkpoint.finish(); !whole) return fail(std::move(whole));
+  const BackupAbout& about = decoder.about();
+  const CheckpointHeader& header = checkpoint.header();
+  if (header.cluster != about.cluster || header.epoch != about.epoch || header.index != about.index)
+    return fail(Code::corrupt, "its header does not match its content");
+  const auto part = [&read](std::uint64_t begin, std::uint64_t size) {
+    return [read, begin, size](std::uint64_t offset) -> Result<Bytes> {
+      Result<Bytes> piece = offset < size ? read(begin + offset) : Bytes();
+      return piece && piece->size() > size - offset ? piece->slice(0, size - offset) : piece;
+    };
+  };
+  Backup backup{about, part(decoder.begins_at(), about.size)};
+  if (decoder.is_continuous()) backup.read_file = part(0, decoder.log_begins_at() + decoder.log().end);
+  return std::make_shared<const Backup>(std::move(backup));
+}
+
+std::string backup_file_at(const std::string& path) {
+  std::error_code unknown;
+  return std::filesystem::is_directory(path, unknown) ? (std::filesystem::path(path) / kCurrentBackup).string() : path;
+}
+
+std::vector<std::string> backups_set_aside(const std::string& path) {
+  std::vector<std::string> names;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator at(path, failed), end; !failed && at != end; at.increment(failed)) {
+    if (at->path().filename().string().starts_with(kAsidePrefix)) names.push_back(at->path().filename());
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+Result<> apply_entries(MasterState& state, const std::vector<LogRecord>& records) {
+  for (const LogRecord& record : records) {
+    if (record.op.empty()) continue;
+    Result<Op> op = decode_op(record.op);
+    if (!op) return fail(std::move(op));
+    state.apply(*op, record.header.index);
+  }
+  (void)state.take_dropped();
+  return {};
+}
+
+std::vector<std::string> describe_valid_keys(const MasterState& state) {
+  std::vector<std::string> lines;
+  for (const auto& [key, info] : state.keys().all()) {
+    // The other masters lose their keys with their membership.
+    if (info.role == bus::kMaster || state.keys().find(key, state.last_time()) == nullptr) continue;
+    lines.push_back(fmt::format("{} ({}) {}", info.name, bus::name_of(static_cast<bus::Role>(info.role)), key.text()));
+  }
+  std::ranges::sort(lines);
+  return lines;
+}
+
 Result<std::shared_ptr<const Backup>> open_backup(const std::string& path) {
-  Result<std::shared_ptr<const Backup>> backup = read_backup(path);
-  if (!backup) backup.error().message = fmt::format("the backup {}: {}", path, backup.error().message);
+  Result<std::shared_ptr<const Backup>> backup = read_backup(backup_file_at(path));
+  if (!backup) backup.error().message = fmt::format("the backup {}: {}", backup_file_at(path), backup.error().message);
   return backup;
 }
 
@@ -112,6 +199,12 @@ Result<MasterState> load_backup(const Backup& backup, std::uint64_t chunk_size) 
   }
   if (good) good = decoder.finish();
   Result<MasterState> state = good ? loader.finish() : Result<MasterState>(fail(std::move(good)));
+  for (BackupEntries entries(backup); state;) {
+    const Result<std::vector<LogRecord>> records = entries.next();
+    if (records && records->empty()) break;
+    Result<> applied = records ? apply_entries(*state, *records) : fail(records.error());
+    if (!applied) state = fail(std::move(applied));
+  }
   if (!state) return fail(state.error().code, "the backup cannot be used: {}", state.error().message);
   return state;
 }
@@ -149,6 +242,7 @@ Task<Identity> restore(Disk& disk, CheckpointStore& checkpoints, LogStore& log, 
   co_await checkpoints.take(about.index, std::move(fetch));
   co_await checkpoints.keep_taken(about.index);
   co_await log.begin_after(about.cluster, about.epoch, about.index);
+  co_await append_entries(log, backup);
   const Identity identity{about.cluster, epoch, false};
   co_await save_identity(disk, identity);
   co_await disk.remove(kMarker);

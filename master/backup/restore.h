@@ -15,6 +15,18 @@
 
 namespace gfs::master {
 
+// Returns the current file in the directory of a continuous backup, and any other path as it is.
+std::string backup_file_at(const std::string& path);
+// Returns the names of the backups that were set aside in that directory.
+std::vector<std::string> backups_set_aside(const std::string& path);
+
+// Returns the bytes of a backup file from an offset on, and none at its end.
+using ReadBackupFile = std::function<Result<Bytes>(std::uint64_t offset)>;
+Result<std::shared_ptr<const Backup>> verify_backup(ReadBackupFile read);
+// Applies the log entries of a continuous backup.
+Result<> apply_entries(MasterState& state, const std::vector<LogRecord>& records);
+// One line for each key that a master with this state accepts.
+std::vector<std::string> describe_valid_keys(const MasterState& state);
 // Reads and verifies the whole file. Fails with not_found, corrupt or wrong_version.
 Result<std::shared_ptr<const Backup>> open_backup(const std::string& path);
 

@@ -57,9 +57,10 @@ enum class PieceKind : std::uint8_t {
   order_lead = 37,
   deletions = 38,
   snapshot_locks = 39,
-  schedule_locks = 40
+  schedule_locks = 40,
+  restored = 41
 };
-inline constexpr PieceKind kLastPiece = PieceKind::schedule_locks;
+inline constexpr PieceKind kLastPiece = PieceKind::restored;
 
 class FrozenState {
  public:
@@ -97,7 +98,7 @@ class FrozenState {
   std::string losses_, confirmed_epoch_;
   std::vector<std::string> directory_groups_;
   std::size_t next_of_directory_groups_ = 0;
-  std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_;
+  std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_, restored_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

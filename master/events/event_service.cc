@@ -377,6 +377,9 @@ Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::
   reply.oldest = events_.oldest();
   reply.last = events_.last();
   reply.bytes = events_.bytes();
+  const RestorePoint::Cut& cut = state_.restored().cut();
+  reply.restored_to = {cut.epoch, cut.index, bus::EventPosition::kWhole};
+  reply.restored_ms = cut.order;
   co_return reply;
 }
 

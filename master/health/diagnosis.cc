@@ -103,6 +103,8 @@ class HealthFindings {
   }
 
   void look_at(const HealthFacts::Master& one) {
+    if (!one.backup_fault.empty())
+      add(one, "GFS_BACKUP_FAILING", "cannot keep its backup in " + one.backup_fault, "Check that disk.");
     if (!one.answers && !one.why_down.empty()) {
       add(one, one.votes ? "GFS_MASTERS_AWAY" : "GFS_MASTERS_LAGGING", "cannot serve: " + one.why_down, {});
     } else if (one.votes && !one.answers) {

@@ -43,7 +43,7 @@ struct HealthFacts {
     Silence silence = {};
     std::optional<std::int64_t> clock_ahead_ms = {};
     bool full = false, nearly_full = false;
-    std::string why_down = {}, damage = {};  // as it has reported itself
+    std::string why_down = {}, damage = {}, backup_fault = {};  // as it has reported itself
   };
   struct OverdueCursor {
     std::string name;

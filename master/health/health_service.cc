@@ -101,6 +101,7 @@ HealthFacts::Master HealthService::facts_of(const std::string& machine, const bu
   facts.nearly_full = from_.group.followers().fill_of(info.id) == DiskFill::nearly_full;
   facts.why_down = from_.faults.why_down(hex(info.id), facts.silence.time);
   facts.damage = from_.faults.damage_of(hex(info.id));
+  facts.backup_fault = from_.faults.backup_fault_of(hex(info.id));
   return facts;
 }
 

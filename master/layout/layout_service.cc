@@ -169,7 +169,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
     bus::LocateForAppend::Reply reply;
     reply.layout = describe(*chunk, last, false);
     add_ticket(reply.layout, caller, true);
-    reply.now_ms = journal_.now();
+    reply.now_ms = state_.restored().append_time(journal_.now());
     co_return reply;
   }
   co_await fail(Code::unavailable, "file {}: its end moves too fast", ask.inode);

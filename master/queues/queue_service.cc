@@ -104,7 +104,8 @@ bus::TakeFiles::Reply QueueService::see(const bus::TakeFiles& ask) const {
     std::string path;
     if (job.state == FileJob::State::current) path = covered_path(state_.names(), ask.inode, *group, file);
     if (path.size() > kPathMax) path = shorten_path(path);
-    reply.jobs.push_back({job.number, std::move(path), file, job.version, job.tries, job.since});
+    reply.jobs.push_back({job.number, std::move(path), file, job.version, job.tries,
+                          state_.restored().append_time(job.since), group->may_repeat(job)});
   }
   return reply;
 }
@@ -182,12 +183,17 @@ bus::TakeRecords::Reply QueueService::see(const bus::TakeRecords& ask) const {
   if (group == nullptr) return reply;  // removed meanwhile
   reply.frontier = group->frontier;
   reply.generation = group->generation;
+  const RestorePoint& restored = state_.restored();
+  if (group->generation <= restored.cut().index) {  // otherwise its jobs have new ids
+    reply.repeats_to = restored.repeats_to(ask.inode);
+    reply.repeats_since_ms = restored.append_time(restored.cut().time);
+  }
   const WallMs now = journal_.now();
   for (const TakenRange& one : group->taken) {
     if (one.range == ask.range && one.member == ask.member && one.until > now) {
       reply.taken = true;
       reply.tries = one.tries;
-      reply.since_ms = one.since;
+      reply.since_ms = restored.append_time(one.since);
     }
     if (one.until <= now && reply.again.to == 0) reply.again = one.range;
     if (one.until <= now || one.member == ask.member) continue;

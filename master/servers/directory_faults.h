@@ -23,6 +23,8 @@ class DirectoryFaults {
   // These return an empty string if there is no such fault. `silence`: since the node was last heard.
   std::string damage_of(const std::string& node) const;
   std::string why_down(const std::string& node, Duration silence) const;
+  std::string backup_fault_of(const std::string& node) const;
+  bool any_backup_fault() const;
   bool any_damage() const;
   bool any_needs_entries() const;
 
@@ -35,7 +37,7 @@ class DirectoryFaults {
   bool is_damaged(const Fault& fault) const { return fault.report.serves && executor_.now() < fault.at + kValidFor; }
 
   Executor& executor_;
-  std::map<std::string, Fault> faults_;
+  std::map<std::string, Fault> faults_, backups_;
 };
 
 }  // namespace gfs::master

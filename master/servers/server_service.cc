@@ -244,6 +244,9 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
   if (reply.known && beat_observer_) beat_observer_(ask);
   if (ask.wall_ms > 0) servers_.note_clock(ask.server, ask.wall_ms - endpoint_->executor().wall_now());
   if (reply.known) (void)co_await disks_.note(ask.server, ask.progress, now).outcome();
+  if (reply.known && state_.level() >= kLevelOfRestorePoints &&
+      ask.appended_ms > state_.restored().append_time(journal_.now()))
+    (void)co_await journal_.commit(AdvanceAppendsOp{ask.appended_ms}).outcome();
   fill_position(reply);
   reply.host = host_;
   reply.level = state_.level();

@@ -85,6 +85,7 @@ class ServerService {
     reply.index = here.index;
     reply.check = here.check;
     reply.now_ms = journal_.now();
+    reply.append_lead_ms = state_.restored().append_time(reply.now_ms) - reply.now_ms;
   }
 
   const MasterState& state_;

@@ -99,11 +99,11 @@ bus::ClusterStatus::Space AdminService::divide_space(std::uint64_t used) {
     if (state != "up" && state != "suspect") continue;
     space.quarantine += take(used, server.quarantined_bytes);
   }
-  const SpaceCensus::Space& counted = space_census_.space(now());
-  space.files = take(used, counted.files);
-  space.trash = take(used, counted.trash);
-  space.snapshots = take(used, counted.snapshots);
-  space.dead = take(used, counted.dead);
+  const SpaceCensus::Space& found = space_census_.space(now());
+  space.files = take(used, found.files);
+  space.trash = take(used, found.trash);
+  space.snapshots = take(used, found.snapshots);
+  space.dead = take(used, found.dead);
   space.other = used;
   return space;
 }
@@ -219,6 +219,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (state_.keys().open()) reply.codes.emplace_back("GFS_KEYS_NOT_REQUIRED");
   if (state_.directives().repair().balance == 0) reply.codes.emplace_back("GFS_BALANCE_STOPPED");
   if (bad_disk || (faults_ != nullptr && faults_->any_damage())) reply.codes.emplace_back("GFS_DISKS_BAD");
+  if (faults_ != nullptr && faults_->any_backup_fault()) reply.codes.emplace_back("GFS_BACKUP_FAILING");
   if (slow_disk) reply.codes.emplace_back("GFS_DISKS_SLOW");
   if (state_.directives().repair().paused == 1) reply.codes.emplace_back("GFS_REPAIR_PAUSED");
   if (repair_.held_back()) reply.codes.emplace_back("GFS_REPAIR_HELD_BACK");

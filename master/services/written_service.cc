@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/messages/client/chunkserver.h"
+#include "master/state/epoch.h"
 
 namespace gfs::master {
 
@@ -67,6 +68,11 @@ Task<> WrittenService::record(InodeId file, FileChange change) {
   if (op.changed && op.overtaken_at_ns != 0)
     op.overtaken_at_ns =
         std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(change.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
+  const bool predates_restore = std::ranges::all_of(change.chunks, [this](ChunkHandle handle) {
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    return chunk && !is_of_epoch(state_.epoch(), handle, chunk->configuration.version);
+  });
+  if (predates_restore && state_.level() >= kLevelOfRestorePoints) op.overtaken_at_ns = SetSizeOp::kAlwaysOvertaken;
   if (change.last.value != 0) {
     const SetSizeOp growth = co_await syncer_.sync(file, change.index);
     op.size = growth.size;

@@ -48,6 +48,8 @@ inline constexpr std::uint32_t kLevelOfRepacking = 7;
 inline constexpr std::uint32_t kLevelOfObjects = 7;
 // The log level that has the order of files, locked snapshots, and the records and events of deletions.
 inline constexpr std::uint32_t kLevelOfDeletionRules = 8;
+// The log level that has restore points, job ids that a restore keeps, and the marks of database journals.
+inline constexpr std::uint32_t kLevelOfRestorePoints = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

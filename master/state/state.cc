@@ -98,7 +98,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   // The group has taken the members from the entry already, whatever its request was.
   const bool members = std::holds_alternative<SetMastersOp>(op.body);
   tables_.level = std::max(tables_.level, level_of(op.body));
-  if (tables_.level >= kLevelOfDeletionRules)
+  if (tables_.level >= kLevelOfDeletionRules && !std::holds_alternative<BeginEpochOp>(op.body))
     tables_.order_lead = std::max(tables_.order_lead, shown_time_ - last_time_);
   if (MUTANT("order_by_wall_clock")) tables_.order_lead = shown_time_ - last_time_;
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
@@ -233,6 +233,8 @@ std::string MasterState::dump() const {
   if (const std::string records = tables_.deletions.freeze(); tables_.level >= kLevelOfDeletionRules)
     text +=
         fmt::format("order lead {} deletions {:016x}\n", tables_.order_lead, hash64(records.data(), records.size()));
+  if (const std::string point = tables_.restored.freeze(); !point.empty())
+    text += fmt::format("restored {:016x}\n", hash64(point.data(), point.size()));
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
          tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump() +
          tables_.directory_groups.dump() + tables_.expiry.dump();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "bus/messages/cluster/masters.h"
+#include "master/backup/state/restore_point.h"
 #include "master/chunks/chunk_table.h"
 #include "master/deletion/state/deletion_records.h"
 #include "master/expiry/state/expiry_rules.h"
@@ -57,6 +58,7 @@ struct StateTables {
   LossTable losses;
   ExpiryRules expiry;
   DeletionRecords deletions;
+  RestorePoint restored;
   WallMs order_lead = 0;              // of the order clock over the master's time (write_order.h)
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };

@@ -67,7 +67,10 @@ class StateUpdate : private NamespaceObserver {
   void complete_file(InodeId file);
   // The file counts as complete from now on, although no writer has closed it. This gives no event.
   void publish_file(InodeId file);
-  Arrivals arrivals() { return {names, tables.directory_groups, now}; }
+  Arrivals arrivals() {
+    const bool stamps = tables.level >= kLevelOfRestorePoints;
+    return {names, tables.directory_groups, now, stamps ? stamp_of_entry(tables.epoch, state.index()) : 0};
+  }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
   // Drops a pack if no file has a part of it, and no backup needs it.

@@ -177,6 +177,10 @@ class RandomOps {
   }
 
   OpBody expiring(const MasterState& state) {
+    if (state.level() >= kLevelOfRestorePoints && random_.chance(0.1)) {
+      if (random_.chance(0.5)) return SettleRestoreOp{state.epoch()};
+      return AdvanceAppendsOp{state.last_time() + static_cast<WallMs>(random_.below(1 << 20))};
+    }
     if (state.level() >= kLevelOfDeletionRules && random_.chance(0.2))
       return LockSnapshotsOp{{random_.chance(0.5), random_.chance(0.5) ? snapshot() : "", {}, "/", 1000, 1}};
     if (random_.chance(0.5))

@@ -70,10 +70,10 @@ class Boards(unittest.TestCase):
 
     def set_up(self, first: Machine, others: list[Machine]) -> None:
         manual = Manual("tutorial.md")
-        manual.follow(first, "sudo gfs-cli setup master --chunkserver")
+        manual.follow(first, "sudo gfs-cli setup master --chunkserver --backup-to /var/lib/gfs/backup")
         for board in others:
             token = manual.follow(first, f"gfs-cli machine invite {board.name} --master")
-            manual.follow(board, "sudo gfs-cli setup join TOKEN", TOKEN=token)
+            manual.follow(board, "sudo gfs-cli setup join TOKEN --backup-to /var/lib/gfs/backup", TOKEN=token)
         self.assertLessEqual(manual.commands, 6)
         self.assertTrue(is_whole(first), first.run("gfs-cli", "machine", "ls"))
         first.run("gfs-cli", "put", "/etc/os-release", "/first")
@@ -113,7 +113,7 @@ class Boards(unittest.TestCase):
         successor = self.new_board("raspberrypi", 3)  # the name comes from the token
         manual = Manual("tutorial.md")
         token = manual.follow(admin, "gfs-cli machine replace pi3")
-        manual.follow(successor, "sudo gfs-cli setup join TOKEN", TOKEN=token)
+        manual.follow(successor, "sudo gfs-cli setup join TOKEN --backup-to /var/lib/gfs/backup", TOKEN=token)
         self.assertLessEqual(manual.commands, 3)
         self.assertTrue(is_whole(admin), admin.run("gfs-cli", "machine", "ls"))
         self.assertEqual(sorted(one["rack"] for one in rows(admin, "server", "ls")), list(BOARDS))

@@ -631,6 +631,13 @@ const std::vector<Mutant>& mutants() {
          restoring_late(plan);
          plan.quarantine_time = 60s;
        }},
+      {"stale_journal_stays", kMaster, "a deleted journal is back beside its newer database", "-", {}, restoring_late},
+      {"backup_not_synced",
+       kMaster,
+       "a power cut takes the end of a continuous backup",
+       "-",
+       {},
+       [](Plan& plan) { guarantees_with(plan, "continuous_restore"); }},
       {"shared_chunk_not_pinned", kMaster, "a restored copy shows later writes to its source", "-", {}, restoring_late},
       {"quarantine_not_searched",
        kMaster,

@@ -201,4 +201,14 @@ std::string Plan::text() const {
   return out;
 }
 
+std::set<std::string> Plan::features() const {
+  std::set<std::string> drawn;
+  Random random(seed * 7919 + 3);
+  for (const char* feature : kFeatures) {
+    if (guarantees && (procedures.empty() ? random.chance(0.35) : procedures.contains(feature))) drawn.insert(feature);
+  }
+  if (guarantees && drawn.empty()) drawn.insert("queues");
+  return drawn;
+}
+
 }  // namespace gfs::sim

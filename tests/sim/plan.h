@@ -5,6 +5,7 @@
 // A plain value, made once by make_plan().
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -123,10 +124,11 @@ struct Plan {
   bool has(const std::string& fault) const { return faults.contains(fault); }
   bool damages_disks() const { return has("disk") || has("file"); }
   bool ages() const { return guarantees && procedures.contains("aging"); }
-  // Whether the run is the guarantees' procedure late_restore.
-  bool restores_late() const {
-    return guarantees && (procedures.contains("late_restore") || (procedures.empty() && seed % 5 == 0));
-  }
+  // The features of a run of the guarantees. Unless procedures are chosen, the seed draws each one independently.
+  static constexpr std::array kFeatures{"aging", "expiry", "late_restore", "mirrors", "objects", "queues"};
+  std::set<std::string> features() const;
+  // A late restore may then take hours, and outlast the quarantine.
+  bool only_restores_late() const { return features() == std::set<std::string>{"late_restore"}; }
   std::string text() const;
 };
 

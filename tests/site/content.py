@@ -7,12 +7,16 @@ CHUNK = 64 << 20
 
 
 def file_of(writer: str, number: int) -> bytes:
-    """Most files fit into a pack, some need a chunk, and a few need two chunks. No byte is zero, unlike in a hole."""
+    """Most files fit into a pack, some need a chunk, and a few need two. Only the holes of sparse files are zeros."""
     generator = random.Random(f"{writer} {number}")
     size = generator.randrange(300_000, 400_000) if number % 7 == 0 else generator.randrange(100, 40_000)
-    if number % 1000 == {"camera": 1, "boto3": 12, "recorder": 100, "rsync": 400}[writer]:
+    if number % 1000 == {"camera": 1, "boto3": 12, "recorder": 100, "rsync": 400}.get(writer):
         size += CHUNK
+    if number % 50 == 9 and writer != "timelapse":
+        size = int(400_000 * (CHUNK / 400_000) ** generator.random() ** 2)
     pattern = generator.randbytes(min(size, 1_000_003)).replace(b"\0", b"\1")
+    if number % 20 == 5 and writer in ("camera", "rsync"):
+        return pattern + bytes(1 << 20) + pattern
     return (pattern * -(-size // len(pattern)))[:size]
 
 

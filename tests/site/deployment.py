@@ -42,6 +42,8 @@ class Site:
         self._create_cluster()
         self.cluster.cli("mkdir", "-p", *map(directory_of, WRITERS))
         self.cluster.cli("touch", QUEUE, FILE_RESULTS, *map(results_of, GROUPS))
+        self.cluster.cli("setpolicy", directory_of("timelapse"), "--expire", f"{site_writers.TIMELAPSE_LIMIT}B")
+        self.announced_repeats: set[bytes] = set()  # the contents of files of whose new jobs a fetch has warned
         self.keys = {area: self.cluster.new_key("client", area, "--path", f"/site/{area}")
                      for area in sorted({writer.area for writer in WRITERS.values()})}
         self.mounts = [self._add_mount(area, f"/site/{area}", self.keys[area]) for area in MOUNTED_AREAS]
@@ -138,7 +140,7 @@ class Site:
             status = self.cluster.status()
             return status["servers"]["up"] == 3 and not (status["chunks"]["under"] or status["chunks"]["lost"])
 
-        self.wait_for_voters(3)
+        self.wait_for_voters(sum(machine.master in machine.daemons for machine in self.machines))
         self.wait_for("three replicas of each chunk", replicated, 3 * TIMEOUT)  # repair is throttled
 
     def administer(self, *arguments: str) -> str:

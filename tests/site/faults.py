@@ -180,6 +180,7 @@ def mirror_is_killed(site: Site, random: Random) -> None:
 POWER_CUTS: list[Fault] = [*[power_cut] * 6, *[power_cut_delays_machine] * 3, power_cut_destroys_machine]
 OTHERS: list[Fault] = [*[clients_outlive_power_cut] * 3, *[machine_reboots, mount_is_killed] * 2, machine_hangs,
                        machine_stays_off, machine_is_replaced, worker_is_killed, mirror_is_killed]
+ONE_MACHINE = (machine_reboots, machine_hangs, machine_stays_off, machine_is_replaced)
 SLOWNESS: list[Fault] = [slowness.disk_becomes_slow, slowness.writers_burst]
 BY_NAME = {fault.__name__: fault
            for fault in [*POWER_CUTS, *OTHERS, *SLOWNESS, file_workers_are_killed, gateways_are_killed]}

@@ -24,7 +24,8 @@ def check(site: Site) -> Iterator[str]:
     with connect(site) as client:
         results = Counter(record.data for record in records_in(client, FILE_RESULTS))
     note(f"  {len(results)} files have a result")
-    if repeated := [result for result, count in results.items() if count > 1]:
+    if repeated := [result for result, count in results.items()
+                    if count > 1 + (result in site.announced_repeats)]:
         yield f"S4 is broken: files have several results: {some_of(repeated)}"
     whole: set[bytes] = set()
     for name in (name for name, writer in WRITERS.items() if writer.kind == "arrivals"):

@@ -8,8 +8,10 @@ time, an event, a number and a size:
     checked   The checks have seen all items up to this number, so the writer may remove them.
     removing  The writer is about to remove the item.
     failed    A call has failed. The log of the writer has the error.
+    restored  A restore has kept only the first `number` acknowledgements for certain.
 """
 
+import copy
 import datetime
 from pathlib import Path
 
@@ -19,6 +21,7 @@ class Ledger:
         self.name = name
         self.begun = self.checked = self.failures = 0
         self.durable: dict[int, int] = {}  # number -> size
+        self.acknowledged: list[tuple[float, int, int]] = []  # time, number and size
         self.removing: set[int] = set()
         self.longest_wait = 0.0  # seconds between two lines
         self._last_time: datetime.datetime | None = None
@@ -49,12 +52,25 @@ class Ledger:
                     self.begun = int(number)
                 case "durable":
                     self.durable[int(number)] = int(size)
+                    now = datetime.datetime.now(datetime.UTC)
+                    age = (now.replace(tzinfo=None) - time).total_seconds() % 86400
+                    self.acknowledged.append((now.timestamp() - age, int(number), int(size)))
+                case "restored":
+                    del self.acknowledged[int(number):]
+                    self.durable = {item: length for _, item, length in self.acknowledged}
                 case "checked":
                     self.checked = int(number)
                 case "removing":
                     self.removing.add(int(number))
                 case "failed":
                     self.failures += 1
+
+    def as_of(self, time: float) -> "Ledger":
+        """Returns a copy with only the acknowledgements before that time."""
+        earlier = copy.copy(self)
+        earlier.acknowledged = [one for one in self.acknowledged if one[0] < time]
+        earlier.durable = {item: size for _, item, size in earlier.acknowledged}
+        return earlier
 
     def unacknowledged(self) -> int:
         return self.begun - max(self.durable, default=0)

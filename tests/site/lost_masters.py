@@ -1,15 +1,23 @@
-"""Promise S8: all masters are lost, and the runbook brings back every file that the backup or a mirror had."""
+"""All masters are lost. Promise S8: the runbook brings back every file that the backup or a mirror had. S10: a
+continuous backup has everything that was acknowledged more than 5 s before."""
 
-import copy
+import functools
+import time
+from collections.abc import Callable
 from random import Random
 
+import availability
 import mirror_copies
 import stored_data
 from deployment import Site
-from interfaces import Reading, read_with_library
+from interfaces import Reading, connect, read_with_library
 from ledger import Ledger
+from site_workers import INBOX
 from site_writers import WRITERS, directory_of
 from timeline import note, require_none, some_of
+
+GAP_MAX = 5  # seconds
+JUDGED = [name for name, writer in WRITERS.items() if writer.kind in stored_data.JUDGES]
 
 
 def items_in(writer: str, reading: Reading) -> set[object]:
@@ -29,65 +37,137 @@ def is_back(writer: str, item: object, present: set[object], reading: Reading) -
     return WRITERS[writer].kind == "segments" and len(reading.files.get(item[0], b"")) >= len(item[1])
 
 
-def check(site: Site, at_backup: dict[str, Ledger], mirrored: dict[tuple[str, str], set[object]]) -> list[str]:
-    violations = []
-    for writer, ledger in at_backup.items():
+def judge_of(site: Site, writer: str) -> Callable[[Ledger], list[str]]:
+    """Reads the writer's directory, and returns a function that compares it with a ledger."""
+    if writer in JUDGED:
         reading = read_with_library(site, writer)
-        ledger.begun, ledger.removing = site.ledgers[writer].begun, site.ledgers[writer].removing
-        found = [one.text for one in stored_data.judge(ledger, reading)] + reading.errors
-        present = items_in(writer, reading)
-        for mirror in mirror_copies.MIRRORS:
-            lost = [item for item in mirrored.get((mirror, writer), ()) if not is_back(writer, item, present, reading)]
-            found += [f"{mirror} had {some_of([str(item)[:30] for item in lost])}"] if lost else []
-        violations += [f"S8 is broken in {directory_of(writer)}: {text}" for text in found]
-    return violations
+        if reading.errors:  # a stale journal may have been renamed meanwhile
+            reading = read_with_library(site, writer)
+        return lambda ledger: [one.text for one in stored_data.judge(ledger, reading)] + reading.errors
+    with connect(site) as client:
+        names = {name.removesuffix(".moved") for name in client.listdir(directory_of(writer))}
+    return lambda ledger: [f"the file {number} is missing" for number in ledger.durable if str(number) not in names
+                           and not (writer == "uploads" and number % 20 == 0 and str(number // 10) in names)]
 
 
-def lose_and_restore(site: Site, random: Random, longest_pause: float) -> None:
+def check(site: Site, promise: str, kept_until: float) -> dict[str, Callable[[Ledger], list[str]]]:
+    judges = {writer: judge_of(site, writer) for writer in WRITERS}
+    require_none(f"{promise} is broken in {directory_of(writer)}: {text}"
+                 for writer, judge in judges.items() for text in judge(site.ledgers[writer].as_of(kept_until)))
+    return judges
+
+
+def lose_masters(site: Site, pause: Callable[[], None], cuts_power: bool = False) -> float:
+    """Returns the time of the loss."""
+    note("all masters are lost" + " in a power cut" * cuts_power)
+    with_master = [machine for machine in site.machines if machine.master in machine.daemons]
+    for machine in site.machines:
+        for daemon in machine.daemons:
+            if cuts_power or daemon is machine.master:
+                daemon.process.kill()
+    lost_at = time.time()
+    for machine in site.machines if cuts_power else ():
+        machine.lose_power()
+    for machine in with_master:
+        machine.lose_master()
+    for machine in site.machines:
+        machine.start()
+    pause()
+    for service in site.services:
+        service.kill()
+    site.supervise()
+    site.finish_database_switches()
+    return lost_at
+
+
+def restore(site: Site, backup: str, pause: Callable[[], None], masters: int = 3) -> None:
+    first, *others = site.machines
+    first.add_master("--restore", backup, "--master-is-off")
+    site.wait_for("the chunkservers", lambda: site.cluster.status()["servers"]["up"] == 3)
+    for count, machine in enumerate(others[:masters - 1], 2):
+        pause()
+        machine.add_master("--join", site.cluster.invite("master", f"{machine.name}-master"))
+        site.wait_for_voters(count)
+    site.wait_for_redundancy()
+
+
+def resume(site: Site, kept_until: float) -> None:
+    for ledger in site.ledgers.values():
+        ledger.record("restored", len(ledger.as_of(kept_until).acknowledged))
+    for mirror in site.mirrors:
+        mirror.start()
+    for name in mirror_copies.MIRRORS if site.mirrors else ():
+        site.wait_for(f"the mirror {name} to settle", functools.partial(site.confirm_mirror, name))
+    availability.wait_for_health(site)
+
+
+def restore_continuous_backup(site: Site, random: Random, masters: int = 3) -> float:
+    """Returns the gap: how long before the loss the first missing item was acknowledged, rounded up to 0.25 s."""
+    site.start_clients()
+    site.wait_for_progress()
+    site.run_for(random.uniform(2, 4))
+    lost_at = lose_masters(site, lambda: None, cuts_power=random.random() < 0.5)
+    restore(site, site.machines[0].backup, lambda: None, masters)
+    gap = 0.0
+    for writer, judge in check(site, "S10", lost_at - GAP_MAX).items():
+        while judge(site.ledgers[writer].as_of(lost_at - gap)):
+            gap += 0.25
+    note(f"  the gap is {gap} s")
+    resume(site, lost_at - GAP_MAX)
+    return gap
+
+
+def restore_old_file(site: Site, random: Random, longest_pause: float) -> None:
     """The programs run between the backup and the loss. The operator pauses before each step."""
     def pause() -> None:
         site.run_for(random.uniform(1, longest_pause))
 
-    writers = [name for name, writer in WRITERS.items() if writer.kind in stored_data.JUDGES]
     site.retire(site.backup)
     site.start_clients()
     site.wait_for_progress()
-    at_backup = {name: copy.copy(site.ledgers[name]) for name in writers}
-    for ledger in at_backup.values():
-        ledger.durable = dict(ledger.durable)
+    backed_up = time.time()
     site.administer("backup", "-f", str(site.logs / "gfs.backup"))
     site.administer("snapshot", "create", "/site", "after-the-backup")
-    site.run_for(15)
+    site.stop_writers()  # the databases are closed, and get new journals
+    site.start_clients()
+    site.run_for(5 * longest_pause)
     site.wait_for_progress()
-
-    note("all masters are lost")
-    for machine in site.machines:
-        machine.lose_master()
-    pause()
-    for service in site.services:
-        service.kill()
-    site.finish_database_switches()
+    lose_masters(site, pause)
     mirrored = {(mirror, name): items_in(name, mirror_copies.read_copy(site, mirror, name))
-                for mirror in mirror_copies.MIRRORS for name in writers
+                for mirror in mirror_copies.MIRRORS for name in JUDGED
                 if (mirror, WRITERS[name].kind) != ("usb", "records")}
-    first, *others = site.machines
-    first.master.start(["--restore", str(site.logs / "gfs.backup"), "--master-is-off"])
-    site.wait_for("the chunkservers", lambda: site.cluster.status()["servers"]["up"] == 3)
-    for count, machine in enumerate(others, 2):
-        pause()
-        machine.master.start(["--join", site.cluster.invite("master", f"{machine.name}-master")])
-        site.wait_for_voters(count)
-    for machine in site.machines:
-        machine.is_on = True
-    site.wait_for_redundancy()
-    for mirror in site.mirrors:
-        pause()
-        site.administer(*[word for word in mirror.command[1:] if word != "--delete"], "--fetch")
-    note("checking")
-    require_none(check(site, at_backup, mirrored))
+    restore(site, str(site.logs / "gfs.backup"), pause)
+    check(site, "S8, before the fetch,", backed_up)
+    fetch(site, pause)
+    check(site, "S8", backed_up)
+    for (mirror, writer), items in mirrored.items():
+        reading = read_with_library(site, writer)
+        present = items_in(writer, reading)
+        expired = set(map(str, site.ledgers[writer].removing)) if writer == "timelapse" else set()
+        lost = [str(item)[:30] for item in items if not is_back(writer, item, present, reading)
+                and not (isinstance(item, tuple) and item[0] in expired)]
+        assert not lost, f"S8 is broken in {directory_of(writer)}: {mirror} had {some_of(lost)}"
+    resume(site, backed_up)
+
+
+def fetch(site: Site, pause: Callable[[], None]) -> None:
+    def arrivals() -> set[tuple[str, int]]:
+        return {(row["path"], row["inode"]) for row in site.cluster.json("find", INBOX) if row["type"] == "file"}
 
     for mirror in site.mirrors:
-        mirror.start()
-    for name in mirror_copies.MIRRORS:
-        site.wait_for(f"the mirror {name} to settle", lambda: site.confirm_mirror(name))
-    site.wait_for("health to be OK", lambda: site.cluster.cli("health", check=False).returncode == 0)
+        pause()
+        before = arrivals()
+        said = site.cluster.cli(*[word for word in mirror.command[1:] if word != "--delete"], "--fetch").stderr
+        (site.logs / f"{mirror.name}-fetch.log").write_bytes(said)
+        if b"the consumer group files" in said:
+            with connect(site) as client:
+                site.announced_repeats.update(client.read(path) for path, _ in arrivals() - before)
+
+
+def repeat_losses(site: Site, random: Random, count: int) -> None:
+    """Loses three masters this often, and then a single master."""
+    while site.mirrors:
+        site.retire(site.mirrors.pop())
+    gaps = [restore_continuous_backup(site, random, 3 if number < count else 1) for number in range(1, 2 * count + 1)]
+    print(f"passed: the largest gap was {max(gaps[:count])} s in {count} losses of three masters, "
+          f"and {max(gaps[count:])} s in {count} losses of a single master")

@@ -34,6 +34,8 @@ class Machine:
         self.master = cluster.new_master(f"{self.name}/master", f"{host}:7500")
         self.chunkserver = cluster.new_chunkserver(f"{self.name}/chunkserver", f"{host}:7510", rack=self.name)
         self.chunkserver.arguments += ["--name", self.name]
+        self.backup = str(self.disk.path / "backup")
+        self.master.arguments += ["--backup-to", self.backup]
         self.daemons = [self.master, self.chunkserver]
         for daemon in self.daemons:
             daemon.arguments[:0] = [*WITH_BOOT_ID, str(self.boot_id), *self.sync_delay.prefix]
@@ -60,10 +62,13 @@ class Machine:
         self.disk.lose_power()
 
     def lose_master(self) -> None:
-        """The chunkserver keeps running, but is no longer supervised."""
-        self.is_on = False
+        self.daemons = [self.chunkserver]
         self.master.kill()
         shutil.rmtree(self.master.directory)
+
+    def add_master(self, *options: str) -> None:
+        self.daemons = [self.master, self.chunkserver]
+        self.master.start(options)
 
     def supervise(self) -> None:
         """A crash always fails the test."""

@@ -1,6 +1,7 @@
 """A whole site keeps its promises through power cuts and other faults. README.md describes the test."""
 
 import argparse
+import contextlib
 import itertools
 import os
 import shutil
@@ -19,6 +20,7 @@ os.environ.update(PATH=f"{Path(BIN).resolve()}:{os.environ['PATH']}:/usr/sbin",
                   GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.0"),
                   PYTHONPATH=":".join(str(Path(SOURCE, part).resolve()) for part in ("client_cli/python", "tests/e2e")))
 sys.path[1:1] = os.environ["PYTHONPATH"].split(":")
+import availability  # noqa: E402
 import damaged_files  # noqa: E402
 import faults  # noqa: E402
 import file_results  # noqa: E402
@@ -29,6 +31,7 @@ import mirror_copies  # noqa: E402
 import steady_state  # noqa: E402
 import stored_data  # noqa: E402
 from deployment import Site  # noqa: E402
+from site_writers import TIMELAPSE_LIMIT, directory_of  # noqa: E402
 from timeline import note, require_none  # noqa: E402
 
 # Each returns the violations of a site whose writers have stopped.
@@ -44,9 +47,10 @@ def run_round(site, round_faults, random):
         site.wait_for_redundancy()
         site.run_for(random.uniform(0, 1))
         note(fault.__name__)
-        fault(site, random)
-        site.start_clients()
-        site.wait_for_progress()
+        with availability.writers_continue(site) if fault in faults.ONE_MACHINE else contextlib.nullcontext():
+            fault(site, random)
+            site.start_clients()
+            site.wait_for_progress()
     stop_and_check(site)
 
 
@@ -71,6 +75,8 @@ def run_site(options):
     if options.seconds > SHORT_RUN and not options.fault:
         rounds = faults.with_slowness(rounds)
     site = Site(options.inside / "work", options.inside)
+    if options.losses:
+        return lost_masters.repeat_losses(site, random, options.losses)
     power_cuts = kills = 0
     for number, round_faults in enumerate(rounds, 1):
         run_round(site, round_faults, random)
@@ -82,7 +88,11 @@ def run_site(options):
     for name, ledger in site.ledgers.items():
         print(f"{name}: {len(ledger.durable)} of {ledger.begun} items were durable; {ledger.failures} calls failed")
     print(site.administer("mirror", "ls"), site.administer("snapshot", "schedule"), sep="\n")
-    lost_masters.lose_and_restore(site, random, longest_pause=max(2, options.seconds / 50))
+    site.wait_for("the timelapse to expire", lambda: TIMELAPSE_LIMIT >= sum(
+        row["size"] for row in site.cluster.json("ls", directory_of("timelapse"))))
+    lost_masters.restore_continuous_backup(site, random)
+    lost_masters.restore_old_file(site, random, longest_pause=max(2, options.seconds / 50))
+    run_round(site, [faults.machine_reboots], random)
     print(f"passed: seed {options.seed}, {power_cuts} power cuts of the whole site, {kills} killed file workers")
 
 
@@ -106,9 +116,10 @@ def run_isolated(options):
     command = [sys.argv[0], f"--seed={options.seed}", f"--seconds={options.seconds}"]
     command += [f"--fault={options.fault}"] if options.fault else []
     command += [f"--turns={options.turns}"] if options.turns else []
+    command += [f"--losses={options.losses}"] if options.losses else []
     command += ["--damage"] if options.damage else []
     if isolation.run_inside([sys.executable, "-u", *command, f"--inside={logs}"], logs / "work",
-                            2 * options.seconds + 300 * options.turns + 900) != 0:
+                            2 * options.seconds + 300 * (options.turns + options.losses) + 900) != 0:
         print(f"FAILED. The logs and ledgers are in {logs}. To repeat the same faults:\n"
               f"  GFS_BIN={BIN} {sys.executable} {' '.join(command)}")
         return 1
@@ -122,6 +133,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=SHORT_RUN, help="start new rounds for this long")
     parser.add_argument("--fault", choices=faults.BY_NAME, help="inject only this fault")
     parser.add_argument("--turns", type=int, default=0, help="instead, turn full disks over this often (20 or more)")
+    parser.add_argument("--losses", type=int, default=0, help="instead, lose three masters and then one this often")
     parser.add_argument("--damage", action="store_true", help="instead, damage the files of one machine")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     options = parser.parse_args()

@@ -24,6 +24,7 @@ from ledger import Ledger
 from timeline import note
 
 SHORTEST_PAUSE = float(os.environ.get("GFS_SITE_PAUSE", 0))  # seconds between two items
+TIMELAPSE_LIMIT = 4 << 20  # bytes; this is about a minute
 BURST_SPEED = 4  # a burst divides the pauses by this; without any pause, the workers would need minutes to catch up
 
 
@@ -79,6 +80,18 @@ def copy_files(copy: list[str], remove: list[str], ledger: Ledger, directory: Pa
         ledger.record("durable", number, size)
         if old := [directory / name for name in old_files(ledger)]:
             subprocess.run([*remove, *old], check=True)
+
+
+def take_timelapse(ledger: Ledger, directory: Path) -> None:
+    """Expiry removes the pictures. The ledger allows that for those which no longer fit into the limit."""
+    with gfs.Client() as client:
+        for number in items(ledger, 1):
+            kept = [one for one in range(number, 0, -1) if one not in ledger.removing]
+            for one, total in zip(kept, itertools.accumulate(len(file_of(ledger.name, one)) for one in kept)):
+                if total > TIMELAPSE_LIMIT:
+                    ledger.record("removing", one)
+            client.put(directory / str(number), data := file_of(ledger.name, number))
+            ledger.record("durable", number, len(data))
 
 
 def echo_lines(ledger: Ledger, directory: Path) -> None:
@@ -194,8 +207,9 @@ class Writer(NamedTuple):
 
 WRITERS = {
     "recorder": Writer("video", "segments", record_segments),
-    "rsync": Writer("video", "files", partial(copy_files, ["rsync", "--times"], ["rm", "-f"])),
+    "rsync": Writer("video", "files", partial(copy_files, ["rsync", "--times", "--sparse"], ["rm", "-f"])),
     "camera": Writer("pictures", "files", partial(copy_files, ["gfs-cli", "put"], ["gfs-cli", "rm", "-f"])),
+    "timelapse": Writer("pictures", "files", take_timelapse),
     "echo": Writer("sensors", "log", echo_lines),
     "o_sync": Writer("sensors", "log", partial(log_lines, os.O_SYNC, None)),
     "fsync": Writer("sensors", "log", partial(log_lines, 0, 16)),

@@ -3,6 +3,7 @@
 A turn replaces all of the footage once. Nothing here runs a command that repairs or frees anything.
 """
 
+import itertools
 import os
 import shutil
 import sys
@@ -13,14 +14,14 @@ from statistics import median
 import deployment
 import faults
 import footage
+from availability import LONGEST_WAIT
 from deployment import DAY, Site
 from ledger import Ledger
 from site_writers import WRITERS, directory_of
 from timeline import note, require_none
 
 FILL = 0.8
-LONGEST_WAIT = 30  # seconds; the default timeout of a client
-GROWTH_MAX = 1.1  # from the third quarter of the run to the last
+GROWTH_MAX = 0.2  # of the level, if the slope of the second half lasted for a whole run
 # Sizes and rates that follow from the small disks and the short day.
 SETTINGS = {
     "master_settings": deployment.SETTINGS["master_settings"] + 'collect_after = "10s"\nlog_segment = "1MiB"\n'
@@ -36,7 +37,7 @@ Sample = dict[str, float]
 def set_expiry(site: Site) -> int:
     """Returns the number of files in a turn."""
     for name, writer in WRITERS.items():
-        if writer.kind in ("files", "segments", "arrivals"):
+        if writer.kind in ("files", "segments", "arrivals") and name != "timelapse":
             site.administer("setpolicy", directory_of(name), "--expire", f"{DAY}s")
     smallest = shutil.disk_usage(site.machines[0].disk.path)
     files = int(FILL * smallest.total - smallest.used) // footage.FILE_BYTES
@@ -53,17 +54,20 @@ def measure(site: Site) -> Sample:
         sample[f"{machine.name} inodes"] = disk.f_files - disk.f_ffree
     sample["masters MiB"] = sum(machine.master.resident_kib() for machine in site.machines) / 1024
     sample["chunkservers MiB"] = sum(machine.chunkserver.resident_kib() for machine in site.machines) / 1024
+    for kind, services in ("mounts", site.mounts), ("mirrors", site.mirrors), ("gateways", site.gateways):
+        sample[f"{kind} MiB"] = sum(service.resident_bytes() for service in services) / 2**20
     return sample
 
 
 def check_growth(samples: list[Sample]) -> Iterator[str]:
-    quarter = len(samples) // 4
-    for name in samples[0] if quarter else ():
-        *_, third, last = levels = [median(one[name] for one in samples[i * quarter:(i + 1) * quarter])
-                                    for i in range(4)]
-        print(f"{name}, median of each quarter: {', '.join(f'{level:.0f}' for level in levels)}")
-        if last > GROWTH_MAX * third:
-            yield f"S6 is broken: {name} has grown from {third:.0f} to {last:.0f}"
+    """The slope is the median of those between all pairs of samples, so a single peak does not count."""
+    for name in samples[0] if len(samples) >= 4 else ():
+        values = [one[name] for one in samples[len(samples) // 2:]]
+        slope = median((b - a) / (j - i) for (i, a), (j, b) in itertools.combinations(enumerate(values), 2))
+        growth = slope * len(samples) / median(values)
+        print(f"{name}: {median(values):.0f}, and {growth:+.0%} in a run")
+        if growth > GROWTH_MAX:
+            yield f"S6 is broken: {name} grows by {slope:.2f} in each turn"
 
 
 def check_writers(site: Site) -> Iterator[str]:

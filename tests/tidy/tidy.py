@@ -46,6 +46,7 @@ PARTS = {
 
 # Decisions and formats without I/O: fed with values and asked for values.
 PURE = (
+    "master/backup/state",
     "master/containers",
     "master/namespace",
     "master/chunks",

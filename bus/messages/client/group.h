@@ -48,11 +48,15 @@ struct TakeRecords {
     std::uint64_t generation = 0;  // changes when the file was truncated, or the group was removed and created again
     // If the range is taken: how many times somebody may have begun to process it. A new range counts as begun.
     std::int64_t tries = -1;       // -1: this master does not count, and ignores `settled`
-    std::int64_t since_ms = 0;     // if the range is taken: the master's time before its first attempt; 0: unknown
+    std::int64_t since_ms = 0;     // if the range is taken: the append clock before its first attempt; 0: unknown
     std::uint64_t loss_stamp = 0;  // as in ChunkLayout
     std::uint64_t synced = 0;      // records up to this offset can be taken without a sync
     bool standby = false;  // with `watch`: another member waits for the file to grow, so use WaitForTurn instead
-    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp, synced, standby);
+    std::uint64_t repeats_to = 0;       // records before this offset may have had attempts that a restore has lost, ...
+    std::int64_t repeats_since_ms = 0;  // ... which began after this time
+    std::size_t unused_fields() const { return repeats_to == 0 ? 2 : 0; }
+    GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp, synced, standby, repeats_to,
+               repeats_since_ms);
   };
   InodeId inode;
   std::string group;
@@ -90,7 +94,9 @@ struct TakeFiles {
     std::uint64_t version = 0;  // together with the inode and the group's name, it identifies the job in every attempt
     std::uint32_t tries = 0;    // including this one
     std::int64_t since_ms = 0;  // as in TakeRecords
-    GFS_FIELDS(number, path, inode, version, tries, since_ms);
+    bool repeated = false;      // it may have had attempts that a restore has lost, and that `tries` does not count
+    std::size_t unused_fields() const { return repeated ? 0 : 1; }
+    GFS_FIELDS(number, path, inode, version, tries, since_ms, repeated);
   };
   struct Reply {
     std::vector<Job> jobs;

@@ -42,10 +42,12 @@ struct RegisterServer {
     // These disks are older than the master remembers. The server is not registered: it puts all replicas on them in
     // doubt, and registers again.
     std::vector<DiskId> restored;
-    std::vector<DiskId> confirmed;  // the master remembers the present generation of these disks
-    bool compares = false;          // the master will send ReadPositions::compared for this session
+    std::vector<DiskId> confirmed;    // the master remembers the present generation of these disks
+    bool compares = false;            // the master will send ReadPositions::compared for this session
+    std::int64_t append_lead_ms = 0;  // appends are dated this much later than `now_ms`
+    std::size_t unused_fields() const { return append_lead_ms == 0 ? 1 : 0; }
     GFS_FIELDS(cluster, lease_ms, heartbeat_ms, report_page, term, index, now_ms, epoch, check, restored, confirmed,
-               compares);
+               compares, append_lead_ms);
   };
   ServerId server;
   SessionId session;          // of this process
@@ -77,7 +79,9 @@ struct Heartbeat {
     std::vector<std::string> masters = {};  // as in Hello::Reply: the group may have grown
     std::uint32_t level = 0;                // of the log, which `upgrade finalize` raises; 0: an older master
     bool compares = false;                  // as in RegisterServer::Reply; the leader may have changed
-    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level, compares);
+    std::int64_t append_lead_ms = 0;        // as in RegisterServer::Reply
+    std::size_t unused_fields() const { return append_lead_ms == 0 ? 1 : 0; }
+    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level, compares, append_lead_ms);
   };
   // How fast a member (or the sender itself) carries out the orders of the sender as primary: the median of the last
   // times.
@@ -109,13 +113,15 @@ struct Heartbeat {
   std::vector<DiskProgress> progress;
   std::int64_t wall_ms = 0;  // the server's wall clock; 0: not told
   std::vector<Delay> delays = {};
-  std::uint64_t disk_us = 0;    // how long operations on its slowest disk take at present
-  bool disk_impaired = false;   // the load does not explain that time
-  bool disks_stalled = false;   // none of them answers
-  std::uint64_t link_rate = 0;  // the result of a recent TestLink, for the next leader; 0: none
+  std::uint64_t disk_us = 0;     // how long operations on its slowest disk take at present
+  bool disk_impaired = false;    // the load does not explain that time
+  bool disks_stalled = false;    // none of them answers
+  std::uint64_t link_rate = 0;   // the result of a recent TestLink, for the next leader; 0: none
+  std::int64_t appended_ms = 0;  // a chunk refuses new writers, because it remembers appends up to this future time
+  std::size_t unused_fields() const { return appended_ms == 0 ? 1 : 0; }
   GFS_FIELDS(server, session, capacity, used, free, chunks, leaving, seen, quarantined, quarantined_bytes,
              quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired, disks_stalled,
-             link_rate);
+             link_rate, appended_ms);
 };
 
 // Reports one page of the replicas on the server, by handle; idempotent. After the last page the master knows that
@@ -315,6 +321,27 @@ struct ReadOrigins {
   };
   std::vector<ChunkHandle> handles;
   GFS_FIELDS(handles);
+};
+
+// Stores what has happened to the journals of databases, for a master that is restored to an earlier state. A request
+// without marks returns the stored ones.
+struct MarkJournals {
+  static constexpr std::string_view kind = "server.mark_journals";
+  static constexpr Roles senders = kMaster;
+  static constexpr std::size_t kMarksMax = 4096;  // a server keeps those that have changed last
+  struct Mark {
+    InodeId database;
+    std::uint32_t companion = 0;  // 0: -journal, 1: -wal, 3: .wal
+    std::uint64_t ended = 0;      // epoch << 48 | index of the last log entry that removed or emptied the journal
+    std::int64_t applied_ns = 0;  // the journal's ctime when the database last changed
+    GFS_FIELDS(database, companion, ended, applied_ns);
+  };
+  struct Reply {
+    std::vector<Mark> marks;
+    GFS_FIELDS(marks);
+  };
+  std::vector<Mark> marks;
+  GFS_FIELDS(marks);
 };
 
 // Asks how far these replicas have come. The server reads nothing from its disks for the answer.

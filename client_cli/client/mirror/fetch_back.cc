@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <set>
 
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/mirror/database_copy.h"
 #include "client_cli/client/mirror/database_progress.h"
+#include "client_cli/client/mirror/fetch_order.h"
 #include "client_cli/client/mirror/log_layout.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/size_limits.h"
@@ -40,6 +42,10 @@ class FetchBack {
     }
     co_await into_->prepare();
     co_await into_->make_directory({kPartsName});
+    co_await order_.begin(from_);
+    if (order_.is_ahead()) co_await name_moved_files();
+    co_await find_groups();
+    fetches_open_ = order_.has_restore() && co_await from_.find(kOpenName);
     std::string after;
     for (bool more = true; more; more = !after.empty()) {
       Page page = co_await from_.list("", after);
@@ -49,9 +55,10 @@ class FetchBack {
       after = std::move(page.next);
       if (after.empty() || waiting_ >= kSortedMax) co_await fetch_limited();
     }
+    co_await order_.end();
     co_await into_->discard(kPartsName);
     for (const std::string& name : {kKeptName, kOpenName}) {
-      if (co_await from_.find(name))
+      if ((name == kKeptName || !fetches_open_) && co_await from_.find(name))
         options_.warn(fmt::format("{} of the target has {} further versions, which were not fetched", name,
                                   co_await from_.count_files(name)));
     }
@@ -64,6 +71,52 @@ class FetchBack {
     std::uint64_t bytes = 0;
     auto operator<=>(const Limited&) const = default;
   };
+
+  using Later = FetchOrder::Later;
+
+  Task<> name_moved_files() {
+    std::string after, missing;
+    for (bool more = true; more; more = !after.empty()) {
+      Page page = co_await source_.list("", after);
+      for (const Entry& entry : page.entries) {
+        if (is_reserved(entry.name) || main_file_of(entry.name) || !entry.special.empty()) continue;
+        if (!missing.empty() && is_at_or_below(entry.name, missing)) continue;
+        if (co_await from_.find(entry.name) || co_await order_.compare(entry) != Later::copy) continue;
+        missing = entry.name;
+        options_.warn(fmt::format("keeping {}, which was moved or removed after the backup", source_.path(missing)));
+      }
+      after = std::move(page.next);
+    }
+  }
+
+  Task<> find_groups() {
+    Result<bus::ListGroups::Reply> listed = co_await source_.filesystem().groups().outcome();
+    if (listed) groups_ = std::move(listed->groups);
+    if (!listed) groups_ = {{.path = options_.source}};  // a restricted key cannot list them
+  }
+
+  // A fetched file is a new one, so its jobs have new ids.
+  void warn_of_groups(const std::string& name) {
+    const std::string path = source_.path(name);
+    std::erase_if(groups_, [&](const bus::ListGroups::Group& group) {
+      if (group.path.empty() || (group.path != "/" && !is_at_or_below(path, group.path))) return false;
+      options_.warn(fmt::format("{} of {} gets new jobs for what is fetched there, and may store second results",
+                                group.name.empty() ? "any consumer group" : "the consumer group " + group.name,
+                                group.path));
+      return true;
+    });
+  }
+
+  // The name under which the mirror has the latest version.
+  std::string origin(const std::string& name) const { return open_.contains(name) ? kOpenName + "/" + name : name; }
+
+  Task<Entry> latest_version(Entry copy) {
+    std::optional<Entry> open = fetches_open_ ? co_await from_.find(kOpenName + "/" + copy.name) : std::nullopt;
+    if (!open || !open->is_plain_file()) co_return copy;
+    open_.insert(open->name = copy.name);
+    open->incomplete = true;
+    co_return *std::move(open);
+  }
 
   static WallMs order_of(const Entry& copy) {
     return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
@@ -138,23 +191,56 @@ class FetchBack {
     if (present && present->type != copy.type)
       co_await fail(Code::already_exists, "the source has an entry of another type");
     if (copy.is_directory()) {
-      if (present) co_return;
+      if (present) co_return co_await fetch_mode(std::move(copy), *present);
       co_await into_->make_directory({copy.name});
       co_return co_await describe(copy.name, copy);
     }
     if (copy.type == FileType::link) {
-      if (!present || (is_newer(copy, present) && present->target != copy.target))
+      if (!present || (present->target != copy.target &&
+                       decide(copy.name, co_await order_.compare(*present), is_newer(copy, present))))
         co_await into_->make_link(copy, true);
       co_return;
     }
     if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
     if (!present && !fits && co_await defer_if_limited(copy)) co_return;
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
-    const std::optional<bool> longer = co_await compared(continues_source(copy, present));
-    if (!longer.value_or(is_newer(copy, present))) co_return;
-    if (present && co_await compared(is_contained(copy))) co_return;
-    if (!is_newer(copy, present)) warn_of_replacement(copy.name);
+    copy = co_await latest_version(std::move(copy));
+    if (present && !co_await replaces(copy, *present)) co_return co_await fetch_mode(std::move(copy), *present);
     co_await fetch_file(std::move(copy));
+  }
+
+  Task<bool> replaces(Entry copy, Entry present) {
+    const std::optional<bool> longer = co_await compared(continues_source(copy, present));
+    // Unlike a file in chunks, a packed one cannot have later bytes than the backup, so any difference counts.
+    const bool may_differ = order_.has_restore()
+                                ? !transfer::same_content(copy, present) || (present.packed && order_.is_ahead())
+                                : is_newer(copy, present);
+    if (!longer.value_or(may_differ) || co_await compared(is_contained(copy))) co_return false;
+    const Later later = co_await order_.compare(present);
+    if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
+    if (!is_newer(copy, present)) warn_of_replacement(copy.name);
+    co_return true;
+  }
+
+  // Returns whether a copy replaces the different file of the source.
+  bool decide(const std::string& name, Later later, bool is_newer_by_mtime) const {
+    if (later == Later::copy || (later == Later::unknown && is_newer_by_mtime)) return true;
+    if (!order_.has_restore()) return false;
+    const char* why = later == Later::after_restore ? "it has changed since the restore"
+                      : later == Later::source      ? "the mirror had not got as far"
+                                                    : "that is not newer by mtime";
+    options_.warn(fmt::format("keeping {}, which differs from its copy: {}", source_.path(name), why));
+    return false;
+  }
+
+  Task<> fetch_mode(Entry copy, Entry present) {
+    const std::int64_t mode = copy.attributes.mode;
+    present.incomplete = copy.incomplete;
+    if (mode == bus::Attributes::kKeep || mode == present.attributes.mode || mode == from_.storable(present).mode)
+      co_return;
+    if (!order_.is_ahead() || co_await order_.compare(present) != Later::copy) co_return;
+    present.attributes = {.mode = mode};
+    co_await into_->set_attributes(std::move(present));
   }
 
   // A file that cannot be read now may have more than its copy, or less.
@@ -181,10 +267,11 @@ class FetchBack {
   // Compares a file that was growing with its copy. Returns whether the copy is the longer one, or nothing unless one is
   // the beginning of the other.
   Task<std::optional<bool>> continues_source(Entry copy, std::optional<Entry> present) {
-    if (!has_similar_time(copy, present) || copy.size == present->size) co_return std::nullopt;
+    if (!(has_similar_time(copy, present) || order_.has_restore()) || copy.size == present->size)
+      co_return std::nullopt;
     if (!copy.log && !copy.incomplete && !present->log) co_return std::nullopt;
     const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
-    const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
     if (!file || file->size() == content->size()) co_return std::nullopt;
     const std::uint64_t common = std::min(file->size(), content->size());
     if (common == 0 || !co_await same_bytes(*file, *content, common, file->chunk_size())) co_return std::nullopt;
@@ -196,8 +283,8 @@ class FetchBack {
     const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
     if (!file) co_return false;
     if (file->info().appends)
-      co_return co_await is_start_of(from_, copy.name, *file, co_await LogLayout::of(from_, *file), true);
-    const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+      co_return co_await is_start_of(from_, origin(copy.name), *file, co_await LogLayout::of(from_, *file), true);
+    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
     if (file->size() != content->size() || file->info().size != content->size()) co_return false;
     co_return !file->info().incomplete && co_await same_bytes(*file, *content, file->size(), file->chunk_size());
   }
@@ -228,21 +315,23 @@ class FetchBack {
   Task<std::optional<DatabaseProgress>> progress_in_target(const std::vector<Entry>& copies) {
     std::map<std::string, std::unique_ptr<Content>> by_suffix;
     for (const Entry& copy : copies) {
-      std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+      std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
       by_suffix[copy.name.substr(copies.front().name.size())] = std::move(content);
     }
     co_return co_await progress_of(*by_suffix[""], by_suffix["-journal"].get(), by_suffix["-wal"].get());
   }
 
   // `copies` begins with the main file. `newest` is the latest mtime of the database's files in the source.
-  Task<bool> is_newer_database(const std::vector<Entry>& copies, WallMs newest) {
+  Task<bool> is_newer_database(const std::vector<Entry>& copies, WallMs newest, Later later) {
     const Entry& main = copies.front();
     WallMs copied = INT64_MIN;
     for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
-    if (!has_similar_time(main, co_await source_.find(main.name))) co_return copied > newest;
+    const auto by_order = [&] { return copied != newest && decide(main.name, later, copied > newest); };
+    if (later == Later::after_restore || !has_similar_time(main, co_await source_.find(main.name)))
+      co_return by_order();
     const auto ours = co_await compared(progress_in_source(main.name));
     const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
-    if (!ours || !theirs) co_return copied > newest;
+    if (!ours || !theirs) co_return by_order();
     if (theirs->is_ahead_of(*ours)) {
       if (co_await was_written_after(main.name, copied) || co_await was_written_after(main.name + "-wal", copied))
         co_return false;
@@ -251,7 +340,7 @@ class FetchBack {
     }
     // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
     if (ours->is_ahead_of(*theirs) && co_await has_changed_since(main.name, copied)) co_return false;
-    co_return copied > newest;
+    co_return by_order();
   }
 
   // Whether a program has written the file in the source after this time. A fetch sets an mtime that is long past.
@@ -272,6 +361,7 @@ class FetchBack {
     std::vector<Entry> copies{main};
     std::vector<std::string> outdated;
     WallMs newest = INT64_MIN;
+    Later later = Later::unknown;
     std::vector<std::string> names = companions_of(main.name);
     names.insert(names.begin(), main.name);
     for (const std::string& name : names) {
@@ -279,16 +369,20 @@ class FetchBack {
       if (present && present->is_plain_file()) outdated.push_back(name);
       if (!is_copied_companion(name)) continue;
       if (present) newest = std::max(newest, present->attributes.mtime_ms);
+      const Later of_file = present ? co_await order_.compare(*present) : later;
+      if (name == main.name || of_file == Later::after_restore) later = of_file;
       if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
     }
-    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest)) co_return;
+    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest, later))
+      co_return;
     for (const std::string& name : outdated) co_await into_->remove(name);
     for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
   }
 
   Task<> fetch_file(Entry copy) {
-    copy.attributes.written_ms = order_of(copy);
-    const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+    copy.attributes.written_ms = order_.before_restore(order_of(copy));
+    warn_of_groups(copy.name);
+    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
     if (content->size() <= Filesystem::kSmallFile && !copy.log && !copy.incomplete && !copy.has_xattrs) {
       std::vector<Filesystem::SmallFile> one{
           {copy.name, co_await content->read(0, content->size()), {true, copy.attributes}}};
@@ -326,7 +420,7 @@ class FetchBack {
 
   // Gives an entry of the source the attributes of a copy.
   Task<> describe(std::string name, Entry copy) {
-    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(copy.name) : transfer::Xattrs()) {
+    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(origin(copy.name)) : transfer::Xattrs()) {
       const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_stamp(copy));
       if (!is_outdated) co_await into_->set_xattr(name, key, value);
     }
@@ -339,6 +433,10 @@ class FetchBack {
   const std::unique_ptr<Target> into_;
   Target& from_;
   Totals& totals_;
+  FetchOrder order_{source_, *into_};
+  bool fetches_open_ = false;
+  std::set<std::string> open_;                  // the names whose latest versions are in kOpenName
+  std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
   transfer::SizeLimits limits_{source_.filesystem()};
   std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
   std::size_t waiting_ = 0;

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
@@ -13,6 +14,7 @@ using nlohmann::ordered_json;
 constexpr int kMarkerVersion = 1;
 constexpr std::uint64_t kMarkerSizeMax = 4096;
 constexpr std::size_t kNoteSizeMax = 1024;
+const std::string kPositionKey = "gfs.position";
 
 // Leaves `value` as it is if the field is missing or has another type.
 template <class T>
@@ -61,6 +63,10 @@ Task<bool> MarkerFile::load() {
   marker.allowed = bus::parse_event_position(allowed).value_or(bus::EventPosition());
   if (version != kMarkerVersion || marker.id.empty())
     co_await fail(Code::refused, "{} in the target is damaged, or from a newer version; remove it", kMarkerName);
+  const std::string positions = seen_->has_xattrs ? (co_await target_.xattrs(kMarkerName))[kPositionKey] : "";
+  const std::size_t space = positions.find(' ');
+  marker.done = bus::parse_event_position(positions.substr(0, space)).value_or(bus::EventPosition());
+  marker.read = bus::parse_event_position(positions.substr(space + 1)).value_or(bus::EventPosition());
   co_return true;
 }
 
@@ -84,8 +90,16 @@ Task<> MarkerFile::save() {
   std::vector<Filesystem::SmallFile> files{{kMarkerName, Bytes::of(json_line(json) + "\n"), {.replace = true}}};
   std::vector<Result<>> stored = co_await target_.store(std::move(files));
   co_await std::move(stored.front());
+  co_await save_position();
   co_await target_.sync();
   seen_ = co_await target_.find(kMarkerName);
+}
+
+Task<> MarkerFile::save_position() {
+  if (marker.read.epoch == 0) co_return;
+  Result<> saved =
+      co_await target_.set_xattr(kMarkerName, kPositionKey, marker.done.text() + " " + marker.read.text()).outcome();
+  if (!saved && client::is_temporary(saved.error().code)) co_await std::move(saved);
 }
 
 Task<bool> MarkerFile::unchanged() {

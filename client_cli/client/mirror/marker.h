@@ -21,6 +21,9 @@ struct Marker {
   bus::EventPosition allowed;  // removals that were caused up to this position are confirmed
   WallMs emptied_ms = 0;       // when most files were found emptied; 0: never, or an operator has seen it
   bool gapless = true;         // logs without records have lost the gaps that 0.4.0 copied to a disk
+  // The target has the source's changes up to `done`, and hardly any after `read`. Epoch 0: unknown. These change often,
+  // so they are in an extended attribute.
+  bus::EventPosition done = {}, read = {};
 
   void hold(WallMs now) {
     if (!std::exchange(held, true)) held_ms = now;
@@ -38,6 +41,8 @@ class MarkerFile {
   // Returns false if the target has no marker. refused: it cannot be parsed.
   Task<bool> load();
   Task<> save();
+  // A target without extended attributes stores nothing.
+  Task<> save_position();
   // Whether the file is still the one that was last loaded or saved.
   Task<bool> unchanged();
 

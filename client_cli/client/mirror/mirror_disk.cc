@@ -2,15 +2,14 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <mntent.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <set>
 
+#include "base/disk/mount_points.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
 
@@ -25,26 +24,6 @@ constexpr std::uint64_t kMarkerReserve = 256 << 10;  // bytes that no copy may u
 constexpr std::uint64_t kFreeShare = 20;             // the trash leaves one part in so many of the disk free
 constexpr Duration kExpireEvery = 1min;
 const std::string kStoredOrderKey = "user.mirror." + kOrderKey;
-
-std::set<std::string> mount_points_in(const char* table) {
-  std::set<std::string> points;
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table, "r"), ::endmntent);
-  std::array<char, 8192> line{};
-  for (mntent entry{}; file && ::getmntent_r(file.get(), &entry, line.data(), line.size()) != nullptr;) {
-    std::array<char, PATH_MAX> real{};
-    if (::realpath(entry.mnt_dir, real.data()) != nullptr) points.emplace(real.data());
-  }
-  return points;
-}
-
-Result<> check_mounted(const std::string& path) {
-  const std::set<std::string> mounted = mount_points_in("/proc/self/mounts");
-  for (const std::string& point : mount_points_in("/etc/fstab")) {
-    if (is_at_or_below(path, point) && !mounted.empty() && !mounted.contains(point))
-      return fail(Code::io_error, "{} is in /etc/fstab, but is not mounted", point);
-  }
-  return {};
-}
 
 }  // namespace
 

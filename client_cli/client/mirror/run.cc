@@ -140,6 +140,7 @@ Task<> Run::checkpoint() {
 }
 
 Task<> Run::sync_target(Backlog::Summary summary) {
+  const std::uint64_t finished = context_.backlog.finished();
   co_await pairing_.check_target();
   if (context_.names_turn.available() > 0) {
     const Semaphore::Held turn = co_await context_.names_turn.take(1);
@@ -161,6 +162,12 @@ Task<> Run::sync_target(Backlog::Summary summary) {
   const bool used_up = marker.allowed != bus::EventPosition() && summary.stuck && summary.read >= marker.allowed;
   if (used_up) marker.allowed = {};
   if (scanned || resolved || used_up) co_await context_.marker_file.save();
+  // After a restore, a fetch needs the position in the lost log.
+  if (marker.restored || finished == finished_at_position_) co_return;
+  marker.done = marker.scanned_ms == 0 ? bus::EventPosition() : std::min(summary.done, limit_);
+  marker.read = std::max(summary.read, goal_);
+  co_await context_.marker_file.save_position();
+  finished_at_position_ = finished;
 }
 
 Pairing::Status Run::status_of(const Backlog::Summary& summary) const {

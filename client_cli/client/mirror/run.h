@@ -51,7 +51,8 @@ class Run {
   bool in_round_ = false;
   std::optional<Instant> scan_started_;
   bool scan_verifies_ = false;
-  bus::EventPosition goal_;  // the mirror has caught up when the work up to this position is done
+  std::uint64_t finished_at_position_ = 0;  // Backlog::finished() when the marker's position was saved
+  bus::EventPosition goal_;                 // the mirror has caught up when the work up to this position is done
   Instant goal_time_ = context_.executor.now();
   std::string outage_;           // why the target is offline
   std::string state_, warning_;  // as last reported

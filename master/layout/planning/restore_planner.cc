@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "bus/messages/client/object.h"
+#include "master/namespace/database_journals.h"
 #include "master/namespace/xattrs.h"
 #include "master/state/epoch.h"
 
@@ -82,8 +83,10 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
                                         !(awaits_search() && is_short(chunk, held->length));
                                });
   Finding finding;
+  const bool journal_in_doubt =
+      awaits_search() && state_.restored().is_unsettled() && !journals_of(state_.names(), chunk.inode).empty();
   // A snapshot must not copy the description of an object before the search has checked it.
-  if (members_have_it && (chunk.references > 1 || check_description(chunk.inode))) return finding;
+  if (members_have_it && !journal_in_doubt && (chunk.references > 1 || check_description(chunk.inode))) return finding;
   for (const auto& [id, server] : servers_.all()) {
     const Held* held = servers_.held(id, handle);
     if (held == nullptr || held->version < finding.newest || (active && held->version <= configuration.version))

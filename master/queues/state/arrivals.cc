@@ -105,16 +105,16 @@ std::vector<std::string> Arrivals::note_expiring(InodeId name) {
 }
 
 void Arrivals::note_complete(InodeId file) {
-  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.add(file, now_); });
+  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.add(file, now_, stamp_); });
 }
 
 void Arrivals::note_incomplete(InodeId file) {
-  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.withdraw(file); });
+  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.withdraw(file, stamp_ != 0); });
 }
 
 void Arrivals::add_existing(InodeId directory, DirectoryGroup& group) {
   walk_covered(names_, group, directory, [&](InodeId file, const Inode& inode) {
-    if (!inode.incomplete) group.add(file, now_);
+    if (!inode.incomplete) group.add(file, now_, stamp_);
   });
 }
 
@@ -138,12 +138,12 @@ void Arrivals::enter(InodeId top, DirectoryGroup& group, InodeId name, std::vect
   if (MUTANT("moved_directory_gives_no_jobs") && names_.inode(name)->type == FileType::directory) return;
   walk_covered(names_, group, name, [&](InodeId file, const Inode& inode) {
     if (inode.incomplete && inode.appends) logs.push_back(file);
-    if (!inode.incomplete && !is_covered_outside(names_, top, group, file, name)) group.add(file, now_);
+    if (!inode.incomplete && !is_covered_outside(names_, top, group, file, name)) group.add(file, now_, stamp_);
   });
 }
 
 void Arrivals::leave(InodeId top, DirectoryGroup& group, InodeId name) {
-  if (group.waiting().size() == 0 && group.jobs().empty()) return;
+  if (group.knows_no_file()) return;
   walk_covered(names_, group, name, [&](InodeId file, const Inode&) {
     if (!is_covered_outside(names_, top, group, file, name)) group.withdraw(file);
   });

@@ -19,7 +19,9 @@ namespace gfs::master {
 
 class Arrivals {
  public:
-  Arrivals(const Namespace& names, DirectoryGroups& groups, WallMs now) : names_(names), groups_(groups), now_(now) {}
+  // `stamp`: as in DirectoryGroup::add().
+  Arrivals(const Namespace& names, DirectoryGroups& groups, WallMs now, std::uint64_t stamp = 0)
+      : names_(names), groups_(groups), now_(now), stamp_(stamp) {}
 
   // A `name` is the inode of an entry: a file, a further name of one, or the head of a tree.
   void note_added(InodeId name);
@@ -47,6 +49,7 @@ class Arrivals {
   const Namespace& names_;
   DirectoryGroups& groups_;
   const WallMs now_;
+  const std::uint64_t stamp_;
 };
 
 // The path by which the group on `top` covers the file; empty if it does not.

@@ -9,7 +9,7 @@ namespace gfs::master {
 
 namespace {
 
-enum class GroupRow : std::uint8_t { head = 1, page = 2, job = 3, expired = 4 };
+enum class GroupRow : std::uint8_t { head = 1, page = 2, job = 3, expired = 4, stamps = 5 };
 
 std::string begin_row(GroupRow kind) { return {static_cast<char>(kind)}; }
 
@@ -35,8 +35,10 @@ std::optional<WallMs> DirectoryGroup::next_due() const {
   return by_time_.begin()->first;
 }
 
-void DirectoryGroup::add(InodeId file, WallMs now) {
-  withdraw(file);
+void DirectoryGroup::add(InodeId file, WallMs now, std::uint64_t stamp) {
+  if (stamp != 0) stamps_.note_arrival(file, stamp, is_waiting(file));
+  waiting_.erase(file);
+  withdraw(file, true);
   if (const auto running = jobs_.find(file); running == jobs_.end()) {
     waiting_.insert(file, now);
   } else if (!MUTANT("rewrite_during_job_lost")) {
@@ -44,7 +46,9 @@ void DirectoryGroup::add(InodeId file, WallMs now) {
   }
 }
 
-void DirectoryGroup::withdraw(InodeId file) {
+void DirectoryGroup::withdraw(InodeId file, bool returns) {
+  if (!returns) stamps_.forget(file);
+  if (returns && is_waiting(file)) stamps_.keep(file);
   waiting_.erase(file);
   const auto job = jobs_.find(file);
   if (job == jobs_.end()) return;
@@ -53,7 +57,7 @@ void DirectoryGroup::withdraw(InodeId file) {
 }
 
 bool DirectoryGroup::note_expiring(InodeId file) {
-  if (!jobs_.contains(file) && waiting_.next_after(InodeId{file.value - 1}) != file) return false;
+  if (!jobs_.contains(file) && !is_waiting(file)) return false;
   ++expired_;
   return true;
 }
@@ -84,7 +88,9 @@ void DirectoryGroup::take(const Claim& claim, WallMs now, const Describe& descri
   while (rest.count > 0 && waiting_.size() > 0 && !is_full()) {
     const InodeId file = next_waiting();
     waiting_.erase(file);
-    lease(file, {.version = job_version(generation_, describe(file))}, rest, now);
+    const WallMs since = stamps_.may_repeat(file) ? stamps_.restored_at() : 0;
+    std::string arrival = describe ? describe(file) : std::to_string(stamps_.take(file));
+    lease(file, {.since = since, .version = job_version(generation_, std::move(arrival))}, rest, now);
   }
 }
 
@@ -106,7 +112,7 @@ bool DirectoryGroup::take_retries(Claim& claim, WallMs now) {
 }
 
 void DirectoryGroup::lease(InodeId file, FileJob job, Claim& claim, WallMs now) {
-  if (job.tries == 0) job.since = now;
+  if (job.tries == 0 && !may_repeat(job)) job.since = now;
   job.tries = std::max(job.tries, job.tries + 1);
   job.member = claim.member;
   job.number = claim.first++;
@@ -144,6 +150,7 @@ std::vector<std::string> DirectoryGroup::freeze() const {
   for (const std::uint64_t number : {generation_, sweep_at_.value, sweep_end_.value}) put(rows.back(), number);
   put(rows.back(), static_cast<std::uint8_t>(new_first_));
   if (expired_ > 0) put(rows.emplace_back(begin_row(GroupRow::expired)), expired_);
+  for (const std::string& row : stamps_.freeze()) rows.push_back(begin_row(GroupRow::stamps) + row);
   for (const std::string& page : waiting_.freeze()) rows.push_back(begin_row(GroupRow::page) + page);
   for (const auto& [file, job] : jobs_) {
     std::string& row = rows.emplace_back(begin_row(GroupRow::job));
@@ -173,6 +180,7 @@ std::optional<DirectoryGroup> DirectoryGroup::load_head(ByteReader& row) {
 bool DirectoryGroup::load_row(ByteReader& row) {
   const std::uint8_t kind = row.u8();
   if (kind == static_cast<std::uint8_t>(GroupRow::page)) return waiting_.load(row);
+  if (kind == static_cast<std::uint8_t>(GroupRow::stamps)) return stamps_.load(row);
   if (kind == static_cast<std::uint8_t>(GroupRow::expired)) {
     expired_ = row.u64();
     return !row.failed();

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "master/queues/state/arrival_stamps.h"
 #include "master/queues/state/consumer_groups.h"
 #include "master/queues/state/inode_set.h"
 
@@ -43,7 +44,7 @@ class DirectoryGroup {
     std::uint32_t count = 0;
     WallMs until = 0;
   };
-  // Returns a text that changes with the content of a file, and with its path.
+  // Below log level 8, it returns a text that changes with the content of a file. From then on it is empty.
   using Describe = std::function<std::string(InodeId)>;
 
   DirectoryGroup(std::string match, std::uint64_t generation) : match_(std::move(match)), generation_(generation) {}
@@ -57,10 +58,14 @@ class DirectoryGroup {
   // The earliest time at which take() has something to do.
   std::optional<WallMs> next_due() const;
 
-  // A complete version of the file has arrived.
-  void add(InodeId file, WallMs now);
-  // The file has left the directory, or is being rewritten.
-  void withdraw(InodeId file);
+  // A complete version of the file has arrived. `stamp` identifies the log entry, and is 0 below log level 8.
+  void add(InodeId file, WallMs now, std::uint64_t stamp = 0);
+  // The file has left the directory or, if it `returns`, is being rewritten.
+  void withdraw(InodeId file, bool returns = false);
+  bool knows_no_file() const { return waiting_.size() == 0 && jobs_.empty() && stamps_.empty(); }
+  void note_restore(ArrivalStamps::Restore restore) { stamps_.note_restore(restore); }
+  // Whether an attempt of the job may be in a lost part of the log.
+  bool may_repeat(const FileJob& job) const { return job.since != 0 && job.since <= stamps_.restored_at(); }
   // Counts the file if it is not done yet, and returns whether that is so.
   bool note_expiring(InodeId file);
   std::uint64_t expired() const { return expired_; }
@@ -80,6 +85,7 @@ class DirectoryGroup {
   bool take_retries(Claim& claim, WallMs now);
   void lease(InodeId file, FileJob job, Claim& claim, WallMs now);
   InodeId next_waiting();
+  bool is_waiting(InodeId file) const { return waiting_.next_after(InodeId{file.value - 1}) == file; }
   void insert(InodeId file, const FileJob& job);
   FileJob extract(InodeId file);
 
@@ -87,6 +93,7 @@ class DirectoryGroup {
   std::uint64_t generation_;
   std::uint64_t expired_ = 0;
   InodeSet waiting_;
+  ArrivalStamps stamps_;
   InodeId sweep_at_, sweep_end_;
   bool new_first_ = false;  // the latest job was a retry, so it is the turn of a new one
   std::map<InodeId, FileJob> jobs_;

@@ -32,6 +32,9 @@ class DirectoryGroups {
   DirectoryGroup& create(const Key& key, DirectoryGroup group) {
     return groups_.emplace(key, std::move(group)).first->second;
   }
+  void note_restore(ArrivalStamps::Restore restore) {
+    for (auto& [key, group] : groups_) group.note_restore(restore);
+  }
   void remove(const Key& key) { groups_.erase(key); }
   void remove_all(InodeId directory) { groups_.erase(of(directory).begin(), of(directory).end()); }
 

@@ -62,11 +62,13 @@ Decision apply_op(StateUpdate& update, const TakeFilesOp& op) {
     if (!op.from_now) update.arrivals().add_existing(op.inode, *group);
   }
   group->settle({op.settled, op.member, op.until}, update.now);
-  group->take({op.member, op.first, op.count, op.until}, update.now, [&](InodeId file) {
+  const DirectoryGroup::Describe by_ctime = [&](InodeId file) {
     const Inode* inode = update.names.inode(file);
     const std::int64_t ctime_ns = inode != nullptr && !MUTANT("file_versions_share_id") ? inode->ctime_ns : 0;
     return fmt::format("{} {}", ctime_ns, covered_path(update.names, op.inode, *group, file));
-  });
+  };
+  const bool by_stamp = update.tables.level >= kLevelOfRestorePoints && !MUTANT("file_versions_share_id");
+  group->take({op.member, op.first, op.count, op.until}, update.now, by_stamp ? nullptr : by_ctime);
   return {};
 }
 

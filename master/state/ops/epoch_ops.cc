@@ -6,6 +6,24 @@
 
 namespace gfs::master {
 
+namespace {
+
+// The wall clock has gained on the master's time by at least the duration of the lost log.
+void record_restore(StateUpdate& update, std::uint64_t epoch) {
+  StateTables& tables = update.tables;
+  const WallMs lost = std::max<WallMs>(update.shown - update.state.order_at(update.now), 0);
+  tables.order_lead += lost + 1;
+  tables.restored.advance_appends(update.now, tables.restored.append_time(update.now) + lost);
+  std::map<InodeId, std::uint64_t> queues;
+  for (const auto& [key, group] : tables.groups.all()) queues[key.first] = 0;
+  const RestorePoint::Cut cut{tables.epoch, update.state.index() - 1, update.now - 1,
+                              update.state.order_at(update.now)};
+  tables.restored.begin(cut, std::move(queues));
+  tables.directory_groups.note_restore({inodes_of(epoch), stamp_of_entry(epoch, 0), cut.time});
+}
+
+}  // namespace
+
 Result<> precheck(const MasterState& state, const BeginEpochOp& op) {
   if (op.epoch <= state.epoch()) return fail(Code::refused, "log epoch {} is not above {}", op.epoch, state.epoch());
   if (op.epoch > kEpochMax) return fail(Code::refused, "log epoch {}: at most {} are possible", op.epoch, kEpochMax);
@@ -21,6 +39,7 @@ Result<> precheck(const MasterState& state, const BeginEpochOp& op) {
 Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   Result<> possible = precheck(update.state, op);
   if (!possible) return refusal(std::move(possible).error());
+  if (update.tables.level >= kLevelOfRestorePoints) record_restore(update, op.epoch);
   update.tables.epoch = op.epoch;
   update.tables.disks.clear();  // what a restored master remembers of disks is older than they are
   update.names.inodes().skip(inodes_of(update.tables.epoch));
@@ -72,6 +91,20 @@ Decision apply_op(StateUpdate& update, const AdoptChunkOp& op) {
 
 Decision apply_op(StateUpdate& update, const ConfirmEpochOp& op) {
   if (op.epoch == update.tables.epoch) update.tables.confirmed_epoch = op.epoch;
+  return {};
+}
+
+Decision apply_op(StateUpdate& update, const SettleRestoreOp& op) {
+  if (op.epoch != update.tables.epoch) return {};
+  update.tables.restored.settle([&update](InodeId queue) {
+    const Inode* file = update.names.inode(queue);
+    return file == nullptr ? 0 : file->size;
+  });
+  return {};
+}
+
+Decision apply_op(StateUpdate& update, const AdvanceAppendsOp& op) {
+  update.tables.restored.advance_appends(update.now, op.to);
   return {};
 }
 

@@ -51,4 +51,20 @@ struct ConfirmEpochOp {
 };
 Decision apply_op(StateUpdate& update, const ConfirmEpochOp& op);
 
+// The restored master has searched the chunkservers, and has logged the sizes of the files that grew after the cut.
+struct SettleRestoreOp {
+  static constexpr OpTraits traits{"settle_restore", kLevelOfRestorePoints};
+  std::uint64_t epoch = 0;
+  GFS_FIELDS(epoch);
+};
+Decision apply_op(StateUpdate& update, const SettleRestoreOp& op);
+
+// A chunk remembers an append that is later than the append clock (restore_point.h).
+struct AdvanceAppendsOp {
+  static constexpr OpTraits traits{"advance_appends", kLevelOfRestorePoints};
+  WallMs to = 0;
+  GFS_FIELDS(to);
+};
+Decision apply_op(StateUpdate& update, const AdvanceAppendsOp& op);
+
 }  // namespace gfs::master

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "master/expiry/state/write_order.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/uploads.h"
 #include "master/state/epoch.h"
@@ -18,6 +19,12 @@ bool is_repeated_after_restore(const MasterState& state, const TruncateOp& op) {
   const EndedChunk chunk = op.partly && !op.ended.empty() ? op.ended.front() : EndedChunk{op.cut, op.version};
   return state.level() >= kLevelOfObjects && chunk.handle.value != 0 &&
          !is_of_epoch(state.epoch(), chunk.handle, chunk.version);
+}
+
+// The op records a write of the lost log. `before` is the order that the file had before the op.
+void order_before_restore(StateUpdate& update, InodeId file, WallMs before) {
+  const WallMs restored = update.tables.restored.cut().order;
+  if (restored != 0) update.names.inodes().change(file)->order = std::max(before, restored - 1);
 }
 
 }  // namespace
@@ -36,7 +43,9 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   Inode* inode = update.names.change(op.inode);
   if (!overtaken) inode->touch(update.shown);
   const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));
+  const WallMs order = order_of(*inode);
   update.resize_written(op.inode, size, op.changed && inode->size > 0);
+  if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) order_before_restore(update, op.inode, order);
   if (op.changed) update.drop_description(op.inode);  // also that of an empty file
   if (op.writing) update.begin_writing(op.inode);
   if (op.complete) update.complete_file(op.inode);
@@ -89,8 +98,11 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   (void)update.drop_chunks(op.inode, first);
   inode->chunks = update.chunks.end(op.inode);
   // The time of the restore would make the file seem newer than its copy in a mirror.
-  if (!is_repeated_after_restore(update.state, op)) inode->touch(update.shown);
+  const bool is_repeated = is_repeated_after_restore(update.state, op);
+  if (!is_repeated) inode->touch(update.shown);
+  const WallMs order = order_of(*inode);
   update.note_written(op.inode);
+  if (is_repeated) order_before_restore(update, op.inode, order);
   update.drop_description(op.inode);
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
   update.names.retention().cut(op.inode, inode->chunks);

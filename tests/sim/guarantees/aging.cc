@@ -12,19 +12,26 @@ namespace {
 
 using client::Filesystem;
 
-const std::string kPhotos = kDirectory + "/photos", kVideos = kDirectory + "/videos", kReadings = kDirectory + "/log";
+const std::string kAging = kDirectory + "/aging";
+const std::string kPhotos = kAging + "/photos", kVideos = kAging + "/videos", kReadings = kAging + "/log";
 constexpr int kRoundsPerPeriod = 12;
 constexpr std::uint64_t kVideoBytes = 300 << 10, kReadingBytes = 50 << 10;
 
-class AgingSite {
+class AgingSite final : public Feature {
  public:
   explicit AgingSite(Stage& stage) : stage_(stage), op_(stage.op), site_(stage.site), period_(site_.plan().faulty) {}
 
-  Task<std::string> run() {
+  Task<> start(TaskGroup& users) override {
     co_await op_.command("set the policies", std::bind_front(&AgingSite::set_policies, this));
+    users.spawn(stage_.repeat("camera", std::bind_front(&AgingSite::record, this)));
+    worker_.spawn(stage_.repeat("worker", process_photos));
+  }
+
+  Task<> check() override { return op_.command("read the aging files", read_all); }
+
+  Task<std::string> run() {
     TaskGroup programs;
-    programs.spawn(stage_.repeat("camera", std::bind_front(&AgingSite::record, this)));
-    programs.spawn(stage_.repeat("worker", process_photos));
+    co_await start(programs);
     for (int period = 0; period < kAgingPeriods; ++period) {
       const Instant end = site_.now() + period_;
       const std::uint64_t rounds = rounds_;
@@ -49,11 +56,11 @@ class AgingSite {
     for (const std::string& path : {kPhotos, kVideos}) (void)co_await filesystem.make_directory(path, true);
     bus::SetExpiry by_age{.path = kPhotos, .age_ms = to_ms(period_)};
     bus::SetExpiry by_size{.path = kVideos, .bytes = kRoundsPerPeriod * kVideoBytes};
-    bus::SetRetention of_log{.path = kDirectory, .bytes = kRoundsPerPeriod * kReadingBytes};
+    bus::SetRetention of_log{.path = kAging, .bytes = kRoundsPerPeriod * kReadingBytes};
     (void)co_await filesystem.set_expiry(std::move(by_age));
     (void)co_await filesystem.set_expiry(std::move(by_size));
     (void)co_await filesystem.set_retention(std::move(of_log));
-    co_await filesystem.set_snapshot_schedule(kDirectory, period_, 2);
+    co_await filesystem.set_snapshot_schedule(kAging, period_, 2);
   }
 
   // One run of a program that cron starts.
@@ -62,7 +69,7 @@ class AgingSite {
     const std::uint64_t number = ++begun_;
     const std::string day = fmt::format("{}/{}", kPhotos, number / 4), video = fmt::format("{}/{}", kVideos, number);
     (void)co_await filesystem.make_directory(day, true);
-    std::vector<Filesystem::SmallFile> photos{{kDirectory + "/latest", Bytes::of(std::string(500, 'l')), {true}}};
+    std::vector<Filesystem::SmallFile> photos{{kAging + "/latest", Bytes::of(std::string(500, 'l')), {true}}};
     for (const char side : {'a', 'b', 'c'})
       photos.push_back({fmt::format("{}/{}{}", day, number, side), Bytes::of(std::string(2000, side))});
     (void)co_await filesystem.store_small(std::move(photos));
@@ -75,6 +82,17 @@ class AgingSite {
     co_await filesystem.sync_appends(kReadings);
     co_await filesystem.close_client();
     ++rounds_;
+  }
+
+  static Task<> read_all(Filesystem& filesystem) {
+    for (const bus::ListTree::Entry& entry : (co_await filesystem.tree_page(kAging)).entries) {
+      if (entry.info.type != bus::FileType::file) continue;
+      const auto file = co_await filesystem.open(entry.info.path, Filesystem::Open::read).outcome();
+      if (!file && file.error().code == Code::not_found) continue;  // it has just expired
+      if (!file) co_await fail(file.error());
+      const std::string bytes = co_await read_rest(*file);
+      if (bytes.contains('\0')) co_await fail(Code::corrupt, "{} has zeros", entry.info.path);
+    }
   }
 
   static Task<> process_photos(Filesystem& filesystem) {
@@ -134,6 +152,7 @@ class AgingSite {
   const Duration period_;
   std::uint64_t begun_ = 0, rounds_ = 0;
   std::map<std::string, std::array<Range, 3>> sizes_;
+  TaskGroup worker_;
 };
 
 }  // namespace
@@ -142,5 +161,7 @@ Task<std::string> age_site(Stage& stage) {
   AgingSite site(stage);
   co_return co_await site.run();
 }
+
+std::unique_ptr<Feature> aging_programs(Stage& stage) { return std::make_unique<AgingSite>(stage); }
 
 }  // namespace gfs::sim::guarantees

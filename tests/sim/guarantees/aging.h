@@ -4,6 +4,7 @@
 // `health`: the site becomes healthy after each reboot without a command.
 #pragma once
 
+#include "tests/sim/guarantees/feature.h"
 #include "tests/sim/guarantees/stage.h"
 
 namespace gfs::sim::guarantees {
@@ -13,5 +14,8 @@ inline constexpr int kAgingPeriods = 36;
 
 // Returns the measured sizes as text.
 Task<std::string> age_site(Stage& stage);
+
+// The same programs and policies, for as long as the other features run. Those keep growing, so sizes are not judged.
+std::unique_ptr<Feature> aging_programs(Stage& stage);
 
 }  // namespace gfs::sim::guarantees

@@ -12,24 +12,42 @@ const std::string kStillOpen = kAged + "/open", kOwnEntry = kAged + "/.gfs-own";
 constexpr Duration kAgeLimit = 60s;
 constexpr std::uint64_t kPhotoBytes = 100, kPhotosKept = 10;
 
-class Cameras {
+class Cameras final : public Feature {
  public:
   explicit Cameras(Stage& stage) : stage_(stage), op_(stage.op), site_(stage.site) {}
 
-  Task<std::uint64_t> run() {
+  Task<> start(TaskGroup& users) override {
     co_await op_.command("set the limits", set_limits);
-    TaskGroup cameras;
     for (const std::string& top : {kAged, kSized})
-      cameras.spawn(stage_.repeat("camera", std::bind_front(&Cameras::take_photo, this, top)));
+      users.spawn(stage_.repeat("camera", std::bind_front(&Cameras::take_photo, this, top)));
+  }
+
+  void note_restore(Instant from, Instant) override {
+    std::erase_if(photos_, [from](const auto& one) { return one.second.stored >= from; });
+    paused_at_ = std::min(paused_at_, from);
+  }
+
+  Task<> after_outage() override {
+    return op_.command("look for early expiry", std::bind_front(&Cameras::check_not_early, this));
+  }
+
+  Task<> check() override {
+    if (paused_at_ != Instant::max()) co_return co_await after_outage();
+    co_await op_.pause(kAgeLimit + 1min, 40);
+    co_await op_.command("check the limits", std::bind_front(&Cameras::check_enforced, this));
+  }
+
+  Task<std::uint64_t> run() {
+    TaskGroup cameras;
+    co_await start(cameras);
     for (int round = 0; round < 6; ++round) {
       co_await op_.pause(stage_.random.jitter(25s), 20);
-      co_await op_.command("look for early expiry", std::bind_front(&Cameras::check_not_early, this));
+      co_await after_outage();
       co_await cut_power();
     }
     stage_.stopping = true;
     co_await op_.wait_until("the cameras have ended", [&cameras] { return cameras.empty(); });
-    co_await op_.pause(kAgeLimit + 1min, 40);
-    co_await op_.command("check the limits", std::bind_front(&Cameras::check_enforced, this));
+    co_await check();
     co_return photos_.size();
   }
 
@@ -78,9 +96,11 @@ class Cameras {
 
   static Task<std::set<std::string>> list_files(Filesystem& filesystem) {
     std::set<std::string> paths;
-    const bus::ListTree::Reply page = co_await filesystem.tree_page(kDirectory);
-    for (const bus::ListTree::Entry& entry : page.entries) {
-      if (entry.info.type == bus::FileType::file) paths.insert(entry.info.path);
+    for (const std::string& top : {kAged, kSized}) {
+      const bus::ListTree::Reply page = co_await filesystem.tree_page(top);
+      for (const bus::ListTree::Entry& entry : page.entries) {
+        if (entry.info.type == bus::FileType::file) paths.insert(entry.info.path);
+      }
     }
     co_return paths;
   }
@@ -94,6 +114,7 @@ class Cameras {
     Instant last_gone = Instant::min(), first_kept = Instant::max();
     for (const auto& [path, photo] : stored) {
       const bool is_there = present.contains(path);
+      if (!is_there && photo.begun > paused_at_) site_.found("expiry", path + " has expired after a restore");
       // A machine's clock may run fast.
       if (path.starts_with(kAged) && !is_there && site_.now() - photo.begun < kAgeLimit * 9 / 10)
         site_.found("expiry", path + " has expired early");
@@ -121,6 +142,7 @@ class Cameras {
   Operator& op_;
   Site& site_;
   std::uint64_t numbers_ = 0;
+  Instant paused_at_ = Instant::max();
   std::map<std::string, Photo> photos_;  // acknowledged, by path
 };
 
@@ -130,5 +152,7 @@ Task<std::uint64_t> expire_files(Stage& stage) {
   Cameras cameras(stage);
   co_return co_await cameras.run();
 }
+
+std::unique_ptr<Feature> expiring_files(Stage& stage) { return std::make_unique<Cameras>(stage); }
 
 }  // namespace gfs::sim::guarantees

@@ -4,11 +4,15 @@
 // enforced in the end. The files have mtimes of 1970.
 #pragma once
 
+#include "tests/sim/guarantees/feature.h"
 #include "tests/sim/guarantees/stage.h"
 
 namespace gfs::sim::guarantees {
 
 // Returns the number of files that it has checked.
 Task<std::uint64_t> expire_files(Stage& stage);
+
+// The same cameras, without outages of their own.
+std::unique_ptr<Feature> expiring_files(Stage& stage);
 
 }  // namespace gfs::sim::guarantees

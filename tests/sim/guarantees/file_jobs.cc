@@ -10,8 +10,6 @@ using client::Filesystem;
 
 const std::string kInbox = kDirectory + "/inbox", kFileResults = kDirectory + "/file-results";
 
-constexpr Duration kOverwriteReported = 15s;
-
 std::string content_of(const std::string& name, int version = 1) {
   return fmt::format("{} version {}.", name, version);
 }
@@ -136,16 +134,10 @@ Task<std::string> FileJobs::compare(Filesystem& filesystem) {
     if (!contents_.contains(result)) co_return fmt::format("the result '{}' is not from a whole file", result);
   }
   for (const auto& [content, period] : arrived_) {
-    const auto is_lost = [&](Duration longer) {
-      return std::ranges::any_of(lost_, [&](const Period& lost) {
-        return period.first <= lost.second && period.second + longer >= lost.first;
-      });
-    };
+    const bool is_lost = std::ranges::any_of(
+        lost_, [&](const Period& lost) { return period.first <= lost.second && period.second >= lost.first; });
     const auto count = std::ranges::count(results, content);
-    // A chunkserver reports an overwrite later. That changes the ctime again, and with it the id of the job.
-    const bool has_two_ids = content.ends_with("version 2.") && is_lost(kOverwriteReported);
-    if (count != 1 && !is_lost({}) && !(count == 2 && has_two_ids))
-      co_return fmt::format("'{}' has {} results", content, count);
+    if (count > 1 || (count == 0 && !is_lost)) co_return fmt::format("'{}' has {} results", content, count);
   }
   for (const bus::ListGroups::Group& group : (co_await filesystem.groups()).groups) {
     if (group.of_directory && group.backlog + group.under_way > 0) co_return "the group does not finish its jobs";

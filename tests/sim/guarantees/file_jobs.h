@@ -6,23 +6,23 @@
 #include <map>
 #include <set>
 
+#include "tests/sim/guarantees/feature.h"
 #include "tests/sim/guarantees/stage.h"
 #include "tests/sim/mount/system_calls.h"
 
 namespace gfs::sim::guarantees {
 
-class FileJobs {
+class FileJobs final : public Feature {
  public:
   // `mount` shows kDirectory.
   FileJobs(Stage& stage, mounts::SystemCalls& mount) : stage_(stage), mount_(mount) {}
 
   // The writer is added to `tasks`, and ends with the stage. The workers continue.
-  Task<> start(TaskGroup& tasks);
+  Task<> start(TaskGroup& tasks) override;
   // A restore has discarded the changes of this period.
-  void note_restore(Instant from, Instant to) { lost_.emplace_back(from, to); }
+  void note_restore(Instant from, Instant to) override { lost_.emplace_back(from, to); }
   // After the writer has ended.
-  Task<> check();
-  std::size_t files() const { return arrived_.size(); }
+  Task<> check() override;
 
  private:
   enum class Way : std::uint8_t { put, in_place, hidden, moved_directory, mount, rewritten, renamed, count };

@@ -1,11 +1,14 @@
 #include "tests/sim/guarantees/guarantees_run.h"
 
 #include "base/mutant.h"
+#include "base/probe.h"
+#include "master/backup/restore.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/guarantees/aging.h"
 #include "tests/sim/guarantees/expiry.h"
 #include "tests/sim/guarantees/file_jobs.h"
 #include "tests/sim/guarantees/late_restore.h"
+#include "tests/sim/guarantees/mirrors.h"
 #include "tests/sim/guarantees/objects/objects_run.h"
 #include "tests/sim/guarantees/pipeline.h"
 #include "tests/sim/guarantees/writers.h"
@@ -16,12 +19,18 @@ namespace {
 
 class Outages {
  public:
-  Outages(Stage& stage, Writers& writers, FileJobs& files)
-      : stage_(stage), site_(stage.site), op_(stage.op), writers_(writers), files_(files) {}
+  Outages(Stage& stage, Writers& writers, const Features& features)
+      : stage_(stage), site_(stage.site), op_(stage.op), writers_(writers), features_(features) {}
 
   Task<> perform(std::string name) {
     site_.procedure = name;
     site_.note("begin " + name);
+    TaskGroup beside;
+    for (const auto& feature : features_) {
+      if (!name.ends_with("restore")) beside.spawn(feature->during_outage());
+    }
+    if (name == "late_restore") (void)co_await restore_late(stage_, std::bind_front(&Outages::lose_masters, this));
+    if (name == "continuous_restore") co_await restore_continuous();
     if (name == "power_cut") co_await cut_power(0);
     if (name == "one_stays_off") co_await leave_one_off();
     if (name == "last_machine") co_await leave_one_on();
@@ -29,6 +38,8 @@ class Outages {
     if (name == "restart") co_await restart_servers();
     for (Machine& machine : site_.machines()) site_.power_on(machine);
     co_await check_whole(op_);
+    co_await beside.idle();
+    for (const auto& feature : features_) co_await feature->after_outage();
     co_await check("durability", false, site_.now());
   }
 
@@ -80,15 +91,42 @@ class Outages {
     const Instant begun = site_.now();
     std::shared_ptr<const master::Backup> backup = co_await op_.back_up();
     co_await op_.pause(stage_.random.jitter(10s), 10);
+    Machine& machine = shuffled_masters().front()->machine();
+    co_await lose_masters(begun);
+    co_await restore_group(machine, std::move(backup));
+  }
+
+  // Any of the three backups must have all but the last five seconds.
+  Task<> restore_continuous() {
+    const Duration lag = allow_for(site_.plan(), 5s, 4);
+    co_await op_.pause(2 * lag, 20);  // a master may just have joined
     const std::vector<Daemon*> lost = shuffled_masters();
-    for (Daemon* master : lost) {
+    const bool cuts_power = stage_.random.chance(0.5);
+    for (const Daemon* master : lost) {
+      if (cuts_power) site_.power_off(master->machine());
+    }
+    co_await end_masters(site_.now() - lag);
+    for (const Daemon* master : lost) site_.power_on(master->machine());
+    co_await restore_group(lost.front()->machine(), co_await lost.front()->continuous_backup());
+  }
+
+  Task<> lose_masters(Instant backed_up) {
+    for (const auto& feature : features_) co_await feature->after_backup();
+    co_await end_masters(backed_up);
+  }
+
+  Task<> end_masters(Instant backed_up) {
+    for (Daemon* master : site_.members(bus::kMaster)) {
       master->membership = Membership::superseded;
       master->kill();
     }
     co_await op_.pause(4s, 4);
-    writers_.note_restore(begun, site_.now());
-    files_.note_restore(begun, site_.now());
-    co_await restore_on(stage_, lost.front()->machine(), std::move(backup));
+    writers_.note_restore(backed_up, site_.now());
+    for (const auto& feature : features_) feature->note_restore(backed_up, site_.now());
+  }
+
+  Task<> restore_group(Machine& machine, std::shared_ptr<const master::Backup> backup) {
+    co_await restore_on(stage_, machine, std::move(backup));
     co_await op_.pause(15s, 40);  // servers that the backup does not know have time to register
     co_await op_.rebuild();
   }
@@ -102,72 +140,99 @@ class Outages {
   Site& site_;
   Operator& op_;
   Writers& writers_;
-  FileJobs& files_;
+  const Features& features_;
 };
+
+// One probe for each pair of features.
+class Meetings {
+ public:
+  Meetings() {
+    for (const std::string one : Plan::kFeatures) {
+      for (const std::string other : Plan::kFeatures) {
+        if (one < other)
+          probes_.try_emplace({one, other}, names_.emplace_back(fmt::format("{} met {}", one, other)).c_str());
+      }
+    }
+  }
+
+  void count(const std::set<std::string>& features) {
+    for (auto& [pair, probe] : probes_) {
+      if (features.contains(pair.first) && features.contains(pair.second)) probe.hit();
+    }
+  }
+
+ private:
+  std::deque<std::string> names_;
+  std::map<std::pair<std::string, std::string>, Probe> probes_;
+} meetings;
+
+// Alone, these features have faults of their own, which are aimed at them.
+Task<std::string> exercise_alone(Stage& stage, std::string feature) {
+  stage.site.procedure = feature;
+  if (feature == "aging") co_return "aging: " + co_await age_site(stage);
+  if (feature == "expiry") co_return fmt::format("guarantees: {} expiring files checked", co_await expire_files(stage));
+  co_return fmt::format("guarantees: {} reads and changes of objects checked", co_await store_objects(stage));
+}
 
 Task<> exercise(Stage& stage, std::string& counts) {
   const Plan& plan = stage.site.plan();
   std::vector<std::string> choices(plan.procedures.begin(), plan.procedures.end()), performed;
   const bool late_retry =
       std::erase(choices, "late_retry") > 0 || (plan.procedures.empty() && stage.random.chance(0.05));
-  if (plan.procedures.empty()) choices = {"power_cut", "power_cut", "one_stays_off", "last_machine", "restore"};
+  if (plan.procedures.empty())
+    choices = {"power_cut", "power_cut", "one_stays_off", "last_machine", "restore", "continuous_restore"};
   co_await stage.op.set_up();
   co_await check_whole(stage.op);
   co_await stage.op.command("mkdir", [](client::Filesystem& filesystem) -> Task<> {
     (void)co_await filesystem.make_directory(kDirectory, true);
   });
 
-  if (plan.ages()) {
-    stage.site.procedure = "aging";
-    counts = "aging: " + co_await age_site(stage);
-    co_return;
-  }
-
-  if (plan.restores_late()) {
-    stage.site.procedure = "late_restore";
-    counts = fmt::format("guarantees: {} files of a backup checked", co_await restore_late(stage));
-    co_return;
-  }
-
-  if (plan.procedures.contains("expiry") || (plan.procedures.empty() && plan.seed % 10 == 7)) {
-    stage.site.procedure = "expiry";
-    counts = fmt::format("guarantees: {} expiring files checked", co_await expire_files(stage));
-    co_return;
-  }
-
-  if (plan.procedures.contains("objects") || (plan.procedures.empty() && plan.seed % 10 == 3)) {
-    stage.site.procedure = "objects";
-    counts = fmt::format("guarantees: {} reads and changes of objects checked", co_await store_objects(stage));
+  const std::set<std::string> drawn = plan.features();
+  if (drawn.size() == 1 && (plan.ages() || drawn.contains("expiry") || drawn.contains("objects"))) {
+    counts = co_await exercise_alone(stage, *drawn.begin());
     co_return;
   }
 
   Writers writers(stage);
-  Pipeline pipeline(stage);
-  FileJobs files(stage, writers.mount());
-  Outages outages(stage, writers, files);
+  Features features;
+  if (drawn.contains("queues")) {
+    features.push_back(std::make_unique<Pipeline>(stage));
+    features.push_back(std::make_unique<FileJobs>(stage, writers.mount()));
+  }
+  if (drawn.contains("expiry")) features.push_back(expiring_files(stage));
+  if (drawn.contains("aging")) features.push_back(aging_programs(stage));
+  if (drawn.contains("objects")) features.push_back(buckets_in_use(stage, writers.mount()));
+  if (drawn.contains("mirrors")) features.push_back(mirrored_files(stage));
+  Outages outages(stage, writers, features);
   TaskGroup users;
-  writers.start(users);
-  co_await pipeline.start(users);
-  co_await files.start(users);
+  if (plan.only_restores_late()) {
+    choices.clear();
+  } else {
+    writers.start(users);
+  }
+  for (const auto& feature : features) co_await feature->start(users);
+  const std::size_t fewest = drawn.contains("late_restore") ? 1 : 3;
   for (const Instant end = stage.site.now() + plan.faulty;
-       !choices.empty() && (stage.site.now() < end || performed.size() < 3);) {
+       !choices.empty() && (stage.site.now() < end || performed.size() < fewest);) {
     co_await stage.op.pause(stage.random.jitter(8s), 20);
     co_await outages.perform(performed.emplace_back(stage.random.pick(choices)));
   }
+  if (drawn.contains("late_restore")) co_await outages.perform(performed.emplace_back("late_restore"));
   stage.site.procedure = "the final check";
   co_await stage.op.pause(10s, 20);
   stage.stopping = true;
   co_await stage.op.wait_until("all users have ended", [&users] { return users.empty(); });
   co_await outages.check("durability", false, stage.site.now());
-  co_await pipeline.check();
-  co_await files.check();
-  if (late_retry) {
+  for (const auto& feature : features) co_await feature->check();
+  meetings.count(drawn);
+  if (late_retry && drawn.contains("queues")) {
+    Pipeline pipeline(stage);
     std::function<Task<>()> fault;
     if (stage.random.chance(0.5)) fault = [&outages] { return outages.perform("restart"); };
     co_await pipeline.check_late_retry(fault);
   }
-  counts = fmt::format("guarantees: {} synced files, {} jobs and {} file jobs checked; {}", writers.checked(),
-                       pipeline.jobs(), files.files(), fmt::join(performed, " "));
+  counts = fmt::format("guarantees: {} synced files checked beside {}; {}", writers.checked(), fmt::join(drawn, ", "),
+                       fmt::join(performed, " "));
 }
 
 // A mount must be destroyed from within a task.

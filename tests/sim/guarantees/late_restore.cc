@@ -1,6 +1,7 @@
 #include "tests/sim/guarantees/late_restore.h"
 
 #include "client_cli/client/record_writer.h"
+#include "client_cli/client/transfer/jobs.h"
 #include "tests/sim/guarantees/objects/restored_bucket.h"
 
 namespace gfs::sim::guarantees {
@@ -13,6 +14,7 @@ const std::string kEmptied = kDirectory + "/emptied", kChangedOnce = kDirectory 
 const std::string kShortened = kDirectory + "/shortened", kExtended = "/extended-again";
 const std::string kUnshared = "/shortened-without-snapshots", kEmptiedAlone = "/emptied-without-snapshots";
 const std::string kCopied = "/copied", kRemovedCopy = "/removed-copy";
+const std::string kClosedDatabase = "/closed.db", kOpenDatabase = "/open.db";
 const std::string kOldText = "old text", kNewText = "new text";
 constexpr std::size_t kShortSize = 3;
 constexpr Duration kScheduleEvery = 10s;
@@ -21,7 +23,7 @@ class LateRestore {
  public:
   explicit LateRestore(Stage& stage) : stage_(stage), op_(stage.op) {}
 
-  Task<std::uint64_t> run() {
+  Task<std::uint64_t> run(std::function<Task<>(Instant)> lose_masters) {
     co_await op_.command("create the files", std::bind_front(&LateRestore::create, this));
     RestoredBucket bucket(stage_);
     co_await op_.command("create the objects", std::bind_front(&RestoredBucket::create, &bucket));
@@ -31,6 +33,7 @@ class LateRestore {
     co_await op_.pause(3 * kScheduleEvery, 20);
     // The schedule in the backup keeps all its snapshots, so they can be read at any time after the restore.
     co_await op_.command("read the snapshots", std::bind_front(&LateRestore::read_snapshots, this));
+    const Instant backed_up = stage_.site.now();
     std::shared_ptr<const master::Backup> backup = co_await op_.back_up();
     co_await op_.command("shorten the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 2); });
     co_await op_.pause(4 * kScheduleEvery, 20);
@@ -39,23 +42,20 @@ class LateRestore {
     co_await bucket.change();
     co_await op_.command("shorten files", shorten);
     co_await op_.command("remove a copy and change its source", change_copied);
+    co_await op_.command("change the databases", change_databases);
     co_await take_time();
     co_await op_.command("empty files", empty);
     co_await op_.pause(stage_.site.plan().collect_after * 2 + 4 * kScheduleEvery);
 
     const std::vector<Daemon*> lost = stage_.site.members(bus::kMaster);
-    for (Daemon* master : lost) {
-      master->membership = Membership::superseded;
-      master->kill();
-    }
+    co_await lose_masters(backed_up);
     co_await take_time();
     co_await restore_on(stage_, stage_.random.pick(lost)->machine(), std::move(backup));
     co_await op_.command("check the objects", std::bind_front(&RestoredBucket::check, &bucket));
     co_await op_.command("end the schedule", [](Filesystem& filesystem) { return set_schedule(filesystem, 0); });
     co_await take_time();
     co_await op_.rebuild();
-    stage_.stopping = true;
-    co_await op_.wait_until("the program has ended", [&programs] { return programs.empty(); });
+    programs.cancel();
     co_await op_.command("read the files of the backup", std::bind_front(&LateRestore::check, this));
     co_return checked_;
   }
@@ -81,6 +81,13 @@ class LateRestore {
     co_await overwrite(filesystem, kCopied, kNewText);
   }
 
+  static Task<> change_databases(Filesystem& filesystem) {
+    if (co_await filesystem.exists(kClosedDatabase + "-wal"))
+      (void)co_await filesystem.remove(kClosedDatabase + "-wal");
+    for (const std::string& path : {kClosedDatabase, kOpenDatabase + "-wal", kOpenDatabase})
+      co_await overwrite(filesystem, path, kNewText);
+  }
+
   static Task<> empty(Filesystem& filesystem) {
     for (const std::string& path : {kEmptied, kEmptiedAlone}) (void)co_await filesystem.truncate(path, 0);
   }
@@ -91,7 +98,8 @@ class LateRestore {
 
   // Most steps take minutes, because the virtual hours of three machines take seconds of real time.
   Task<> take_time() {
-    const Duration time = stage_.random.jitter(stage_.random.chance(0.03) ? Duration(2h) : Duration(90s));
+    const Duration alone = stage_.random.chance(0.03) ? Duration(2h) : Duration(90s);
+    const Duration time = stage_.random.jitter(stage_.site.plan().only_restores_late() ? alone : 10s);
     pause_ = std::max<Duration>(2s, time / 50);
     co_await op_.pause(time, 4);
     pause_ = 2s;
@@ -100,6 +108,8 @@ class LateRestore {
   Task<> create(Filesystem& filesystem) {
     for (const std::string& path :
          {kOverwritten, kEmptied, kEmptiedAlone, kChangedOnce, kShortened, kUnshared, kExtended, kCopied})
+      co_await overwrite(filesystem, path, kOldText);
+    for (const std::string& path : {kClosedDatabase, kClosedDatabase + "-wal", kOpenDatabase, kOpenDatabase + "-wal"})
       co_await overwrite(filesystem, path, kOldText);
     for (const std::size_t size : {kShortSize, kOldText.size()}) (void)co_await filesystem.truncate(kExtended, size);
     const auto copied = co_await filesystem.create_snapshot(kCopied, kRemovedCopy).outcome();
@@ -119,26 +129,36 @@ class LateRestore {
   }
 
   Task<> read_snapshots(Filesystem& filesystem) {
+    std::vector<std::string> paths;
     for (const bus::ListSnapshots::Snapshot& snapshot : co_await filesystem.snapshots()) {
+      if (!snapshot.name.starts_with("guarantees-10s")) continue;  // other features delete theirs before the backup
       for (const bus::FileInfo& file : co_await filesystem.list("/.snapshots/" + snapshot.name)) {
-        if (file.type != bus::FileType::directory) in_snapshots_[file.path] = co_await read(filesystem, file.path);
+        if (file.type != bus::FileType::directory) paths.push_back(file.path);
       }
     }
+    if (paths.empty()) co_await fail(Code::not_found, "there is no snapshot yet");
+    co_await transfer::for_each(paths.size(), kCheckedAtOnce, [&](std::size_t number) -> Task<> {
+      in_snapshots_[paths[number]] = co_await read(filesystem, paths[number]);
+    });
   }
 
   Task<> check(Filesystem& filesystem) {
     std::map<std::string, std::string> expected = in_snapshots_;
     expected[kChangedOnce] = expected[kCopied] = kNewText;
+    expected[kClosedDatabase] = expected[kOpenDatabase + "-wal"] = kNewText;
+    if (co_await filesystem.exists(kClosedDatabase + "-wal")) stage_.site.found("backup", "a deleted journal is back");
     expected[kShortened] = expected[kUnshared] = kOldText.substr(0, kShortSize);
     expected[kExtended] = expected[kShortened] + std::string(kOldText.size() - kShortSize, '\0');
     // A user has deleted these bytes, so they last only as long as the quarantine.
     if (stage_.site.plan().quarantine_time >= 24h)
       expected[kEmptied] = expected[kEmptiedAlone] = expected[kRemovedCopy] = kOldText;
     checked_ = expected.size() + 2;
-    for (const auto& [path, text] : expected) {
+    const std::vector<std::pair<std::string, std::string>> files(expected.begin(), expected.end());
+    co_await transfer::for_each(files.size(), kCheckedAtOnce, [&](std::size_t number) -> Task<> {
+      const auto& [path, text] = files[number];
       const std::string found = co_await read(filesystem, path);
       if (found != text) stage_.site.found("backup", fmt::format("{} has '{}' instead of '{}'", path, found, text));
-    }
+    });
     if (const std::string found = co_await read(filesystem, kOverwritten); found < overwritten_)
       stage_.site.found("backup", fmt::format("{} has {}, but {} was synced", kOverwritten, found, overwritten_));
     const std::vector<std::string> records = co_await read_records(filesystem, kAppended);
@@ -159,9 +179,9 @@ class LateRestore {
 
 }  // namespace
 
-Task<std::uint64_t> restore_late(Stage& stage) {
+Task<std::uint64_t> restore_late(Stage& stage, std::function<Task<>(Instant)> lose_masters) {
   LateRestore procedure(stage);
-  co_return co_await procedure.run();
+  co_return co_await procedure.run(std::move(lose_masters));
 }
 
 Task<> restore_on(Stage& stage, Machine& machine, std::shared_ptr<const master::Backup> backup) {

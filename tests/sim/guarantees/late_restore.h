@@ -5,12 +5,14 @@
 // its old bytes, and a snapshot that its schedule has deleted shows what it showed before.
 #pragma once
 
+#include "tests/sim/guarantees/feature.h"
 #include "tests/sim/guarantees/stage.h"
 
 namespace gfs::sim::guarantees {
 
 // Returns the number of files that it has checked.
-Task<std::uint64_t> restore_late(Stage& stage);
+// `lose_masters` ends all masters. Its argument is a time before the backup.
+Task<std::uint64_t> restore_late(Stage& stage, std::function<Task<>(Instant)> lose_masters);
 
 // Starts one master from the backup, on the machine of a lost master, and waits for the chunkservers.
 Task<> restore_on(Stage& stage, Machine& machine, std::shared_ptr<const master::Backup> backup);

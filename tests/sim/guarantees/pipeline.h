@@ -4,21 +4,21 @@
 // `follower`: after the cuts that it was told of, the follower has exactly the records of the queue.
 #pragma once
 
+#include "tests/sim/guarantees/feature.h"
 #include "tests/sim/guarantees/stage.h"
 
 namespace gfs::sim::guarantees {
 
-class Pipeline {
+class Pipeline final : public Feature {
  public:
   explicit Pipeline(Stage& stage) : stage_(stage) {}
 
   // The producer is added to `tasks`, and ends with the stage. The others continue.
-  Task<> start(TaskGroup& tasks);
+  Task<> start(TaskGroup& tasks) override;
   // After the producer has ended.
-  Task<> check();
+  Task<> check() override;
   // A worker dies before it acknowledges its job, and more jobs follow than a chunk stores. `fault` may be empty.
   Task<> check_late_retry(std::function<Task<>()> fault);
-  std::size_t jobs() const { return followed_.size(); }
 
  private:
   Task<> produce(client::Filesystem& filesystem);

@@ -30,6 +30,7 @@ Task<> Stage::repeat(std::string user, Operator::Command round) {
 }
 
 Task<std::string> read_rest(std::shared_ptr<client::File> file) {
+  if (file->info().begin > 0) file->seek(file->info().begin);
   for (std::string all;;) {
     const Bytes piece = co_await file->next();
     if (piece.empty()) co_return all;

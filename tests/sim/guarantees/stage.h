@@ -6,6 +6,8 @@
 namespace gfs::sim::guarantees {
 
 inline const std::string kDirectory = "/guarantees";
+// The users keep writing during a check, so on slow links one that read a file at a time would take most of the run.
+inline constexpr std::size_t kCheckedAtOnce = 64;
 
 struct Stage {
   explicit Stage(Operator& given) : op(given), site(given.site), random(given.random.next()) {}

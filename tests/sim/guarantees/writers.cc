@@ -1,5 +1,7 @@
 #include "tests/sim/guarantees/writers.h"
 
+#include "client_cli/client/transfer/jobs.h"
+
 namespace gfs::sim::guarantees {
 
 using client::Filesystem;
@@ -24,20 +26,25 @@ void Writers::start(TaskGroup& tasks) {
 }
 
 Task<> Writers::check(Filesystem& filesystem, std::string checker, Instant synced_by) {
-  for (const auto& [name, written] : files_) {
+  std::vector<std::string> names;
+  for (const auto& [name, written] : files_) names.push_back(name);
+  const auto check_one = [&](std::size_t number) -> Task<> {
+    const std::string& name = names[number];
+    const Written& written = files_.at(name);
     const auto later = written.synced.upper_bound(synced_by);
-    if (later == written.synced.begin()) continue;
+    if (later == written.synced.begin()) co_return;
     const std::string expected = written.bytes.substr(0, std::prev(later)->second);
     const auto file =
         co_await filesystem.open(fmt::format("{}/{}", kDirectory, name), Filesystem::Open::read).outcome();
     const Result<std::string> found = file ? co_await read_rest(*file).outcome() : fail(file.error());
     ++checked_;
     if (!found) co_return stage_.site.found(checker, fmt::format("{} was synced, but: {}", name, found.error().text()));
-    if (found->starts_with(expected)) continue;
+    if (found->starts_with(expected)) co_return;
     stage_.site.found("durability",
                       fmt::format("{} was synced with {} bytes, but has {} and differs at {}", name, expected.size(),
                                   found->size(), std::ranges::mismatch(expected, *found).in1 - expected.begin()));
-  }
+  };
+  co_await transfer::for_each(names.size(), kCheckedAtOnce, check_one);
 }
 
 void Writers::note_restore(Instant from, Instant to) {

@@ -9,6 +9,8 @@
 #include "chunkserver/chunkserver.h"
 #include "gossip/gossip_service.h"
 #include "master/backup/backup_file.h"
+#include "master/backup/restore.h"
+#include "master/recovery/directory_files.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/keys/invitations.h"
@@ -40,7 +42,7 @@ struct Daemon::Process {
   NodeExecutor node;
   Random random;
   std::optional<NodeKeys> keys;
-  std::unique_ptr<Disk> disk;
+  std::unique_ptr<Disk> disk, backup_disk;
   bus::SimBus bus;
   bus::SimBus gossip;
   Promise<Error> died;
@@ -60,6 +62,10 @@ Daemon::Daemon(Site& site, Machine& machine, bus::Role role, std::string name)
   disk_.set_faults(healthy_disk(site.plan()));
   if (Daemon* neighbour = is_master() ? machine.server : machine.master) disk_.share_device(neighbour->disk_);
   disk_.device().set_speed(site.plan().capacity.disk);
+  if (!is_master() || !site.plan().guarantees) return;
+  backup_disk_ = machine.master != nullptr ? machine.master->backup_disk_
+                                           : std::make_shared<SimDisk>(site.world(), random_.next());
+  backup_disk_->set_faults(healthy_disk(site.plan()));
 }
 
 Daemon::~Daemon() = default;
@@ -115,7 +121,14 @@ void Daemon::lose_power() {
 void Daemon::regain_power() {
   end_process();
   disk_.power_cut();
+  if (backup_disk_) backup_disk_->power_cut();
   if (enabled_) restart_after(random_.jitter(1s));
+}
+
+Task<std::shared_ptr<const master::Backup>> Daemon::continuous_backup() {
+  const std::unique_ptr<Disk> disk = backup_disk_->mount(site_.world());
+  const Bytes file = co_await master::whole_file(*disk, master::kCurrentBackup);
+  co_return master::verify_backup([file](std::uint64_t offset) -> Result<Bytes> { return file.slice(offset); });
 }
 
 bool Daemon::up() const { return machine_.powered && process_ && process_->started; }
@@ -167,8 +180,10 @@ Task<> Daemon::run_master(StartFlags flags) {
   settings.checkpoint_after = std::max<std::uint64_t>(site_.plan().checkpoint_after, 32 << 10);
   settings.repair_after = settings.repair_after_leaving = 10s;
   settings.mass_loss_pause = 15s;
-  if (site_.plan().restores_late()) settings.collect_after = site_.plan().collect_after;
-  if (site_.plan().ages()) {
+  if (backup_disk_) process.backup_disk = backup_disk_->mount(process.node);
+  settings.backup = {process.backup_disk.get(), "/backup"};
+  if (site_.plan().features().contains("late_restore")) settings.collect_after = site_.plan().collect_after;
+  if (site_.plan().features().contains("aging")) {
     settings.trash = site_.plan().faulty;
     settings.collect_after = settings.trash / 10;
     settings.checkpoint_after = settings.events_kept = settings.events_kept_for_cursors = 64 << 10;
@@ -207,7 +222,7 @@ Task<> Daemon::run_chunkserver() {
   settings.rack = name_;
   settings.chunk_size = kSiteChunkSize;
   settings.journal_segment = 2 << 20;
-  if (site_.plan().restores_late()) settings.quarantine_time = site_.plan().quarantine_time;
+  if (site_.plan().only_restores_late()) settings.quarantine_time = site_.plan().quarantine_time;
   if (site_.plan().ages()) {
     settings.quarantine_time = site_.plan().faulty;
     settings.scrub_pass = 5 * settings.quarantine_time;

@@ -73,6 +73,8 @@ class Daemon {
   // Its name in the SimNetwork. The two daemons of a machine differ, so that a firewall can separate them.
   std::string host() const;
   SimDisk& disk() { return disk_; }
+  // Returns a master's continuous backup, as its disk has it now.
+  Task<std::shared_ptr<const master::Backup>> continuous_backup();
 
   // Settings.
   std::vector<bus::Address> masters;  // --master of a chunkserver; the first is --join of a master
@@ -101,6 +103,7 @@ class Daemon {
   const std::string name_;
   Random random_;
   SimDisk disk_;
+  std::shared_ptr<SimDisk> backup_disk_;  // it stays in the machine when the master is replaced; may be null
   bool enabled_ = false;
   std::uint64_t changes_ = 0;  // counts starts and ends, and so invalidates timers
   std::optional<Error> exit_error_;

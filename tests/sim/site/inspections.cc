@@ -38,7 +38,12 @@ Task<> expect_whole(Site& site, Filesystem& filesystem, std::uint64_t& index) {
   }
   if (!std::ranges::is_permutation(listed, members))
     co_await fail(Code::unavailable, "the group is {}, not {}", fmt::join(listed, " "), fmt::join(members, " "));
-  const bus::ClusterStatus::Reply status = co_await filesystem.status();
+  bus::ClusterStatus::Reply status = co_await filesystem.status();
+  // Files expire there within a minute, so an outage rightly lets expiry overtake their mirror or their worker.
+  const std::set<std::string> features = site.plan().features();
+  if ((features.contains("aging") && !site.plan().ages()) ||
+      (features.contains("expiry") && features.contains("mirrors")))
+    std::erase(status.codes, "GFS_EXPIRY_OVERTAKES");
   if (!std::ranges::all_of(status.codes, may_linger) || status.up != site.members(bus::kChunkserver).size() ||
       status.lost + status.suspect > 0 || status.masters_spare != (members.size() - 1) / 2) {
     co_await fail(Code::unavailable, "status shows {} [{}], {} servers up, {} suspect, {} lost, {} spare masters",

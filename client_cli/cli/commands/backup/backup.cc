@@ -3,11 +3,13 @@
 
 #include "base/units.h"
 #include "client_cli/cli/commands/backup/operator_calls.h"
+#include "client_cli/cli/commands/backup/set_aside.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/transfer/local/local_files.h"
 #include "master/backup/backup_file.h"
+#include "master/backup/restore.h"
 
 namespace gfs::cli {
 
@@ -123,13 +125,24 @@ void print(Output& out, const std::string& path, const BackupAbout& about, Json 
 
 // Loads a backup file completely, as a master would, and prints a summary.
 Result<int> check(Session& session, const std::string& path) {
+  warn_of_backups_set_aside(session, path);
   Result<LocalSource> source = path == "-" ? LocalSource::borrowed(session.out().streams().input, "-", interrupted)
-                                           : LocalSource::open(path, true);
+                                           : LocalSource::open(master::backup_file_at(path), true);
   if (!source) return fail(std::move(source));
   master::StateLoader loader(master::kChunkSize);
   master::CheckpointDecoder decoder(
       [&](master::PieceKind kind, std::string_view piece) { return loader.add(kind, piece); });
-  master::BackupDecoder backup([&](std::string_view bytes) { return decoder.feed(bytes); });
+  std::optional<master::MasterState> state;
+  const auto apply = [&](const std::vector<master::LogRecord>& records) -> Result<> {
+    if (!state) {
+      if (Result<> whole = decoder.finish(); !whole) return whole;
+      Result<master::MasterState> loaded = loader.finish();
+      if (!loaded) return fail(std::move(loaded));
+      state.emplace(std::move(*loaded));
+    }
+    return master::apply_entries(*state, records);
+  };
+  master::BackupDecoder backup([&](std::string_view bytes) { return decoder.feed(bytes); }, apply);
   Result<> good;
   while (good) {
     Result<std::string> piece = source->read();
@@ -138,13 +151,15 @@ Result<int> check(Session& session, const std::string& path) {
     good = backup.feed(*piece);
   }
   if (good) good = backup.finish();
-  if (good) good = decoder.finish();
-  Result<master::MasterState> state = good ? loader.finish() : Result<master::MasterState>(fail(std::move(good)));
-  if (!state) {
-    const bool damaged = state.error().code == Code::malformed;
-    return fail(damaged ? Code::corrupt : state.error().code, "{}: {}", path, state.error().message);
+  if (good) good = apply({});
+  if (!good) {
+    const bool damaged = good.error().code == Code::malformed;
+    return fail(damaged ? Code::corrupt : good.error().code, "{}: {}", path, good.error().message);
   }
-  print(session.out(), path, backup.about(),
+  BackupAbout about = backup.about();
+  about.size += backup.log().end;
+  if (std::exchange(about.index, state->index()) != state->index()) about.time_ms = state->shown_time();
+  print(session.out(), path, about,
         {{"files", state->names().files()},
          {"directories", state->names().directories()},
          {"chunks", state->chunks().size()}});
@@ -181,7 +196,8 @@ const Command kBackup{
         "started. FILE appears only when it is complete and synced to disk. Use - for\n"
         "standard output.\n"
         "In a cluster with keys, the backup contains the master's secret key, so store it\n"
-        "securely. Use `restore FILE` to create a master from it.\n"
+        "securely. Use `restore FILE` to create a master from it. That command and\n"
+        "--check also accept the directory of a master's setting backup_to.\n"
         "Example: backup /mnt/usb/gfs.backup",
     .options = {{'f', "force", "", "overwrite FILE"},
                 {0, "check", "", "only read FILE, describe it and verify its integrity"}},

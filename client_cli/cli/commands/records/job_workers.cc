@@ -104,7 +104,7 @@ Result<Job> JobWorkers::next() {
 
 Result<int> JobWorkers::execute(Job& job) {
   const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job.since_ms(); };
-  const std::int64_t since_ms = job.tries() > 1 ? session_.run_to_end<std::int64_t>(since).value_or(0) : 0;
+  const std::int64_t since_ms = session_.run_to_end<std::int64_t>(since).value_or(0);
   Environment variables{{"GFS_TRIES", std::to_string(job.tries())},
                         {"GFS_JOB", job.id().text()},
                         {"GFS_JOB_SINCE", std::to_string(since_ms)}};

@@ -12,6 +12,7 @@
 #include "client_cli/cli/commands/setup/service_keys.h"
 #include "client_cli/cli/commands/setup/services.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "master/backup/continuous/local_backup_disk.h"
 
 namespace gfs::cli {
 
@@ -44,6 +45,36 @@ Result<ServiceKeys> use_token(Session& session, const std::string& token, const 
   if (keys && keys->chunkserver_key_kept)
     session.out().note(fmt::format("The chunkserver keeps its valid key, {}.", keys->chunkserver->name));
   return keys;
+}
+
+// The unit may write only where a drop-in allows it. The `-` lets it start while the disk is missing.
+Result<> set_up_backup(Session& session, const Arguments& arguments, const MasterSettings& master) {
+  if (!arguments.has("backup-to")) return {};
+  const std::string path = arguments.value("backup-to");
+  if (!path.starts_with('/') || path.find_first_of("\"\\%\n") != path.npos)
+    return fail(Code::invalid_argument, "--backup-to needs an absolute path without \", \\ and %");
+  for (const char* hidden : {"/home/", "/root/", "/tmp/", "/var/tmp/"}) {
+    if (path.starts_with(hidden)) return fail(Code::invalid_argument, "--backup-to: the service cannot use {}", hidden);
+  }
+  const Result<std::string> chunks = chunkserver_directory();
+  for (const std::string& data : {master.data, chunks.value_or(master.data)}) {
+    if ((path + "/").starts_with((std::filesystem::path(data) / "").string()))
+      return fail(Code::invalid_argument, "--backup-to: choose a directory outside the data directory {}", data);
+  }
+  Result<> done = master::create_backup_directory(path);
+  std::error_code unknown;
+  if (done && !std::filesystem::is_empty(path, unknown) && !file_exists(path + "/backup.lock"))
+    return fail(Code::refused, "--backup-to: {} is not empty; choose a new directory in it", path);
+  const std::string drop_in = quoted_for_sh(fmt::format("ReadWritePaths=\"-{}\"", path));
+  if (done) done = run_command(session, "chown -R gfs: -- " + quoted_for_sh(path));
+  if (done) {
+    done = run_command(
+        session,
+        fmt::format("mkdir -p {0} && printf '[Service]\\n%s\\n' {1} >{0}/backup.conf && systemctl daemon-reload",
+                    "/etc/systemd/system/gfs-master.service.d", drop_in));
+  }
+  if (done) std::filesystem::remove(master.data + "/backup_to", unknown);  // it may be a new disk
+  return done ? change_settings(kMasterFile, {{"backup_to", path}}) : done;
 }
 
 Result<> start_chunkserver(Session& session, const SettingChanges& changes) {
@@ -104,8 +135,8 @@ Result<int> create_cluster(Session& session, const Arguments& arguments) {
   stop_first_start(session);
   Result<MasterSettings> master = master_settings();
   if (!master) return fail(std::move(master));
-  Result<> done;
-  if (!master->formatted || arguments.has("listen")) {
+  Result<> done = set_up_backup(session, arguments, *master);
+  if (done && (!master->formatted || arguments.has("listen"))) {
     Result<bus::Address> listen = choose_master_address(session, arguments.value("listen"));
     if (!listen) return fail(std::move(listen));
     master->listen = std::move(*listen);
@@ -142,6 +173,7 @@ bool chunkserver_is_on_network() {
 Result<int> join_with_token(Session& session, const Arguments& arguments, const std::string& token) {
   Result<MasterSettings> master = master_settings();
   if (!master) return fail(std::move(master));
+  if (Result<> ready = set_up_backup(session, arguments, *master); !ready) return fail(std::move(ready));
   Result<ServiceKeys> keys = use_token(session, token, *master);
   if (!keys) return fail(std::move(keys));
   const std::string rack = arguments.value("rack", keys->machine.empty() ? own_host_name() : keys->machine);
@@ -160,6 +192,8 @@ Result<int> join_with_token(Session& session, const Arguments& arguments, const 
   Output& out = session.out();
   out.note("");
   if (keys->master) out.note(fmt::format("The master serves at {}.", master->listen));
+  if (!keys->master && arguments.has("backup-to"))
+    session.warn("--backup-to has no effect until this machine runs a master");
   if (keys->chunkserver && is_new_server) out.note(fmt::format("This machine stores chunks, in rack {}.", rack));
   if (keys->master && keys->master->masters.size() == 1)
     out.note("Two masters cannot survive the loss of one. Add a third: `gfs-cli machine invite NAME --master`.");
@@ -203,6 +237,7 @@ const Command kSetup{
         "Example: setup join gfs1.c2VjcmV0...",
     .options = {{0, "chunkserver", "", "with master: also store chunks on this machine"},
                 {0, "listen", "ADDR", "address of the master or, without one, the chunkserver"},
+                {0, "backup-to", "DIR", "directory for the master's continuous backup"},
                 {0, "rack", "NAME", "rack of the chunkserver (default: this machine's name)"}},
     .arguments_max = 64,
     .run = setup,

@@ -38,33 +38,74 @@ Task<> disturb_gateways(Stage& stage, Gateways& gateways) {
   co_await check_whole(stage.op);
 }
 
+class Buckets final : public Feature {
+ public:
+  Buckets(Stage& stage, mounts::SystemCalls& mount) : stage_(stage), mount_(mount), gateways_(stage) {}
+
+  Task<> start(TaskGroup&) override {
+    co_await add_bucket();
+    co_await during_outage();
+    co_await after_outage();
+  }
+
+  Task<> during_outage() override {
+    TaskGroup running;
+    for (int i = 0; i < kBucketUsers; ++i) running.spawn(use_bucket(stage_, buckets_.back()));
+    co_await running.idle();
+  }
+
+  Task<> after_outage() override {
+    if (buckets_.back().events() > 0) co_await add_bucket();
+  }
+
+  Task<> check() override {
+    co_await stage_.op.pause(25s);  // late reports of primaries must not change an ETag
+    for (ObjectUsers& users : buckets_)
+      co_await stage_.op.command("check the objects", std::bind_front(&ObjectUsers::check, &users));
+  }
+
+  Task<std::uint64_t> run() {
+    for (int round = 0; round < kBucketRounds; ++round) {
+      co_await add_bucket();
+      TaskGroup running;
+      running.spawn(during_outage());
+      co_await disturb_gateways(stage_, gateways_);
+      co_await running.idle();
+      if (round == 0) co_await upload_across_power_cut(stage_, gateways_, "/bucket0/interrupted");
+    }
+    co_await check();
+    std::uint64_t events = 0;
+    for (const ObjectUsers& users : buckets_) events += users.events();
+    co_return events;
+  }
+
+ private:
+  Task<> add_bucket() {
+    const S3Request create{"PUT", fmt::format("/bucket{}", buckets_.size())};
+    const auto create_bucket = [&](client::Filesystem&) -> Task<> {
+      const s3::HttpResponse made = co_await gateways_.send(create);
+      if (made.status != 200 && made.status != 409) co_await fail(Code::unavailable, "{}", made.body);
+    };
+    co_await stage_.op.command("create a bucket", create_bucket);
+    buckets_.emplace_back(stage_, gateways_, mount_, create.target);
+  }
+
+  Stage& stage_;
+  mounts::SystemCalls& mount_;
+  Gateways gateways_;
+  std::deque<ObjectUsers> buckets_;
+};
+
 }  // namespace
 
 Task<std::uint64_t> store_objects(Stage& stage) {
   Writers writers(stage);
-  Gateways gateways(stage);
-  std::deque<ObjectUsers> buckets;
-  for (int round = 0; round < kBucketRounds; ++round) {
-    const S3Request create{"PUT", fmt::format("/bucket{}", round)};
-    const auto create_bucket = [&](client::Filesystem&) -> Task<> {
-      const s3::HttpResponse made = co_await gateways.send(create);
-      if (made.status != 200 && made.status != 409) co_await fail(Code::unavailable, "{}", made.body);
-    };
-    co_await stage.op.command("create a bucket", create_bucket);
-    ObjectUsers& users = buckets.emplace_back(stage, gateways, writers.mount(), create.target);
-    TaskGroup running;
-    for (int i = 0; i < kBucketUsers; ++i) running.spawn(use_bucket(stage, users));
-    co_await disturb_gateways(stage, gateways);
-    co_await running.idle();
-    if (round == 0) co_await upload_across_power_cut(stage, gateways, create.target + "/interrupted");
-  }
-  co_await stage.op.pause(25s);  // late reports of primaries must not change an ETag
-  std::uint64_t events = 0;
-  for (ObjectUsers& users : buckets) {
-    co_await stage.op.command("check the objects", std::bind_front(&ObjectUsers::check, &users));
-    events += users.events();
-  }
-  co_return events;
+  Buckets buckets(stage, writers.mount());
+  co_return co_await buckets.run();
+}
+
+std::unique_ptr<Feature> buckets_in_use(Stage& stage, mounts::SystemCalls& mount) {
+  return std::make_unique<Buckets>(stage, mount);
 }
 
 }  // namespace gfs::sim::guarantees

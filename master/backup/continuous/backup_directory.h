@@ -1,0 +1,29 @@
+// BackupDirectory: claims the directory of a continuous backup, and sets files in it aside.
+//
+// DATA/backup_to has the directory's path once the master has used it. If it then has none of the master's files, it is
+// taken for the mount point of a missing disk.
+//
+// Owned by ContinuousBackup; lives on its loop.
+#pragma once
+
+#include "base/disk/disk.h"
+#include "master/master.h"
+
+namespace gfs::master {
+
+class BackupDirectory {
+ public:
+  BackupDirectory(Disk& data, const Settings::BackupTo& settings) : data_(data), settings_(settings) {}
+
+  // Locks it anew, because it may be on another disk than before.
+  Task<> claim();
+  // Renames the current backup, if there is one.
+  Task<> set_aside(std::string why);
+
+ private:
+  Disk& data_;
+  const Settings::BackupTo& settings_;
+  std::unique_ptr<DiskLock> lock_;
+};
+
+}  // namespace gfs::master

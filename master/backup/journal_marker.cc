@@ -1,0 +1,65 @@
+#include "master/backup/journal_marker.h"
+
+#include "base/database_files.h"
+#include "master/namespace/database_journals.h"
+
+namespace gfs::master {
+
+void JournalMarker::note(const std::vector<bus::Event>& events) {
+  if (state_.level() < kLevelOfRestorePoints || !(continuous_ || state_.pack_holds().backed_up_since(1))) return;
+  for (const bus::Event& event : events) {
+    if (event.kind == "file.removed" || (event.kind == "file.truncated" && event.size == 0)) note_end(event);
+    if (event.kind == "file.changed" || event.kind == "file.grown") note_change(event.inode);
+  }
+}
+
+void JournalMarker::note_end(const bus::Event& event) {
+  const std::optional<std::string> main = main_file_of(event.path);
+  if (!main || !is_copied_companion(event.path) || event.reason == "expired") return;
+  const Result<InodeId> database = state_.names().find(*main);
+  if (!database) return;
+  const std::vector<std::string> names = companions_of(*main);
+  const auto companion = static_cast<std::uint32_t>(std::ranges::find(names, event.path) - names.begin());
+  add({*database, companion, stamp_of_entry(event.epoch, event.index)}, event.inode, state_.last_time());
+}
+
+void JournalMarker::note_change(InodeId database) {
+  for (const auto& [companion, journal] : journals_of(state_.names(), database)) {
+    const Inode& inode = *state_.names().inode(journal);
+    add({database, companion, 0, inode.ctime_ns}, journal, inode.written);
+  }
+}
+
+void JournalMarker::add(Mark mark, InodeId journal, WallMs time) {
+  const std::optional<Chunk> chunk = state_.chunks().find(state_.chunks().at(mark.database, 0));
+  if (!chunk || state_.chunks().part(mark.database)) return;
+  const Key key{mark.database, mark.companion, mark.ended != 0};
+  if (!continuous_) {
+    const PackHolds& holds = state_.pack_holds();
+    if (!holds.backup_has(journal) || (marked_.contains(key) && !holds.backed_up_since(marked_.at(key)))) return;
+    if (marked_.size() >= bus::MarkJournals::kMarksMax) marked_.clear();
+    marked_[key] = time;
+  }
+  for (const ServerId server : chunk->configuration.members) {
+    const auto [marks, is_idle] = unsent_.try_emplace(server);
+    if (marks->second.size() < bus::MarkJournals::kMarksMax) marks->second[key] = mark;
+    if (is_idle) tasks_.spawn(send(server));
+  }
+}
+
+Task<> JournalMarker::send(ServerId server) {
+  while (!unsent_.at(server).empty() && servers_.find(server) != nullptr) {
+    std::map<Key, Mark> marks = std::exchange(unsent_.at(server), {});
+    bus::MarkJournals ask;
+    for (const auto& [key, mark] : marks) ask.marks.push_back(mark);
+    const bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
+    if (servers_.find(server)->registered() && co_await endpoint_.call(peer, std::move(ask)).outcome()) continue;
+    std::map<Key, Mark>& later = unsent_.at(server);
+    later.merge(marks);
+    while (later.size() > bus::MarkJournals::kMarksMax) later.erase(later.begin());
+    co_await endpoint_.executor().sleep(1s);
+  }
+  unsent_.erase(server);
+}
+
+}  // namespace gfs::master

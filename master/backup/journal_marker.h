@@ -1,0 +1,44 @@
+// JournalMarker: tells the chunkservers of a database when its journal ends or is applied, if a backup may have that journal.
+//
+// No client waits for this. Owned by Leadership; lives on its loop.
+#pragma once
+
+#include <map>
+
+#include "base/runtime/task_group.h"
+#include "bus/endpoint.h"
+#include "bus/messages/cluster/chunkserver_master.h"
+#include "bus/messages/events.h"
+#include "master/servers/server_table.h"
+#include "master/state/state.h"
+
+namespace gfs::master {
+
+class JournalMarker {
+ public:
+  // `continuous`: this master has a continuous backup, which may have any journal.
+  JournalMarker(const MasterState& state, const ServerTable& servers, bus::Endpoint& endpoint, bool continuous)
+      : state_(state), servers_(servers), endpoint_(endpoint), continuous_(continuous) {}
+
+  void note(const std::vector<bus::Event>& events);
+
+ private:
+  using Mark = bus::MarkJournals::Mark;
+  using Key = std::tuple<InodeId, std::uint32_t, bool>;  // the database, the companion, and whether it has ended
+
+  void note_end(const bus::Event& event);
+  void note_change(InodeId database);
+  // `time`: of the change of the journal that the mark records.
+  void add(Mark mark, InodeId journal, WallMs time);
+  Task<> send(ServerId server);
+
+  const MasterState& state_;
+  const ServerTable& servers_;
+  bus::Endpoint& endpoint_;
+  const bool continuous_;
+  std::map<Key, WallMs> marked_;                    // one mark after each backup file is enough
+  std::map<ServerId, std::map<Key, Mark>> unsent_;  // has the servers for which send() runs
+  TaskGroup tasks_;
+};
+
+}  // namespace gfs::master

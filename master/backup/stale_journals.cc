@@ -1,0 +1,41 @@
+#include "master/backup/stale_journals.h"
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "master/namespace/database_journals.h"
+#include "master/state/epoch.h"
+
+namespace gfs::master {
+
+void StaleJournals::note(const bus::MarkJournals::Mark& mark) {
+  const std::map<std::uint32_t, InodeId> journals = journals_of(state_.names(), mark.database);
+  const auto found = journals.find(mark.companion);
+  // A database in a pack is as old as the backup.
+  if (found == journals.end() || state_.chunks().part(mark.database) || MUTANT("stale_journal_stays")) return;
+  const Inode& file = *state_.names().inode(found->second);
+  const RestorePoint::Cut& cut = state_.restored().cut();
+  if (found->second > inodes_of(state_.epoch()) || file.chunks == 0) return;
+  const bool has_ended = mark.ended > stamp_of_entry(cut.epoch, cut.index);
+  const bool is_superseded = state_.chunks().part(found->second) && mark.applied_ns > file.ctime_ns;
+  if (has_ended || is_superseded) stale_.insert(found->second);
+}
+
+Task<> StaleJournals::set_aside() {
+  for (; !stale_.empty(); stale_.erase(stale_.begin())) {
+    const InodeId file = *stale_.begin();
+    if (!state_.check_changeable_file(file)) continue;
+    const std::string path = state_.names().path_of(file);
+    if (state_.names().find(path).value_or(InodeId()) != file) continue;  // it is in the trash
+    RenameOp op{path, path};
+    for (int number = 1; state_.names().find(op.target); ++number) {
+      const std::string suffix = fmt::format(".stale-{}", number);
+      op.target = path.substr(0, std::min(path.rfind('/') + 1 + kComponentMax, kPathMax) - suffix.size()) + suffix;
+    }
+    (void)co_await journal_.commit(op);
+    PROBE("a restored master set a stale journal aside");
+    log::warn("journal_set_aside", {{"path", path}, {"as", op.target}, {"why", "its database is newer"}});
+  }
+}
+
+}  // namespace gfs::master
