@@ -34,9 +34,6 @@ std::optional<std::string> main_file_of(std::string_view name) {
 
 bool is_copied_companion(std::string_view name) { return !name.ends_with(kIndexSuffix); }
 
-bool uses_write_ahead_log(std::string_view start) {
-  constexpr std::size_t kWriteVersionAt = 18;
-  return start.starts_with("SQLite format 3\0"sv) && start.size() > kWriteVersionAt && start[kWriteVersionAt] == 2;
-}
+bool is_sqlite_database(std::string_view start) { return start.starts_with("SQLite format 3\0"sv); }
 
 }  // namespace gfs

@@ -15,7 +15,7 @@ std::optional<std::string> main_file_of(std::string_view name);
 // Whether a companion is worth copying. SQLite rebuilds the index of its log, which programs map into their memory.
 bool is_copied_companion(std::string_view name);
 
-// Whether these first bytes are those of an SQLite database in WAL mode.
-bool uses_write_ahead_log(std::string_view start);
+// Whether these first bytes are those of an SQLite database.
+bool is_sqlite_database(std::string_view start);
 
 }  // namespace gfs

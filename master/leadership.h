@@ -146,7 +146,7 @@ class Leadership {
   KeyService keys_;
   BackupService backups_;
   ReplicaSearch replica_search_;
-  JournalMarker journal_marker_{state_, servers_, endpoint_, settings_.backup.disk != nullptr};
+  JournalMarker journal_marker_{state_, servers_, endpoint_};
   OrphanService orphans_;
   MastersService masters_;
   HealthService health_;

@@ -47,6 +47,7 @@ Task<> JournalMarks::load() {
 }
 
 Task<> JournalMarks::save_changes() {
+  co_await executor_.sleep(20ms);  // a transaction has two marks
   while (std::exchange(changed_, false)) {
     const Bytes packed = bus::encode(kept_);
     std::string text;

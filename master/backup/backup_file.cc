@@ -92,6 +92,12 @@ Result<> BackupDecoder::decode_log() {
   return good && left_.size() > kTornMax ? check_end_of_log(SegmentPiece::rest) : good;
 }
 
+std::string BackupDecoder::describe_torn_end() const {
+  if (log_.end == 0 || left_.empty()) return {};
+  return fmt::format("{} bytes after entry {} are ignored; they are an unfinished write, or damaged", left_.size(),
+                     log_.next - 1);
+}
+
 Result<> BackupDecoder::check_end_of_log(SegmentPiece piece) const {
   SegmentContent rest = log_;
   if (continue_segment({}, Bytes::of(std::string(left_)), piece, rest, nullptr)) return {};

@@ -71,6 +71,8 @@ class BackupDecoder {
   bool is_continuous() const { return continuous_; }
   // The log as far as it was decoded, and where it begins in the file.
   const SegmentContent& log() const { return log_; }
+  // At the end of the input: describes the bytes after the last entry, if there are any.
+  std::string describe_torn_end() const;
   std::uint64_t log_begins_at() const { return begins_at_ + about_.size + sizeof crc_; }
 
  private:

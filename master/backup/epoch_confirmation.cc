@@ -31,6 +31,7 @@ Task<> restore_old_chunks(const MasterState* state, Layout* layout, Executor* ex
 
 Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout, Executor* executor,
                      RestoredSizes sizes) {
+  bool has_settled = false;
   while (!state->epoch_confirmed() || sizes.has_pending()) {
     co_await executor->sleep(kConfirmAgain);
     if (state->level() < kLevelOfLosses || layout->restores.awaits_search()) continue;
@@ -38,8 +39,8 @@ Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout,
     layout->restores.note_sizes_updated();
     if (state->restored().is_unsettled()) {
       if (!co_await journal->commit(SettleRestoreOp{state->epoch()}).outcome()) continue;
-      log::info("restore_settled");
     }
+    if (!std::exchange(has_settled, true)) log::info("restore_settled");
     if (state->epoch_confirmed() || !co_await restore_old_chunks(state, layout, executor).outcome()) continue;
     const ConfirmEpochOp op{state->epoch()};
     (void)co_await journal->commit(op).outcome();

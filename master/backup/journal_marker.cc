@@ -6,7 +6,7 @@
 namespace gfs::master {
 
 void JournalMarker::note(const std::vector<bus::Event>& events) {
-  if (state_.level() < kLevelOfRestorePoints || !(continuous_ || state_.pack_holds().backed_up_since(1))) return;
+  if (state_.level() < kLevelOfRestorePoints) return;
   for (const bus::Event& event : events) {
     if (event.kind == "file.removed" || (event.kind == "file.truncated" && event.size == 0)) note_end(event);
     if (event.kind == "file.changed" || event.kind == "file.grown") note_change(event.inode);
@@ -20,26 +20,20 @@ void JournalMarker::note_end(const bus::Event& event) {
   if (!database) return;
   const std::vector<std::string> names = companions_of(*main);
   const auto companion = static_cast<std::uint32_t>(std::ranges::find(names, event.path) - names.begin());
-  add({*database, companion, stamp_of_entry(event.epoch, event.index)}, event.inode, state_.last_time());
+  add({*database, companion, stamp_of_entry(event.epoch, event.index)});
 }
 
 void JournalMarker::note_change(InodeId database) {
   for (const auto& [companion, journal] : journals_of(state_.names(), database)) {
     const Inode& inode = *state_.names().inode(journal);
-    add({database, companion, 0, inode.ctime_ns}, journal, inode.written);
+    add({database, companion, 0, inode.ctime_ns});
   }
 }
 
-void JournalMarker::add(Mark mark, InodeId journal, WallMs time) {
+void JournalMarker::add(Mark mark) {
   const std::optional<Chunk> chunk = state_.chunks().find(state_.chunks().at(mark.database, 0));
   if (!chunk || state_.chunks().part(mark.database)) return;
   const Key key{mark.database, mark.companion, mark.ended != 0};
-  if (!continuous_) {
-    const PackHolds& holds = state_.pack_holds();
-    if (!holds.backup_has(journal) || (marked_.contains(key) && !holds.backed_up_since(marked_.at(key)))) return;
-    if (marked_.size() >= bus::MarkJournals::kMarksMax) marked_.clear();
-    marked_[key] = time;
-  }
   for (const ServerId server : chunk->configuration.members) {
     const auto [marks, is_idle] = unsent_.try_emplace(server);
     if (marks->second.size() < bus::MarkJournals::kMarksMax) marks->second[key] = mark;

@@ -1,4 +1,4 @@
-// JournalMarker: tells the chunkservers of a database when its journal ends or is applied, if a backup may have that journal.
+// JournalMarker: tells the chunkservers of a database when its journal ends or is applied.
 //
 // No client waits for this. Owned by Leadership; lives on its loop.
 #pragma once
@@ -16,9 +16,8 @@ namespace gfs::master {
 
 class JournalMarker {
  public:
-  // `continuous`: this master has a continuous backup, which may have any journal.
-  JournalMarker(const MasterState& state, const ServerTable& servers, bus::Endpoint& endpoint, bool continuous)
-      : state_(state), servers_(servers), endpoint_(endpoint), continuous_(continuous) {}
+  JournalMarker(const MasterState& state, const ServerTable& servers, bus::Endpoint& endpoint)
+      : state_(state), servers_(servers), endpoint_(endpoint) {}
 
   void note(const std::vector<bus::Event>& events);
 
@@ -28,15 +27,12 @@ class JournalMarker {
 
   void note_end(const bus::Event& event);
   void note_change(InodeId database);
-  // `time`: of the change of the journal that the mark records.
-  void add(Mark mark, InodeId journal, WallMs time);
+  void add(Mark mark);
   Task<> send(ServerId server);
 
   const MasterState& state_;
   const ServerTable& servers_;
   bus::Endpoint& endpoint_;
-  const bool continuous_;
-  std::map<Key, WallMs> marked_;                    // one mark after each backup file is enough
   std::map<ServerId, std::map<Key, Mark>> unsent_;  // has the servers for which send() runs
   TaskGroup tasks_;
 };

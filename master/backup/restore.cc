@@ -8,6 +8,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/log.h"
+
 namespace gfs::master {
 
 namespace {
@@ -132,6 +134,8 @@ Result<std::shared_ptr<const Backup>> verify_backup(ReadBackupFile read) {
   const CheckpointHeader& header = checkpoint.header();
   if (header.cluster != about.cluster || header.epoch != about.epoch || header.index != about.index)
     return fail(Code::corrupt, "its header does not match its content");
+  if (const std::string torn = decoder.describe_torn_end(); !torn.empty())
+    log::warn("backup_end_ignored", {{"why", torn}});
   const auto part = [&read](std::uint64_t begin, std::uint64_t size) {
     return [read, begin, size](std::uint64_t offset) -> Result<Bytes> {
       Result<Bytes> piece = offset < size ? read(begin + offset) : Bytes();
@@ -174,7 +178,9 @@ std::vector<std::string> describe_valid_keys(const MasterState& state) {
   for (const auto& [key, info] : state.keys().all()) {
     // The other masters lose their keys with their membership.
     if (info.role == bus::kMaster || state.keys().find(key, state.last_time()) == nullptr) continue;
-    lines.push_back(fmt::format("{} ({}) {}", info.name, bus::name_of(static_cast<bus::Role>(info.role)), key.text()));
+    const std::string_view role =
+        info.role == bus::kGuest ? "invitation" : bus::name_of(static_cast<bus::Role>(info.role));
+    lines.push_back(fmt::format("{} ({}) {}", info.name, role, key.text()));
   }
   std::ranges::sort(lines);
   return lines;

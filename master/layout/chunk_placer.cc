@@ -76,7 +76,9 @@ std::vector<ServerId> ChunkPlacer::learners(const Situation& situation) {
     }
   }
   const std::size_t wanted = situation.unwritten ? situation.goal : situation.minimum;
-  if (avoid.empty() || kept.size() >= wanted) return {};
+  // After a restore, the only holder of the newest version may be in doubt.
+  const bool resyncs = std::ranges::count(situation.members, Standing::in_doubt, &MemberStatus::standing) > 0;
+  if ((avoid.empty() && !resyncs) || kept.size() >= wanted) return {};
   if (situation.unwritten) chosen.clear();
   std::vector<ServerId> others = choose(kept, wanted - kept.size(), avoid, situation.minimum);
   for (ServerId server : others) servers_.placed(server);

@@ -185,8 +185,8 @@ bus::TakeRecords::Reply QueueService::see(const bus::TakeRecords& ask) const {
   reply.generation = group->generation;
   const RestorePoint& restored = state_.restored();
   if (group->generation <= restored.cut().index) {  // otherwise its jobs have new ids
-    reply.repeats_to = restored.repeats_to(ask.inode);
-    reply.repeats_since_ms = restored.append_time(restored.cut().time);
+    reply.repeats_to = restored.repeats(ask.inode).to;
+    reply.repeats_since_ms = restored.append_time(restored.repeats(ask.inode).since);
   }
   const WallMs now = journal_.now();
   for (const TakenRange& one : group->taken) {

@@ -16,6 +16,16 @@ Task<> Context::check_source_unchanged() const {
     co_await fail(Code::unavailable, "the source was restored or replaced");
 }
 
+Task<bool> Context::is_from_lost_log(std::optional<Entry> copy) const {
+  const Marker& marker = marker_file.marker;
+  if (!marker.restored || !copy || copy->incomplete) co_return false;
+  const bus::ListCursors::Reply log = co_await source.filesystem().cursors();
+  if (marker.done.epoch != log.restored_to.epoch || marker.done <= log.restored_to) co_return false;
+  ClusterTree live(source.filesystem(), options.source);
+  const std::optional<Entry> present = co_await live.find(copy->name);
+  co_return present && present->written_ms < log.restored_ms && !transfer::same_content(*present, *copy);
+}
+
 Task<bool> Context::make_directories(std::string name) const {
   if (name.empty()) co_return true;
   if (const std::optional<Entry> there = co_await target.find(name)) co_return there->is_directory();

@@ -46,6 +46,8 @@ struct Context {
 
   // Fails if the source was restored or replaced since this run began. What was read from it may then be older than the copy.
   Task<> check_source_unchanged() const;
+  // Whether the source was restored to a version of the file from before the one that this whole copy has.
+  Task<bool> is_from_lost_log(std::optional<Entry> copy) const;
   // Creates a directory of the target with its parents. Returns false if something else is in the way.
   Task<bool> make_directories(std::string name) const;
   // Gives the copy `there`, whose content is right, the attributes of `wanted`, and completes it if its source was closed.

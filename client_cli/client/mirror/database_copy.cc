@@ -96,6 +96,7 @@ Task<Copied> DatabaseCopy::copy(Work work, std::uint64_t* rewritten) {
   }
   for (File& file : files) file.is_damaged = co_await staging_.finds_damage(file.name, work);
   if (context_.marker_file.marker.held && co_await is_newer_in_target(files)) co_return Copied::held;
+  if (co_await context_.is_from_lost_log(files.front().there)) co_return Copied::held;
   // A read fails if the writer removes or truncates the file meanwhile.
   Result<bool> captured = co_await capture(files, context_.source.path(parent_name(name))).outcome();
   if (!captured && is_lack_of_space(captured.error().code)) co_await fail(Error(captured.error()));

@@ -224,8 +224,12 @@ class FetchBack {
 
   // Returns whether a copy replaces the different file of the source.
   bool decide(const std::string& name, Later later, bool is_newer_by_mtime) const {
-    if (later == Later::copy || (later == Later::unknown && is_newer_by_mtime)) return true;
-    if (!order_.has_restore()) return false;
+    if (!order_.has_restore()) return is_newer_by_mtime;
+    if (later == Later::copy || (later == Later::unknown && is_newer_by_mtime)) {
+      options_.warn(fmt::format("replacing {}: its copy is newer by {}", source_.path(name),
+                                later == Later::copy ? "log position" : "mtime"));
+      return true;
+    }
     const char* why = later == Later::after_restore ? "it has changed since the restore"
                       : later == Later::source      ? "the mirror had not got as far"
                                                     : "that is not newer by mtime";
@@ -326,9 +330,11 @@ class FetchBack {
     const Entry& main = copies.front();
     WallMs copied = INT64_MIN;
     for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
-    const auto by_order = [&] { return copied != newest && decide(main.name, later, copied > newest); };
-    if (later == Later::after_restore || !has_similar_time(main, co_await source_.find(main.name)))
-      co_return by_order();
+    const std::optional<Entry> present = co_await source_.find(main.name);
+    const bool differs = copied != newest ||
+                         (present && present->packed && later == Later::copy && !co_await compared(is_contained(main)));
+    const auto by_order = [&] { return differs && decide(main.name, later, copied > newest); };
+    if (later == Later::after_restore || !has_similar_time(main, present)) co_return by_order();
     const auto ours = co_await compared(progress_in_source(main.name));
     const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
     if (!ours || !theirs) co_return by_order();
@@ -373,8 +379,10 @@ class FetchBack {
       if (name == main.name || of_file == Later::after_restore) later = of_file;
       if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
     }
-    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest, later))
+    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest, later)) {
+      if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_mode(main, *kept);
       co_return;
+    }
     for (const std::string& name : outdated) co_await into_->remove(name);
     for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
   }

@@ -4,6 +4,8 @@
 // directory records which inodes each fetch has created, so that several mirrors can be fetched in any order.
 #pragma once
 
+#include <set>
+
 #include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 
@@ -39,6 +41,7 @@ class FetchOrder {
   };
 
   Later compare_with(bus::EventPosition source) const;
+  Task<> find_moves(bus::EventPosition end);
   Task<std::uint64_t> moment();
   Task<> save();
 
@@ -48,6 +51,7 @@ class FetchOrder {
   bus::EventPosition restored_to_;
   WallMs restored_ms_ = 0;  // 0: the source was not restored since the mirror last followed it
   std::vector<Fetch> fetches_;
+  std::set<std::string> moved_;  // the paths to which something was moved after the restore
 };
 
 }  // namespace gfs::mirror

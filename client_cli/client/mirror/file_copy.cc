@@ -59,6 +59,7 @@ Task<Copied> FileCopy::copy_ordinary(const Work& work, ClusterFile& source, std:
   // After a restore of the source, the target may have the only copy of the newer version.
   if (context_.marker_file.marker.held && there && there->attributes.mtime_ms > source.info().mtime_ms)
     co_return Copied::held;
+  if (co_await context_.is_from_lost_log(there)) co_return Copied::held;
   const Destination to = co_await choose_destination(work, source, there);
   std::optional<Entry> base = to.there ? to.there : there;
   if (base && co_await staging_.finds_damage(base->name, work)) base.reset();

@@ -315,8 +315,8 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
     std::vector<Patch> patches;
     if (!new_size) dirty_.collect({0, content.size()}, patches);
     apply_patches(patches, 0, content);
-    // After a restore, a packed database would be older than its log.
-    if (!closing && !new_size && uses_write_ahead_log(content)) break;
+    // After a restore, a packed database would be older than its journal.
+    if (!closing && !new_size && is_sqlite_database(content)) break;
     const Bytes bytes = Bytes::of(std::move(content));
     const bool is_patch = !new_size && base.size >= kPatchedSizeMin && dirty_.cost() < base.size / 4;
     if (!new_size) since_store_.emplace();

@@ -18,6 +18,12 @@ constexpr const char* kNextBackup = "next.tmp";
 constexpr Duration kBackupEvery = 2s, kBackupLagMax = 5s;
 constexpr Duration kBackupRetryMax = 1min;
 
+// The master runs on an old copy of its directory. Until an operator adopts that, the backup is the one to restore.
+Result<> refuse_newer(const GrowingBackup& backup) {
+  return fail(Code::refused, "it is newer than this master, with entry {} of epoch {}; restore it, or move {} away",
+              backup.last_index(), backup.about().epoch, kCurrentBackup);
+}
+
 }  // namespace
 
 ContinuousBackup::ContinuousBackup(Replica& replica)
@@ -99,14 +105,18 @@ Task<> ContinuousBackup::adopt() {
 // Within one epoch, the chunkservers refuse a second log. So entries that the log no longer has need no comparison.
 Task<bool> ContinuousBackup::continues(Shared found) {
   const BackupAbout& about = found->about();
-  if (about.cluster != replica_.identity.cluster || about.epoch > replica_.state.epoch()) co_return false;
+  if (about.cluster != replica_.identity.cluster) co_return false;
+  if (about.epoch > replica_.state.epoch()) co_await refuse_newer(*found);
   // A new leader may need a moment to commit what its predecessor had committed.
   for (const Instant end = executor_.now() + kBackupLagMax; found->last_index() > replica_.recent.last();) {
-    if (replica_.alone() || about.epoch != replica_.state.epoch() || executor_.now() >= end) co_return false;
+    if (about.epoch != replica_.state.epoch()) co_return false;
+    if (replica_.alone() || executor_.now() >= end) co_await refuse_newer(*found);
     co_await executor_.sleep(250ms);
   }
   const auto [digest, index] = found->last_op();
-  if (index == 0 || !entries_.reaches(index - 1)) co_return about.epoch == replica_.state.epoch();
+  const RestorePoint::Cut& cut = replica_.state.restored().cut();
+  const bool was_kept = about.epoch == cut.epoch && found->last_index() <= cut.index;
+  if (index == 0 || !entries_.reaches(index - 1)) co_return was_kept || about.epoch == replica_.state.epoch();
   const Bytes own = co_await entries_.entry(index, std::make_shared<EntryReader>());
   co_return crc32c(own.view()) == digest;
 }

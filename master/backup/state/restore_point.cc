@@ -11,21 +11,23 @@ constexpr std::uint64_t kRestoreTimeMax = 1ULL << 60;
 
 }  // namespace
 
-void RestorePoint::begin(Cut cut, std::map<InodeId, std::uint64_t> queues) {
-  cut_ = cut;
+void RestorePoint::begin(Cut cut, const std::map<InodeId, std::uint64_t>& undone) {
+  if (!unsettled_) cut_ = cut;
+  std::map<InodeId, Repeats> queues;
+  for (const auto& [queue, first] : undone)
+    queues[queue] = {UINT64_MAX, first < repeats(queue).to ? repeats(queue).since : cut.time};
   queues_ = std::move(queues);
   unsettled_ = true;
 }
 
 void RestorePoint::settle(const std::function<std::uint64_t(InodeId)>& size_of) {
   if (!std::exchange(unsettled_, false)) return;
-  for (auto& [queue, end] : queues_) end = size_of(queue);
+  for (auto& [queue, range] : queues_) range.to = size_of(queue);
 }
 
-std::uint64_t RestorePoint::repeats_to(InodeId queue) const {
+RestorePoint::Repeats RestorePoint::repeats(InodeId queue) const {
   const auto found = queues_.find(queue);
-  if (found == queues_.end()) return 0;
-  return unsettled_ ? UINT64_MAX : found->second;
+  return found == queues_.end() ? Repeats() : found->second;
 }
 
 WallMs RestorePoint::append_time(WallMs time) const {
@@ -45,7 +47,7 @@ std::string RestorePoint::freeze() const {
   const auto add = [&piece](auto... numbers) { (put(piece, static_cast<std::uint64_t>(numbers)), ...); };
   add(cut_.epoch, cut_.index, cut_.time, cut_.order, unsettled_, leads_.size());
   for (const auto& [from, lead] : leads_) add(from, lead);
-  for (const auto& [queue, end] : queues_) add(queue.value, end);
+  for (const auto& [queue, range] : queues_) add(queue.value, range.to, range.since);
   return piece;
 }
 
@@ -59,7 +61,7 @@ Result<> RestorePoint::load(std::string_view piece) {
   }
   while (!in.failed() && !in.done()) {
     const InodeId queue{in.u64()};
-    queues_[queue] = in.u64();
+    queues_[queue] = {in.u64(), static_cast<WallMs>(in.u64())};
   }
   if (in.failed()) return fail(Code::malformed, "the restore point is damaged");
   return {};

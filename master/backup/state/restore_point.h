@@ -24,14 +24,21 @@ class RestorePoint {
     WallMs order = 0;                    // files that were written after the restore have at least this order
   };
 
-  void begin(Cut cut, std::map<InodeId, std::uint64_t> queues);
+  // The records before the offset `to` may have been jobs in a lost log, after the master's time `since`.
+  struct Repeats {
+    std::uint64_t to = 0;
+    WallMs since = 0;
+  };
+
+  // `undone` has the first offset of each queue that some group has not finished. What an earlier restore has left
+  // unresolved keeps its earlier cut.
+  void begin(Cut cut, const std::map<InodeId, std::uint64_t>& undone);
   const Cut& cut() const { return cut_; }
   // Whether the restored master has yet to learn from the chunkservers what happened after the cut.
   bool is_unsettled() const { return unsettled_; }
   // `size_of` returns the size of a queue, with the records from after the cut.
   void settle(const std::function<std::uint64_t(InodeId)>& size_of);
-  // The records before this offset may have been jobs in the lost log.
-  std::uint64_t repeats_to(InodeId queue) const;
+  Repeats repeats(InodeId queue) const;
 
   // Converts a time of the master. The result is too early for a time before the last kStepsMax advances.
   WallMs append_time(WallMs time) const;
@@ -47,8 +54,8 @@ class RestorePoint {
 
   Cut cut_;
   bool unsettled_ = false;
-  std::map<InodeId, std::uint64_t> queues_;  // the end of the records that may repeat
-  std::map<WallMs, WallMs> leads_;           // by the master's time from which they apply
+  std::map<InodeId, Repeats> queues_;
+  std::map<WallMs, WallMs> leads_;  // by the master's time from which they apply
 };
 
 // One number for an entry of the log, which orders the entries of all epochs.

@@ -91,6 +91,9 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
     const Held* held = servers_.held(id, handle);
     if (held == nullptr || held->version < finding.newest || (active && held->version <= configuration.version))
       continue;
+    const bool was_dropped =
+        held->version < configuration.version && std::ranges::count(configuration.members, id) == 0;
+    if (was_dropped) continue;
     if (held->version > finding.newest) finding.holders.clear();
     finding.newest = held->version;
     finding.holders.push_back(id);

@@ -4,8 +4,8 @@
 
 namespace gfs::master {
 
-void ArrivalStamps::note_arrival(InodeId file, std::uint64_t stamp, bool is_waiting) {
-  if (may_repeat(file)) stamps_[file] = stamp;
+void ArrivalStamps::note_arrival(InodeId file, std::uint64_t stamp, bool is_waiting, WallMs written) {
+  if (may_repeat(file) && written > restore_.time + 1) stamps_[file] = stamp;
   if (!is_waiting && file <= highest_taken_) stamps_.try_emplace(file, stamp);
 }
 

@@ -27,8 +27,8 @@ class ArrivalStamps {
 
   void note_restore(Restore restore) { restore_ = restore; }
   WallMs restored_at() const { return restore_.time; }
-  // A file that arrives again before its first attempt keeps its stamp.
-  void note_arrival(InodeId file, std::uint64_t stamp, bool is_waiting);
+  // A file that arrives again before its first attempt keeps its stamp, unless it was `written` after a restore.
+  void note_arrival(InodeId file, std::uint64_t stamp, bool is_waiting, WallMs written);
   // A waiting file is being rewritten.
   void keep(InodeId file) { stamps_.try_emplace(file, 0); }
   void forget(InodeId file) { stamps_.erase(file); }

@@ -138,7 +138,8 @@ void Arrivals::enter(InodeId top, DirectoryGroup& group, InodeId name, std::vect
   if (MUTANT("moved_directory_gives_no_jobs") && names_.inode(name)->type == FileType::directory) return;
   walk_covered(names_, group, name, [&](InodeId file, const Inode& inode) {
     if (inode.incomplete && inode.appends) logs.push_back(file);
-    if (!inode.incomplete && !is_covered_outside(names_, top, group, file, name)) group.add(file, now_, stamp_);
+    if (!inode.incomplete && !is_covered_outside(names_, top, group, file, name))
+      group.add(file, now_, stamp_, inode.written);
   });
 }
 

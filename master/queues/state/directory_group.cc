@@ -35,8 +35,8 @@ std::optional<WallMs> DirectoryGroup::next_due() const {
   return by_time_.begin()->first;
 }
 
-void DirectoryGroup::add(InodeId file, WallMs now, std::uint64_t stamp) {
-  if (stamp != 0) stamps_.note_arrival(file, stamp, is_waiting(file));
+void DirectoryGroup::add(InodeId file, WallMs now, std::uint64_t stamp, WallMs written) {
+  if (stamp != 0) stamps_.note_arrival(file, stamp, is_waiting(file), written);
   waiting_.erase(file);
   withdraw(file, true);
   if (const auto running = jobs_.find(file); running == jobs_.end()) {
@@ -54,6 +54,13 @@ void DirectoryGroup::withdraw(InodeId file, bool returns) {
   if (job == jobs_.end()) return;
   job->second.state = FileJob::State::withdrawn;
   if (job->second.member.nil()) (void)extract(file);
+}
+
+void DirectoryGroup::note_restore(ArrivalStamps::Restore restore) {
+  for (InodeId file = waiting_.next_after({}); file.value != 0; file = waiting_.next_after(file)) {
+    if (stamps_.may_repeat(file)) restore.time = stamps_.restored_at();  // from an earlier restore
+  }
+  stamps_.note_restore(restore);
 }
 
 bool DirectoryGroup::note_expiring(InodeId file) {

@@ -59,11 +59,11 @@ class DirectoryGroup {
   std::optional<WallMs> next_due() const;
 
   // A complete version of the file has arrived. `stamp` identifies the log entry, and is 0 below log level 8.
-  void add(InodeId file, WallMs now, std::uint64_t stamp = 0);
+  void add(InodeId file, WallMs now, std::uint64_t stamp = 0, WallMs written = INT64_MAX);
   // The file has left the directory or, if it `returns`, is being rewritten.
   void withdraw(InodeId file, bool returns = false);
   bool knows_no_file() const { return waiting_.size() == 0 && jobs_.empty() && stamps_.empty(); }
-  void note_restore(ArrivalStamps::Restore restore) { stamps_.note_restore(restore); }
+  void note_restore(ArrivalStamps::Restore restore);
   // Whether an attempt of the job may be in a lost part of the log.
   bool may_repeat(const FileJob& job) const { return job.since != 0 && job.since <= stamps_.restored_at(); }
   // Counts the file if it is not done yet, and returns whether that is so.

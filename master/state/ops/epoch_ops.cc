@@ -14,11 +14,15 @@ void record_restore(StateUpdate& update, std::uint64_t epoch) {
   const WallMs lost = std::max<WallMs>(update.shown - update.state.order_at(update.now), 0);
   tables.order_lead += lost + 1;
   tables.restored.advance_appends(update.now, tables.restored.append_time(update.now) + lost);
-  std::map<InodeId, std::uint64_t> queues;
-  for (const auto& [key, group] : tables.groups.all()) queues[key.first] = 0;
+  std::map<InodeId, std::uint64_t> undone;
+  for (const auto& [key, group] : tables.groups.all()) {
+    std::uint64_t& first = undone.try_emplace(key.first, group.frontier).first->second;
+    first = std::min(first, group.frontier);
+    for (const TakenRange& one : group.taken) first = std::min(first, one.range.from);
+  }
   const RestorePoint::Cut cut{tables.epoch, update.state.index() - 1, update.now - 1,
                               update.state.order_at(update.now)};
-  tables.restored.begin(cut, std::move(queues));
+  tables.restored.begin(cut, undone);
   tables.directory_groups.note_restore({inodes_of(epoch), stamp_of_entry(epoch, 0), cut.time});
 }
 

@@ -66,6 +66,18 @@ class OneMaster(BackedUp):
         self.assertIn(b"aside-1.backup was set aside", self.check(self.backup))
         self.assertIn(b", 2 files", self.check(self.backup / "aside-1.backup"))
 
+    def test_an_old_image_of_the_master_leaves_the_backup_alone(self):
+        self.master.kill(signal.SIGTERM)
+        shutil.copytree(self.master.directory, self.root / "image")
+        self.master.start().wait_ready()
+        self.cluster.cli("-c", "touch /one; " * 20)
+        self.wait_backed_up(1)
+        self.master.kill()
+        shutil.rmtree(self.master.directory)
+        (self.root / "image").rename(self.master.directory)
+        self.master.start().wait_logged("newer than this master")
+        self.assertIn(b", 1 files", self.check(self.backup))
+
     def test_an_empty_mount_point_stays_empty(self):
         self.wait_backed_up(0)
         self.backup.rename(self.root / "away")
@@ -120,9 +132,10 @@ class Runbooks(BackedUp):
         for name, content in files.items():
             self.cluster.cli("put", "-", f"/{name}", stdin=content)
         first = self.cluster.chunkservers[0]
-        first.kill(signal.SIGTERM)
+        self.cluster.cli("append", "/log", "-", stdin=files.setdefault("log", b"line\n"))
+        first.kill()
         self.cluster.cli("put", "-", "/elsewhere", stdin=LARGE)
-        self.wait_backed_up(3)
+        self.wait_backed_up(4)
         self.cluster.kill_all()
         said = self.follow("recovery.md", "Only one data disk is left",
                            **{"/mnt/disk/backup": self.backup, "/mnt/disk/chunkserver": first.directory})

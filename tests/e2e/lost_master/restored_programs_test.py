@@ -24,7 +24,7 @@ class RestoredPrograms(ClusterTest):
     master_settings = 'lost_after = "3s"\n'
 
     def back_up(self):
-        self.cluster.cli("backup", f"{self.work}/backup")
+        self.cluster.cli("backup", "-f", f"{self.work}/backup")
 
     def restore(self):
         """The chunkservers lose their memory too."""
@@ -73,6 +73,9 @@ class RestoredPrograms(ClusterTest):
             with ThreadPoolExecutor(32) as pool:
                 list(pool.map(lambda _: client.append("/busy", b"x", writer=uuid.uuid4().hex, sequence=1), range(4200)))
         self.restore()
+        self.cluster.master.wait_logged("restore_settled")
+        self.back_up()
+        self.restore()
         with self.connect() as client:
             client.append("/busy", b"a new writer")
             for source, (quiet, busy) in zip(sources, before):
@@ -117,31 +120,35 @@ class RestoredPrograms(ClusterTest):
                 self.assertGreaterEqual(database.execute("select count(*) from items").fetchone()[0], rows, name)
 
     def test_a_fetch_follows_the_log_and_not_the_mtimes(self):
-        def mirror(disk, *options):
+        def mirror(disk, *options, check=True):
             return self.cluster.cli("mirror", "/d", f"{self.work}/{disk}", "--to", "local", "--name", disk,
-                                    *options).stderr.decode()
+                                    *options, check=check).stderr.decode()
 
-        self.cluster.cli("mkdir", "/d")
+        self.cluster.cli("mkdir", "/d", "/d/current", "/d/next")
         self.put("/d/rolled-back", "0", 9000)
         mirror("oldest", "--once")
-        for name in "rolled-back", "same-time", "rewritten", "moved", "private", "open":
+        for name in "rolled-back", "same-time", "rewritten", "moved", "private", "open", "next/x":
             self.put(f"/d/{name}", "1")
         self.back_up()
         self.cluster.cli("-c", "mv /d/moved /d/there; chmod 600 /d/private")
         for version, disk in (2, "older"), (3, "newest"):
             for name, mtime in ("rolled-back", 100 - version), ("same-time", 1000), ("rewritten", 9000):
                 self.put(f"/d/{name}", str(version), mtime)
+            self.put("/d/current/x", str(version))
             mirror(disk, "--once", "--delete")
         Path(self.work, "newest/.gfs-mirror.open").mkdir()
         Path(self.work, "newest/.gfs-mirror.open/open").write_text("5")
         self.restore()
         self.put("/d/rewritten", "4")
+        self.cluster.cli("-c", "mv /d/current /d/was; mv /d/next /d/current")
+        mirror("older", "--once", check=False)
+        self.assertEqual(Path(self.work, "older/rolled-back").read_text(), "2")
         self.assertIn("keeping /d/rolled-back", mirror("oldest", "--fetch"))
         said = "".join(mirror(disk, "--fetch") for disk in ("older", "newest", "older"))
         self.assertIn("keeping /d/moved, which was moved or removed", said)
         self.assertIn("keeping /d/rewritten", said)
-        names = "rolled-back", "same-time", "rewritten", "moved", "there", "open"
-        self.assertEqual(self.cluster.cli("cat", *(f"/d/{name}" for name in names)).stdout, b"334115")
+        names = "rolled-back", "same-time", "rewritten", "moved", "there", "open", "current/x"
+        self.assertEqual(self.cluster.cli("cat", *(f"/d/{name}" for name in names)).stdout, b"3341151")
         self.cluster.cli("get", "/d/private", f"{self.work}/private")
         self.assertEqual(os.stat(f"{self.work}/private").st_mode & 0o777, 0o600)
 

@@ -140,16 +140,20 @@ Task<std::string> FileJobs::compare(Filesystem& filesystem) {
     if (count > 1 || (count == 0 && !is_lost)) co_return fmt::format("'{}' has {} results", content, count);
   }
   for (const bus::ListGroups::Group& group : (co_await filesystem.groups()).groups) {
-    if (group.of_directory && group.backlog + group.under_way > 0) co_return "the group does not finish its jobs";
+    if (group.of_directory && group.backlog + group.under_way > 0)
+      co_return fmt::format("the group does not finish {} jobs", group.backlog + group.under_way);
   }
   co_return std::string();
 }
 
 Task<> FileJobs::check() {
   const auto client = stage_.new_client();
-  for (const Instant end = stage_.site.now() + stage_.op.patience();; co_await stage_.pause(5s)) {
+  std::string before;
+  for (Instant end;; co_await stage_.pause(5s)) {
     const std::string finding = co_await client->run(compare(client->filesystem));
     if (finding.empty()) co_return;
+    // After a late restore, the workers have a long backlog.
+    if (std::exchange(before, finding) != finding) end = stage_.site.now() + stage_.op.patience();
     if (stage_.site.now() >= end) co_return stage_.site.found("file jobs", finding);
   }
 }

@@ -45,7 +45,8 @@ class LateRestore {
     co_await op_.command("change the databases", change_databases);
     co_await take_time();
     co_await op_.command("empty files", empty);
-    co_await op_.pause(stage_.site.plan().collect_after * 2 + 4 * kScheduleEvery);
+    co_await op_.pause((stage_.site.plan().only_restores_late() ? stage_.site.plan().collect_after * 2 : 0s) +
+                       4 * kScheduleEvery);
 
     const std::vector<Daemon*> lost = stage_.site.members(bus::kMaster);
     co_await lose_masters(backed_up);
@@ -57,6 +58,7 @@ class LateRestore {
     co_await op_.rebuild();
     programs.cancel();
     co_await op_.command("read the files of the backup", std::bind_front(&LateRestore::check, this));
+    co_await op_.command("delete again what may have outlived the quarantine", delete_again);
     co_return checked_;
   }
 
@@ -86,6 +88,12 @@ class LateRestore {
       (void)co_await filesystem.remove(kClosedDatabase + "-wal");
     for (const std::string& path : {kClosedDatabase, kOpenDatabase + "-wal", kOpenDatabase})
       co_await overwrite(filesystem, path, kNewText);
+  }
+
+  static Task<> delete_again(Filesystem& filesystem) {
+    for (const std::string& path : {kEmptied, kEmptiedAlone, kRemovedCopy}) {
+      if (co_await filesystem.exists(path)) (void)co_await filesystem.remove_now(path);
+    }
   }
 
   static Task<> empty(Filesystem& filesystem) {

@@ -94,9 +94,12 @@ Task<std::pair<std::string, std::string>> Pipeline::compare(Filesystem& filesyst
 
 Task<> Pipeline::check() {
   const auto client = stage_.new_client();
-  for (const Instant end = stage_.site.now() + stage_.op.patience();; co_await stage_.pause(5s)) {
+  std::string before;
+  for (Instant end;; co_await stage_.pause(5s)) {
     const auto [checker, finding] = co_await client->run(compare(client->filesystem));
     if (checker.empty()) co_return;
+    // After a late restore, the workers have a long backlog.
+    if (std::exchange(before, finding) != finding) end = stage_.site.now() + stage_.op.patience();
     if (stage_.site.now() >= end) co_return stage_.site.found(checker, finding);
   }
 }

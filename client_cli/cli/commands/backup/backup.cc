@@ -156,6 +156,7 @@ Result<int> check(Session& session, const std::string& path) {
     const bool damaged = good.error().code == Code::malformed;
     return fail(damaged ? Code::corrupt : good.error().code, "{}: {}", path, good.error().message);
   }
+  if (const std::string torn = backup.describe_torn_end(); !torn.empty()) session.warn(torn);
   BackupAbout about = backup.about();
   about.size += backup.log().end;
   if (std::exchange(about.index, state->index()) != state->index()) about.time_ms = state->shown_time();
