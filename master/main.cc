@@ -311,6 +311,7 @@ void wait_for_disk_and_address(const Options& options) {
 
 int run(const Options& options, Settings settings) {
   EventLoop loop;
+  LocalBackupDisk backup_disk;  // its destructor waits for the disk, so the ports must be free by then
   stop_on_signals(loop);
   using Ready = ServiceReporter::Ready;
   ServiceReporter reporter(loop, is_one_time_start(options) ? Ready::when_serving : Ready::after_grace);
@@ -356,7 +357,6 @@ int run(const Options& options, Settings settings) {
   settings.measure_heap = [meter = std::make_shared<HeapMeter>()] { return meter->measure(); };
   const bus::HttpService* page = nullptr;
   settings.page_url = [&page](const std::string& host) { return page == nullptr ? std::string() : page->url(host); };
-  LocalBackupDisk backup_disk;
   if (const Result<> opened = backup_disk.open(loop, settings.backup); !opened)
     return complain("cannot open " + options.backup_to, opened.error());
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);

@@ -157,7 +157,7 @@ bool copies_on_write(const std::string& path) {
 struct PosixDisk::Parts {
   std::shared_ptr<DiskWorkers> workers;
   std::shared_ptr<BufferPool> buffers;
-  bool is_private = false;
+  bool is_private = false, closes_on_workers = false;
 };
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open(std::string root, Executor& executor) {
@@ -174,7 +174,8 @@ Result<std::unique_ptr<PosixDisk>> PosixDisk::open(std::string root, Executor& e
   Result<std::shared_ptr<DiskWorkers>> workers =
       DiskWorkers::start(executor, fmt::format("the disk at {}", root), options.workers, options.queue_max);
   if (!workers) return fail(std::move(workers));
-  auto parts = std::make_unique<Parts>(Parts{std::move(*workers), BufferPool::create(), options.is_private});
+  auto parts = std::make_unique<Parts>(
+      Parts{std::move(*workers), BufferPool::create(), options.is_private, options.closes_on_workers});
   return std::unique_ptr<PosixDisk>(new PosixDisk(resolved->native(), std::move(boot_id), std::move(parts)));
 }
 
@@ -195,6 +196,14 @@ Future<std::shared_ptr<File>> PosixDisk::open(std::string path, Mode mode) {
     int flags = mode == Mode::read ? O_RDONLY : mode == Mode::write ? O_RDWR | O_CREAT : O_RDWR | O_CREAT | O_EXCL;
     Result<std::shared_ptr<const Descriptor>> opened = open_plain_file(path, flags, parts.is_private ? 0600 : 0640);
     if (!opened) return fail(std::move(opened));
+    if (parts.closes_on_workers) {
+      auto close = [descriptor = *opened, workers = parts.workers](File* file) mutable {
+        delete file;
+        (void)workers->run<void>([last = std::move(descriptor)] { return Result<>(); });
+      };
+      return std::shared_ptr<File>(new PosixFile(std::move(*opened), mode != Mode::read, parts.workers, parts.buffers),
+                                   std::move(close));
+    }
     return std::make_shared<PosixFile>(std::move(*opened), mode != Mode::read, parts.workers, parts.buffers);
   };
   return parts_->workers->run<std::shared_ptr<File>>(std::move(work));

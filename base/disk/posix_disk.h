@@ -26,6 +26,7 @@ class PosixDisk final : public Disk {
     std::size_t queue_max = 1 << 16;  // operations that may wait for a worker; beyond it: overloaded
     bool may_come_later = false;      // the root need not be usable yet; operations fail until it is
     bool is_private = false;          // only their owner may read new files
+    bool closes_on_workers = false;   // close() waits for the server of a network or FUSE file system
   };
 
   // not_found, not_a_directory, read_only (may not be written), io_error; all name the directory.

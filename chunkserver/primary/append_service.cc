@@ -118,8 +118,9 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     Result<std::optional<AppendRecord>> known =
         co_await disks_.store_of(ask.handle).reads().check_append(ask.handle, question, last).outcome();
     if (!known && known.error().code == Code::record_expired) {
-      const AppendRecords records = co_await disks_.store_of(ask.handle).reads().records(ask.handle);
-      if (records.expired_ms() > master_.append_now()) master_.report_future_appends(records.latest_ms() + 1);
+      const Result<AppendRecords> records = co_await disks_.store_of(ask.handle).reads().records(ask.handle).outcome();
+      if (records && records->expired_ms() > master_.append_now())
+        master_.report_future_appends(records->latest_ms() + 1);
     }
     if (chunk->ended || chunk->changes != changes) continue;  // the state may have changed: check again
     if (!known && MUTANT("order_ignored") && known.error().code != Code::invalid_argument)

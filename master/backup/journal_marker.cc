@@ -47,7 +47,10 @@ Task<> JournalMarker::send(ServerId server) {
     bus::MarkJournals ask;
     for (const auto& [key, mark] : marks) ask.marks.push_back(mark);
     const bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
-    if (servers_.find(server)->registered() && co_await endpoint_.call(peer, std::move(ask)).outcome()) continue;
+    if (servers_.find(server)->registered()) {
+      const auto sent = co_await endpoint_.call(peer, std::move(ask)).outcome();
+      if (sent || sent.error().code == Code::unknown_kind) continue;
+    }
     std::map<Key, Mark>& later = unsent_.at(server);
     later.merge(marks);
     while (later.size() > bus::MarkJournals::kMarksMax) later.erase(later.begin());

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/log.h"
+#include "bus/security/roles.h"
 
 namespace gfs::master {
 
@@ -176,8 +177,10 @@ Result<> apply_entries(MasterState& state, const std::vector<LogRecord>& records
 std::vector<std::string> describe_valid_keys(const MasterState& state) {
   std::vector<std::string> lines;
   for (const auto& [key, info] : state.keys().all()) {
+    const bool is_used_invitation = info.role == bus::kGuest && !info.node.empty();
     // The other masters lose their keys with their membership.
-    if (info.role == bus::kMaster || state.keys().find(key, state.last_time()) == nullptr) continue;
+    if (info.role == bus::kMaster || is_used_invitation || state.keys().find(key, state.last_time()) == nullptr)
+      continue;
     const std::string_view role =
         info.role == bus::kGuest ? "invitation" : bus::name_of(static_cast<bus::Role>(info.role));
     lines.push_back(fmt::format("{} ({}) {}", info.name, role, key.text()));

@@ -4,6 +4,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/namespace/database_journals.h"
+#include "master/namespace/path.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {

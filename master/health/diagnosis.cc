@@ -104,7 +104,8 @@ class HealthFindings {
 
   void look_at(const HealthFacts::Master& one) {
     if (!one.backup_fault.empty())
-      add(one, "GFS_BACKUP_FAILING", "cannot keep its backup in " + one.backup_fault, "Check that disk.");
+      add(one, "GFS_BACKUP_FAILING", "cannot keep its backup in " + one.backup_fault,
+          "Check that disk, and that the service may write there.");
     if (!one.answers && !one.why_down.empty()) {
       add(one, one.votes ? "GFS_MASTERS_AWAY" : "GFS_MASTERS_LAGGING", "cannot serve: " + one.why_down, {});
     } else if (one.votes && !one.answers) {

@@ -24,7 +24,7 @@ def mount_image(path: str, stack: contextlib.ExitStack) -> str:
     subprocess.run(["/sbin/mkfs.ext4", "-q", "-b4096", "-Elazy_itable_init=0,lazy_journal_init=0",
                     f"{path}.img", "256M"], check=True, capture_output=True)
     subprocess.run(["mount", "-o", "loop", f"{path}.img", path], check=True)
-    stack.callback(subprocess.run, ["umount", "--lazy", path])
+    stack.callback(subprocess.call, ["umount", "--lazy", path])
     return path
 
 

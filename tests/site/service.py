@@ -28,7 +28,7 @@ class Service:
                                             stderr=log, start_new_session=True)
 
     def resident_bytes(self) -> int:
-        pages = Path(f"/proc/{self.process.pid}/statm").read_text().split()[1] if self.process else 0
+        pages = Path(f"/proc/{self.process.pid}/statm").read_text().split()[1] if self.process else "0"
         return int(pages) * os.sysconf("SC_PAGE_SIZE")
 
     def ask_to_stop(self) -> None:

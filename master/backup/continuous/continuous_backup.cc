@@ -177,10 +177,12 @@ Task<ContinuousBackup::Shared> ContinuousBackup::build_next() {
   const std::uint64_t salt = replica_.environment.random.next();
   Result<Shared> built =
       co_await GrowingBackup::create(place(kNextBackup), std::move(about), checkpoint, salt).outcome();
+  if (built) {
+    Result<> filled = co_await catch_up(*built, std::make_shared<EntryReader>()).outcome();
+    if (!filled) built = fail(std::move(filled));
+  }
   if (!built) (void)co_await replica_.settings.backup.disk->remove(kNextBackup).outcome();
-  const Shared next = co_await std::move(built);
-  co_await catch_up(next, std::make_shared<EntryReader>());
-  co_return next;
+  co_return built;
 }
 
 Task<> ContinuousBackup::report_faults() {

@@ -17,7 +17,9 @@ LocalBackupDisk::~LocalBackupDisk() {
 
 Result<> LocalBackupDisk::open(Executor& executor, Settings::BackupTo& settings) {
   if (settings.path.empty()) return {};
-  auto disk = PosixDisk::open(settings.path, executor, {.workers = 2, .may_come_later = true, .is_private = true});
+  // With the slash, the directory may be a symbolic link.
+  auto disk = PosixDisk::open(settings.path + "/", executor,
+                              {.workers = 2, .may_come_later = true, .is_private = true, .closes_on_workers = true});
   if (!disk) return fail(std::move(disk));
   auto creator = DiskWorkers::start(executor, settings.path, 1, 16);
   if (!creator) return fail(std::move(creator));

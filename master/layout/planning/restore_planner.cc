@@ -85,8 +85,13 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
   Finding finding;
   const bool journal_in_doubt =
       awaits_search() && state_.restored().is_unsettled() && !journals_of(state_.names(), chunk.inode).empty();
+  // A copy raises the version before it replaces the chunk, and the backup may have only the first of these steps.
+  const bool copy_in_doubt = awaits_search() && chunk.shared() && configuration.version > chunk.frozen &&
+                             state_.level() >= kLevelOfOrigins && !state_.names().packs().contains(chunk.inode);
   // A snapshot must not copy the description of an object before the search has checked it.
-  if (members_have_it && !journal_in_doubt && (chunk.references > 1 || check_description(chunk.inode))) return finding;
+  if (members_have_it && !journal_in_doubt && !copy_in_doubt &&
+      (chunk.references > 1 || check_description(chunk.inode)))
+    return finding;
   for (const auto& [id, server] : servers_.all()) {
     const Held* held = servers_.held(id, handle);
     if (held == nullptr || held->version < finding.newest || (active && held->version <= configuration.version))

@@ -13,6 +13,7 @@ sys.path.append(str(Path(__file__).parents[1]))
 from harness import BIN, SOURCE, Cluster, free_address, main, wait_for  # noqa: E402
 
 LARGE = b"0123456789" * 30_000
+SEGMENT_HEADER, RECORD_HEADER, REPLACE = 56, 48, 24  # the last is the op that gives a file the copy of its chunk
 
 
 class BackedUp(unittest.TestCase):
@@ -78,6 +79,22 @@ class OneMaster(BackedUp):
         self.master.start().wait_logged("newer than this master")
         self.assertIn(b", 1 files", self.check(self.backup))
 
+    def test_a_backup_that_ends_in_the_middle_of_a_copy(self):
+        self.wait_backed_up(0)
+        self.cluster.cli("append", "/log", "-", stdin=b"1")
+        self.cluster.cli("snapshot", "create", "/log", "/copy")
+        self.cluster.cli("append", "/log", "-", stdin=b"2")
+        self.master.kill(signal.SIGTERM)
+        content = self.file.read_bytes()
+        end = content.rindex(b"GFSLOG") + SEGMENT_HEADER
+        while not (size := int.from_bytes(content[end:end + 4], "little")) or content[end + RECORD_HEADER] != REPLACE:
+            end += RECORD_HEADER + size
+            self.assertLess(end, len(content))
+        os.truncate(self.file, end)
+        self.restore(self.backup)
+        self.cluster.cli("append", "/log", "-", stdin=b"3")
+        self.assertEqual(self.cluster.cli("cat", "/log").stdout, b"123")
+
     def test_an_empty_mount_point_stays_empty(self):
         self.wait_backed_up(0)
         self.backup.rename(self.root / "away")
@@ -140,7 +157,7 @@ class Runbooks(BackedUp):
         said = self.follow("recovery.md", "Only one data disk is left",
                            **{"/mnt/disk/backup": self.backup, "/mnt/disk/chunkserver": first.directory})
         self.assertEqual({path.name: path.read_bytes() for path in (self.root / "here/rescued").iterdir()}, files)
-        self.assertEqual(re.findall(r"^/\w+$", said, re.M), ["/elsewhere"])
+        self.assertEqual(re.findall(r"^gfs-cli: .*?(/\w+)", said, re.M), ["/elsewhere"])
 
     def test_the_client_accepts_the_real_masters_after_a_rehearsal(self):
         self.cluster.cli("touch", "/remembered")

@@ -5,6 +5,7 @@ import os
 import shutil
 import sqlite3
 import sys
+import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -70,6 +71,7 @@ class RestoredPrograms(ClusterTest):
             self.back_up()
             client.rename("/inbox/second", "/inbox/renamed")
             before = [work(client, source, "/quiet", "/busy") for source in sources]
+            self.assertEqual({type(offset) for pair in before for offset in pair}, {int})
             with ThreadPoolExecutor(32) as pool:
                 list(pool.map(lambda _: client.append("/busy", b"x", writer=uuid.uuid4().hex, sequence=1), range(4200)))
         self.restore()
@@ -105,7 +107,7 @@ class RestoredPrograms(ClusterTest):
                 insert(databases[name], 2000)
                 databases[name].execute("pragma wal_checkpoint")
             insert(databases["live"], 1)
-            wait_for("the marks", lambda: all(Path(one.directory, "journal_marks").exists()
+            wait_for("the marks", lambda: all(time.time() - os.path.getmtime(f"{one.directory}/journal_marks") > 2
                                               for one in self.cluster.chunkservers))
             mount.kill()
             for database in databases.values():

@@ -70,9 +70,9 @@ TEST(BackupFile, ACutOffOrLongerFileIsRefused) {
 
 TEST(BackupFile, ANewerFormatIsNamed) {
   std::string file = file_of(example());
-  file[8] = 2;
+  file[8] = 3;
   EXPECT_EQ(read(file).error().code, Code::wrong_version);
-  EXPECT_THAT(read(file).error().message, HasSubstr("format 2, this program reads 1"));
+  EXPECT_THAT(read(file).error().message, HasSubstr("format 3, this program reads up to 2"));
 }
 
 }  // namespace

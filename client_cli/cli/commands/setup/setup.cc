@@ -1,5 +1,6 @@
 // setup: makes a machine with the Debian package the first of a cluster, or a further one. It writes the settings in
 // /etc/gfs and lets systemd start the services. Each step can be repeated, so an interrupted setup is simply run again.
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -50,7 +51,8 @@ Result<ServiceKeys> use_token(Session& session, const std::string& token, const 
 // The unit may write only where a drop-in allows it. The `-` lets it start while the disk is missing.
 Result<> set_up_backup(Session& session, const Arguments& arguments, const MasterSettings& master) {
   if (!arguments.has("backup-to")) return {};
-  const std::string path = arguments.value("backup-to");
+  std::error_code unknown;
+  const std::string path = std::filesystem::weakly_canonical(arguments.value("backup-to"), unknown);
   if (!path.starts_with('/') || path.find_first_of("\"\\%\n") != path.npos)
     return fail(Code::invalid_argument, "--backup-to needs an absolute path without \", \\ and %");
   for (const char* hidden : {"/home/", "/root/", "/tmp/", "/var/tmp/"}) {
@@ -62,11 +64,21 @@ Result<> set_up_backup(Session& session, const Arguments& arguments, const Maste
       return fail(Code::invalid_argument, "--backup-to: choose a directory outside the data directory {}", data);
   }
   Result<> done = master::create_backup_directory(path);
-  std::error_code unknown;
   if (done && !std::filesystem::is_empty(path, unknown) && !file_exists(path + "/backup.lock"))
     return fail(Code::refused, "--backup-to: {} is not empty; choose a new directory in it", path);
-  const std::string drop_in = quoted_for_sh(fmt::format("ReadWritePaths=\"-{}\"", path));
+  // A path below a mount point would keep the disk mounted in the service after `umount`.
+  std::string writable = path;
+  for (const std::string top : {"/mnt", "/media", "/srv", "/var/lib/gfs"}) {
+    if (path.starts_with(top + "/")) writable = top;
+  }
+  const std::string drop_in = quoted_for_sh(fmt::format("ReadWritePaths=\"-{}\"", writable));
   if (done) done = run_command(session, "chown -R gfs: -- " + quoted_for_sh(path));
+  const auto check_access = [&path]() -> Result<> {
+    if (::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) == 0) return {};
+    return fail(Code::not_allowed, "--backup-to: the user gfs cannot write to {}; check the directories above it",
+                path);
+  };
+  if (done) done = as_service_user(check_access);
   if (done) {
     done = run_command(
         session,
