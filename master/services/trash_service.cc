@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "master/namespace/tree_walk.h"
+#include "master/repair/located_chunks.h"
 #include "master/services/answers/name_answers.h"
 #include "master/services/room_plan.h"
 
@@ -110,7 +111,7 @@ std::uint64_t TrashService::expected_bytes(Instant now) {
 
 Task<> TrashService::make_room() {
   const Instant now = endpoint_->executor().now();
-  while (!given_.empty() && given_.front().when + kFreedAfter <= now) given_.pop_front();
+  while (!given_.empty() && given_.front().when + kFreedAfter + LocatedChunks::kKept <= now) given_.pop_front();
   const std::uint64_t expected = expected_bytes(now);
   const ClusterSpace space = space_ && held_back_().empty() ? space_(expected) : ClusterSpace();
   std::uint64_t due = space.due_from_trash;
@@ -123,8 +124,15 @@ Task<> TrashService::make_room() {
     };
   }
   if (had_space_at_ == 0 || (due == 0 && !space.few_fit)) had_space_at_ = journal_.now() + to_ms(kTick);
-  std::uint64_t from_turnover = 0;
+  std::uint64_t from_turnover = 0, maybe_pending = 0;
+  bool gave_recently = false;
   for (const Given& one : given_) {
+    // Chunks that a client may be reading are freed later, and a new leader must assume that of all.
+    if (one.when + kFreedAfter <= now) {
+      maybe_pending += one.is_turnover ? one.bytes : 0;
+      continue;
+    }
+    gave_recently = true;
     due -= std::min(due, one.bytes);
     if (one.is_turnover) from_turnover += one.bytes;
   }
@@ -140,11 +148,12 @@ Task<> TrashService::make_room() {
   };
   if (!plan.items.empty()) co_await purge_planned(true);
   // `due` includes a margin, which is not worth other items while turnover provides much of it, or has more to give.
-  if (from_turnover > due / 4 || plan.items.size() >= kPurgedAtOnce) co_return;
+  if (from_turnover > due / 4 || maybe_pending >= due || plan.items.size() >= kPurgedAtOnce) co_return;
   plan = plan_room(state_, due, frees_room, after);
   if (plan.items.empty()) {
     searched_ = std::move(plan.last);
-    if (!searched_ && given_.empty() && space_(0).due_from_trash > 0) co_await release_held_packs();
+    if (!searched_ && !gave_recently && from_turnover == 0 && space_(0).due_from_trash > 0)
+      co_await release_held_packs();
     co_return;
   }
   co_await purge_planned(false);

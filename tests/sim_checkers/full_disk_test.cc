@@ -56,6 +56,20 @@ TEST_F(FullDisk, AFloodLosesItsOwnTrashFirstAndOtherPurgesAreReported) {
   EXPECT_TRUE(is_reported());
 }
 
+TEST_F(FullDisk, AFloodThatIsReadAndFreedLateSparesOtherTrash) {
+  plan.disk_capacity = 16 << 20;
+  plan.deadline = 50s;
+  start(3);
+  const std::string text(256 << 10, 'x');
+  for (const char* directory : {"/home", "/camera"}) ASSERT_TRUE(world.run(filesystem->make_directory(directory)));
+  ASSERT_TRUE(put("/home/thesis", text) && world.run(remove(*filesystem, "/home/thesis", false)));
+  for (int i = 0; i < 80; ++i, world.run_for(200ms)) {
+    ASSERT_TRUE(put("/camera/clip", text) && get("/camera/clip")) << i;
+    ASSERT_TRUE(world.run(remove(*filesystem, "/camera/clip", false)));
+  }
+  EXPECT_EQ(world.run(filesystem->trash_page())->items.at(0).path, "/home/thesis");
+}
+
 TEST_F(FullDisk, ATrickleOfTurnoverDoesNotShieldOtherTrash) {
   plan.disk_capacity = 24 << 20;
   plan.deadline = 5s;
