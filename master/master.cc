@@ -108,6 +108,7 @@ Task<> Master::Parts::open() {
   callbacks.lead = [this](bool leads) { lead(leads); };
   callbacks.applied = [this] {
     const std::vector<bus::Event> events = replica->events.follow();
+    if (replica->continuous_backup) replica->continuous_backup->note(events);
     if (settings.history) replica->history.events().note(events, replica->state);
   };
   callbacks.reopen = [this] {

@@ -24,7 +24,8 @@
 
 namespace gfs::master {
 
-inline constexpr std::uint32_t kBackupFormat = 1, kContinuousFormat = 2;
+inline constexpr std::uint32_t kBackupFormat = 1;
+inline constexpr std::uint32_t kContinuousFormat = 2;
 // In the directory of a continuous backup.
 inline constexpr const char* kCurrentBackup = "current.backup";
 inline constexpr std::string_view kAsidePrefix = "aside-";

@@ -17,7 +17,8 @@ void StaleJournals::note(const bus::MarkJournals::Mark& mark) {
   const Inode& file = *state_.names().inode(found->second);
   const RestorePoint::Cut& cut = state_.restored().cut();
   if (found->second > inodes_of(state_.epoch()) || file.chunks == 0) return;
-  const bool has_ended = mark.ended > stamp_of_entry(cut.epoch, cut.index);
+  const bool has_ended =
+      mark.ended > stamp_of_entry(cut.epoch, cut.index) && mark.ended < stamp_of_entry(state_.epoch(), 0);
   const bool is_superseded = state_.chunks().part(found->second) && mark.applied_ns > file.ctime_ns;
   if (has_ended || is_superseded) stale_.insert(found->second);
 }

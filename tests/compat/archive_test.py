@@ -38,8 +38,9 @@ class Archives(unittest.TestCase):
     def check(self, path):
         cluster = self.open(path)
         self.check_whole(cluster)
-        if os.path.exists(f"{cluster.root}/backup"):
-            cluster.run("backup", "--check", f"{cluster.root}/backup")
+        for backup in "backup", "continuous":
+            if os.path.exists(f"{cluster.root}/{backup}"):
+                cluster.run("backup", "--check", f"{cluster.root}/{backup}")
 
         # A clean stop writes checkpoints and indexes in today's formats.
         cluster.stop(15)

@@ -85,7 +85,7 @@ def main(name: str) -> None:
         cluster.start("--format")
         content.before_the_stop()
         cluster.stop(15)
-        cluster.start()
+        cluster.start("--backup-to", f"{root}/continuous")
         content.have_a_second_master()
         content.after_the_stop()
         write_sections(f"{root}/expected", found(cluster))
@@ -93,7 +93,8 @@ def main(name: str) -> None:
         cluster.stop(9)
         archive = ARCHIVES / f"{name}.tar.zst"
         pack = ["tar", "-C", root, "--sparse", "--owner=0", "--group=0", "--zstd"]
-        subprocess.run([*pack, "-cf", archive, "expected", "m", "cs1", "cs2", "cs3", "cs3-b", "backup"], check=True)
+        subprocess.run([*pack, "-cf", archive, "expected", "m", "cs1", "cs2", "cs3", "cs3-b", "backup", "continuous"],
+                       check=True)
         print(f"{archive}: {archive.stat().st_size} bytes")
     finally:
         cluster.stop(9)

@@ -222,7 +222,8 @@ def formats(sources: Sources) -> Iterator[str]:
         beside.setdefault(path.with_suffix(""), (set(), set()))[1].add(value)
     for magics, numbers in beside.values():
         for magic in magics:
-            yield f"disk format {magic} {' '.join(sorted(numbers)) or 'without a number'}"
+            for number in sorted(numbers) or ["without a number"]:
+                yield f"disk format {magic} {number}"
     for _, value in sources.constants("kProtocolVersion"):
         yield f"protocol version {value}"
 

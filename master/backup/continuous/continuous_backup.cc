@@ -1,5 +1,6 @@
 #include "master/backup/continuous/continuous_backup.h"
 
+#include "base/database_files.h"
 #include "base/disk/scrub_interval.h"
 #include "base/disk/small_file.h"
 #include "base/encoding/crc32c.h"
@@ -55,6 +56,17 @@ Task<> ContinuousBackup::flush() {
   }
 }
 
+void ContinuousBackup::note(const std::vector<bus::Event>& events) {
+  const auto locates_journal = [this](const bus::Event& event) {
+    if (!main_file_of(event.path) || !is_copied_companion(event.path)) return false;
+    const bool is_write = event.kind == "file.grown" || event.kind == "file.changed";
+    return !is_write || replica_.state.chunks().part(event.inode).has_value();
+  };
+  if (std::ranges::none_of(events, locates_journal)) return;
+  is_urgent_ = true;
+  wake_.tell();
+}
+
 Task<> ContinuousBackup::keep() {
   co_await directory_.claim();
   // Until then, a member of a group does not know how much of its log is committed.
@@ -68,6 +80,7 @@ Task<> ContinuousBackup::keep() {
   maintenance.spawn(maintain());
   for (const auto reader = std::make_shared<EntryReader>();;) {
     const Instant began = executor_.now();
+    is_urgent_ = false;
     if (current_) co_await current_->check_present();
     const Shared newest = next_ ? next_ : current_;
     co_await catch_up(newest, reader);
@@ -80,7 +93,7 @@ Task<> ContinuousBackup::keep() {
     complete_at_ = began;
     failure_.clear();
     const ScopedTimer alarm(executor_, began + kBackupEvery, [this] { wake_.tell(); });
-    co_await wake_.wait();
+    if (!is_urgent_) co_await wake_.wait();
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
+#include "bus/messages/events.h"
 #include "master/backup/continuous/backup_directory.h"
 #include "master/backup/continuous/growing_backup.h"
 
@@ -23,6 +24,8 @@ class ContinuousBackup {
   Task<> run();
   // Gives run() a moment to store the last entries.
   Task<> flush();
+  // A database that is being changed is corrupt without its journal, so the entries that locate one are stored immediately.
+  void note(const std::vector<bus::Event>& events);
 
  private:
   using Shared = std::shared_ptr<GrowingBackup>;
@@ -50,6 +53,7 @@ class ContinuousBackup {
   std::string foreign_, failure_, renewal_failure_;
   Instant complete_at_;                             // the backup has everything that was applied before
   std::uint64_t checkpoint_of_epoch_ = UINT64_MAX;  // earlier ones may be of another epoch
+  bool is_urgent_ = false;
   WaitList<void> wake_;
 };
 
