@@ -96,10 +96,15 @@ class Outages {
     co_await restore_group(machine, std::move(backup));
   }
 
-  // Any of the three backups must have all but the last five seconds.
+  // Any of the three backups must have all but the last five seconds, and the journal of a database sooner.
   Task<> restore_continuous() {
     const Duration lag = allow_for(site_.plan(), 5s, 4);
     co_await op_.pause(2 * lag, 20);  // a master may just have joined
+    const std::string journal = fmt::format("/{}-journal", stage_.random.next());
+    co_await op_.command("begin a transaction", [&journal](client::Filesystem& filesystem) -> Task<> {
+      (void)co_await filesystem.open(journal, client::Filesystem::Open::create);
+    });
+    co_await op_.pause(500ms, 8);
     const std::vector<Daemon*> lost = shuffled_masters();
     const bool cuts_power = stage_.random.chance(0.5);
     for (const Daemon* master : lost) {
@@ -108,6 +113,9 @@ class Outages {
     co_await end_masters(site_.now() - lag);
     for (const Daemon* master : lost) site_.power_on(master->machine());
     co_await restore_group(lost.front()->machine(), co_await lost.front()->continuous_backup());
+    co_await op_.command("find the journal", [&journal](client::Filesystem& filesystem) -> Task<> {
+      (void)co_await filesystem.stat(journal);
+    });
   }
 
   Task<> lose_masters(Instant backed_up) {
