@@ -33,9 +33,10 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # Folders that are joined by "|" form one part.
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
-    "|consensus/state|deletion/state|expiry/state|packs/state|objects/state"
+    "|consensus/state|deletion/state|expiry/state|packs/state|objects/state|backup/state"
     " < journal < events servers < keys checkpoint < layout < overload queues repair recovery < backup < consensus"
-    " < deletion < expiry packs < objects < services < health mounts < alerts shadow < web < .",
+    " < deletion < expiry packs < objects < services < health mounts < alerts shadow < web"
+    " < .|backup/continuous",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < ."
     " < objects operations transfer < mirror",
