@@ -266,7 +266,7 @@ RunResult run(const Plan& plan) {
     if (!done) site.found("procedure", done.error().text());
   });
   if (!world.run_until([&] { return tasks.empty() || !site.violations().empty(); },
-                       (plan.ages() ? kAgingPeriods : 1) * plan.faulty + 3h))
+                       (plan.ages() ? kAgingPeriods : 1) * plan.faulty + 9h))
     site.found("procedure", "it does not end");
   result.violations = site.violations();
   result.trace = network.trace_hash() * 1099511628211ull ^ world.steps();

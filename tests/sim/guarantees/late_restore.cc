@@ -1,7 +1,6 @@
 #include "tests/sim/guarantees/late_restore.h"
 
 #include "client_cli/client/record_writer.h"
-#include "client_cli/client/transfer/jobs.h"
 #include "tests/sim/guarantees/objects/restored_bucket.h"
 
 namespace gfs::sim::guarantees {
@@ -145,7 +144,7 @@ class LateRestore {
       }
     }
     if (paths.empty()) co_await fail(Code::not_found, "there is no snapshot yet");
-    co_await transfer::for_each(paths.size(), kCheckedAtOnce, [&](std::size_t number) -> Task<> {
+    co_await check_each(paths.size(), [&](std::size_t number) -> Task<> {
       in_snapshots_[paths[number]] = co_await read(filesystem, paths[number]);
     });
   }
@@ -162,7 +161,7 @@ class LateRestore {
       expected[kEmptied] = expected[kEmptiedAlone] = expected[kRemovedCopy] = kOldText;
     checked_ = expected.size() + 2;
     const std::vector<std::pair<std::string, std::string>> files(expected.begin(), expected.end());
-    co_await transfer::for_each(files.size(), kCheckedAtOnce, [&](std::size_t number) -> Task<> {
+    co_await check_each(files.size(), [&](std::size_t number) -> Task<> {
       const auto& [path, text] = files[number];
       const std::string found = co_await read(filesystem, path);
       if (found != text) stage_.site.found("backup", fmt::format("{} has '{}' instead of '{}'", path, found, text));

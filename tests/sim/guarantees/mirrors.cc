@@ -5,7 +5,6 @@
 #include "client_cli/client/mirror/fetch_back.h"
 #include "client_cli/client/mirror/mirror.h"
 #include "client_cli/client/mirror/mirror_disk.h"
-#include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/target/disk_target.h"
 
 namespace gfs::sim::guarantees {
@@ -65,7 +64,7 @@ class Mirrors final : public Feature {
       std::string after;
       for (bool more = true; more; more = !after.empty()) {
         const bus::ListTree::Reply page = co_await filesystem.tree_page(kDirectory, after);
-        co_await transfer::for_each(page.entries.size(), kCheckedAtOnce, [&](std::size_t number) {
+        co_await check_each(page.entries.size(), [&](std::size_t number) {
           return compare(filesystem, *copies, page.entries[number].info);
         });
         after = page.next;

@@ -1,6 +1,7 @@
 #include "tests/sim/guarantees/stage.h"
 
 #include "client_cli/client/record_reader.h"
+#include "client_cli/client/transfer/jobs.h"
 #include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim::guarantees {
@@ -27,6 +28,15 @@ Task<> Stage::repeat(std::string user, Operator::Command round) {
     if (!done) site.note(user + ": " + done.error().text());
     co_await pause(500ms);
   }
+}
+
+Task<> check_each(std::size_t count, std::function<Task<>(std::size_t)> check) {
+  Result<> all;
+  co_await transfer::for_each(count, 64, [&](std::size_t number) -> Task<> {
+    Result<> one = co_await check(number).outcome();
+    if (all) all = std::move(one);
+  });
+  co_await std::move(all);
 }
 
 Task<std::string> read_rest(std::shared_ptr<client::File> file) {

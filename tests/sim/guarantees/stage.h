@@ -6,8 +6,6 @@
 namespace gfs::sim::guarantees {
 
 inline const std::string kDirectory = "/guarantees";
-// The users keep writing during a check, so on slow links one that read a file at a time would take most of the run.
-inline constexpr std::size_t kCheckedAtOnce = 64;
 
 struct Stage {
   explicit Stage(Operator& given) : op(given), site(given.site), random(given.random.next()) {}
@@ -34,6 +32,8 @@ struct Stage {
   std::optional<int> only_user;
 };
 
+// Runs many checks at once, because the users keep writing meanwhile. Fails with the first error.
+Task<> check_each(std::size_t count, std::function<Task<>(std::size_t)> check);
 // Reads from the file's position to its end, without gaps.
 Task<std::string> read_rest(std::shared_ptr<client::File> file);
 Task<std::vector<std::string>> read_records(client::Filesystem& filesystem, std::string path);

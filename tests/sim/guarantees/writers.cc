@@ -1,7 +1,5 @@
 #include "tests/sim/guarantees/writers.h"
 
-#include "client_cli/client/transfer/jobs.h"
-
 namespace gfs::sim::guarantees {
 
 using client::Filesystem;
@@ -44,7 +42,7 @@ Task<> Writers::check(Filesystem& filesystem, std::string checker, Instant synce
                       fmt::format("{} was synced with {} bytes, but has {} and differs at {}", name, expected.size(),
                                   found->size(), std::ranges::mismatch(expected, *found).in1 - expected.begin()));
   };
-  co_await transfer::for_each(names.size(), kCheckedAtOnce, check_one);
+  co_await check_each(names.size(), check_one);
 }
 
 void Writers::note_restore(Instant from, Instant to) {
