@@ -17,6 +17,14 @@
 namespace gfs::sim::guarantees {
 namespace {
 
+Task<> kill_masters(Stage& stage) {
+  for (Daemon* master : stage.site.members(bus::kMaster)) {
+    master->membership = Membership::superseded;
+    master->kill();
+  }
+  co_await stage.op.pause(4s, 4);
+}
+
 class Outages {
  public:
   Outages(Stage& stage, Writers& writers, const Features& features)
@@ -124,11 +132,7 @@ class Outages {
   }
 
   Task<> end_masters(Instant backed_up) {
-    for (Daemon* master : site_.members(bus::kMaster)) {
-      master->membership = Membership::superseded;
-      master->kill();
-    }
-    co_await op_.pause(4s, 4);
+    co_await kill_masters(stage_);
     writers_.note_restore(backed_up, site_.now());
     for (const auto& feature : features_) feature->note_restore(backed_up, site_.now());
   }
@@ -177,6 +181,10 @@ class Meetings {
 // Alone, these features have faults of their own, which are aimed at them.
 Task<std::string> exercise_alone(Stage& stage, std::string feature) {
   stage.site.procedure = feature;
+  if (feature == "late_restore") {  // without a mount, for which removed files would linger
+    const auto lose_masters = [&stage](Instant) { return kill_masters(stage); };
+    co_return fmt::format("guarantees: {} files of a backup checked", co_await restore_late(stage, lose_masters));
+  }
   if (feature == "aging") co_return "aging: " + co_await age_site(stage);
   if (feature == "expiry") co_return fmt::format("guarantees: {} expiring files checked", co_await expire_files(stage));
   co_return fmt::format("guarantees: {} reads and changes of objects checked", co_await store_objects(stage));
@@ -196,7 +204,8 @@ Task<> exercise(Stage& stage, std::string& counts) {
   });
 
   const std::set<std::string> drawn = plan.features();
-  if (drawn.size() == 1 && (plan.ages() || drawn.contains("expiry") || drawn.contains("objects"))) {
+  if (drawn.size() == 1 &&
+      (plan.ages() || plan.only_restores_late() || drawn.contains("expiry") || drawn.contains("objects"))) {
     counts = co_await exercise_alone(stage, *drawn.begin());
     co_return;
   }
@@ -213,11 +222,7 @@ Task<> exercise(Stage& stage, std::string& counts) {
   if (drawn.contains("mirrors")) features.push_back(mirrored_files(stage));
   Outages outages(stage, writers, features);
   TaskGroup users;
-  if (plan.only_restores_late()) {
-    choices.clear();
-  } else {
-    writers.start(users);
-  }
+  writers.start(users);
   for (const auto& feature : features) co_await feature->start(users);
   const std::size_t fewest = drawn.contains("late_restore") ? 1 : 3;
   for (const Instant end = stage.site.now() + plan.faulty;
