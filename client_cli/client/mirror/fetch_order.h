@@ -23,7 +23,7 @@ class FetchOrder {
   // `into` writes to the same directory as `source`.
   FetchOrder(transfer::ClusterTree& source, Target& into) : source_(source), into_(into) {}
 
-  // Both may create the directory kPartsName of the source anew, because its inode number marks the moment.
+  // Both may recreate the directory kPartsName of the source, because its inode number marks the moment.
   Task<> begin(Target& mirror);
   Task<> end();
 

@@ -15,7 +15,7 @@ class BackupDirectory {
  public:
   BackupDirectory(Disk& data, const Settings::BackupTo& settings) : data_(data), settings_(settings) {}
 
-  // Locks it anew, because it may be on another disk than before.
+  // Takes the lock again, because it may be on another disk than before.
   Task<> claim();
   // Renames the current backup, if there is one.
   Task<> set_aside(std::string why);
