@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "client_cli/c/calls.h"
+#include "client_cli/client/io/file_map.h"
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/record_format.h"
 
 using namespace gfs;  // the C API is in the global namespace
 using client::Filesystem;
@@ -21,6 +23,7 @@ struct gfs_file {
   const c::Core core;
   std::shared_ptr<client::File> file;      // a replacement that is shortened gets a new one
   const std::optional<c::Place> replaces;  // with GFS_REPLACE: where the file is published on close
+  const client::FileMap gaps = {};         // with GFS_READ_GAPLESS: the gaps that the handle leaves out
 
   // Used on the client's thread. Only a replacement streams its writes, because it is invisible until it is complete.
   std::uint64_t end = 0;         // the end of the written data, including writes in flight
@@ -44,10 +47,28 @@ Task<std::uint64_t> write(std::shared_ptr<client::File> file, std::uint64_t offs
   co_return size;
 }
 
-Task<std::uint64_t> read(std::shared_ptr<client::File> file, std::uint64_t offset, char* to, std::size_t size) {
+// A file, and the gaps that its offsets leave out.
+struct View {
+  std::shared_ptr<client::File> file;
+  const client::FileMap* gaps = nullptr;
+
+  std::uint64_t size() const { return gaps == nullptr ? file->size() : gaps->shown_size(file->size()); }
+  // Reads up to the next gap. The result is empty at the end of the file.
+  Task<Bytes> read_piece(std::uint64_t offset, std::size_t most) const {
+    if (offset >= size()) co_return Bytes();
+    const auto run = gaps == nullptr ? client::FileMap::Run{offset, most} : gaps->locate(offset);
+    co_return co_await file->read(run.offset, std::min<std::uint64_t>({kPiece, most, run.size}));
+  }
+};
+
+View view_of(const gfs_file* file) { return {file->file, &file->gaps}; }
+
+std::uint64_t shown_size(const gfs_file* file) { return std::max(file->end, view_of(file).size()); }
+
+Task<std::uint64_t> read(View view, std::uint64_t offset, char* to, std::size_t size) {
   std::size_t done = 0;
   while (done < size) {
-    const Bytes piece = co_await file->read(offset + done, std::min(kPiece, size - done));
+    const Bytes piece = co_await view.read_piece(offset + done, size - done);
     if (piece.empty()) break;
     std::memcpy(to + done, piece.data(), piece.size());
     done += piece.size();
@@ -105,7 +126,7 @@ Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t s
 Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, std::size_t size) {
   const Semaphore::Held turn = co_await serialize_call(file);
   co_await wait_for_writes(file);
-  co_return co_await read(file->file, offset, to, size);
+  co_return co_await read(view_of(file), offset, to, size);
 }
 
 Task<> sync(gfs_file* file) {
@@ -118,7 +139,7 @@ client::OpenFile& open_file(gfs_file* file) { return static_cast<client::OpenFil
 Task<gfs_info> describe(gfs_file* file) {
   const Semaphore::Held turn = co_await serialize_call(file);
   gfs_info info = c::shown(co_await open_file(file).stat());
-  info.size = std::max(file->end, info.size);
+  info.size = shown_size(file);
   if (!file->replaces) co_return info;
   const bus::Attributes& kept = file->replaces->how.attributes;
   info.mode = kept.mode;
@@ -188,7 +209,40 @@ Task<std::shared_ptr<client::File>> open_path(Filesystem& filesystem, std::strin
   co_return co_await filesystem.open(std::move(real), how);
 }
 
+Task<bool> starts_with_record(std::shared_ptr<client::File> file) {
+  const client::Written first = co_await file->read_written(file->info().begin);
+  co_return first.bytes.size() >= client::kRecordHeader&& client::record_at(first.bytes.view()).what !=
+      client::RecordFound::What::nothing;
+}
+
+// The gaps come from the layouts, which shadows and older masters serve too, unlike the requests of a mount.
+Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
+  constexpr std::uint32_t kPage = 256;  // a smaller page fails if retention has deleted its first chunk
+  const client::FileInfo& info = file->info();
+  if (!info.appends) co_return client::FileMap();
+  client::Context& context = static_cast<client::OpenFile&>(*file).context();
+  const std::uint64_t chunk_size = context.master.chunk_size();
+  std::vector<std::uint64_t> gaps;
+  for (std::uint64_t first = info.begin / chunk_size; first * chunk_size < file->size(); first += kPage) {
+    bus::LocateForRead ask{info.inode, static_cast<std::uint32_t>(first), kPage, true};
+    const bus::LocateForRead::Reply page = co_await context.master.ask(ask, "open " + info.path, context.deadline());
+    for (const bus::ChunkLayout& chunk : page.layout) {
+      if (chunk.sealed && !chunk.packed && chunk.length < chunk_size)
+        gaps.push_back(chunk.index * chunk_size + chunk.length);
+    }
+  }
+  if (gaps.empty()) co_return client::FileMap();
+  // In a copy without gaps, framed records would span chunks, and readers would skip them.
+  if (co_await starts_with_record(file)) co_return client::FileMap();
+  co_return client::FileMap(chunk_size, gaps, info.begin, 0);
+}
+
 Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int how) {
+  if (how == GFS_READ_GAPLESS) {
+    std::shared_ptr<client::File> file = co_await filesystem.open(std::move(path), Filesystem::Open::read);
+    client::FileMap gaps = co_await find_gaps(file);
+    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, std::move(gaps)};
+  }
   if (how < GFS_READ || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
   if (how != GFS_REPLACE) {
     std::shared_ptr<client::File> file =
@@ -220,7 +274,8 @@ std::int64_t gfs_read(gfs_client* client, const char* path, std::uint64_t offset
     if (!name) return c::note(std::move(name).error());
     return c::number_of<std::uint64_t>(client->core, [&](Filesystem& filesystem) -> Task<std::uint64_t> {
       std::shared_ptr<client::File> file = co_await filesystem.open(*name, Filesystem::Open::read);
-      co_return co_await read(std::move(file), offset, static_cast<char*>(to), size);
+      View view{std::move(file)};
+      co_return co_await read(std::move(view), offset, static_cast<char*>(to), size);
     });
   });
 }
@@ -273,8 +328,8 @@ int gfs_file_sync(gfs_file* file) {
 
 std::int64_t gfs_file_size(gfs_file* file) {
   return c::guarded([&]() -> std::int64_t {
-    return c::number_of<std::uint64_t>(
-        file->core, [&](Filesystem&) -> Task<std::uint64_t> { co_return std::max(file->end, file->file->size()); });
+    return c::number_of<std::uint64_t>(file->core,
+                                       [&](Filesystem&) -> Task<std::uint64_t> { co_return shown_size(file); });
   });
 }
 
@@ -299,12 +354,12 @@ int gfs_file_drop(gfs_file* file) {
 
 namespace {
 
-Task<Bytes> read(std::shared_ptr<client::File> file, std::uint64_t offset, std::size_t size) {
-  Bytes first = co_await file->read(offset, std::min(kPiece, size));
-  if (size <= kPiece || first.size() < kPiece) co_return first;
+Task<Bytes> read(View view, std::uint64_t offset, std::size_t size) {
+  Bytes first = co_await view.read_piece(offset, size);
+  if (first.size() == size || offset + first.size() >= view.size()) co_return first;
   std::string all(first.view());
   for (Bytes more = std::move(first); !more.empty() && all.size() < size;) {
-    more = co_await file->read(offset + all.size(), std::min(kPiece, size - all.size()));
+    more = co_await view.read_piece(offset + all.size(), size - all.size());
     all += more.view();
   }
   co_return Bytes::of(std::move(all));
@@ -319,7 +374,8 @@ Task<c::Returned> call_client(Filesystem& filesystem, gfs_call given, c::Core co
   const auto how = given.what == GFS_CALL_READ ? Filesystem::Open::read : Filesystem::Open::create;
   std::shared_ptr<client::File> file = co_await open_path(filesystem, path, how);
   if (given.what == GFS_CALL_READ) {
-    done.bytes = co_await read(file, given.offset, given.size);
+    View view{std::move(file)};
+    done.bytes = co_await read(std::move(view), given.offset, given.size);
     done.value = static_cast<std::int64_t>(done.bytes.size());
     co_return done;
   }
@@ -337,7 +393,7 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
     case GFS_CALL_FILE_READ: {
       const Semaphore::Held turn = co_await serialize_call(file);
       co_await wait_for_writes(file);
-      done.bytes = co_await read(file->file, given.offset, given.size);
+      done.bytes = co_await read(view_of(file), given.offset, given.size);
       done.value = static_cast<std::int64_t>(done.bytes.size());
       break;
     }
@@ -348,7 +404,7 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
       co_await sync(file);
       break;
     case GFS_CALL_FILE_SIZE:
-      done.value = static_cast<std::int64_t>(std::max(file->end, file->file->size()));
+      done.value = static_cast<std::int64_t>(shown_size(file));
       break;
     case GFS_CALL_FILE_STAT:
       done.entries.emplace_back("", co_await describe(file));

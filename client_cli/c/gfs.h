@@ -127,9 +127,12 @@ typedef enum gfs_flag {
   GFS_UPDATE = 8,     /* copy only the entries whose type, size or modification time differs */
   GFS_DELETE = 16,    /* with GFS_UPDATE: finally remove the entries that the source lacks, unless it has no files */
   GFS_TO_END = 32,    /* end the stream after the existing records or events, instead of waiting for more */
-  GFS_WAIT_FOR_FILE = 64,   /* if the file does not exist yet, let gfs_next() wait for it */
-  GFS_REPORT_OUTAGES = 128, /* let gfs_next() fail while the cluster is unavailable, instead of waiting */
-  GFS_REPORT_UNFRAMED = 256 /* deliver GFS_UNFRAMED when the stream skips bytes that are not records */
+  GFS_WAIT_FOR_FILE = 64,    /* if the file does not exist yet, let gfs_next() wait for it */
+  GFS_REPORT_OUTAGES = 128,  /* let gfs_next() fail while the cluster is unavailable, instead of waiting */
+  GFS_REPORT_UNFRAMED = 256, /* deliver GFS_UNFRAMED when the stream skips bytes that are not records */
+  GFS_IGNORE_CASE = 512,     /* the patterns of a group ignore the case of ASCII letters */
+  GFS_REMOVE_DONE = 1024,    /* remove a job's file once all matching groups have acknowledged that version */
+  GFS_WITH_CONTENT = 2048    /* a job's `data` is that version of its file. Above 256 MiB, the attempt fails */
 } gfs_flag;
 
 /* ---- Namespace */
@@ -186,7 +189,8 @@ GFS_API int gfs_chown(gfs_client* client, const char* path, int64_t uid, int64_t
 GFS_API int gfs_utime(gfs_client* client, const char* path, int64_t mtime_ns);
 
 /* ---- File data. Reads and writes return the number of bytes, which is less than `size` only at the end of the
- * file. */
+ * file. An appended file can have a gap at the end of each chunk. Offsets and sizes count these gaps, which read as
+ * zeros. To get only the file's content, use GFS_READ_GAPLESS or gfs_download(). */
 GFS_API int64_t gfs_read(gfs_client* client, const char* path, uint64_t offset, void* to, size_t size);
 /* Writes at `offset`, and creates the file if it is missing. Returns when the data is synced to disk on all
  * replicas. */
@@ -232,10 +236,12 @@ GFS_API int gfs_copy(gfs_client* client, const char* source, const char* target,
  * shows the file as it was when it was opened, plus the changes made through this handle. */
 typedef enum gfs_how {
   GFS_READ = 0,
-  GFS_WRITE = 1,      /* read and write an existing file */
-  GFS_CREATE = 2,     /* read and write; create the file if it is missing */
-  GFS_CREATE_NEW = 3, /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
-  GFS_REPLACE = 4     /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_WRITE = 1,       /* read and write an existing file */
+  GFS_CREATE = 2,      /* read and write; create the file if it is missing */
+  GFS_CREATE_NEW = 3,  /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
+  GFS_REPLACE = 4,     /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_READ_GAPLESS = 5 /* read as a mount does: data, offsets and size leave out the gaps. A file of framed records
+                        * keeps its gaps, so that the offsets of its records stay valid */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);
@@ -305,9 +311,15 @@ typedef struct gfs_stream_options {
   uint32_t max_delay_ms;   /* consume: the longest delay. Default: 5 minutes */
   uint32_t lease_ms;       /* consume: the records of a dead consumer are redelivered after this time. Default: 30 s */
   uint32_t flags;          /* GFS_REPORT_OUTAGES; follow, watch: GFS_TO_END; follow, consume: GFS_WAIT_FOR_FILE and
-                            * GFS_REPORT_UNFRAMED */
+                            * GFS_REPORT_UNFRAMED; consume on a directory: GFS_IGNORE_CASE, GFS_REMOVE_DONE and
+                            * GFS_WITH_CONTENT */
   uint32_t reserved;       /* must be 0 */
   const char* match;       /* consume on a directory: a shell pattern for the names of the files that are jobs */
+  /* The remaining fields are also for consume on a directory. Each list ends with NULL, and has at most 32 patterns.
+   * All consumers of a group must agree on the patterns, GFS_IGNORE_CASE and `settle_ms`. */
+  const char* const* matches; /* further patterns like `match`, of which a name must match any one */
+  const char* const* exclude; /* patterns for the names of files and directories that are left out */
+  uint64_t settle_ms;         /* from 1 s to a day: any change is a job, once the file is closed and quiet this long */
 } gfs_stream_options;
 /* These functions open the same streams with options, which may be NULL. Opening needs a reachable cluster. After that,
  * the streams wait through an outage of any length and miss nothing. A stream with GFS_TO_END reports outages. */

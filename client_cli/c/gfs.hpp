@@ -105,9 +105,11 @@ struct ConsumeOptions {
   std::string dead_letter = {};
   std::uint32_t max_tries = 0;
   std::chrono::milliseconds delay{}, max_delay{}, lease{};
-  int flags = 0;  // GFS_WAIT_FOR_FILE, GFS_REPORT_OUTAGES, GFS_REPORT_UNFRAMED
+  int flags = 0;           // those that gfs_stream_options lists for consume
   std::string match = {};  // directories: a shell pattern for the names of the files that are jobs
   std::string start = {};  // directories: "beginning" (default) or "now", for a new group
+  std::vector<std::string> matches = {}, exclude = {};
+  std::chrono::milliseconds settle{};
 };
 struct WatchOptions {
   std::string start = {};
@@ -152,6 +154,12 @@ struct PolicyChange : gfs_policy {
 namespace detail {
 
 inline const char* or_null(const std::string& text) { return text.empty() ? nullptr : text.c_str(); }
+
+inline std::vector<const char*> null_terminated(const std::vector<std::string>& texts) {
+  std::vector<const char*> list(texts.size() + 1);
+  for (std::size_t i = 0; i < texts.size(); ++i) list[i] = texts[i].c_str();
+  return list;
+}
 
 inline std::uint32_t milliseconds_of(std::chrono::milliseconds time) {
   if (time.count() < 0) throw std::invalid_argument("a time must not be negative");
@@ -406,6 +414,11 @@ class Client {
     given.delay_ms = detail::milliseconds_of(options.delay);
     given.max_delay_ms = detail::milliseconds_of(options.max_delay);
     given.lease_ms = detail::milliseconds_of(options.lease);
+    given.settle_ms = detail::milliseconds_of(options.settle);
+    const auto matches = detail::null_terminated(options.matches), exclude = detail::null_terminated(options.exclude);
+    // An older library accepts only zeros in the fields that it does not know.
+    if (!options.matches.empty()) given.matches = matches.data();
+    if (!options.exclude.empty()) given.exclude = exclude.data();
     return Stream(gfs_consume_with(get(), path.c_str(), group.c_str(), &given));
   }
   Stream watch(const std::string& path = {}, const std::string& cursor = {}, const WatchOptions& options = {}) {

@@ -10,6 +10,7 @@ namespace gfs::c {
 namespace {
 
 using Kind = StreamRequest::Kind;
+using bus::GroupRules;
 using std::chrono::milliseconds;
 
 Result<> read_watch(const gfs_stream_options& options, client::Subscription& to) {
@@ -24,6 +25,30 @@ Result<> read_watch(const gfs_stream_options& options, client::Subscription& to)
   return {};
 }
 
+// The master checks the syntax of the patterns.
+Result<> read_patterns(const char* const* list, std::size_t most, std::vector<std::string>& to) {
+  for (; list != nullptr && *list != nullptr; ++list) {
+    if (to.size() == most)
+      return fail(Code::invalid_argument, "a group has at most {} patterns of each kind", GroupRules::kPatternsMax);
+    if (to.emplace_back(*list).empty()) return fail(Code::invalid_argument, "a pattern must not be empty");
+  }
+  return {};
+}
+
+Result<> read_file_jobs(const gfs_stream_options& options, StreamRequest& to) {
+  GroupRules& rules = to.group.rules;
+  if (options.settle_ms != 0 &&
+      (options.settle_ms < GroupRules::kSettleMinMs || options.settle_ms > GroupRules::kSettleMaxMs))
+    return fail(Code::invalid_argument, "the settle time must be from a second to a day");
+  rules.settle_ms = static_cast<std::uint32_t>(options.settle_ms);
+  rules.ignore_case = (options.flags & GFS_IGNORE_CASE) != 0;
+  to.group.remove = (options.flags & GFS_REMOVE_DONE) != 0;
+  to.with_content = (options.flags & GFS_WITH_CONTENT) != 0;
+  if (options.match != nullptr) to.group.match = options.match;
+  if (Result<> read = read_patterns(options.exclude, GroupRules::kPatternsMax, rules.exclude); !read) return read;
+  return read_patterns(options.matches, GroupRules::kPatternsMax - (to.group.match.empty() ? 0 : 1), rules.match);
+}
+
 Result<> read_queue(const gfs_stream_options& options, StreamRequest& to) {
   client::RetryRules& retries = to.retries;
   if (options.dead_letter != nullptr) {
@@ -32,7 +57,7 @@ Result<> read_queue(const gfs_stream_options& options, StreamRequest& to) {
   } else if (options.max_tries > 0) {
     return fail(Code::invalid_argument, "a limit of attempts needs a dead-letter file for the records that reach it");
   }
-  if (options.match != nullptr) to.group.match = options.match;
+  if (Result<> read = read_file_jobs(options, to); !read) return read;
   if (options.start != nullptr) {
     to.group.from_now = options.start == std::string_view("now");
     if (!to.group.from_now && options.start != std::string_view("beginning"))
@@ -53,7 +78,8 @@ Result<> read_queue(const gfs_stream_options& options, StreamRequest& to) {
 Result<> read_options(const void* given, StreamRequest& to) {
   gfs_stream_options options{};
   if (Result<> known = copy_options(given, &options, sizeof options); !known) return known;
-  const int accepted = GFS_REPORT_OUTAGES | (to.kind == Kind::consume ? 0 : GFS_TO_END) |
+  const int accepted = GFS_REPORT_OUTAGES |
+                       (to.kind == Kind::consume ? GFS_IGNORE_CASE | GFS_REMOVE_DONE | GFS_WITH_CONTENT : GFS_TO_END) |
                        (to.kind == Kind::watch ? 0 : GFS_WAIT_FOR_FILE | GFS_REPORT_UNFRAMED);
   if (Result<> known = check_flags(static_cast<int>(options.flags), accepted); !known) return known;
   if (options.reserved != 0) return fail(Code::invalid_argument, "the reserved field of the options must be 0");
@@ -65,10 +91,11 @@ Result<> read_options(const void* given, StreamRequest& to) {
   if (to.kind == Kind::follow && options.start != nullptr)
     return fail(Code::invalid_argument, "only a watch or a consumer has a start");
   if (to.kind == Kind::consume) return read_queue(options, to);
-  if (options.dead_letter != nullptr || options.match != nullptr ||
-      (options.max_tries | options.delay_ms | options.max_delay_ms | options.lease_ms) != 0)
+  if (options.dead_letter != nullptr || options.match != nullptr || options.matches != nullptr ||
+      options.exclude != nullptr ||
+      (options.max_tries | options.delay_ms | options.max_delay_ms | options.lease_ms | options.settle_ms) != 0)
     return fail(Code::invalid_argument,
-                "only a consumer has attempts, delays, a lease, a pattern and a dead-letter file");
+                "only a consumer has attempts, delays, a lease, patterns, a settle time and a dead-letter file");
   return read_watch(options, to.subscription);
 }
 

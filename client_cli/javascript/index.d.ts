@@ -62,7 +62,7 @@ export interface Info {
 /**
  * A connection to a cluster. Paths are absolute. Symbolic links are followed, except that stat(), readlink() and the
  * methods that remove or rename an entry act on a link at the end of the path. Sizes and offsets are Numbers up
- * to 2 ** 53 - 1.
+ * to 2 ** 53 - 1. In a name, a byte that is not valid UTF-8 is a lone surrogate from U+DC80 to U+DCFF.
  */
 export class Client implements AsyncDisposable {
   /**
@@ -106,10 +106,13 @@ export class Client implements AsyncDisposable {
   /** Sets the modification time. A number is in milliseconds since the Unix epoch, like `mtimeMs`. */
   utime(path: string, mtime: Date | number): Promise<void>;
 
-  /** Reads a whole file. */
+  /** Reads a whole file, as a mount shows it. */
   get(path: string): Promise<Buffer>;
   get(path: string, encoding: BufferEncoding): Promise<string>;
-  /** Reads up to `size` bytes at `offset`. Without `size`, it reads to the end of the file. */
+  /**
+   * Reads up to `size` bytes, or by default to the end of the file. Without `offset`, it returns the bytes that a mount
+   * shows. With an offset, even 0, the gaps of an appended file count, and read as zeros.
+   */
   read(path: string, offset?: number, size?: number): Promise<Buffer>;
   /**
    * Creates or atomically replaces a whole file, so readers never see partial contents. `data` may be a stream.
@@ -138,8 +141,12 @@ export class Client implements AsyncDisposable {
   download(source: string, local: string, options?: CopyOptions): Promise<Totals>;
   /** The same within the cluster. The data passes through this process; snapshot() clones without copying. */
   copy(source: string, target: string, options?: CopyOptions): Promise<Totals>;
-  /** Opens a file for repeated reads or writes. `flags` defaults to "r". */
-  open(path: string, flags?: Flags): Promise<File>;
+  /**
+   * Opens a file for repeated reads or writes. `flags` defaults to "r". With that flag, `gapless` leaves the gaps of an
+   * appended file out of the data, the offsets and the size, as a mount does. A file of framed records always keeps
+   * its gaps, also in get() and read().
+   */
+  open(path: string, flags?: Flags, options?: { gapless?: boolean }): Promise<File>;
   createReadStream(path: string, options?: ReadStreamOptions): Readable & { readonly path: string };
   /**
    * With flag "w", the file appears when the stream has finished, and the existing file is kept if the stream fails or
@@ -268,8 +275,18 @@ export interface ConsumeOptions extends SubscriptionOptions {
   leaseMs?: number;
   /** Waits for a file that does not exist yet, so that a consumer can start before the first producer. */
   waitForFile?: boolean;
-  /** For a directory, a shell pattern for the names of the files that are jobs, such as "*.jpg". */
-  match?: string;
+  /** For a directory, shell patterns for the names of the files that are jobs, such as "*.jpg". */
+  match?: string | readonly string[];
+  /** Patterns for the names of files and directories that are left out. */
+  exclude?: string | readonly string[];
+  /** The patterns ignore the case of ASCII letters. */
+  ignoreCase?: boolean;
+  /** From a second to a day. Any change is a job, once the file is closed and has been quiet for this long. */
+  settleMs?: number;
+  /** Removes a job's file once all matching groups have acknowledged that version. */
+  remove?: boolean;
+  /** A job's `data` is that version of its file, instead of the path. Above 256 MiB, the attempt fails. */
+  content?: boolean;
   /** For a directory, "now" makes a new group leave out the existing files. */
   start?: "beginning" | "now";
 }
@@ -395,6 +412,8 @@ export interface ReadStreamOptions {
   start?: number;
   /** The offset of the last byte to read (inclusive), as in node:fs. */
   end?: number;
+  /** As in open(). Default: true, unless `start` or `end` is given. */
+  gapless?: boolean;
   encoding?: BufferEncoding;
   highWaterMark?: number;
   signal?: AbortSignal;
@@ -447,7 +466,7 @@ export interface Record {
 }
 
 export interface Job extends Record {
-  /** In a group on a directory, the file that has arrived. `data` has the same text. */
+  /** In a group on a directory, the file that has arrived. `data` has the same text, unless `content` is set. */
   path?: string;
   /** The number of this attempt, starting at 1. */
   tries: number;

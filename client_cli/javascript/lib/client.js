@@ -4,6 +4,7 @@ import { pipeline } from "node:stream/promises";
 import { addressesOf, bytesOf, flagOf, millisecondsOf, optionsOf, pathOf, sizeOf } from "./arguments.js";
 import { File, PIECE, howOf } from "./file.js";
 import { Running, call, gfs, lastError } from "./library.js";
+import { decodeName } from "./names.js";
 import { FileReadStream, FileWriteStream } from "./node_streams.js";
 import { attributesOf, flagsOf, itemOf, policyOf, recordOf, streamOptionsOf } from "./options.js";
 import * as structs from "./structs.js";
@@ -12,6 +13,7 @@ import { Subscription } from "./subscription.js";
 const TIMEOUT_MAX = 2 ** 32 - 1;
 const OF_STREAMS = ["reportOutages", "signal"];
 const OF_RETRIES = ["deadLetter", "maxTries", "delayMs", "maxDelayMs"];
+const OF_DIRECTORIES = ["match", "exclude", "ignoreCase", "settleMs", "remove", "content", "start"];
 
 // Clients that are still open. They are closed before the process exits normally, so that their jobs are redelivered
 // immediately.
@@ -129,7 +131,7 @@ export class Client {
     await this.#call("symlink", { path: pathOf(path), other: pathOf(target, "target") });
   }
   async readlink(path) {
-    return (await this.#call("readlink", { path: pathOf(path) })).data.toString();
+    return decodeName((await this.#call("readlink", { path: pathOf(path) })).data);
   }
   async chmod(path, mode) {
     await this.#setAttributes(path, { mode: sizeOf(mode, "mode") });
@@ -147,10 +149,10 @@ export class Client {
 
   // ---- Bytes
 
-  async read(path, offset = 0, size = undefined) {
-    sizeOf(offset, "offset");
+  async read(path, offset = undefined, size = undefined) {
+    if (offset !== undefined) sizeOf(offset, "offset");
     if (size !== undefined) sizeOf(size, "size");
-    const file = await this.open(path);
+    const file = await this.open(path, "r", { gapless: offset === undefined });
     try {
       return await file.read(offset, size);
     } finally {
@@ -230,8 +232,9 @@ export class Client {
     }
   }
 
-  async open(path, flags = "r") {
-    const how = howOf(flags);
+  async open(path, flags = "r", options = undefined) {
+    const { gapless } = optionsOf(typeof options === "number" ? null : options, ["gapless"]); // node:fs has a mode here
+    const how = howOf(flags, flagOf(gapless, "gapless"));
     const { opened } = await this.#call("fileOpen", { path: pathOf(path), how });
     return new File(opened, path, flags);
   }
@@ -260,7 +263,7 @@ export class Client {
     return this.#subscribe("follow", given, signal);
   }
   consume(path, group, options) {
-    const known = [...OF_RETRIES, "leaseMs", "waitForFile", "match", "start", ...OF_STREAMS];
+    const known = [...OF_RETRIES, "leaseMs", "waitForFile", ...OF_DIRECTORIES, ...OF_STREAMS];
     const { signal, ...rest } = optionsOf(options, known);
     if (OF_RETRIES.every((name) => rest[name] === undefined)) rest.maxDelayMs = 1000;
     const from = streamOptionsOf({ ...rest, reportUnframed: true });

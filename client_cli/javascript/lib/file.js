@@ -9,8 +9,11 @@ const AT_ONCE = 4; // pieces that are read concurrently
 
 // gfs_how
 const FLAGS = { r: 0, "r+": 1, a: 2, "a+": 2, wx: 3, "wx+": 3, w: 4, "w+": 4 };
+const READ_GAPLESS = 5;
 
-export function howOf(flags) {
+export function howOf(flags, gapless = false) {
+  if (gapless && flags !== "r") throw new TypeError(`a gapless file is read-only, so its flags cannot be ${flags}`);
+  if (gapless) return READ_GAPLESS;
   if (Object.hasOwn(FLAGS, flags)) return FLAGS[flags];
   throw new TypeError(`${flags} is no way to open a file; there are ${Object.keys(FLAGS).join(", ")}`);
 }

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 
 import { GfsError } from "./errors.js";
+import { decodeName, encodeName } from "./names.js";
 
 const NAME = "libgfs.so.0";
 
@@ -70,6 +71,7 @@ export const CALLS = {
 export const FLAGS = {
   ...{ noFollow: 1, noReplace: 2, parents: 4, update: 8, delete: 16 },
   ...{ toEnd: 32, waitForFile: 64, reportOutages: 128, reportUnframed: 256 },
+  ...{ ignoreCase: 512, remove: 1024, content: 2048 },
 };
 
 // The structs that calls take in `from`.
@@ -81,8 +83,9 @@ const STREAM_OPTIONS = {
   ...typed("const char *", "start", "kinds", "deadLetter"),
   ...typed("uint32_t", "maxTries", "delayMs", "maxDelayMs", "leaseMs", "flags", "reserved"),
   match: "const char *",
+  ...typed("const char **", "matches", "exclude"),
+  settleMs: "uint64_t",
 };
-export const STREAM_OPTIONS_SIZE = 56;
 export const POLICY = ["replicas", "minReplicas", "ack", "trashMs", "quotaFiles", "quotaBytes", "keepMs", "keepBytes"];
 const TAKES = {
   ...typed(STREAM_OPTIONS, "followWith", "consumeWith", "watchWith"),
@@ -151,7 +154,9 @@ function load() {
     return {
       koffi,
       copy: koffi.load(null).func("memcpy", pointer, [pointer, pointer, "size_t"]),
+      strlen: koffi.load(null).func("strlen", "size_t", [pointer]),
       optionsSize: koffi.sizeof(options),
+      streamOptionsSize: koffi.sizeof(koffi.struct(STREAM_OPTIONS)),
       lastError: gfs.func("gfs_last_error", pointer, []),
       connect: gfs.func("gfs_connect", pointer, ["const char *", koffi.pointer(options)]),
       disconnect: gfs.func("gfs_disconnect", "void", [pointer]),
@@ -189,7 +194,8 @@ export function copied(pointer, size) {
 
 export const textAt = (struct, offset) => {
   const pointer = struct.readBigUInt64LE(offset);
-  return pointer === 0n ? "" : gfs().koffi.decode.string(pointer);
+  const text = pointer === 0n ? "" : gfs().koffi.decode.string(pointer);
+  return text.includes("\ufffd") ? decodeName(copied(pointer, Number(gfs().strlen(pointer)))) : text;
 };
 
 // Sizes and offsets are Numbers, always.
@@ -281,7 +287,8 @@ class Calls {
   start({ to, decode, signal, cancel, ...call }) {
     const id = ++this.lastId;
     const start = gfs().callsStartWithStruct.get(call.what) ?? gfs().callsStart;
-    if (start(this.handle, { ...call, id }) < 0) return Promise.reject(lastError());
+    const given = { ...call, id, path: encodeName(call.path), other: encodeName(call.other) };
+    if (start(this.handle, given) < 0) return Promise.reject(lastError());
     const stop = () => gfs().callsCancel(this.handle, id);
     cancel?.addEventListener("abort", stop);
     if (++this.awaited === 1) this.poll.ref();
@@ -367,6 +374,15 @@ export const forgotten = new FinalizationRegistry(async ({ what, handle, running
 const WHAT = { 1: "record", 2: "cut", 3: "removed", 4: "event", 5: "end", 6: "unframed" };
 const message = Buffer.alloc(MESSAGE.bytes);
 
+function eventFieldsOf(json) {
+  const fields = JSON.parse(json.toString());
+  for (const name of Object.keys(fields)) {
+    const exact = fields[`${name}_base64`]; // the text is not UTF-8
+    if (exact) fields[name] = decodeName(Buffer.from(exact, "base64"));
+  }
+  return fields;
+}
+
 // Returns the next message of a stream as {what, id, fields}, or null if none is ready.
 export function takeMessage(stream) {
   const taken = gfs().next(stream, message, 0);
@@ -382,7 +398,7 @@ export function takeMessage(stream) {
           path: textAt(message, MESSAGE.path),
           time: new Date(Number(message.readBigInt64LE(MESSAGE.time))),
           position: textAt(message, MESSAGE.position),
-          fields: JSON.parse(data.toString()),
+          fields: eventFieldsOf(data),
         }
       : {
           data,

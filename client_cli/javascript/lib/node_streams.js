@@ -1,7 +1,7 @@
 // Node.js readable and writable streams for files.
 import { Readable, Writable } from "node:stream";
 
-import { optionsOf, sizeOf } from "./arguments.js";
+import { flagOf, optionsOf, sizeOf } from "./arguments.js";
 import { howOf, replaces } from "./file.js";
 
 const PIECE = 1 << 20;
@@ -12,15 +12,18 @@ export class FileReadStream extends Readable {
   #file;
   #next;
   #end;
+  #gapless;
   #ahead = []; // promises, in order
 
   constructor(client, path, given) {
-    const { start = 0, end, ...options } = optionsOf(given, ["start", "end", "encoding", "highWaterMark", "signal"]);
+    const known = ["start", "end", "gapless", "encoding", "highWaterMark", "signal"];
+    const { start, end, gapless, ...options } = optionsOf(given, known);
     super({ highWaterMark: PIECE, ...options });
     this.#client = client;
     this.path = path;
-    this.#next = sizeOf(start, "start");
+    this.#next = start === undefined ? 0 : sizeOf(start, "start");
     this.#end = end === undefined || end === Infinity ? Infinity : sizeOf(end, "end") + 1;
+    this.#gapless = flagOf(gapless ?? (start === undefined && this.#end === Infinity), "gapless");
   }
 
   _construct(done) {
@@ -28,7 +31,7 @@ export class FileReadStream extends Readable {
       this.#file = file;
       done();
     };
-    this.#client.open(this.path).then(opened, done);
+    this.#client.open(this.path, "r", { gapless: this.#gapless }).then(opened, done);
   }
   _read() {
     while (this.#ahead.length < AHEAD && this.#next < this.#end) {

@@ -1,9 +1,14 @@
 // Turns the options of Client's methods into the arguments of calls.
 import { bytesOf, flagOf, millisecondsOf, optionsOf, pathOf, sizeOf } from "./arguments.js";
-import { FLAGS, POLICY, STREAM_OPTIONS_SIZE, UNUSED } from "./library.js";
+import { FLAGS, POLICY, UNUSED, gfs } from "./library.js";
+import { encodeName } from "./names.js";
 import { ACKS, INHERIT, UNCHANGED } from "./structs.js";
 
 const UINT32_MAX = 2 ** 32 - 1;
+
+const nameOf = (name, what) => encodeName(pathOf(name, what));
+const patternsOf = (given) => (given === undefined ? [] : [given].flat().map((one) => nameOf(one, "pattern")));
+const nullTerminated = (list) => (list.length === 0 ? null : [...list, null]);
 
 // Takes booleans by the names of FLAGS.
 export function flagsOf(given) {
@@ -11,7 +16,7 @@ export function flagsOf(given) {
 }
 
 export function streamOptionsOf(options) {
-  const { start, kinds, match, deadLetter, maxTries, delayMs, maxDelayMs, leaseMs, ...flags } = options;
+  const { start, kinds, match, exclude, settleMs, deadLetter, maxTries, delayMs, maxDelayMs, leaseMs, ...flags } = options;
   const positive = (value, what) => {
     if (value === undefined) return 0;
     if (sizeOf(value, what) >= 1 && value <= UINT32_MAX) return value;
@@ -19,18 +24,24 @@ export function streamOptionsOf(options) {
   };
   const names = kinds === undefined ? null : [kinds].flat().map((kind) => pathOf(kind, "kind"));
   if (names?.length === 0) throw new RangeError("kinds is empty, so no event would match");
+  const matches = patternsOf(match);
+  if (match !== undefined && matches.length === 0) throw new RangeError("match is empty, so no file would be a job");
+  const onlyMatch = matches.length === 1 ? matches.pop() : null;
   return {
-    size: STREAM_OPTIONS_SIZE,
+    size: gfs().streamOptionsSize,
     start: start === undefined ? null : pathOf(start, "start"),
     kinds: names?.join(",") ?? null,
-    deadLetter: deadLetter === undefined ? null : pathOf(deadLetter, "dead-letter file"),
+    deadLetter: deadLetter === undefined ? null : nameOf(deadLetter, "dead-letter file"),
     maxTries: positive(maxTries, "maxTries"),
     delayMs: positive(delayMs, "delayMs"),
     maxDelayMs: positive(maxDelayMs, "maxDelayMs"),
     leaseMs: positive(leaseMs, "leaseMs"),
     flags: flagsOf(flags),
     reserved: 0,
-    match: match === undefined ? null : pathOf(match, "match"),
+    match: onlyMatch,
+    matches: nullTerminated(matches),
+    exclude: nullTerminated(patternsOf(exclude)),
+    settleMs: positive(settleMs, "settleMs"),
   };
 }
 
@@ -38,7 +49,7 @@ export function recordOf(data, options) {
   const { writer, sequence, since } = optionsOf(options, ["writer", "sequence", "since"]);
   if (writer === undefined && sequence === undefined && since === undefined) return null;
   return {
-    ...{ data, size: data.length, writer: pathOf(writer, "writer"), sequence: sizeOf(sequence, "sequence") },
+    ...{ data, size: data.length, writer: nameOf(writer, "writer"), sequence: sizeOf(sequence, "sequence") },
     ...{ sinceMs: since === undefined ? 0 : Math.floor(millisecondsOf(since, "since")), ...UNUSED },
   };
 }
@@ -47,8 +58,8 @@ export function itemOf(item) {
   const { path, data, local } = optionsOf(item, ["path", "data", "local"]);
   if ((data === undefined) === (local === undefined)) throw new TypeError(`${path} needs either data or a local file`);
   const from = data === undefined ? null : bytesOf(data);
-  const source = local === undefined ? null : pathOf(local, "local file");
-  return { path: pathOf(path), local: source, from, size: from?.length ?? 0, ...UNUSED };
+  const source = local === undefined ? null : nameOf(local, "local file");
+  return { path: nameOf(path), local: source, from, size: from?.length ?? 0, ...UNUSED };
 }
 
 export function policyOf(change) {

@@ -100,10 +100,11 @@ class AsyncClient(Connection, Operations):
 
     # ---- File contents
 
-    async def read(self, path: Path, offset: int = 0, size: int | None = None) -> bytes:
-        """Read up to `size` bytes at `offset`. If `size` is None, read to the end of the file."""
-        async with self.open(path) as file:
-            await file.seek(offset)
+    async def read(self, path: Path, offset: int | None = None, size: int | None = None) -> bytes:
+        """Read up to `size` bytes, or by default to the end of the file. Without `offset`, return the bytes that a
+        mount shows. With an offset, even 0, the gaps of an appended file count, and read as zeros."""
+        async with self.open(path, gapless=offset is None) as file:
+            await file.seek(0 if offset is None else offset)
             return await file.read(None if size is None else number_of(size, "size"))
 
     async def write(self, path: Path, data: "ReadableBuffer", offset: int | None = None) -> int:
@@ -121,9 +122,9 @@ class AsyncClient(Connection, Operations):
         async with self.open(path, "wb") as file:
             return await file.write(data)
 
-    def open(self, path: Path, mode: str = "rb") -> Opening[AsyncFile]:
-        """Open a binary file, with `await` or `async with`. See Client.open() for the modes."""
-        name, found = path_of(path), modes.mode_of(mode)
+    def open(self, path: Path, mode: str = "rb", *, gapless: bool = False) -> Opening[AsyncFile]:
+        """Open a binary file, with `await` or `async with`. See Client.open() for the arguments."""
+        name, found = path_of(path), modes.mode_of(mode, gapless)
         if not found.binary:
             raise ValueError(f"asynchronous files are binary: use the mode {mode.replace('t', '') + 'b'!r}")
 
@@ -147,11 +148,14 @@ class AsyncClient(Connection, Operations):
 
     def consume(self, path: Path, group: str, *, dead_letter: Path | None = None, max_tries: int | None = None,
                 delay: float | None = None, max_delay: float | None = None, lease: float | None = None,
-                wait_for_file: bool = False, report_outages: bool = False, match: str | None = None,
-                start: str | None = None) -> OpeningStream[Record]:
+                wait_for_file: bool = False, report_outages: bool = False, match: subscriptions.Patterns = None,
+                start: str | None = None, exclude: subscriptions.Patterns = None, ignore_case: bool = False,
+                settle: float | None = None, remove: bool = False, content: bool = False) -> OpeningStream[Record]:
         """Consume a file or directory as a work queue. See Client.consume()."""
         return self._stream(subscriptions.consume(path, group, dead_letter, max_tries, delay, max_delay, lease,
-                                                  wait_for_file, report_outages, match, start))
+                                                  wait_for_file, report_outages, match, start, exclude=exclude,
+                                                  ignore_case=ignore_case, settle=settle, remove=remove,
+                                                  content=content))
 
     def watch(self, path: Path = "/", cursor: str | None = None, *, start: str = "now",
               kinds: str | Iterable[str] | None = None, to_end: bool = False,

@@ -123,10 +123,11 @@ class Client(Connection):
     copy = blocking(Operations.copy)
     _write_at = blocking(Operations._write_at)
 
-    def read(self, path: Path, offset: int = 0, size: int | None = None) -> bytes:
-        """Read up to `size` bytes at `offset`. If `size` is None, read to the end of the file."""
-        with self.open(path, "rb", 0) as file:
-            file.seek(offset)
+    def read(self, path: Path, offset: int | None = None, size: int | None = None) -> bytes:
+        """Read up to `size` bytes, or by default to the end of the file. Without `offset`, return the bytes that a
+        mount shows. With an offset, even 0, the gaps of an appended file count, and read as zeros."""
+        with self.open(path, "rb", 0, gapless=offset is None) as file:
+            file.seek(0 if offset is None else offset)
             return file.read(-1 if size is None else number_of(size, "size"))
 
     def write(self, path: Path, data: "ReadableBuffer", offset: int | None = None) -> int:
@@ -154,30 +155,32 @@ class Client(Connection):
         only when it is complete. Use read() to get the contents as bytes."""
         if not isinstance(target, (str, os.PathLike, transfer.Writable)):
             raise TypeError(f"{target!r} is neither a local path nor a file object")
-        with self.open(path, "rb", 0) as source:
+        with self.open(path, "rb", 0, gapless=True) as source:
             if isinstance(target, transfer.Writable):
                 return transfer.copy(source, target)
             return transfer.save(source, target)
 
     @overload
     def open(self, path: Path, mode: modes.Text = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None) -> files.TextFile: ...
+             errors: str | None = None, newline: str | None = None, *, gapless: bool = False) -> files.TextFile: ...
 
     @overload
-    def open(self, path: Path, mode: modes.Reading | modes.Writing, buffering: Literal[0]) -> files.RawFile: ...
+    def open(self, path: Path, mode: modes.Reading | modes.Writing, buffering: Literal[0], *,
+             gapless: bool = False) -> files.RawFile: ...
 
     @overload
-    def open(self, path: Path, mode: modes.Reading, buffering: Literal[-1] = -1) -> ReadFile: ...
+    def open(self, path: Path, mode: modes.Reading, buffering: Literal[-1] = -1, *,
+             gapless: bool = False) -> ReadFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Writing, buffering: Literal[-1] = -1) -> files.WriteFile: ...
 
     @overload
     def open(self, path: Path, mode: str, buffering: int = -1, encoding: str | None = None, errors: str | None = None,
-             newline: str | None = None) -> Any: ...
+             newline: str | None = None, *, gapless: bool = False) -> Any: ...
 
     def open(self, path: Path, mode: str = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None) -> Any:
+             errors: str | None = None, newline: str | None = None, *, gapless: bool = False) -> Any:
         """Open a file, with the same arguments as the built-in open(). The default encoding is UTF-8.
 
         r   Reads the file as it was when it was opened.
@@ -189,8 +192,12 @@ class Client(Connection):
 
         In modes x, a and r+, data is visible to other clients after flush(), and durable after sync() or close().
         A text file with buffering=1 is flushed after each line. An open file stays the same file if it is renamed.
+
+        An appended file can have a gap at the end of each chunk, which reads as zeros. In mode r, gapless=True leaves
+        the gaps out of the data, the positions and the size, as a mount does. A file of framed records always keeps
+        its gaps, also in read() and get().
         """
-        found = modes.mode_of(mode)
+        found = modes.mode_of(mode, gapless)
         if found.binary and (encoding, errors, newline) != (None, None, None):
             raise ValueError(f"mode {mode!r} gives bytes: it takes no encoding, errors or newline")
         if buffering == 0 and not found.binary:
@@ -225,14 +232,21 @@ class Client(Connection):
 
     def consume(self, path: Path, group: str, *, dead_letter: Path | None = None, max_tries: int | None = None,
                 delay: float | None = None, max_delay: float | None = None, lease: float | None = None,
-                wait_for_file: bool = False, report_outages: bool = False, match: str | None = None,
-                start: str | None = None) -> Stream[Record]:
+                wait_for_file: bool = False, report_outages: bool = False, match: subscriptions.Patterns = None,
+                start: str | None = None, exclude: subscriptions.Patterns = None, ignore_case: bool = False,
+                settle: float | None = None, remove: bool = False, content: bool = False) -> Stream[Record]:
         """Consume a file as a work queue. Each record is delivered to one consumer of `group`, and can be redelivered
         to any of them until it is acknowledged with done().
 
         If `path` is a directory, each complete file that arrives below it is a job, whose `path` names the file.
 
-        match        For a directory, a shell pattern for the names of the files that are jobs, such as "*.jpg".
+        match        For a directory, a shell pattern for the names of the files that are jobs, such as "*.jpg",
+                     or a list of patterns.
+        exclude      The same for the names of files and directories that are left out.
+        ignore_case  The patterns ignore the case of ASCII letters.
+        settle       From 1 to 86,400 seconds. Any change is a job, once the file is closed and quiet for this long.
+        remove       Remove a job's file once all matching groups have acknowledged that version.
+        content      A job's `data` is that version of its file, instead of the path. Above 256 MiB, the attempt fails.
         start        For a directory, "now" makes a new group leave out the existing files.
         dead_letter  The file that receives a record whose last attempt has failed.
         max_tries    With `dead_letter`, the number of attempts. The default is 10.
@@ -244,7 +258,8 @@ class Client(Connection):
         See follow() for `wait_for_file` and `report_outages`.
         """
         request = subscriptions.consume(path, group, dead_letter, max_tries, delay, max_delay, lease, wait_for_file,
-                                        report_outages, match, start)
+                                        report_outages, match, start, exclude=exclude,
+                                        ignore_case=ignore_case, settle=settle, remove=remove, content=content)
         return Stream(wait(self._use(), request))
 
     def watch(self, path: Path = "/", cursor: str | None = None, *, start: str = "now",

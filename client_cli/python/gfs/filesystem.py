@@ -55,15 +55,19 @@ class GfsFileSystem(AbstractFileSystem):
 
     Writing a file creates its missing parent directories, unless `auto_mkdir` is False. Symbolic links are followed,
     except by rm() and mv(). An unavailable cluster raises an error, and never looks like a missing file.
+
+    Whole-file reads, downloads and copies leave out the gaps of an appended file. `gapless`, here or as an argument of
+    open(), does the same for files that are opened for reading.
     """
     protocol = "gfs"
     root_marker = "/"
 
     def __init__(self, masters: str | None = None, *, key: str | None = None, shadows: str | None = None,
-                 timeout: float = 30.0, auto_mkdir: bool = True, **more: Any) -> None:
+                 timeout: float = 30.0, auto_mkdir: bool = True, gapless: bool = False, **more: Any) -> None:
         super().__init__(**more)
         self.masters = masters
         self.auto_mkdir = auto_mkdir
+        self.gapless = gapless
         self.client = Client(masters, key=key, shadows=shadows, timeout=timeout)
         self._running = Running()
 
@@ -267,16 +271,23 @@ class GfsFileSystem(AbstractFileSystem):
     def _open(self, path: str, mode: str = "rb", block_size: int | None = None, **more: Any) -> GfsFile | GfsWriter:
         path = self._strip_protocol(path)
         if not mode_of(mode).writes:
-            return GfsFile(self, self.client.open(path, "rb", 0), block_size, **more)
+            gapless = more.get("gapless", self.gapless)
+            return GfsFile(self, self.client.open(path, "rb", 0, gapless=gapless), block_size, **more)
         open_file: Callable[[], Any] = functools.partial(self.client.open, path, mode)
         if "r" in mode:  # fsspec does not add such a file to the transaction
             return GfsWriter(self, open_file(), block_size, **more | {"autocommit": True})
         return GfsWriter(self, self._with_parents(path, open_file), block_size, **more)
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
-        with self.client.open(self._strip_protocol(path), "rb", 0) as file:
+        with self.client.open(self._strip_protocol(path), "rb", 0, gapless=start is None and end is None) as file:
             start, end, _step = slice(start, end).indices(file.seek(0, os.SEEK_END))
             return file.pread(max(end - start, 0), start)
+
+    def read_text(self, *arguments: Any, **more: Any) -> Any:
+        return super().read_text(*arguments, **{"gapless": True} | more)
+
+    def get_file(self, *arguments: Any, **more: Any) -> None:
+        super().get_file(*arguments, **{"gapless": True} | more)
 
     def pipe_file(self, path: str, value: "ReadableBuffer", mode: str = "overwrite", **more: Any) -> None:
         path, replace = self._strip_protocol(path), replaces(mode)
@@ -313,7 +324,7 @@ class GfsFileSystem(AbstractFileSystem):
         with self._batch(self.auto_mkdir) as batch:
             batch.flush_path(path)
             try:
-                source = self.client.open(path, "rb", 0)
+                source = self.client.open(path, "rb", 0, gapless=True)
             except IsADirectoryError:
                 self.makedirs(path2, exist_ok=True)
                 return

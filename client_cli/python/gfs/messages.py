@@ -1,6 +1,7 @@
 """Records and events, and how they are taken from a stream of libgfs."""
 
 import asyncio
+import base64
 import ctypes
 import json
 import logging
@@ -58,6 +59,9 @@ def record_of(given: CMessage, cut: bool) -> Record:
 
 def event_of(given: CMessage, _: bool) -> Event:
     fields = json.loads(ctypes.string_at(given.data, given.size))
+    for name in fields:
+        if exact := fields.get(f"{name}_base64"):  # the text is not UTF-8
+            fields[name] = text_of(base64.b64decode(exact))
     return Event(text_of(given.kind), text_of(given.path), given.time_ms / 1000, text_of(given.position), fields,
                  given.id)
 

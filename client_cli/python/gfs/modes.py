@@ -2,7 +2,7 @@
 
 from typing import Literal, NamedTuple
 
-READ, WRITE, CREATE, CREATE_NEW, REPLACE = range(5)  # gfs_how
+READ, WRITE, CREATE, CREATE_NEW, REPLACE, READ_GAPLESS = range(6)  # gfs_how
 
 Text = Literal["r", "rt", "tr", "w", "wt", "tw", "x", "xt", "tx", "a", "at", "ta", "r+", "+r", "rt+", "r+t", "w+", "+w",
                "wt+", "w+t", "x+", "+x", "xt+", "x+t", "a+", "+a", "at+", "a+t"]
@@ -19,7 +19,7 @@ class Mode(NamedTuple):
     binary: bool
 
 
-def mode_of(text: str) -> Mode:
+def mode_of(text: str, gapless: bool = False) -> Mode:
     if not isinstance(text, str):
         raise TypeError(f"a mode is text, as 'rb', not {text!r}")
     letters = set(text)
@@ -28,4 +28,6 @@ def mode_of(text: str) -> Mode:
         raise ValueError(f"{text!r} is no mode: one of r, w, x and a, with b for bytes and + for reading and writing")
     way, both = ways.pop(), "+" in letters
     how = {"r": WRITE if both else READ, "w": REPLACE, "x": CREATE_NEW, "a": CREATE}[way]
-    return Mode(how, way == "r" or both, way != "r" or both, way == "a", "b" in letters)
+    if gapless and how != READ:
+        raise ValueError(f"a gapless file is read-only, so its mode cannot be {text!r}")
+    return Mode(READ_GAPLESS if gapless else how, way == "r" or both, way != "r" or both, way == "a", "b" in letters)

@@ -54,7 +54,8 @@ class CRecord(ctypes.Structure):
 
 class CStreamOptions(ctypes.Structure):
     _fields_ = [("size", c_size_t), *fields(c_char_p, "start kinds dead_letter"),
-                *fields(c_uint32, "max_tries delay_ms max_delay_ms lease_ms flags reserved"), ("match", c_char_p)]
+                *fields(c_uint32, "max_tries delay_ms max_delay_ms lease_ms flags reserved"), ("match", c_char_p),
+                *fields(POINTER(c_char_p), "matches exclude"), ("settle_ms", c_uint64)]
 
 
 class CCursor(ctypes.Structure):

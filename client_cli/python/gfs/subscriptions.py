@@ -1,18 +1,32 @@
 """The requests that open streams, for Client and AsyncClient."""
 
 import ctypes
+import os
 from typing import Any, Iterable
 
 from .arguments import Path, encoded, flags_of, given, milliseconds_of, number_of, path_of, text_of
 from .calls import Handle
 from .completions import Request
-from .library import REPORT_OUTAGES, REPORT_UNFRAMED, TO_END, WAIT_FOR_FILE, Function
+from .library import (IGNORE_CASE, REMOVE_DONE, REPORT_OUTAGES, REPORT_UNFRAMED, TO_END, WAIT_FOR_FILE, WITH_CONTENT,
+                      Function)
 from .messages import Event, Inbox, Record, event_of, record_of
 from .structs import CResult, CStreamOptions
+
+Patterns = str | Iterable[str] | None
 
 
 def options_of(**fields: Any) -> CStreamOptions:
     return CStreamOptions(size=ctypes.sizeof(CStreamOptions), **fields)
+
+
+def patterns_of(patterns: Patterns) -> list[bytes]:
+    if patterns is None:
+        return []
+    return [encoded(patterns)] if isinstance(patterns, (str, bytes, os.PathLike)) else list(map(encoded, patterns))
+
+
+def null_terminated(texts: list[bytes]) -> "ctypes.Array[ctypes.c_char_p] | None":
+    return (ctypes.c_char_p * (len(texts) + 1))(*texts) if texts else None
 
 
 def handle_of(result: CResult) -> Handle:
@@ -28,17 +42,24 @@ def follow(path: Path, offset: int, to_end: bool, wait_for_file: bool, report_ou
 
 def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | None, delay: float | None,
             max_delay: float | None, lease: float | None, wait_for_file: bool,
-            report_outages: bool, match: str | None, start: str | None) -> Request[Inbox[Record]]:
+            report_outages: bool, match: Patterns, start: str | None, *, exclude: Patterns, ignore_case: bool,
+            settle: float | None, remove: bool, content: bool) -> Request[Inbox[Record]]:
     if not group:
         raise ValueError("a group needs a name")
     if max_tries is not None and not 0 < number_of(max_tries, "number of attempts") < 1 << 32:
         raise ValueError(f"max_tries cannot be {max_tries}")
     if (dead_letter, delay, max_delay) == (None, None, None):
         max_delay = 1
-    times = {f"{what}_ms": milliseconds_of(seconds, what)
-             for what, seconds in (("delay", delay), ("max_delay", max_delay), ("lease", lease)) if seconds is not None}
-    flags = flags_of((WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages)) | REPORT_UNFRAMED
-    options = options_of(dead_letter=given(dead_letter), max_tries=max_tries or 0, flags=flags, match=given(match),
+    matches = patterns_of(match)
+    if match is not None and not matches:
+        raise ValueError("match is empty: name at least one pattern, or pass None for all files")
+    only_match = matches.pop() if len(matches) == 1 else None
+    seconds = {"delay": delay, "max_delay": max_delay, "lease": lease, "settle": settle}
+    times = {f"{what}_ms": milliseconds_of(value, what) for what, value in seconds.items() if value is not None}
+    flags = flags_of((WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages), (IGNORE_CASE, ignore_case),
+                     (REMOVE_DONE, remove), (WITH_CONTENT, content)) | REPORT_UNFRAMED
+    options = options_of(dead_letter=given(dead_letter), max_tries=max_tries or 0, flags=flags, match=only_match,
+                         matches=null_terminated(matches), exclude=null_terminated(patterns_of(exclude)),
                          start=given(start), **times)
     shown = f"consume {text_of(path_of(path))} as {group}"
     return Request(Function.CONSUME_WITH, lambda result: Inbox(shown, record_of, handle_of(result)), path_of(path),

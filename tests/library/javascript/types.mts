@@ -28,6 +28,8 @@ await gfs.setPolicy("/a", { ack: "primary", quotaBytes: null });
 for await (const job of gfs.consume("/a", "workers", { deadLetter: "/dead", maxTries: 3 })) {
   await gfs.append("/results", job.data, { writer: job.id, sequence: 1 });
 }
+gfs.consume("/a", "g", { match: ["*.a"], exclude: "b", ignoreCase: true, settleMs: 1000, remove: true, content: true });
+await gfs.open("/a", "r", { gapless: true });
 
 // @ts-expect-error: a path is a string
 await gfs.stat(5);
