@@ -196,3 +196,41 @@ tests:
       - expr: count(ALERTS{alertname="GfsFullIn4Days", alertstate="firing"})
         eval_time: 2h
         exp_samples: [{value: 1}]
+  - name: dead letters alert through a failover, until they are retried
+    interval: 1m
+    input_series:
+      - {series: 'gfs_group_dead_letters{instance="a", path="/in", group="g"}', values: "0 0 2 2 2 stale"}
+      - {series: 'gfs_group_dead_letters{instance="b", path="/in", group="g"}', values: "_x5 2 2 0"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: GfsDeadLetters, exp_alerts: []}
+      - {eval_time: 7m, alertname: GfsDeadLetters, exp_alerts: []}
+      - eval_time: 5m
+        alertname: GfsDeadLetters
+        exp_alerts:
+          - exp_labels: {path: /in, group: g, severity: warning}
+            exp_annotations: {summary: "The group g on /in has dead letters (group retry)"}
+  - name: only groups with jobs and without workers alert
+    interval: 1m
+    input_series:
+      - {series: 'gfs_group_backlog_files{instance="a", path="/in", group="files"}', values: "3x30"}
+      - {series: 'gfs_group_consumers{instance="a", path="/in", group="files"}', values: "0x20 1"}
+      - {series: 'gfs_group_backlog_bytes{instance="a", path="/in", group="records"}', values: "90x30"}
+      - {series: 'gfs_group_consumers{instance="a", path="/in", group="records"}', values: "0x20 1"}
+      - {series: 'gfs_group_oldest_job_seconds{instance="a", path="/in", group="abandoned"}', values: "60+60x30"}
+      - {series: 'gfs_group_consumers{instance="a", path="/in", group="abandoned"}', values: "0x20 1"}
+      - {series: 'gfs_group_backlog_files{instance="a", path="/in", group="idle"}', values: "0x30"}
+      - {series: 'gfs_group_consumers{instance="a", path="/in", group="idle"}', values: "0x30"}
+      - {series: 'gfs_group_backlog_files{instance="a", path="/in", group="busy"}', values: "3x30"}
+      - {series: 'gfs_group_consumers{instance="a", path="/in", group="busy"}', values: "1x30"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: GfsGroupWithoutWorkers, exp_alerts: []}
+      - {eval_time: 21m, alertname: GfsGroupWithoutWorkers, exp_alerts: []}
+      - eval_time: 16m
+        alertname: GfsGroupWithoutWorkers
+        exp_alerts:
+          - exp_labels: {path: /in, group: files, severity: warning}
+            exp_annotations: {summary: "The group files on /in has jobs, but no workers"}
+          - exp_labels: {path: /in, group: records, severity: warning}
+            exp_annotations: {summary: "The group records on /in has jobs, but no workers"}
+          - exp_labels: {path: /in, group: abandoned, severity: warning}
+            exp_annotations: {summary: "The group abandoned on /in has jobs, but no workers"}

@@ -308,3 +308,16 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Some chunks have all their replicas in one rack"}
+      - alert: GfsDeadLetters
+        expr: max without (instance) (gfs_group_dead_letters) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The group {{ $labels.group }} on {{ $labels.path }} has dead letters (group retry)"}
+      - alert: GfsGroupWithoutWorkers
+        # A job that was delivered is no longer in the backlog, but still has an age.
+        expr: >-
+          max without (instance) (gfs_group_consumers) == 0 and max without (instance)
+          (gfs_group_backlog_files > 0 or gfs_group_backlog_bytes > 0 or gfs_group_oldest_job_seconds > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "The group {{ $labels.group }} on {{ $labels.path }} has jobs, but no workers"}

@@ -16,6 +16,7 @@ from machine import ROOT, Machine, Switch
 
 UNITS = ("gfs-master.service", "gfs-chunkserver.service")
 MIRROR = "gfs-mirror@disk.service"
+WORKER = "gfs-worker@pictures.service"
 GATEWAY = "gfs-s3.service"
 EXPOSURE_MAX = 2.0  # of 10, as systemd-analyze counts
 SIZE_MAX = 6 << 20
@@ -53,6 +54,7 @@ class Package(unittest.TestCase):
             self.a_file_goes_in_and_out(machine)
             self.idle_daemons_are_small(machine)  # before the mirror, which keeps the master busy
             self.a_mirror_copies_to_a_disk(machine)
+            self.a_worker_finishes_its_job_when_stopped(machine)
             self.the_gateway_starts_as_in_the_guide(machine)
             self.mount_finds_its_helper(machine)
             self.a_hung_daemon_is_restarted(machine)
@@ -131,6 +133,30 @@ class Package(unittest.TestCase):
         machine.run("systemctl", "restart", MIRROR)
         self.assertEqual(machine.warnings(MIRROR), "")
 
+    def a_worker_finishes_its_job_when_stopped(self, machine: Machine) -> None:
+        machine.run("gfs-cli", "mkdir", "/inbox")
+        token = machine.run("gfs-cli", "key", "invite", "--name", "worker", "--path", "/inbox").strip()
+        machine.run("gfs-cli", "--key", "/etc/gfs/worker/client.key", "join", token)
+        machine.run("chown", "gfs-worker", "/etc/gfs/worker/client.key")
+        machine.run("cp", "/usr/share/gfs/worker.conf", "/etc/gfs/worker/pictures.conf")
+        machine.failure(f"systemctl start {WORKER}")  # it has no command
+        machine.run("systemctl", "stop", WORKER)
+        machine.run("sed", "-i", "-E", "s/^#(COMMAND|OPTIONS)/\\1/", "/etc/gfs/worker/pictures.conf")
+        program = machine.root / "usr/local/bin/thumbnail"
+        program.write_text('#!/bin/sh -e\necho "$1" >>begun\nsleep 3\ncat >content\n', encoding="ascii")
+        program.chmod(0o755)
+        for name in ("other.png", "scan $1.png"):
+            machine.run("gfs-cli", "put", "/etc/os-release", f"/inbox/{name}")
+        machine.run("systemctl", "enable", "--now", WORKER)
+        home = "/var/lib/gfs-worker/pictures"
+        machine.wait_for("the job", lambda: "begun" in machine.run("ls", home))
+        machine.run("systemctl", "stop", WORKER)
+        self.assertEqual(machine.unit_property(WORKER, "Result"), "success")
+        self.assertEqual(machine.run("cat", f"{home}/begun"), "/inbox/scan $1.png\n")
+        self.assertIn("bookworm", machine.run("cat", f"{home}/content"))
+        self.assertIn("pictures", machine.run("gfs-cli", "group", "ls"))
+        machine.run("systemctl", "start", WORKER)
+
     def the_gateway_starts_as_in_the_guide(self, machine: Machine) -> None:
         guide = (ROOT / "docs/guide/s3.md").read_text(encoding="utf-8")
         machine.run("sh", "-ec", guide.split("## Run it as a service")[1].split("```")[1].removeprefix("sh"))
@@ -197,7 +223,7 @@ class Package(unittest.TestCase):
     def data_outlives_the_package(self, machine: Machine) -> None:
         said = machine.run("apt-get", "purge", "--yes", "gfs")
         self.assertIn("/var/lib/gfs is kept", said)
-        for unit in (MIRROR, GATEWAY):
+        for unit in (MIRROR, WORKER, GATEWAY):
             self.assertNotEqual(machine.unit_property(unit, "ActiveState"), "active")
         self.assertIn("identity", machine.run("ls", "/var/lib/gfs/master"))
         self.assertEqual(machine.run("find", "/etc/gfs", "-name", "master.toml", check=False), "")
