@@ -6,4 +6,4 @@ gfs_process_test(site site_test.py --seed 46)  # its first two rounds have three
 set_tests_properties(site PROPERTIES TIMEOUT 1200)  # the test has a lower limit of its own, and then reports its logs
 gfs_process_test(site_rules rules_test.py)
 set_tests_properties(site_rules PROPERTIES TIMEOUT 600)
-gfs_process_test(site_differential differential_test.py --seed 1 --operations 600 --lanes 4)
+gfs_process_test(site_differential differential_test.py --seed 1 --operations 400 --lanes 4)

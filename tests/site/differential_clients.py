@@ -1,4 +1,4 @@
-"""The interfaces of the differential test. They take paths in the cluster, and one thread uses each at a time.
+"""The interfaces of the differential test. They take paths in the cluster. Each lane has its own clients.
 
 At most one machine is off, so any error fails the test. Only the S3 client retries, as real S3 clients do.
 """
@@ -155,7 +155,7 @@ class S3:
 
     def __init__(self, boto: Any) -> None:
         self.name, self._boto = "S3", boto
-        self._connection = http.client.HTTPConnection(urlsplit(boto.meta.endpoint_url).netloc, timeout=TIMEOUT)
+        self._host = urlsplit(boto.meta.endpoint_url).netloc
         self._urls: dict[str, str] = {}
 
     def get(self, path: str, after_headers: Callable[[], None] = lambda: None) -> Reply | None:
@@ -163,9 +163,9 @@ class S3:
         if path not in self._urls:
             url = self._boto.generate_presigned_url("get_object", place_of(path), ExpiresIn=86400)
             self._urls[path] = url.removeprefix(self._boto.meta.endpoint_url)
-        with contextlib.closing(self._connection):
-            self._connection.request("GET", self._urls[path])
-            response = self._connection.getresponse()
+        with contextlib.closing(http.client.HTTPConnection(self._host, timeout=TIMEOUT)) as connection:
+            connection.request("GET", self._urls[path])
+            response = connection.getresponse()
             if response.status == 200:
                 after_headers()
             try:

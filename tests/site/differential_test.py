@@ -15,7 +15,7 @@ import os
 import stat
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from random import Random
 
 import site_test  # noqa: F401; first, because it sets the search paths
@@ -57,13 +57,12 @@ class Lane:
         self.cli = Cli(site.cluster.command(key=site.key), local)
         self.python = Library("Python", gfs.Client(site.cluster.address, key=site.key), local)
         self.mounts = [Directory(f"mount {name}", site.mountpoint(name)) for name in "ab"]
-        self.s3, self.racing_s3, self.slow_s3 = (S3(gateways["/site"]) for _ in range(3))
-        self.snapshot_s3 = S3(gateways["/.snapshots"])
+        self.s3, self.snapshot_s3 = S3(gateways["/site"]), S3(gateways["/.snapshots"])
         self.with_handles = [self.python, *self.mounts]
         self.native = [self.cli, *self.with_handles]
         self.interfaces = [*self.native, self.s3]
         self.usb, self.centre = Directory("usb", site.usb.path), Library("centre", connect_to_centre(site), local)
-        self.racer = ThreadPoolExecutor(1)
+        self.readers, self.running_gets = ThreadPoolExecutor(3), []
 
         self.python.client.mkdir(self.directory)
         if number % 4 != 3:
@@ -92,7 +91,7 @@ class Lane:
                 self.extend, self.append, self.truncate, self.copy, self.rename, self.remove]
             self.random.choice(kinds)(file)
             # Sometimes the next change follows without a read that would refresh a cache.
-            for interface in self.random.sample(self.interfaces, self.random.choice([0, 2, 3, 5])):
+            for interface in self.random.sample(self.interfaces, self.random.choice([0, 3, 5, 5])):
                 self.compare(file if self.random.random() < 0.8 else self.random.choice(self.files), interface)
             if self.random.random() < 0.1:
                 self.check_copy_on_disk(file)
@@ -118,13 +117,13 @@ class Lane:
         text = f"{kind} {file.path} through {interface.name}, to {describe(version.data)}"
         print(f"{datetime.datetime.now(datetime.UTC):%H:%M:%S.%f} {text}", file=self.log)
         self.unmirrored.append(version.data or b"")
-        race = self.random.random() < 0.5 and self.racer.submit(self.get, file, self.racing_s3,
-                                                                self.random.expovariate(100))
+        if self.random.random() < 0.5:
+            self.start_get(file, delay=self.random.expovariate(100))
         try:
             with file.changing_to(version):
                 yield interface
-            if race:
-                self.count(comparisons, race.result(), self.s3)
+            while self.running_gets:
+                self.count(comparisons, self.running_gets.pop().result(), self.s3)
         except Exception as error:
             error.add_note(f"during: {text}")
             raise
@@ -143,7 +142,8 @@ class Lane:
                     if self.random.random() < 0.6:
                         interface.sync(handle)
                         print(f"  synced at {end}", file=self.log)
-                    self.count(comparisons, self.get(file, self.s3), self.s3)
+                    # The gateway waits 2 s for the close. Only a few writers keep the file open that long.
+                    wait([self.start_get(file)], None if self.random.random() < 0.15 else 0.05)
 
     def replace(self, file, data=None):
         data = data or self.new_data()
@@ -237,12 +237,15 @@ class Lane:
 
     # ---- Comparisons
 
-    @staticmethod
-    def get(file, s3, delay=0):
-        time.sleep(delay)
-        with file.observed() as versions:
-            reply = s3.get(file.path)
-        return f"racing: {file.judge(reply, versions)}"
+    def start_get(self, file, delay=0):
+        def get():
+            time.sleep(delay)
+            with file.observed() as versions:
+                reply = self.s3.get(file.path)
+            return f"racing: {file.judge(reply, versions)}"
+
+        self.running_gets.append(self.readers.submit(get))
+        return self.running_gets[-1]
 
     def change_during_slow_get(self, in_place):
         """A rewrite may cut a running GET, but a replacement or a removal may not."""
@@ -256,7 +259,7 @@ class Lane:
 
         self.replace(file, old)
         self.compare(file, self.s3)
-        reply = self.slow_s3.get(file.path, interfere)
+        reply = self.s3.get(file.path, interfere)
         assert file.data != old, f"GET did not serve the closed file {file.path}"
         assert reply or in_place, f"replacing or removing {file.path} broke a running GET"
         self.count(comparisons, f"slow: {file.judge(reply, [Version(old)])}", self.s3)
@@ -358,7 +361,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=Random().randrange(10**6), help="chooses operations and faults")
     parser.add_argument("--operations", type=int, default=1000, help="the minimum number of changes and comparisons")
-    parser.add_argument("--lanes", type=int, default=8, help="the number of concurrent directories")
+    parser.add_argument("--lanes", type=int, default=12, help="the number of concurrent directories")
     options = parser.parse_args()
     return run_isolated(run, options, 500 + options.operations / 30)
 
