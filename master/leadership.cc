@@ -121,7 +121,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
                   {settings_.replicas, to_ms(settings_.trash)}),
       objects_(state_, journal_, layout_, open_packs_, executor_, {settings_.replicas, to_ms(settings_.trash)}),
-      mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, open_inodes_, executor_,
+      mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, open_inodes_, versions_.holds(), executor_,
               {settings_.replicas, to_ms(settings_.trash)}),
       compactor_(executor_, state_, journal_, servers_, layout_),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,
@@ -136,7 +136,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
              replica.reserve, repair_,
              {settings_.replicas, settings_.lease, settings_.trash_items, settings_.minimum_for_writing}),
       events_(state_, journal_, replica.events, {}),
-      groups_(state_, journal_, syncer_, executor_),
+      groups_(state_, journal_, syncer_, executor_,
+              {to_ms(settings_.trash), [this] { return collector_.held_back(); }}),
       keys_(executor_, state_, journal_, replica.keys,
             {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.make_admin,
              [this](ServerId server) { return servers_.up(server, executor_.now()); },
@@ -288,6 +289,7 @@ void Leadership::serve() {
   snapshots_.serve(endpoint_);
   scheduler_.serve(endpoint_);
   written_.serve(endpoint_);
+  versions_.serve(endpoint_);
   packs_.serve(endpoint_);
   open_packs_.serve();
   objects_.serve(endpoint_);
@@ -337,6 +339,8 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(expiry_.run());
   group_.spawn(restore_pause_.run(&endpoint_, &servers_));
   group_.spawn(groups_.recover_groups());
+  group_.spawn(groups_.remover().run());
+  group_.spawn(versions_.run());
   group_.spawn(replica_search_.run());
   group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_,
                              RestoredSizes(state_, journal_, servers_, syncer_, executor_)));

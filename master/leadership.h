@@ -50,6 +50,7 @@
 #include "master/services/trash_service.h"
 #include "master/services/tree_service.h"
 #include "master/services/written_service.h"
+#include "master/versions/version_service.h"
 #include "master/web/overview_service.h"
 #include "master/web/page_service.h"
 
@@ -118,6 +119,7 @@ class Leadership {
   TreeService trees_;
   RetentionLoop retention_;
   OpenInodes open_inodes_{executor_};
+  VersionService versions_{state_, journal_, executor_};
   RestorePause restore_pause_;
   ExpiryService expiry_;
   TrashService trash_;

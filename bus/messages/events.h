@@ -247,7 +247,9 @@ struct ListCursors {
     std::string note = {};        // as in SetCursor
     std::int64_t allowed_ms = 0;  // when `allow` was last sent; it increases each time. 0: never
     std::string path = {};        // as in SetCursor; empty: the cursor belongs to no path yet
-    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms, path);
+    std::uint64_t missed_files = 0;  // of a mirror: recently removed by expiry or by workers before it had caught up
+    std::size_t unused_fields() const { return missed_files == 0 ? 1 : 0; }
+    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms, path, missed_files);
   };
   struct Reply {
     std::vector<Cursor> cursors;     // by name

@@ -129,9 +129,10 @@ struct FileInfo {
   // The last write of the content, by which a size limit orders files. Negative: before log level 7; 0: unknown.
   std::int64_t written_ms = 0;
   bool size_limited = false;  // such a limit applies to the file
-  std::size_t unused_fields() const { return size_limited ? 0 : written_ms != 0 ? 1 : 2; }
+  bool watched = false;       // a consumer group must know of every writer, from its open to its close (ClaimFile)
+  std::size_t unused_fields() const { return watched ? 0 : size_limited ? 1 : written_ms != 0 ? 2 : 3; }
   GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin,
-             appends, special, incomplete, xattrs, written_ms, size_limited);
+             appends, special, incomplete, xattrs, written_ms, size_limited, watched);
 };
 
 // A chunkserver as others reach it.

@@ -23,6 +23,7 @@ Task<bus::MarkJournals::Reply> JournalMarks::mark(bus::MarkJournals ask, bus::Ca
         kept_.marks, [&](const auto& one) { return one.database == mark.database && one.companion == mark.companion; });
     if (old != kept_.marks.end()) {
       mark.ended = std::max(mark.ended, old->ended);
+      mark.began = std::max(mark.began, old->began);
       mark.applied_ns = std::max(mark.applied_ns, old->applied_ns);
       kept_.marks.erase(old);
     }
@@ -47,7 +48,7 @@ Task<> JournalMarks::load() {
 }
 
 Task<> JournalMarks::save_changes() {
-  co_await executor_.sleep(20ms);  // a transaction has two marks
+  co_await executor_.sleep(20ms);  // a transaction has three marks
   while (std::exchange(changed_, false)) {
     const Bytes packed = bus::encode(kept_);
     std::string text;

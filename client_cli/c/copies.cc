@@ -2,10 +2,8 @@
 #include "client_cli/c/calls.h"
 #include "client_cli/c/library_host.h"
 #include "client_cli/client/special_files.h"
-#include "client_cli/client/transfer/downloads.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/remote_cursor.h"
-#include "client_cli/client/transfer/remote_steps.h"
 #include "client_cli/client/transfer/tree_copy.h"
 
 using namespace gfs;  // the functions of the library have no namespace
@@ -34,7 +32,7 @@ class Copy {
   Copy(c::LibraryHost& host, transfer::Choice choice) : host_(host), choice_(choice) {}
 
   Result<CopyDone> upload(const std::string& local, const std::string& path) {
-    transfer::TreeCopy copy(host_, transfer::upload_steps(replaces(), 0), {.verb = "put", .choice = choice_});
+    transfer::TreeCopy copy(host_, {transfer::Route::upload, replaces()}, {.verb = "put", .choice = choice_});
     Result<Tree> source =
         transfer::local_tree(local, [&copy](const Error& error) { copy.refuse(error); }, host_.stop());
     if (!source) return fail(std::move(source));
@@ -46,8 +44,8 @@ class Copy {
   Result<CopyDone> download(const std::string& path, const std::string& local) {
     Result<Tree> source = open_source(path, true);
     if (!source) return fail(std::move(source));
-    transfer::Downloads downloads(host_, host_.stop());
-    transfer::TreeCopy copy(host_, downloads.steps(false), {.verb = "get", .choice = choice_, .local_target = true});
+    transfer::TreeCopy copy(host_, {.kind = transfer::Route::download, .stop = host_.stop()},
+                            {.verb = "get", .choice = choice_});
     return run(copy, **source, transfer::local_target(local, true, host_.stop()));
   }
 
@@ -64,7 +62,7 @@ class Copy {
       return fail(Code::invalid_argument, "{} cannot be copied to itself: {}", from, to);
     if (choice_.remove && contains(real_to, real_from))
       return fail(Code::invalid_argument, "{} is inside {}, so the copy would delete its own source", from, to);
-    transfer::TreeCopy copy(host_, transfer::copy_steps(replaces()), {.verb = "cp", .choice = choice_});
+    transfer::TreeCopy copy(host_, {transfer::Route::within_cluster, replaces()}, {.verb = "cp", .choice = choice_});
     return run(copy, **source, std::move(target));
   }
 

@@ -10,7 +10,9 @@
 #include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/small_files.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/transfer.h"
+#include "client_cli/client/whole/upload.h"
 
 using namespace gfs;  // the functions of the library have no namespace
 using c::Arguments;
@@ -50,18 +52,15 @@ Task<c::Place> c::place_of(Filesystem& filesystem, std::string path) {
 namespace {
 
 Task<> store_large(Filesystem& filesystem, c::Place place, std::size_t size, c::Part part) {
-  std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
+  client::Upload upload(filesystem, place.path, place.how);
   Result<> stored;
   for (std::size_t at = 0; stored && at < size; at += transfer::kPiece) {
     Bytes piece = part(at, std::min(transfer::kPiece, size - at));
-    stored = co_await file->append(std::move(piece)).outcome();
+    stored = co_await upload.append(std::move(piece)).outcome();
   }
-  if (stored) {
-    const Result<FileInfo> named = co_await filesystem.finish_file(file, place.path, place.how).outcome();
-    if (!named) stored = fail(Error(named.error()));
-  }
-  if (!stored) (void)co_await filesystem.drop_file(file).outcome();
+  if (!stored) co_await upload.drop();
   co_await std::move(stored);
+  (void)co_await upload.finish();
 }
 
 Task<> store_whole(Filesystem& filesystem, std::shared_ptr<c::Shared> shared, std::string path, std::size_t size,
@@ -229,8 +228,9 @@ class ManyPuts {
       co_await store_large(filesystem, item.place, item.size, item.part);
       co_return;
     }
-    transfer::RemoteTarget::Settings target{item.place.path, item.place.how.replace};
-    const transfer::Moved moved = co_await transfer::upload(filesystem, progress_, *item.local, true, target);
+    const std::unique_ptr<transfer::Target> target = transfer::cluster_target(filesystem, "");
+    const transfer::NewFile::Settings to{item.place.path, item.place.how.replace};
+    const transfer::Moved moved = co_await transfer::copy_local(*item.local, true, *target, to, progress_);
     if (!moved.doubt.empty()) co_await fail(Code::conflict, "{} {}", *item.local, moved.doubt);
   }
 

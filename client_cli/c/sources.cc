@@ -2,6 +2,8 @@
 #include <atomic>
 #include <map>
 
+#include "base/log.h"
+#include "bus/codec/base64.h"
 #include "client_cli/c/stream.h"
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/events/event_json.h"
@@ -121,7 +123,12 @@ class QueueSource final : public Source {
     Result<> opened = co_await feed_.begin().outcome();
     missing_ = is_awaited(request_, opened);
     if (!missing_) co_await std::move(opened);
+    if (request_.with_content && !missing_ &&
+        (co_await filesystem_.stat_at_master(co_await filesystem_.real_path(request_.path, true))).type !=
+            bus::FileType::directory)
+      co_await fail(Code::not_a_directory, "{} is not a directory, so its jobs have no files", request_.path);
     if (request_.retries.max_tries == UINT32_MAX) co_return;
+    co_await client::check_dead_letter(request_.path, request_.group, request_.retries.dead_letter);
     const std::string dead = co_await filesystem_.real_path(request_.retries.dead_letter, true);
     if (dead == co_await filesystem_.real_path(request_.path, true))
       co_await fail(Code::invalid_argument, "the dead-letter file {} is the queue itself", dead);
@@ -131,11 +138,13 @@ class QueueSource final : public Source {
     if (missing_) co_await client::wait_for_file(filesystem_, request_.path);
     missing_ = false;
     client::Job job = co_await feed_.next();
-    while (request_.retries.is_exhausted(job)) {
-      co_await set_aside(std::move(job));
+    std::optional<Bytes> data = co_await data_of(job);
+    while (!data) {
       job = co_await feed_.next();
+      data = co_await data_of(job);
     }
     Message out = of_record(job);
+    out.bytes = *std::move(data);
     out.shown.id = next_id();
     out.shown.tries = job.tries();
     out.path = job.path;
@@ -149,13 +158,9 @@ class QueueSource final : public Source {
   }
   Task<> again(std::uint64_t id, std::optional<Duration> delay) override {
     if (delay > 24h) co_await fail(Code::invalid_argument, "a delay must not be longer than a day");
-    client::Job job = co_await take(id);
-    if (request_.retries.is_last(job)) {
-      co_await set_aside(std::move(job));
-    } else {
-      job.again(delay.value_or(request_.retries.delay_after(job.tries())));
-    }
+    co_await note_failure(co_await take(id), delay);
   }
+
   void untaken(std::uint64_t id) override {
     const auto found = jobs_.find(id);
     if (found == jobs_.end()) return;
@@ -177,11 +182,43 @@ class QueueSource final : public Source {
     return std::move(found.mapped());
   }
 
+  // Returns nothing if the job cannot be delivered. It is settled then.
+  Task<std::optional<Bytes>> data_of(client::Job job) {
+    constexpr std::uint64_t kContentMax = 256 << 20;
+    if (request_.retries.is_exhausted(job)) {
+      co_await set_aside(std::move(job));
+      co_return std::nullopt;
+    }
+    if (!request_.with_content || job.path.empty()) co_return job.bytes;
+    std::string content;
+    const auto gather = [&](const Bytes& piece) -> Result<> {
+      if (std::max(job.file.size, content.size() + piece.size()) > kContentMax)
+        return fail(Code::too_large, "the content of a job has at most {} bytes", kContentMax);
+      content += piece.view();
+      return {};
+    };
+    Result<> read = co_await job.read_content(gather).outcome();
+    if (read) co_return Bytes::of(std::move(content));
+    if (read.error().code == Code::conflict || client::is_temporary(read.error().code)) {
+      job.postpone();
+      if (read.error().code != Code::conflict) co_await std::move(read);
+    } else {
+      log::warn("job_not_read", {{"path", job.path}, {"why", read.error().message}});
+      co_await note_failure(std::move(job), {});
+    }
+    co_return std::nullopt;
+  }
+
+  Task<> note_failure(client::Job job, std::optional<Duration> delay) {
+    if (request_.retries.is_last(job)) co_return co_await set_aside(std::move(job));
+    job.again(delay.value_or(request_.retries.delay_after(job.tries())));
+  }
+
   // If the dead-letter file cannot be written, the record stays in the queue, and a consumer tries to move it later.
   Task<> set_aside(client::Job job) {
     Result<> moved = co_await client::append_dead_letter(filesystem_, request_.retries.dead_letter, job).outcome();
     if (moved) {
-      job.done();
+      job.give_up();
       co_return;
     }
     job.again(request_.retries.delay_after(job.tries()));
@@ -230,7 +267,10 @@ class EventSource final : public Source {
     out.kind = event.kind;
     out.path = event.path;
     out.position = event.position().text();
-    out.text = client::event_json(event).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+    nlohmann::ordered_json json = client::event_json(event);
+    if (!is_utf8(event.path)) json["path_base64"] = base64(event.path);
+    if (!is_utf8(event.target)) json["target_base64"] = base64(event.target);
+    out.text = json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
     if (request_.subscription.cursor.empty()) co_return out;
     unacknowledged_.emplace(out.shown.id, event.position());
     if (unacknowledged_.size() > kGivenMax) unacknowledged_.erase(unacknowledged_.begin());

@@ -69,6 +69,7 @@ struct StreamRequest {
   client::RetryRules retries;
   client::Subscription subscription;
   bool to_end = false, waits_for_file = false, waits_through_outages = false, reports_unframed = false;
+  bool with_content = false;  // the data of a job is the content of its file
 
   // Whether the stream tries again after this error, instead of reporting it.
   bool waits_after(const Error& error) const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/encoding/little_endian.h"
+#include "base/log.h"
 #include "bus/messages/client/file_job_id.h"
 #include "client_cli/client/filesystem_parts.h"
 
@@ -34,6 +35,7 @@ std::vector<Job> DirectoryConsumer::accept(const bus::TakeFiles::Reply& reply) {
         open_job({0, 0, Bytes::of(std::string(one.path))}, {one.number, one.number + 1}, one.tries,
                  bus::as_file_job(job_id_of(std::move(identity))), one.tries > 1 || one.repeated ? one.since_ms : 0);
     job.path = one.path;
+    job.file = one;
     if (job.path.empty()) {
       job.done();
     } else {
@@ -51,6 +53,12 @@ Task<bus::TakeFiles::Reply> DirectoryConsumer::ask(std::size_t count) {
   const Semaphore::Held turn = co_await turn_.take(1);
   Context& context = filesystem().parts().context;
   bus::TakeFiles ask{directory_, settings().group, member(), settings().match, settings().from_now};
+  ask.has_rules = true;
+  ask.rules = settings().rules;
+  ask.remove = settings().remove;
+  if (!ask.match.empty()) ask.rules.match.push_back(ask.match);
+  if (!ask.rules.match.empty()) ask.match = ask.rules.match.back();
+  if (ask.inode.value == 0 && (ask.remove || !ask.rules.has_only_matches())) co_await check_master();
   if (ask.inode.value == 0)
     ask.inode = (co_await filesystem().stat_at_master(co_await filesystem().real_path(path(), true))).inode;
   ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings().lease));
@@ -67,11 +75,39 @@ Task<bus::TakeFiles::Reply> DirectoryConsumer::ask(std::size_t count) {
             .outcome();
     if (!reply && co_await must_repeat(reply.error(), ask.epoch)) continue;
     if (reply) {
+      warn_of(ask, *reply);
       directory_ = ask.inode;
       ledger().reported(ask.settled);
     }
     co_return std::move(reply);
   }
+}
+
+Task<> DirectoryConsumer::check_master() {
+  constexpr std::uint32_t kLevelOfRules = 8;
+  Context& context = filesystem().parts().context;
+  const bus::Hello hello{context.endpoint.program()};
+  const bus::Hello::Reply master =
+      co_await context.master.ask(hello, "join the group", context.deadline(), MasterClient::AnswerFrom::master);
+  if (master.level < kLevelOfRules)
+    co_await fail(Code::unknown_kind, "{} cannot settle, exclude or remove files, or ignore case; upgrade the masters",
+                  master.program);
+}
+
+void DirectoryConsumer::warn_of(const bus::TakeFiles& ask, const bus::TakeFiles::Reply& reply) {
+  const auto warn = [this](const std::string& text) {
+    if (settings().warn) return settings().warn(text);
+    log::warn("files_left_out", {{"path", path()}, {"why", text}});
+  };
+  if (directory_.value == 0 && ask.rules.match.size() > 1 && !reply.has_rules)
+    warn(fmt::format("the group {} has only the pattern {}; all patterns need a new group, after `upgrade finalize`",
+                     ask.group, ask.match));
+  if (reply.appended <= 10 * warned_of_) return;
+  warned_of_ = reply.appended;
+  warn(
+      fmt::format("the group {} leaves out files that were appended to or truncated ({} now); a group with a settle "
+                  "time takes them",
+                  ask.group, reply.appended));
 }
 
 Task<> DirectoryConsumer::leave() {

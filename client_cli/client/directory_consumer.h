@@ -36,11 +36,15 @@ class DirectoryConsumer final : public JobSource {
   Task<> send_report() override;
   Task<bus::TakeFiles::Reply> ask(std::size_t count);
   std::vector<Job> accept(const bus::TakeFiles::Reply& reply);
+  // An older master would ignore the settings that it does not know.
+  Task<> check_master();
+  void warn_of(const bus::TakeFiles& ask, const bus::TakeFiles::Reply& reply);
 
   InodeId directory_;  // after begin()
   std::uint64_t next_number_ = 1;
-  bool taking_ = false;  // the master may have leased jobs whose reply has not arrived
-  bool more_ = true;     // the master had another job at the latest request
+  bool taking_ = false;          // the master may have leased jobs whose reply has not arrived
+  bool more_ = true;             // the master had another job at the latest request
+  std::uint64_t warned_of_ = 0;  // files that the group leaves out
   Semaphore turn_{1};
 };
 

@@ -18,6 +18,13 @@ constexpr Duration kSnapshotTime = 15s;  // of one try: the master gives the wri
 constexpr Duration kSnapshotWait = 3s;   // between two reports that a large snapshot is in progress
 constexpr std::uint32_t kEventsMax = (1 << 20) + (64 << 10);  // bytes in one answer
 
+// A worker may remove a file between its lookup and its claim.
+Task<bool> claim_unless_removed(WriteClaim* claim) {
+  Result<> claimed = co_await claim->open().outcome();
+  if (claimed || claimed.error().code == Code::not_found) co_return claimed.has_value();
+  co_return fail(std::move(claimed));
+}
+
 std::string hidden_beside(const std::string& path, Random& random) {
   constexpr std::size_t kKept = 200;  // of 255: leaves space for the additions
   const std::size_t name = path.rfind('/') + 1;
@@ -72,8 +79,11 @@ Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::ui
     end = co_await parts_->reader.find_end(info->inode, info->path, info->chunks, purpose, deadline);
     info->size = end.size;
   }
-  co_return parts_->handles.give(std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer,
-                                                            std::move(*info), purpose_of_file, end));
+  auto file = std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(*info),
+                                         purpose_of_file, end);
+  if (how != Open::read && file->info().watched && !co_await claim_unless_removed(&file->claim()))
+    co_return co_await open(std::move(path), how, replicas);
+  co_return parts_->handles.give(std::move(file));
 }
 
 Task<std::shared_ptr<File>> Filesystem::begin_file(std::string path, std::uint32_t replicas) {
@@ -185,8 +195,10 @@ Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, Appe
     info = co_await parts_->find_file(path, deadline, kMaster).outcome();
   }
   if (!info) co_await fail(std::move(info));
+  std::shared_ptr<WriteClaim> claim = info->watched ? parts_->claims.of(*info) : nullptr;
+  if (claim && !co_await claim_unless_removed(claim.get())) co_return co_await open_appender(std::move(path), options);
   std::shared_ptr<FileAppender> file = parts_->appender(*info, options);
-  co_return parts_->handles.give(std::make_shared<OpenAppender>(std::move(file), std::move(*info)));
+  co_return parts_->handles.give(std::make_shared<OpenAppender>(std::move(file), std::move(*info), std::move(claim)));
 }
 
 // Only the last chunk can have unsynced records, because a chunk is synced when it is sealed.

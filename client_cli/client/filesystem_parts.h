@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "client_cli/client/append/append_claims.h"
 #include "client_cli/client/append/appender.h"
 #include "client_cli/client/append/unsynced_appends.h"
 #include "client_cli/client/cluster/context.h"
@@ -78,6 +79,7 @@ struct Admin::Parts {
   PackWriter packs{context};
   UnsyncedAppends appends{context, writer};
   std::map<std::tuple<InodeId, std::uint64_t, std::size_t>, std::weak_ptr<FileAppender>> appenders;  // shared ones
+  AppendClaims claims{context};
   Handles handles;
 };
 

@@ -6,6 +6,7 @@
 #include "base/encoding/little_endian.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/job_source.h"
+#include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::client {
 
@@ -17,7 +18,8 @@ namespace {
 constexpr std::size_t kReportMax = 1024;
 
 bool same_fate(const SettledRecords& left, const SettledRecords& right) {
-  return left.fate == right.fate && left.tries == right.tries && left.wait_ms == right.wait_ms;
+  return left.fate == right.fate && left.tries == right.tries && left.wait_ms == right.wait_ms &&
+         left.dead == right.dead;
 }
 
 }  // namespace
@@ -36,6 +38,25 @@ ClientId job_id_of(std::string text) {
 std::int64_t Job::since_ms() const { return consumer_->filesystem_.parts().context.jobs.since_ms(id()).value_or(0); }
 
 void Job::done() { consumer_->settle(number_, {range_, Fate::done}); }
+void Job::give_up() { consumer_->settle(number_, {.range = range_, .dead = !path.empty()}); }
+
+void Job::postpone() { consumer_->settle(number_, {range_, Fate::again, tries_ - 1, 1000}); }
+
+Task<> Job::read_content(std::function<Result<>(const Bytes&)> sink) const {
+  VersionReader reader(consumer_->filesystem_, path);
+  Result<> read = co_await reader.open_now({.inode = file.inode}).outcome();
+  const bus::MountLook::Reply& found = reader.found();
+  const bool is_other =
+      file.revision >= 0 && (found.writes.revision != file.revision || found.record.size != file.size);
+  if (read && !is_other && !is_being_rewritten(found.writes)) {
+    read = co_await reader.read_all(std::move(sink)).outcome();
+    if (read) co_return;
+  }
+  if (read || read.error().code == Code::not_found)
+    co_await fail(Code::conflict, "{} has changed since its job began", path);
+  co_await std::move(read);
+}
+
 void Job::again(Duration pause) {
   const auto wait = static_cast<std::uint64_t>(std::max<std::int64_t>(to_ms(pause), 0));
   consumer_->settle(number_, {range_, Fate::again, tries_, wait});

@@ -14,9 +14,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
+#include "base/runtime/task.h"
 #include "bus/messages/client/group.h"
 #include "client_cli/client/record_reader.h"
 
@@ -44,6 +46,8 @@ class Job : public Record {
 
   // Acknowledges the job. The client's appends are synced first; if some were lost, the job is redelivered.
   void done();
+  // The same for a job that has become a dead letter. Its file is not removed, and can be retried.
+  void give_up();
   // Reports a failure. The job is redelivered after the pause, which is at most a day.
   void again(Duration pause = 0s);
   // Releases a job that was not started. It is redelivered immediately, and this does not count as an attempt.
@@ -51,7 +55,13 @@ class Job : public Record {
   // Renews the job's lease.
   void extend();
 
-  std::string path;  // of the file, in a group on a directory; otherwise empty
+  // Reads the version of the file that this job is for. Use the bytes only if it succeeds. conflict: that version is gone.
+  Task<> read_content(std::function<Result<>(const Bytes&)> sink) const;
+  // Settles the job after such a conflict. It is redelivered unless the new version has its own job.
+  void postpone();
+
+  std::string path;          // of the file, in a group on a directory; otherwise empty
+  bus::TakeFiles::Job file;  // the same
 
  private:
   std::uint32_t tries_;

@@ -29,10 +29,13 @@ Task<> JobFeed::begin() {
     auto of_directory = std::make_unique<DirectoryConsumer>(filesystem_, path_, settings_);
     co_await of_directory->begin();
     consumer = std::move(of_directory);
-  } else if (settings_.match.empty() && !settings_.from_now) {
+  } else if (!settings_.needs_directory()) {
     consumer = std::make_unique<GroupConsumer>(filesystem_, path_, settings_);
   } else {
-    co_await fail(Code::not_a_directory, "{} is not a directory, so its group cannot have a pattern or a start", path_);
+    co_await fail(
+        Code::not_a_directory,
+        "{} is not a directory, so its group cannot have a pattern or a start, and cannot settle or remove files",
+        path_);
   }
   if (!consumer_) consumer_ = std::move(consumer);
 }

@@ -22,6 +22,11 @@ struct GroupSettings {
   UnframedHandler on_unframed = {};  // by default, bytes that are not records are logged as a warning
   std::string match = {};            // directories: a shell pattern for the names of the files that are jobs
   bool from_now = false;             // directories: a new group leaves out the files that already exist
+  bus::GroupRules rules = {};        // directories; `match` counts as their last pattern
+  bool remove = false;  // directories: removes a file when all groups have processed it, unless it has changed
+  std::function<void(const std::string&)> warn = {};  // by default, warnings are logged
+
+  bool needs_directory() const { return !match.empty() || from_now || remove || rules != bus::GroupRules(); }
 };
 
 class JobSource {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "client_cli/client/job.h"
+#include "client_cli/client/job_source.h"
 
 namespace gfs::client {
 
@@ -31,5 +32,11 @@ struct RetryRules {
 Task<> append_dead_letter(Filesystem& filesystem, std::string path, Job job);
 // The same for work that is not a Job. `id` must be the same in every attempt at that work.
 Task<> append_dead_letter(Filesystem& filesystem, std::string path, ClientId id, Bytes record);
+
+// invalid_argument: the dead-letter file could become a job of the group.
+Result<> check_dead_letter(const std::string& directory, const GroupSettings& settings, const std::string& dead_letter);
+// Makes the dead letters of a group on a directory jobs again, and returns how many.
+Task<std::uint64_t> retry_dead_letters(Filesystem& filesystem, std::string directory, std::string group,
+                                       std::string dead_letter);
 
 }  // namespace gfs::client

@@ -201,7 +201,7 @@ void Invalidator::invalidate_all(Stamp stamp) {
 
 void Invalidator::step_applied(const MountStep& step, const Session::Applied& applied, bool awaited) {
   using enum MountStep::Kind;
-  if (step.kind == keep || step.kind == lock) return;
+  if (step.kind == keep || step.kind == lock || step.kind == claim) return;
   NodeTable& nodes = services_.nodes;
   const bus::MountApply::StepResult& result = applied.result;
   for (const InodeId inode : {step.entry.directory, step.to.directory, result.inode, result.replaced})

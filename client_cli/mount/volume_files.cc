@@ -125,7 +125,20 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   if (version != shown || found->pages != version || shared.needs_measuring()) parts.kernel.invalidate_attributes(node);
   if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
   shared.has_pages = true;
-  co_return Opened{id, std::exchange(found->pages, version) == version};
+  const Opened opened{id, std::exchange(found->pages, version) == version};
+  if (writes && found->record.watched && reply->record.links > 0) {
+    // No worker removes the file from now on. If one just has, the kernel looks the name up again.
+    const auto undo = [id, found](OpenFiles* files) {
+      found->pages.reset();
+      files->release(id);
+    };
+    std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
+    Result<> claimed = co_await shared.file.claim().open().outcome();
+    if (!claimed && claimed.error().code == Code::stale_version) co_await parts.check_names(names, UINT32_MAX, thread);
+    co_await std::move(claimed);
+    std::ignore = unless_opened.release();
+  }
+  co_return opened;
 }
 
 Task<Created> Volume::create(NodeId directory, std::string name, NewInode inode, bool exclusive) {
@@ -136,6 +149,7 @@ Task<Created> Volume::create(NodeId directory, std::string name, NewInode inode,
   const HandleId id = ++parts_->last_handle;
   OpenFiles::Shared& shared = *parts_->files.open(id, node, true).shared;
   shared.file.note_created();
+  if (node.record.watched) shared.file.claim().keep(true);
   if (node.record.links == 0 || !parts_->nodes.is_fresh(node)) parts_->files.keep_if_removed(shared);
   co_return Created{entry, id};
 }

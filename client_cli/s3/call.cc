@@ -20,16 +20,16 @@ Task<Object> Call::require_bucket(std::string bucket) {
   co_return found;
 }
 
-Task<Object> Call::find_object(std::string bucket, std::string key) {
+Task<Object> Call::find_object(std::string bucket, std::string key, client::Objects::Use use) {
   if (!check_key(key)) co_return Object();
-  Object found = co_await objects.look(path_of(bucket) + "/" + without_slash(key));
+  Object found = co_await objects.look(path_of(bucket) + "/" + without_slash(key), use);
   const bool is_object = key.ends_with('/') ? found.kind == Object::Kind::directory && !found.description.empty()
                                             : found.kind == Object::Kind::file;
   co_return is_object ? std::move(found) : Object();
 }
 
-Task<Object> Call::require_object(std::string bucket, std::string key) {
-  Object found = co_await find_object(bucket, std::move(key));
+Task<Object> Call::require_object(std::string bucket, std::string key, client::Objects::Use use) {
+  Object found = co_await find_object(bucket, std::move(key), use);
   if (found.kind != Object::Kind::missing) co_return found;
   (void)co_await require_bucket(std::move(bucket));
   co_return reject(kNoSuchKey, "there is no object with this key");

@@ -30,8 +30,8 @@ struct Call {
 
   Task<Object> require_bucket(std::string bucket);
   // The kind is `missing` for anything that is not an object.
-  Task<Object> find_object(std::string bucket, std::string key);
-  Task<Object> require_object(std::string bucket, std::string key);
+  Task<Object> find_object(std::string bucket, std::string key, client::Objects::Use use = {});
+  Task<Object> require_object(std::string bucket, std::string key, client::Objects::Use use = {});
 
   Shared& shared;
   HttpRequest http;

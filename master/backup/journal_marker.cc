@@ -8,19 +8,23 @@ namespace gfs::master {
 void JournalMarker::note(const std::vector<bus::Event>& events) {
   if (state_.level() < kLevelOfRestorePoints) return;
   for (const bus::Event& event : events) {
-    if (event.kind == "file.removed" || (event.kind == "file.truncated" && event.size == 0)) note_end(event);
+    if (event.kind == "file.created" || event.kind == "file.removed" ||
+        (event.kind == "file.truncated" && event.size == 0))
+      note_boundary(event);
     if (event.kind == "file.changed" || event.kind == "file.grown") note_change(event.inode);
   }
 }
 
-void JournalMarker::note_end(const bus::Event& event) {
+void JournalMarker::note_boundary(const bus::Event& event) {
   const std::optional<std::string> main = main_file_of(event.path);
   if (!main || !is_copied_companion(event.path) || event.reason == "expired") return;
   const Result<InodeId> database = state_.names().find(*main);
   if (!database) return;
   const std::vector<std::string> names = companions_of(*main);
   const auto companion = static_cast<std::uint32_t>(std::ranges::find(names, event.path) - names.begin());
-  add({*database, companion, stamp_of_entry(event.epoch, event.index)});
+  Mark mark{*database, companion};
+  (event.kind == "file.created" ? mark.began : mark.ended) = stamp_of_entry(event.epoch, event.index);
+  add(mark);
 }
 
 void JournalMarker::note_change(InodeId database) {
@@ -33,7 +37,7 @@ void JournalMarker::note_change(InodeId database) {
 void JournalMarker::add(Mark mark) {
   const std::optional<Chunk> chunk = state_.chunks().find(state_.chunks().at(mark.database, 0));
   if (!chunk || state_.chunks().part(mark.database)) return;
-  const Key key{mark.database, mark.companion, mark.ended != 0};
+  const Key key{mark.database, mark.companion, mark.ended != 0, mark.began != 0};
   for (const ServerId server : chunk->configuration.members) {
     const auto [marks, is_idle] = unsent_.try_emplace(server);
     if (marks->second.size() < bus::MarkJournals::kMarksMax) marks->second[key] = mark;

@@ -1,4 +1,4 @@
-// JournalMarker: tells the chunkservers of a database when its journal ends or is applied.
+// JournalMarker: tells the chunkservers of a database when its journal begins, ends or is applied.
 //
 // No client waits for this. Owned by Leadership; lives on its loop.
 #pragma once
@@ -23,9 +23,9 @@ class JournalMarker {
 
  private:
   using Mark = bus::MarkJournals::Mark;
-  using Key = std::tuple<InodeId, std::uint32_t, bool>;  // the database, the companion, and whether it has ended
+  using Key = std::tuple<InodeId, std::uint32_t, bool, bool>;  // the database, the companion, and what happened
 
-  void note_end(const bus::Event& event);
+  void note_boundary(const bus::Event& event);
   void note_change(InodeId database);
   void add(Mark mark);
   Task<> send(ServerId server);

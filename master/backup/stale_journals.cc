@@ -10,6 +10,9 @@
 namespace gfs::master {
 
 void StaleJournals::note(const bus::MarkJournals::Mark& mark) {
+  bus::MarkJournals::Mark& latest = latest_[{mark.database, mark.companion}];
+  latest.began = std::max(latest.began, mark.began);
+  latest.ended = std::max(latest.ended, mark.ended);
   const std::map<std::uint32_t, InodeId> journals = journals_of(state_.names(), mark.database);
   const auto found = journals.find(mark.companion);
   // A database in a pack is as old as the backup.
@@ -23,7 +26,22 @@ void StaleJournals::note(const bus::MarkJournals::Mark& mark) {
   if (has_ended || is_superseded) stale_.insert(found->second);
 }
 
+// Nothing can replace such a journal, and the database may hold a part of the transaction that it would have repaired.
+void StaleJournals::report_lost() {
+  const RestorePoint::Cut& cut = state_.restored().cut();
+  for (const auto& [key, mark] : std::exchange(latest_, {})) {
+    const bool is_lost =
+        mark.began > stamp_of_entry(cut.epoch, cut.index) && mark.began < stamp_of_entry(state_.epoch(), 0);
+    if (!is_lost || mark.ended >= mark.began || !state_.check_file(key.first) || state_.chunks().part(key.first))
+      continue;
+    log::error("journal_lost", {{"database", state_.names().name_of(key.first)},
+                                {"why", "its journal was created after the backup, and was still in use"},
+                                {"then", "check the database before you use it"}});
+  }
+}
+
 Task<> StaleJournals::set_aside() {
+  report_lost();
   for (; !stale_.empty(); stale_.erase(stale_.begin())) {
     const InodeId file = *stale_.begin();
     if (!state_.check_changeable_file(file)) continue;

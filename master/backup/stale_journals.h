@@ -1,4 +1,4 @@
-// StaleJournals: renames the journals that a restore has put beside a newer database.
+// StaleJournals: renames the journals that a restore has put beside a newer database, and reports those that it lost.
 //
 // A database in chunks has its newest bytes, but the backup may name a journal that was deleted since, or have an old version
 // of one in a pack. Applying that would corrupt the database. The proof is on the chunkservers (JournalMarker), and the
@@ -7,6 +7,7 @@
 // Owned by ReplicaSearch; lives on its loop.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "bus/messages/cluster/chunkserver_master.h"
@@ -24,9 +25,12 @@ class StaleJournals {
   Task<> set_aside();
 
  private:
+  void report_lost();
+
   const MasterState& state_;
   Journal& journal_;
   std::set<InodeId> stale_;
+  std::map<std::pair<InodeId, std::uint32_t>, bus::MarkJournals::Mark> latest_;  // of all servers
 };
 
 }  // namespace gfs::master

@@ -42,7 +42,8 @@ FrozenState::FrozenState(const MasterState& state)
       deletions_(state.deletions().freeze()),
       snapshot_locks_(state.names().snapshots().freeze_locks()),
       schedule_locks_(state.schedules().freeze_locks()),
-      restored_(state.restored().freeze()) {
+      restored_(state.restored().freeze()),
+      claims_(state.claims().freeze()) {
   if (state.tables_.order_lead > 0) put(order_lead_, static_cast<std::uint64_t>(state.tables_.order_lead));
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
@@ -195,6 +196,11 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::order_lead:
       piece = std::exchange(order_lead_, {});
       return !piece.empty();
+    case PieceKind::claims:
+      if (claims_.empty()) return false;
+      piece = std::move(claims_.back());
+      claims_.pop_back();
+      return true;
     case PieceKind::restored:
       piece = std::exchange(restored_, {});
       return !piece.empty();
@@ -309,6 +315,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.expiry.load(piece);
     case PieceKind::order_lead:
       return add_order_lead(piece);
+    case PieceKind::claims:
+      return state_.tables_.claims.load(piece);
     case PieceKind::restored:
       return state_.tables_.restored.load(piece);
     case PieceKind::deletions:

@@ -58,9 +58,10 @@ enum class PieceKind : std::uint8_t {
   deletions = 38,
   snapshot_locks = 39,
   schedule_locks = 40,
-  restored = 41
+  restored = 41,
+  claims = 42
 };
-inline constexpr PieceKind kLastPiece = PieceKind::restored;
+inline constexpr PieceKind kLastPiece = PieceKind::claims;
 
 class FrozenState {
  public:
@@ -99,6 +100,7 @@ class FrozenState {
   std::vector<std::string> directory_groups_;
   std::size_t next_of_directory_groups_ = 0;
   std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_, restored_;
+  std::vector<std::string> claims_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

@@ -11,6 +11,8 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
                        subject.path);
   const std::string files = fmt::format("{} {} from {}", loss.files, loss.files == 1 ? "file" : "files", subject.path);
   if (subject.kind == purged_early) return fmt::format("the trash has purged {} early", files);
+  if (subject.kind == processed_before_mirror)
+    return fmt::format("workers removed {} before the mirror {} had caught up", files, subject.reader);
   if (subject.reader.empty()) return files + " expired before other mirrors or groups had caught up";
   return fmt::format("{} expired before the {} {} had caught up", files,
                      subject.kind == missed_by_mirror ? "mirror" : "consumer group", subject.reader);

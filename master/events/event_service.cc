@@ -373,6 +373,11 @@ Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::
     reply.cursors.push_back({name, cursor.at, cursor.moved, cursor.at < events_.oldest(), fits ? status.scope : "",
                              status.due, status.behind(journal_.now()), fits ? status.note : "", status.allowed,
                              fits ? cursor.path : ""});
+    for (const auto& [subject, loss] : state_.deletions().losses()) {
+      if (subject.kind != DeletionRecords::Kind::missed_by_group && loss.is_recent(journal_.now()) &&
+          name == "mirror:" + subject.reader)
+        reply.cursors.back().missed_files += loss.files;
+    }
   }
   reply.oldest = events_.oldest();
   reply.last = events_.last();

@@ -50,6 +50,7 @@ Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t di
                                 std::shared_ptr<std::uint64_t> index, Condition condition) {
   Op op{{request, digest, now(), ahead()}, std::move(body)};
   if (name_of_ && !request.client.nil()) op.header.by = name_of_(request.client);
+  op.header.readers = state_.level() >= kLevelOfVersions && has_readers_();
   std::string text = encode_op(op);
   if (std::optional<Decision> settled = state_.check(op)) {
     if (index) *index = settled->index;

@@ -53,6 +53,8 @@ class Journal {
   void use_reserve(LogReserve& reserve) { reserve_ = &reserve; }
   // While this returns true, the other masters of the group depend on their reserves.
   void watch_group_space(std::function<bool()> is_short) { group_is_short_ = std::move(is_short); }
+  // Sets OpHeader::readers.
+  void watch_readers(std::function<bool()> any) { has_readers_ = std::move(any); }
   // Outlives this.
   void use_memory_guard(const MemoryGuard& memory) { memory_ = &memory; }
   // The name of the key behind a client's requests, for the log.
@@ -105,6 +107,7 @@ class Journal {
   std::function<void(Error)> fatal_;
   std::function<Result<>()> guard_;
   std::function<bool()> group_is_short_ = [] { return false; };
+  std::function<bool()> has_readers_ = [] { return false; };
   std::function<std::string(ClientId)> name_of_;
   std::function<void()> applied_;
   LogReserve* reserve_ = nullptr;

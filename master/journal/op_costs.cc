@@ -23,13 +23,17 @@ bool step_grows(const bus::MountStep& step) {
 
 bool frees_space(const OpBody& body) {
   if (const auto* batch = std::get_if<MountBatchOp>(&body)) {
-    return std::ranges::all_of(batch->steps,
-                               [](const bus::MountStep& step) { return step.kind == bus::MountStep::Kind::remove; });
+    return std::ranges::all_of(batch->steps, [](const bus::MountStep& step) {
+      return step.kind == bus::MountStep::Kind::remove || step.kind == bus::MountStep::Kind::claim;
+    });
   }
   if (const auto* lock = std::get_if<LockSnapshotsOp>(&body)) return !lock->request.locked && lock->request.keep == 0;
+  // A truncation through an open file begins with a claim.
+  if (const auto* claim = std::get_if<ClaimFileOp>(&body)) return claim->request.from == bus::SetSize::kNowhere;
   if (const auto* holds = std::get_if<HoldPacksOp>(&body)) return !holds->backup;
   return is_one_of<RemoveOp, ExpireOp, PurgeOp, TruncateOp, CloseClientOp, RemoveSnapshotOp, TrimHeadOp, CloseMountOp,
-                   SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp>(body);
+                   SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp,
+                   RemoveProcessedOp>(body);
 }
 
 std::uint64_t memory_growth(const MasterState& state, const OpBody& body) {

@@ -77,6 +77,8 @@ void add_groups(Sheet& sheet, std::span<const bus::ListGroups::Group> groups) {
        [](const Group& one) { return static_cast<double>(one.retries); });
   each("gfs_group_expired_files", "Files that expired before their jobs were done.",
        [](const Group& one) { return static_cast<double>(one.expired); });
+  each("gfs_group_dead_letters", "Files whose jobs are dead letters.",
+       [](const Group& one) { return static_cast<double>(one.dead); });
   each("gfs_group_consumers", "Consumers of the group.",
        [](const Group& one) { return static_cast<double>(one.consumers); });
 }

@@ -42,6 +42,10 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   if (found.value == 0) co_return reply;
   if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, kJustOpened);
   reply.record = record_of(state_, found);
+  if ((ask.wants & bus::MountLook::kWriteState) != 0)
+    reply.writes = write_state(state_, found, state_.time_at(executor_.now()));
+  reads_.release({found, ask.reader});
+  if ((ask.wants & bus::MountLook::kHold) != 0 && reply.writes.known) reads_.hold({found, ask.reader}, executor_.now());
   add_room(reply.record, state_, servers_, executor_.now());
   if ((ask.wants & bus::MountLook::kOwnXattrs) != 0) co_await layouts_.restores().check_description(found);
   co_await add_details(reply, ask.wants, caller);

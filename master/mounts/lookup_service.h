@@ -7,6 +7,7 @@
 #include "bus/messages/client/mount.h"
 #include "master/expiry/open_inodes.h"
 #include "master/layout/layout_service.h"
+#include "master/versions/read_holds.h"
 
 namespace gfs::master {
 
@@ -14,8 +15,14 @@ class LookupService {
  public:
   // `replicas`: the cluster's default.
   LookupService(const MasterState& state, const ServerTable& servers, LayoutService& layouts, OpenInodes& open,
-                Executor& executor, std::uint32_t replicas)
-      : state_(state), servers_(servers), layouts_(layouts), open_(open), executor_(executor), replicas_(replicas) {}
+                ReadHolds& reads, Executor& executor, std::uint32_t replicas)
+      : state_(state),
+        servers_(servers),
+        layouts_(layouts),
+        open_(open),
+        reads_(reads),
+        executor_(executor),
+        replicas_(replicas) {}
 
   void serve(bus::Endpoint& endpoint);
 
@@ -38,6 +45,7 @@ class LookupService {
   const ServerTable& servers_;
   LayoutService& layouts_;
   OpenInodes& open_;
+  ReadHolds& reads_;
   Executor& executor_;
   const std::uint32_t replicas_;
 };

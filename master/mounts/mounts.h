@@ -11,10 +11,10 @@ namespace gfs::master {
 
 struct Mounts {
   Mounts(const MasterState& state, Journal& journal, const ServerTable& servers, Layout& layout, LayoutService& layouts,
-         OpenPacks& packs, OpenInodes& open, Executor& executor, PackService::Defaults defaults)
+         OpenPacks& packs, OpenInodes& open, ReadHolds& reads, Executor& executor, PackService::Defaults defaults)
       : leases(state, executor),
         fence(state, journal, layout, leases, executor),
-        lookups(state, servers, layouts, open, executor, defaults.replicas),
+        lookups(state, servers, layouts, open, reads, executor, defaults.replicas),
         locks(state, leases, fence, executor),
         sessions(state, journal, servers, packs, leases, fence, executor, defaults) {}
 

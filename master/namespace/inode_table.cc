@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint16_t kNoMode = 0xffff;
 constexpr std::uint32_t kTimed = 1u << 31;
-constexpr std::uint8_t kHasAtime = 0x80, kIncomplete = 0x40, kHasWritten = 0x20, kHasOrder = 0x10;
+constexpr std::uint8_t kHasAtime = 0x80, kIncomplete = 0x40, kHasWritten = 0x20, kHasOrder = 0x10, kHasRevision = 0x08;
 constexpr int kWriterBits = 20;
 constexpr std::size_t kPieceMin = 16 << 10;  // of attributes, in bytes
 
@@ -197,11 +197,12 @@ bool InodeTable::FrozenDetails::next(std::string& piece) {
       put(piece,
           static_cast<std::uint8_t>(static_cast<std::uint8_t>(inode->special) | (inode->has_atime ? kHasAtime : 0) |
                                     (inode->incomplete ? kIncomplete : 0) | (inode->written != 0 ? kHasWritten : 0) |
-                                    (inode->order != 0 ? kHasOrder : 0)));
+                                    (inode->order != 0 ? kHasOrder : 0) | (inode->revision != 0 ? kHasRevision : 0)));
       put(piece, static_cast<std::uint64_t>(inode->ctime_ns));
       if (inode->has_atime) put(piece, static_cast<std::uint64_t>(inode->atime_ns));
       if (inode->written != 0) put(piece, static_cast<std::uint64_t>(inode->written) << kWriterBits | inode->writer);
       if (inode->order != 0) put(piece, static_cast<std::uint64_t>(inode->order));
+      if (inode->revision != 0) put(piece, static_cast<std::uint32_t>(inode->revision));
     }
   }
   return !piece.empty();
@@ -212,12 +213,14 @@ Result<> InodeTable::load_details(std::string_view piece) {
   while (!reader.done()) {
     const InodeId id{reader.u64()};
     const std::uint8_t flags = reader.u8();
-    const auto special = static_cast<Special>(flags & ~(kHasAtime | kIncomplete | kHasWritten | kHasOrder));
+    const auto special =
+        static_cast<Special>(flags & ~(kHasAtime | kIncomplete | kHasWritten | kHasOrder | kHasRevision));
     const auto ctime_ns = static_cast<std::int64_t>(reader.u64());
     const bool has_atime = (flags & kHasAtime) != 0;
     const auto atime_ns = has_atime ? static_cast<std::int64_t>(reader.u64()) : 0;
     const auto written = (flags & kHasWritten) != 0 ? static_cast<std::int64_t>(reader.u64()) : 0;
     const auto order = (flags & kHasOrder) != 0 ? static_cast<WallMs>(reader.u64()) : 0;
+    const std::uint32_t revision = (flags & kHasRevision) != 0 ? reader.u32() : 0;
     Inode* inode = reader.failed() ? nullptr : change(id);
     const bool sound = inode != nullptr && !inode->has_details() && ctime_ns >= 0 && written >= 0 &&
                        special <= Special::further_name &&
@@ -229,6 +232,7 @@ Result<> InodeTable::load_details(std::string_view piece) {
     inode->incomplete = (flags & kIncomplete) != 0;
     inode->atime_ns = atime_ns;
     inode->order = order;
+    inode->revision = revision;
     inode->written = written >> kWriterBits;
     inode->writer = static_cast<std::uint32_t>(written % (1 << kWriterBits));
   }

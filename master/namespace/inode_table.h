@@ -57,7 +57,11 @@ struct Inode {
   WallMs written : 44 = 0;
   std::uint32_t writer : 20 = 0;  // of an incomplete file: writer_of() the mount that writes it; 0: another client
   // Files, from log level 8 on: the last write of the content (master/expiry/state/write_order.h). 0: see `written`.
-  WallMs order = 0;
+  WallMs order : 46 = 0;
+  // Files, from log level 8 on: changes whenever existing bytes do. 0: the file has only grown.
+  std::uint32_t revision : 18 = 0;
+
+  static constexpr std::uint32_t kRevisionMax = (1 << 18) - 1;
   bool operator==(const Inode&) const = default;
 
   // Never 0. Two mounts may have the same number.
@@ -72,7 +76,8 @@ struct Inode {
   bool has_attributes() const { return has_mode || timed || mtime_ns != 0 || owner != 0; }
   // Whether it has what InodeTable::FrozenDetails stores.
   bool has_details() const {
-    return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0 || order != 0;
+    return ctime_ns != 0 || has_atime || special != Special::none || incomplete || written != 0 || order != 0 ||
+           revision != 0;
   }
   bool is_regular() const { return type == FileType::file && special == Special::none; }
   // The size as clients see it.
@@ -152,7 +157,7 @@ class InodeTable {
   FrozenAttributes freeze_attributes() const;
   // The fields of log level 6: rows of {inode u64, special u8 (the top bits: `has_atime`, `incomplete`, has `written`),
   // ctime u64, atime u64 if it has one, and written << 20 | writer u64 if it has that}, only of inodes that have some.
-  // From level 8 on, the next bit says that `order` u64 follows.
+  // From level 8 on, the next two bits say that `order` u64 and `revision` u32 follow.
   class FrozenDetails {
    public:
     bool next(std::string& piece);

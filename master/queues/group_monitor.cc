@@ -134,7 +134,11 @@ GroupMonitor::Group GroupMonitor::describe(const Key& key, const ConsumerGroup& 
 GroupMonitor::Group GroupMonitor::describe(const Key& key, const DirectoryGroup& group) const {
   Group shown = describe(key, group.jobs().size());
   shown.of_directory = true;
-  shown.match = group.match();
+  shown.rules = group.rules();
+  if (!shown.rules.match.empty()) shown.match = shown.rules.match.back();
+  shown.dead = group.marked(DirectoryGroup::Mark::dead).size();
+  shown.unclosed = group.marked(DirectoryGroup::Mark::unclosed).size();
+  shown.appended = group.marked(DirectoryGroup::Mark::appended).size();
   shown.expired = group.expired();
   shown.backlog = group.waiting().size();
   const WallMs time = now();
@@ -142,8 +146,12 @@ GroupMonitor::Group GroupMonitor::describe(const Key& key, const DirectoryGroup&
   const InodeId first = group.waiting().next_after({});
   if (const Inode* file = state_.names().inode(first))
     oldest = std::min(oldest, std::max(group.waiting().not_before(first), master_time(file->ctime_ns / kNsPerMs)));
+  for (const auto& [file, due] : group.settling().all()) {
+    ++(due <= time ? shown.backlog : shown.settling);
+    oldest = std::min(oldest, due);
+  }
   for (const auto& [file, job] : group.jobs()) {
-    oldest = std::min(oldest, job.since);
+    if (job.since != 0) oldest = std::min(oldest, job.since);
     shown.retries += job.member.nil() && job.tries > 0 ? 1 : 0;
     // A job that was returned without an attempt is backlog again.
     if (job.member.nil() && job.tries == 0) {

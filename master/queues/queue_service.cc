@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "master/mounts/state/inode_records.h"
 #include "master/namespace/path.h"
 #include "master/queues/state/arrivals.h"
 
@@ -24,6 +25,25 @@ Result<> check_take(std::uint32_t lease_ms, const std::vector<bus::SettledRecord
   return {};
 }
 
+// Until an upgrade is finalized, a member with several patterns gets the last one, and dead letters are not marked.
+void add_rules(TakeFilesOp& op, const bus::TakeFiles& ask, bool finalized) {
+  op.has_rules = ask.has_rules && (finalized || ask.remove || !ask.rules.has_only_matches());
+  if (op.has_rules) {
+    op.rules = normalized(ask.rules);
+    op.remove = ask.remove;
+  }
+  for (bus::SettledRecords& part : op.settled) part.dead = part.dead && op.has_rules;
+}
+
+std::vector<InodeId> files_done(const DirectoryGroup& group, const bus::TakeFiles& ask) {
+  std::set<InodeId> files;
+  for (const bus::SettledRecords& part : ask.settled) {
+    if (part.fate == bus::Fate::done)
+      std::ranges::copy(group.held_by(ask.member, part.range), std::inserter(files, files.end()));
+  }
+  return {files.begin(), files.end()};
+}
+
 bool any_done(const std::vector<bus::SettledRecords>& settled) {
   return std::ranges::count(settled, bus::Fate::done, &bus::SettledRecords::fate) > 0;
 }
@@ -33,6 +53,7 @@ bool any_done(const std::vector<bus::SettledRecords>& settled) {
 void QueueService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&QueueService::take>(*this);
   endpoint.serve<&QueueService::take_files>(*this);
+  endpoint.serve<&QueueService::retry>(*this);
   endpoint.serve<&QueueService::wait>(*this);
   endpoint.serve<&QueueService::list>(*this);
   endpoint.serve<&QueueService::remove>(*this);
@@ -74,18 +95,33 @@ Task<bus::TakeFiles::Reply> QueueService::take_files(bus::TakeFiles ask, bus::Ca
   const ConsumerGroups::Key key{ask.inode, ask.group};
   TakeFilesOp op{ask.inode,   ask.group, ask.member, ask.match, ask.from_now, journal_.now() + ask.lease_ms,
                  ask.settled, ask.first, ask.count};
+  add_rules(op, ask, state_.has_level(kLevelOfVersions));
+  if (op.has_rules) co_await journal_.may_write(op);
   co_await precheck(state_, op);
   if (!monitor_.note_first_number(key, ask.member, ask.first)) op.count = 0;
   // A report to a group that was removed does not create it again.
-  const bool exists = state_.directory_groups().find(key) != nullptr;
+  const DirectoryGroup* group = state_.directory_groups().find(key);
+  const bool exists = group != nullptr;
   const bool changes =
       exists ? !op.settled.empty() || (op.count > 0 && has_file_job(key)) : op.settled.empty() || op.count > 0;
-  if (changes) (void)co_await journal_.commit(std::move(op), {}, 0, caller.index);
+  std::vector<InodeId> done = exists ? files_done(*group, ask) : std::vector<InodeId>();
+  if (changes || (exists && op.remove && !group->members().remove))
+    (void)co_await journal_.commit(std::move(op), {}, 0, caller.index);
+  (void)co_await remover_.remove_due(std::move(done)).outcome();
   monitor_.note_member(key, ask.member, std::chrono::milliseconds(ask.lease_ms) + kMemberSlack);
   (void)monitor_.note_first_number(key, ask.member, ask.first);
   if (any_done(ask.settled)) monitor_.note_progress(key);
   if (ask.count > 0) turns_.pass_on(key, ask.member);
   co_return see(ask);
+}
+
+Task<bus::RetryFiles::Reply> QueueService::retry(bus::RetryFiles ask, bus::Caller caller) {
+  if (ask.paths.size() > bus::RetryFiles::kPathsMax)
+    co_await fail(Code::too_large, "{} paths: at most {} are possible at once", ask.paths.size(),
+                  bus::RetryFiles::kPathsMax);
+  co_await ConsumerGroups::check(ask.group, {});
+  RetryFilesOp op{std::move(ask)};
+  co_return bus::RetryFiles::Reply{(co_await journal_.commit(std::move(op), caller.request, 0, caller.index)).files};
 }
 
 bool QueueService::has_file_job(const ConsumerGroups::Key& key) const {
@@ -99,6 +135,8 @@ bus::TakeFiles::Reply QueueService::see(const bus::TakeFiles& ask) const {
   bus::TakeFiles::Reply reply{.more = has_file_job(key)};
   const DirectoryGroup* group = state_.directory_groups().find(key);
   if (group == nullptr) return reply;
+  reply.has_rules = ask.has_rules && group->rules() == normalized(ask.rules);
+  reply.appended = group->marked(DirectoryGroup::Mark::appended).size();
   for (const InodeId file : group->held_by(ask.member, {ask.first, ask.first + bus::TakeFiles::kCountMax})) {
     const FileJob& job = group->jobs().at(file);
     std::string path;
@@ -106,6 +144,9 @@ bus::TakeFiles::Reply QueueService::see(const bus::TakeFiles& ask) const {
     if (path.size() > kPathMax) path = shorten_path(path);
     reply.jobs.push_back({job.number, std::move(path), file, job.version, job.tries,
                           state_.restored().append_time(job.since), group->may_repeat(job)});
+    if (reply.jobs.back().path.empty() || state_.level() < kLevelOfVersions) continue;
+    reply.jobs.back().revision = state_.names().inode(file)->revision;
+    reply.jobs.back().size = record_of(state_, file).size;
   }
   return reply;
 }

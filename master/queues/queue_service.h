@@ -13,18 +13,21 @@
 #include "master/layout/file_syncer.h"
 #include "master/queues/group_monitor.h"
 #include "master/queues/group_turns.h"
+#include "master/queues/input_remover.h"
 
 namespace gfs::master {
 
 class QueueService {
  public:
-  QueueService(const MasterState& state, Journal& journal, FileSyncer& syncer, Executor& executor)
+  QueueService(const MasterState& state, Journal& journal, FileSyncer& syncer, Executor& executor,
+               InputRemover::Settings removals)
       : state_(state),
         journal_(journal),
         syncer_(syncer),
         executor_(executor),
         turns_(state, executor),
-        monitor_(state, executor) {}
+        monitor_(state, executor),
+        remover_(state, journal, executor, std::move(removals)) {}
 
   void serve(bus::Endpoint& endpoint);
   // Moves back the groups that an older release has left beyond the end of their files. Ends when there are none.
@@ -32,9 +35,11 @@ class QueueService {
   // Call this after each batch of the log.
   void note_applied() { turns_.update(); }
   GroupMonitor& monitor() { return monitor_; }
+  InputRemover& remover() { return remover_; }
 
   Task<bus::TakeRecords::Reply> take(bus::TakeRecords ask, bus::Caller caller);
   Task<bus::TakeFiles::Reply> take_files(bus::TakeFiles ask, bus::Caller caller);
+  Task<bus::RetryFiles::Reply> retry(bus::RetryFiles ask, bus::Caller caller);
   Task<bus::WaitForTurn::Reply> wait(bus::WaitForTurn ask, bus::Caller caller);
   Task<bus::ListGroups::Reply> list(bus::ListGroups ask, bus::Caller caller);
   Task<bus::Done> remove(bus::RemoveGroup ask, bus::Caller caller);
@@ -59,6 +64,7 @@ class QueueService {
   Executor& executor_;
   GroupTurns turns_;
   GroupMonitor monitor_;
+  InputRemover remover_;
   SingleFlight<InodeId> syncs_;
 };
 

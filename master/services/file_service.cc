@@ -159,6 +159,7 @@ Task<bus::Done> FileService::set_size(bus::SetSize ask, bus::Caller caller) {
   const std::uint64_t known = file == nullptr ? 0 : file->size;
   // An older client does not say where it wrote. If the file is not longer, something in it may have changed.
   op.changed = ask.has_from ? ask.from < known : ask.size <= known;
+  if (ask.complete && state_.level() >= kLevelOfVersions) op.writer = ask.writer;
   op.writing =
       ask.has_from && ask.from != bus::SetSize::kNowhere && !ask.complete && state_.level() >= kLevelOfFileJobs;
   (void)co_await journal_.commit(std::move(op), caller.request, digest, caller.index);

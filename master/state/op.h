@@ -12,6 +12,7 @@
 #include "master/mounts/state/mount_ops.h"
 #include "master/objects/state/object_ops.h"
 #include "master/packs/state/pack_ops.h"
+#include "master/queues/state/processed_files.h"
 #include "master/queues/state/queue_ops.h"
 #include "master/state/ops/alert_ops.h"
 #include "master/state/ops/chunk_ops.h"
@@ -26,6 +27,7 @@
 #include "master/state/ops/server_ops.h"
 #include "master/state/ops/snapshot_ops.h"
 #include "master/state/ops/trash_ops.h"
+#include "master/versions/state/version_ops.h"
 
 namespace gfs::master {
 
@@ -36,34 +38,23 @@ struct OpHeader {
   std::int64_t ahead = 0;    // of the wall clock: the time that people read is `time` + `ahead`
   std::string by = {};       // the name of the key that asked for it; empty: a master, or a cluster without keys
 
-  // Without the field that came later if it is empty.
-  template <typename Packer>
-  void msgpack_pack(Packer& packer) const {
-    if (by.empty())
-      return bus::named_fields<Packer>("request", request, "digest", digest, "time", time, "ahead", ahead).pack(packer);
-    bus::named_fields<Packer>("request", request, "digest", digest, "time", time, "ahead", ahead, "by", by)
-        .pack(packer);
-  }
-  template <typename Later = bus::Unpacker>
-  bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("request", request, "digest", digest, "time", time, "ahead", ahead, "by", by)
-        .unpack(in);
-  }
+  bool readers = false;  // whole versions are being read, so a removed file lingers
+  std::size_t unused_fields() const { return readers ? 0 : by.empty() ? 2 : 1; }
+  GFS_FIELDS(request, digest, time, ahead, by, readers);
 };
 
 // The position in the variant is the kind byte in the log: append, never reorder.
-using OpBody =
-    std::variant<CreateFileOp, MakeDirectoryOp, RenameOp, RemoveOp, SetSizeOp, AllocateChunkOp, ReconfigureOp,
-                 ActivateOp, AddServerOp, SealChunkOp, SetPolicyOp, TruncateOp, CloseClientOp, MarkAppendOp, RestoreOp,
-                 ExpireOp, PurgeOp, SetDirectoryPolicyOp, SetReplicasOp, BeginEpochOp, RestoreChunkOp, SnapshotOp,
-                 RemoveSnapshotOp, ReserveHandleOp, ReplaceChunkOp, ClaimChunkOp, MarkServerOp, ForgetServerOp,
-                 SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
-                 BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
-                 TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
-                 SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
-                 OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp,
-                 TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp,
-                 RemoveFileOp, LockSnapshotsOp, SettleRestoreOp, AdvanceAppendsOp>;
+using OpBody = std::variant<
+    CreateFileOp, MakeDirectoryOp, RenameOp, RemoveOp, SetSizeOp, AllocateChunkOp, ReconfigureOp, ActivateOp,
+    AddServerOp, SealChunkOp, SetPolicyOp, TruncateOp, CloseClientOp, MarkAppendOp, RestoreOp, ExpireOp, PurgeOp,
+    SetDirectoryPolicyOp, SetReplicasOp, BeginEpochOp, RestoreChunkOp, SnapshotOp, RemoveSnapshotOp, ReserveHandleOp,
+    ReplaceChunkOp, ClaimChunkOp, MarkServerOp, ForgetServerOp, SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp,
+    TakeRecordsOp, RemoveGroupOp, NoteDisksOp, BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp,
+    FinishPackOp, SetRetentionOp, TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp,
+    MovePackedOp, SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
+    OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp, TakeFilesOp,
+    AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp, LockSnapshotsOp,
+    SettleRestoreOp, AdvanceAppendsOp, ClaimFileOp, LapseClaimsOp, KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp>;
 
 struct Op {
   OpHeader header;

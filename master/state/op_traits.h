@@ -50,6 +50,8 @@ inline constexpr std::uint32_t kLevelOfObjects = 7;
 inline constexpr std::uint32_t kLevelOfDeletionRules = 8;
 // The log level that has restore points, job ids that a restore keeps, and the marks of database journals.
 inline constexpr std::uint32_t kLevelOfRestorePoints = 8;
+// The log level that has the revisions and claims of files, and all rules of groups on directories.
+inline constexpr std::uint32_t kLevelOfVersions = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

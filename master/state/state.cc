@@ -97,6 +97,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   shown_time_ = std::clamp<WallMs>(shown, 0, std::max(last_time_, kShownMax));
   // The group has taken the members from the entry already, whatever its request was.
   const bool members = std::holds_alternative<SetMastersOp>(op.body);
+  const std::uint32_t level_before = tables_.level;
   tables_.level = std::max(tables_.level, level_of(op.body));
   if (tables_.level >= kLevelOfDeletionRules && !std::holds_alternative<BeginEpochOp>(op.body))
     tables_.order_lead = std::max(tables_.order_lead, shown_time_ - last_time_);
@@ -104,6 +105,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
   if (observer_ != nullptr) observer_->before(op);
   StateUpdate update(*this, tables_, dropped_, attached_);
+  update.has_readers = op.header.readers;
   Decision decision = std::visit(
       [&](const auto& one) {
         return tables_.level >= kLevelOfDeletionRules && has_impossible_value(one)
@@ -111,6 +113,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
                    : apply_op(update, one);
       },
       op.body);
+  if (level_before < kLevelOfVersions && tables_.level >= kLevelOfVersions) update.arrivals().note_upgrade();
   decision.index = index;
   tables_.names.inodes().compact();
   if (observer_ != nullptr) observer_->after(op, decision, update.events.take());
@@ -208,6 +211,7 @@ bus::FileInfo MasterState::info(InodeId id, std::string path) const {
     info.incomplete = inode->incomplete;
     info.written_ms = order_of(*inode);
     info.size_limited = has_size_limit(*this, inode->parent);
+    info.watched = inode->is_regular() && is_watched(tables_.names, tables_.directory_groups, id);
   }
   info.xattrs = tables_.names.xattrs().size() > 0 && !tables_.names.xattrs().find(id).empty();
   return info;
@@ -237,7 +241,7 @@ std::string MasterState::dump() const {
     text += fmt::format("restored {:016x}\n", hash64(point.data(), point.size()));
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
          tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump() +
-         tables_.directory_groups.dump() + tables_.expiry.dump();
+         tables_.directory_groups.dump() + tables_.expiry.dump() + tables_.claims.dump();
 }
 
 }  // namespace gfs::master

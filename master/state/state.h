@@ -72,6 +72,7 @@ class MasterState {
   const ExpiryRules& expiry() const { return tables_.expiry; }
   const DeletionRecords& deletions() const { return tables_.deletions; }
   const RestorePoint& restored() const { return tables_.restored; }
+  const WriteClaims& claims() const { return tables_.claims; }
   // The order of a file that is written at this time of the master.
   WallMs order_at(WallMs time) const { return time + tables_.order_lead; }
   // Positions of event consumers.

@@ -25,6 +25,7 @@
 #include "master/state/loss_table.h"
 #include "master/state/ops/server_ops.h"
 #include "master/state/snapshot_schedules.h"
+#include "master/versions/state/write_claims.h"
 
 namespace gfs::master {
 
@@ -59,6 +60,7 @@ struct StateTables {
   ExpiryRules expiry;
   DeletionRecords deletions;
   RestorePoint restored;
+  WriteClaims claims;
   WallMs order_lead = 0;              // of the order clock over the master's time (write_order.h)
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };

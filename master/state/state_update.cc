@@ -45,8 +45,10 @@ TrashPeriod StateUpdate::trash_period(InodeId directory, WallMs keep) const {
     const std::int64_t rule = effective_policy(names, directory).trash_ms;
     if (rule != bus::Policy::kInherit) keep = rule;
   }
-  if (!tables.mounts.all().empty() && keep < MountSessions::kLingerMs)
-    return {keep > 0 ? now : kLingering, now + MountSessions::kLingerMs};
+  const WallMs linger = !tables.mounts.all().empty() ? MountSessions::kLingerMs
+                        : has_readers                ? bus::MountLook::kReadMs
+                                                     : 0;
+  if (linger > 0 && keep < linger) return {keep > 0 ? now : kLingering, now + linger};
   return {now, keep > 0 ? now + std::min(keep, MasterState::kKeptMax) : 0};
 }
 
@@ -59,14 +61,30 @@ Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attri
   return decision;
 }
 
-void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten) {
+void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends) {
   const std::uint64_t before = names.inode(file)->size;
   names.resize(file, size);
   note_written(file);
   if (names.is_unfinished(file)) return;
   if (overwritten || size != before) drop_description(file);
+  if (overwritten || size != before) note_content(file, overwritten && !extends ? Content::rewritten : Content::grown);
   if (overwritten) events.changed(file, "changed");
   if (size > before) events.changed(file, "grown");
+}
+
+void StateUpdate::note_content(InodeId file, Content change) {
+  if (tables.level < kLevelOfVersions) return;
+  Inode* inode = names.inodes().change(file);
+  if (change == Content::rewritten) {
+    inode->revision = inode->revision % Inode::kRevisionMax + 1;
+    tables.claims.note_rewrite(file);
+    rewritten_ = file;
+  }
+  arrivals().note_changed(file);
+}
+
+void StateUpdate::end_claim(InodeId file, std::uint64_t writer) {
+  if (tables.claims.release(file, writer) && names.inode(file) != nullptr) arrivals().note_claims_changed(file);
 }
 
 void StateUpdate::drop_description(InodeId file) {
@@ -78,7 +96,7 @@ void StateUpdate::apply_attributes(InodeId inode, const bus::Attributes& attribu
   set_attributes(names, inode, attributes);
   if (attributes.written_ms == 0 || tables.level < kLevelOfDeletionRules || MUTANT("copy_loses_order")) return;
   if (names.inode(inode)->is_regular())
-    names.inodes().change(inode)->order = std::min(attributes.written_ms, state.order_at(now));
+    names.inodes().change(inode)->order = std::clamp(attributes.written_ms, 2 * kBeforeAllWrites, state.order_at(now));
 }
 
 void StateUpdate::renew_age(InodeId inode, WallMs from) {
@@ -109,18 +127,24 @@ void StateUpdate::begin_writing(InodeId file) {
   set_incomplete(file, true);
   names.announce_change(file);
   note_written(file);
+  if (tables.level >= kLevelOfVersions && !names.is_unfinished(file))
+    (void)tables.claims.hold(file, WriteClaims::kUnnamed, now);
+  if (file == rewritten_) tables.claims.note_rewrite(file);
   arrivals().note_incomplete(file);
 }
 
 void StateUpdate::complete_file(InodeId file) {
   if (names.is_unfinished(file)) return;
   events.changed(file, "complete");
+  end_claim(file, WriteClaims::kUnnamed);
+  end_claim(file, mount);
   set_incomplete(file, false);
   arrivals().note_complete(file);
 }
 
 void StateUpdate::publish_file(InodeId file) {
   if (!names.inode(file)->incomplete) return;
+  end_claim(file, WriteClaims::kUnnamed);
   set_incomplete(file, false);
   arrivals().note_complete(file);
 }
@@ -208,9 +232,12 @@ void StateUpdate::after_exchange(const NamePlace& one, const NamePlace& other) {
 void StateUpdate::before_remove(const NamePlace& at, InodeId name, bool replaced) {
   events.removed(at, names.resolve(name), replaced);
   arrivals().note_leaving(name);
+  // A mount does not report the close of a removed file.
+  if (names.further_names().of(name).empty()) (void)tables.claims.release(name, WriteClaims::kUnnamed);
   if (tables.level < kLevelOfDeletionRules || at.path.contains("/.gfs-") || !is_live(names, name)) return;
   const InodeId area = area_of(state, name);
-  tables.deletions.note_removal(names.path_of(area), usage_of_area(names, area), names.whole(name), replaced, now);
+  tables.deletions.note_removal(names.path_of(area), usage_of_area(names, area), names.whole(name),
+                                replaced || is_turnover, now);
 }
 
 void StateUpdate::after_erase_directory(InodeId id) {

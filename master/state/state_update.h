@@ -47,7 +47,7 @@ class StateUpdate : private NamespaceObserver {
   Inode new_file(InodeId directory, std::uint32_t replicas, bool unasked) const;
   // The same for a file that has its name before it has its content.
   Inode new_empty_file(InodeId directory, std::uint32_t replicas, bool unasked) const;
-  // How long the trash keeps the inode that loses this name. `keep`: as in RemoveOp. While mounts exist, a file that skips
+  // How long the trash keeps the inode that loses this name. `keep`: as in RemoveOp. While mounts or readers exist, a file that skips
   // the trash lingers there, so that they can ask to keep it.
   TrashPeriod trash_period(std::string_view path, WallMs keep) const;
   TrashPeriod trash_period(InodeId directory, WallMs keep) const;
@@ -55,7 +55,12 @@ class StateUpdate : private NamespaceObserver {
   // Completes an op that gives a name: drops the chunks of replaced files, and sets the attributes.
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
   // Sets the size of a file that has been written to. `overwritten`: some of its existing bytes have changed.
-  void resize_written(InodeId file, std::uint64_t size, bool overwritten);
+  // `extends`: they were stored again, but are the same.
+  void resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends = false);
+  // Gives the file its next version.
+  enum class Content : std::uint8_t { grown, rewritten };
+  void note_content(InodeId file, Content change);
+  void end_claim(InodeId file, std::uint64_t writer);
   // The content has changed, so the file's ETag and checksum no longer hold.
   void drop_description(InodeId file);
   // Includes the order, which is never later than now.
@@ -69,7 +74,8 @@ class StateUpdate : private NamespaceObserver {
   void publish_file(InodeId file);
   Arrivals arrivals() {
     const bool stamps = tables.level >= kLevelOfRestorePoints;
-    return {names, tables.directory_groups, now, stamps ? stamp_of_entry(tables.epoch, state.index()) : 0};
+    return {names, tables.directory_groups, now, stamps ? stamp_of_entry(tables.epoch, state.index()) : 0,
+            &tables.claims};
   }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
@@ -88,7 +94,9 @@ class StateUpdate : private NamespaceObserver {
   const WallMs now;    // the master's time, for ages
   const WallMs shown;  // the wall clock's time, for times that people read
   FileEvents events;
-  std::uint64_t mount = 0;  // whose batch is being applied
+  std::uint64_t mount = 0;   // whose batch is being applied
+  bool has_readers = false;  // OpHeader::readers
+  bool is_turnover = false;  // the removals of this op are no mass deletion
 
  private:
   void before_attach(InodeId directory, InodeId id) override;
@@ -108,6 +116,7 @@ class StateUpdate : private NamespaceObserver {
 
   std::vector<DroppedChunk>& dropped_;
   const MasterState::Attached& attached_;
+  InodeId rewritten_;  // by this op
 };
 
 // invalid_argument if a value is out of range.

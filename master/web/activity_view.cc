@@ -100,11 +100,14 @@ ActivityList group_rows(const std::vector<bus::ListGroups::Group>& groups, bool 
   std::size_t position = 0;
   for (const bus::ListGroups::Group& one : groups) {
     const bool named = reads || (!one.path.empty() && ++position <= kGroupsWithSeries);
-    list.add(one.stalled_ms > 0, [&]() -> ActivityJson {
-      return {
-          {"name", text_if(named, one.name)}, {"path", text_if(named, one.path)}, {"of_directory", one.of_directory},
-          {"backlog", one.backlog},           {"under_way", one.under_way},       {"oldest_ms", one.oldest_ms},
-          {"retries", one.retries},           {"consumers", one.consumers},       {"stalled_ms", one.stalled_ms}};
+    const bool lacks_workers = one.consumers == 0 && one.backlog + one.under_way > 0 && one.oldest_ms >= 60'000;
+    list.add(one.stalled_ms > 0 || one.dead > 0 || lacks_workers, [&]() -> ActivityJson {
+      return {{"name", text_if(named, one.name)}, {"path", text_if(named, one.path)},
+              {"of_directory", one.of_directory}, {"backlog", one.backlog},
+              {"under_way", one.under_way},       {"oldest_ms", one.oldest_ms},
+              {"retries", one.retries},           {"consumers", one.consumers},
+              {"stalled_ms", one.stalled_ms},     {"dead", one.dead},
+              {"settling", one.settling},         {"left_out", one.unclosed + one.appended}};
     });
   }
   return list;

@@ -519,6 +519,23 @@ void each_example_message(Visit&& visit) {
                                       64,
                                       2});
   visit("group.take_files.reply", TakeFiles::Reply{{{5, "/a/b.jpg", inode, 77, 2, 1767225600123}}, true});
+  const GroupRules group_rules{{"*.jpg", "*.png"}, {"tmp"}, true, 2000};
+  visit("group.take_files.rules", TakeFiles{.inode = inode,
+                                            .group = "workers",
+                                            .match = "*.png",
+                                            .settled = {{.range = {1, 2}, .dead = true}},
+                                            .has_rules = true,
+                                            .rules = group_rules,
+                                            .remove = true});
+  visit("group.take_files.rules.reply",
+        TakeFiles::Reply{{{5, "/a/b.jpg", inode, 77, 2, 0, false, 3, 100}}, true, true, 2});
+  visit("group.retry", RetryFiles{inode, "workers", {"/a/b.jpg"}});
+  visit("group.retry.reply", RetryFiles::Reply{1});
+  visit("master.claim_file", ClaimFile{inode, 9, 4096, true});
+  visit("mount.look.version",
+        MountLook{.inode = inode, .wants = MountLook::kWriteState | MountLook::kHold, .reader = 9});
+  visit("mount.look.version.reply",
+        MountLook::Reply{.record = {.takes_claims = true, .watched = true}, .writes = {true, 3, true, 900, 100}});
   visit("group.wait", WaitForTurn{inode, "workers", example_id<ClientId>(0xc0), 25000, true});
   visit("group.wait.reply", WaitForTurn::Reply{true});
   visit("group.list", ListGroups{1});

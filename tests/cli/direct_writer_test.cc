@@ -28,7 +28,7 @@ struct DirectWriterTest : testing::Test {
 };
 
 TEST_F(DirectWriterTest, PiecesOfAnySizeGiveTheWholeFile) {
-  Result<LocalTarget> target = LocalTarget::begin(path, {}, {});
+  Result<NewLocalFile> target = NewLocalFile::begin(path, {}, {});
   ASSERT_TRUE(target);
   target->expect(std::uint64_t{1} << 30);
   for (std::size_t at = 0; at < content.size(); at += 700'001) ASSERT_TRUE(target->write(content.substr(at, 700'001)));

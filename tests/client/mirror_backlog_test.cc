@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/runtime/sim_executor.h"
-#include "client_cli/client/mirror/backlog.h"
+#include "client_cli/client/mirror/state/backlog.h"
 #include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {

@@ -22,7 +22,7 @@ upgrade finalize | health mute GFS_FEW_SERVERS 1h | health | health unmute GFS_F
 top --every 2s | log level | support -f FILE
 mkdir /made | put FILE /made/file | get -f /made/file FILE | cp /made/file /made/copy | mv /made/copy /made/moved
 append /made/file | rappend /made/log | records /made/log | consume /made/log -n 1 | group ls
-group rm /made/log default
+group rm /made/log default | consume /made -n 1 | group retry /made default --dead /made/log | group rm /made default
 ln -s file /made/link | chmod 644 /made/file | chown 1:2 /made/file | touch /made/file | ls -R /made
 truncate /made/file 3 | setrep 2 /made/file | setpolicy /made --ack primary | rm /made/moved
 mkdir /made/empty | rmdir /made/empty

@@ -65,6 +65,7 @@ gfs_e2e(files_races files/races)
 gfs_e2e(mount mount)
 gfs_e2e(mounted_recovery mounted/recovery)
 gfs_e2e(mounted_expiry mounted/expiry)
+gfs_e2e(mounted_workers mounted/workers)
 gfs_e2e(mounted_idle mounted/idle)
 gfs_e2e(mounted_writes mounted/writes Writes)
 gfs_e2e(mounted_full mounted/writes FullCluster)
@@ -75,6 +76,7 @@ gfs_e2e(mounted_mirror_restored mounted/mirror Restored)
 gfs_e2e(mounted_commands mounted/commands)  # scripts/campaign runs the other scripts in mounted/
 
 gfs_e2e(s3_objects s3/objects)
+gfs_e2e(s3_versions s3/versions)
 gfs_e2e(s3_protocol s3/protocol)
 gfs_e2e(s3_features s3/features)  # scripts/campaign runs s3/clients_test.py
 

@@ -102,6 +102,10 @@ class Alerts(unittest.TestCase):
                    "--key", self.cluster.new_key("shadow", "shadow"))
         (self.root / "token").write_text(self.cluster.invite("metrics", "prometheus") + "\n")
         self.cluster.cli("cursor", "set", "indexer", "beginning")
+        self.cluster.cli("rappend", "/queue", stdin=b"job\n")
+        self.cluster.cli("put", "-", "/job", stdin=b"job")
+        for queue in ("/queue", "/"):
+            self.cluster.cli("consume", queue, "-n", "1")
         self.cluster.cli("put", "-", "/file", stdin=bytes(1 << 20))
         self.example("gfs-alerts.yml", {r"for: \d+[sm]\b": "for: 1s"})
         self.example("alertmanager.yml", {r"http://127\.0\.0\.1:8080/": self.webhook.address, "group_wait: 10s":

@@ -39,7 +39,8 @@ add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
 set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_guarantees COMMAND gfs-sim --guarantees --seed 1 --seeds 12 --minutes 1)
-set_tests_properties(sim_guarantees PROPERTIES TIMEOUT 600)
+add_test(NAME sim_versions COMMAND gfs-sim --guarantees --versions --seed 1 --seeds 6 --minutes 1)
+set_tests_properties(sim_guarantees sim_versions PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_load COMMAND gfs-sim --load --seed 1 --seeds 10)
 set_tests_properties(sim_load PROPERTIES TIMEOUT 600)

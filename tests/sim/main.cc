@@ -67,7 +67,7 @@ struct Options {
   bool keep_going = false;
   std::vector<std::string> procedures;
   bool aging = false;
-  bool objects = false;
+  bool objects = false, versions = false;
   std::string keys, hardware;  // empty: the seed chooses
   std::string scenario;
   int servers = 50;
@@ -94,6 +94,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   if (!options.traits.empty()) deployment += fmt::format(" --traits {}", fmt::join(options.traits, ","));
   if (options.aging) deployment += " --aging";
   if (options.objects) deployment += " --objects";
+  if (options.versions) deployment += " --versions";
   if (options.deletion) deployment += " --deletion";
   if (!options.procedures.empty()) deployment += fmt::format(" --procedures {}", fmt::join(options.procedures, ","));
   if (!options.keys.empty()) deployment += " --keys " + options.keys;
@@ -147,6 +148,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   if (options.deletion) plan.procedures = {"deletion"};
   if (options.aging) plan.procedures = {"aging"};
   if (options.objects) plan.procedures = {"objects"};
+  if (options.versions) plan.procedures = {"versions"};
   const gfs::sim::Mutant* mutant = gfs::sim::find_mutant(options.mutant);
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
@@ -253,6 +255,9 @@ int main(int argc, char** argv) {
   app.add_flag("--objects", options.objects, "With --guarantees: run two S3 gateways in every seed")
       ->needs("--guarantees")
       ->excludes("--aging");
+  app.add_flag("--versions", options.versions, "With --guarantees: read and process files that are rewritten")
+      ->needs("--guarantees")
+      ->excludes("--aging", "--objects");
   app.add_flag("--deletion", options.deletion, "With --mirror: judge each file that expires")->needs("--mirror");
   app.add_option("--procedures", options.procedures, "With --site: the procedures that the operator chooses from")
       ->delimiter(',')

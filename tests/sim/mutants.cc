@@ -35,6 +35,11 @@ void overloaded(Plan& plan, const char* bottleneck, const char* work) {
   plan.procedures = {bottleneck, work, "heavy", "many_clients", "three_servers", "small_staging"};
 }
 
+void with_versions(Plan& plan) {
+  plan.guarantees = true;
+  plan.procedures = {"versions"};
+}
+
 void with_mirror(Plan& plan) { plan.mirror = true; }
 
 void mirror_with(Plan& plan, const char* condition) {
@@ -775,6 +780,44 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        [](Plan& plan) { guarantees_with(plan, "power_cut"); }},
+      {"claim_keeps_revision",
+       kMaster,
+       "a file changes its revision only when an overwrite is reported",
+       "-",
+       {},
+       with_versions},
+      {"reader_ignores_revision",
+       kClient,
+       "a read is confirmed although the file was rewritten",
+       "-",
+       {},
+       with_versions},
+      {"open_file_is_version", kClient, "a file is read while it is being rewritten", "-", {}, with_versions},
+      {"path_has_two_jobs",
+       kMaster,
+       "the job of a replacement does not wait for that of the replaced file",
+       "-",
+       {},
+       with_versions},
+      {"removal_ignores_other_groups",
+       kMaster,
+       "an input is removed before all groups have processed it",
+       "-",
+       {},
+       with_versions},
+      {"open_input_removed",
+       kMaster,
+       "an input is removed although a writer has opened it again",
+       "-",
+       {},
+       with_versions},
+      {"append_goes_unnoticed",
+       kMaster,
+       "appended bytes get no job, and are removed with their file",
+       "-",
+       {},
+       with_versions},
+      {"open_file_settles", kMaster, "a stalled upload becomes a job", "-", {}, with_versions},
       {"rewrite_during_job_lost",
        kMaster,
        "new content is no job if the job of the old content is still running",

@@ -29,7 +29,9 @@ struct SettledRecords {
   Fate fate = Fate::done;
   std::uint32_t tries = 0;    // with `again`: how many times somebody began to process them, as far as is known
   std::uint64_t wait_ms = 0;  // with `again`: nobody gets them before this time is over; at most a day
-  GFS_FIELDS(range, fate, tries, wait_ms);
+  bool dead = false;          // with `done`, for files: the job has failed, and is a dead letter
+  std::size_t unused_fields() const { return dead ? 0 : 1; }
+  GFS_FIELDS(range, fate, tries, wait_ms, dead);
 };
 
 // Reports ranges as done, and takes the next one: at the frontier, or one whose lease has ended. If the member has the
@@ -76,6 +78,23 @@ struct TakeRecords {
   GFS_FIELDS(inode, group, member, done, range, lease_ms, generation, settled, tries, loss_stamp, epoch, watch);
 };
 
+// The reason of the event for a file that was removed after its jobs.
+inline constexpr std::string_view kProcessedReason = "processed";
+
+// Which files are the jobs of a group on a directory, and when.
+struct GroupRules {
+  static constexpr std::size_t kPatternsMax = 32;  // of each list
+  static constexpr std::uint32_t kSettleMinMs = 1000, kSettleMaxMs = 86'400'000;
+  std::vector<std::string> match = {};    // shell patterns for the name of a file; none: all files
+  std::vector<std::string> exclude = {};  // the same for files and directories that are left out
+  bool ignore_case = false;               // of ASCII letters
+  std::uint32_t settle_ms = 0;            // any change is an arrival, once the file is closed and this long quiet
+
+  bool has_only_matches() const { return exclude.empty() && !ignore_case && settle_ms == 0; }
+  bool operator==(const GroupRules&) const = default;
+  GFS_FIELDS(match, exclude, ignore_case, settle_ms);
+};
+
 // Settles jobs of a group on a directory, and takes more. It creates the group if it does not exist.
 //
 // A member numbers the jobs that it gets. The reply lists those from `first` on, and no more are taken while it has any
@@ -91,17 +110,22 @@ struct TakeFiles {
     std::uint64_t number = 0;
     std::string path;  // the file's current path. Empty: it has changed or left since; just report the job as done
     InodeId inode;
-    std::uint64_t version = 0;  // together with the inode and the group's name, it identifies the job in every attempt
-    std::uint32_t tries = 0;    // including this one
-    std::int64_t since_ms = 0;  // as in TakeRecords
-    bool repeated = false;      // it may have had attempts that a restore has lost, and that `tries` does not count
-    std::size_t unused_fields() const { return repeated ? 0 : 1; }
-    GFS_FIELDS(number, path, inode, version, tries, since_ms, repeated);
+    std::uint64_t version = 0;   // together with the inode and the group's name, it identifies the job in every attempt
+    std::uint32_t tries = 0;     // including this one
+    std::int64_t since_ms = 0;   // as in TakeRecords
+    bool repeated = false;       // it may have had attempts that a restore has lost, and that `tries` does not count
+    std::int64_t revision = -1;  // as in WriteState; -1: unknown
+    std::uint64_t size = 0;      // with `revision`; without gaps
+    std::size_t unused_fields() const { return revision >= 0 ? 0 : repeated ? 2 : 3; }
+    GFS_FIELDS(number, path, inode, version, tries, since_ms, repeated, revision, size);
   };
   struct Reply {
     std::vector<Job> jobs;
-    bool more = false;  // another job can be taken now
-    GFS_FIELDS(jobs, more);
+    bool more = false;           // another job can be taken now
+    bool has_rules = false;      // the group has all of the request's `rules`, and not only its `match`
+    std::uint64_t appended = 0;  // as in ListGroups
+    std::size_t unused_fields() const { return has_rules || appended > 0 ? 0 : 2; }
+    GFS_FIELDS(jobs, more, has_rules, appended);
   };
   InodeId inode;
   std::string group;
@@ -113,7 +137,31 @@ struct TakeFiles {
   std::uint64_t first = 0;              // higher than the numbers of all jobs that the member has received
   std::uint32_t count = 0;              // the most jobs to take
   std::uint64_t epoch = 0;              // as in SetSize, for the consumer's results
-  GFS_FIELDS(inode, group, member, match, from_now, lease_ms, settled, first, count, epoch);
+  // The member sets the two fields below, and marks its dead letters. `match` is then the last pattern of `rules`.
+  bool has_rules = false;
+  GroupRules rules = {};
+  bool remove = false;  // a file that is done is removed, once no other group needs it
+  std::size_t unused_fields() const { return has_rules ? 0 : 3; }
+  GFS_FIELDS(inode, group, member, match, from_now, lease_ms, settled, first, count, epoch, has_rules, rules, remove);
+};
+
+// Makes the files of a group's dead letters jobs again. The master knows those that were marked, and needs `paths` only
+// for members that did not mark theirs.
+//   not_found: there is no such group · unknown_kind: the log level is below 8
+struct RetryFiles {
+  static constexpr std::string_view kind = "group.retry";
+  static constexpr Roles senders = kWriters;
+  static constexpr std::size_t kPathsMax = 128;
+  Places places() const { return {.inodes = {inode}}; }
+  struct Reply {
+    std::uint64_t files = 0;
+    GFS_FIELDS(files);
+  };
+  InodeId inode;
+  std::string group;
+  std::vector<std::string> paths;
+  bool marked = true;  // false: only `paths`
+  GFS_FIELDS(inode, group, paths, marked);
 };
 
 // Waits until it is this member's turn to look for work. One idle member is woken at a time, so that they do not race.
@@ -152,8 +200,13 @@ struct ListGroups {
     std::uint32_t consumers = 0;
     std::uint64_t stalled_ms = 0;  // if the group raises GFS_GROUP_STALLED: the time without progress
     std::uint64_t expired = 0;     // files that expired before their jobs were done
+    GroupRules rules = {};
+    std::uint64_t dead = 0;      // files whose jobs are dead letters
+    std::uint64_t settling = 0;  // files that are open, or not quiet yet
+    // Matching files that are no jobs without GroupRules::settle_ms: they are open, or were appended to or truncated.
+    std::uint64_t unclosed = 0, appended = 0;
     GFS_FIELDS(inode, path, name, frontier, under_way, of_directory, match, backlog, oldest_ms, retries, consumers,
-               stalled_ms, expired);
+               stalled_ms, expired, rules, dead, settling, unclosed, appended);
   };
   struct Reply {
     std::vector<Group> groups;

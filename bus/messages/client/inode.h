@@ -29,4 +29,21 @@ struct TruncateInode {
   GFS_FIELDS(inode, size, nameless, holder);
 };
 
+// Announces a writer before its bytes reach the chunkservers (docs/design/versions.md). A claim excludes nobody, and lapses
+// after kLastsMs unless it is repeated.
+//   not_found: the file is gone, or is being opened and has no name · unknown_kind: the log level is below 8
+struct ClaimFile {
+  static constexpr std::string_view kind = "master.claim_file";
+  static constexpr Roles senders = kWriters;
+  static constexpr std::int64_t kLastsMs = 300'000;
+  Places places() const { return {.inodes = {inode}}; }
+  using Reply = Done;
+  InodeId inode;
+  std::uint64_t writer = 0;         // random, never 0
+  std::uint64_t from = UINT64_MAX;  // the writer changes no byte before this offset
+  bool opening = false;
+  bool closing = false;  // ends the claim
+  GFS_FIELDS(inode, writer, from, opening, closing);
+};
+
 }  // namespace gfs::bus

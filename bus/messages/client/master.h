@@ -333,11 +333,13 @@ struct SetSize {
   using Reply = Done;
   InodeId inode;
   std::uint64_t size = 0;
-  bool has_from = false;    // `from` is given: older clients leave it out
-  std::uint64_t from = 0;   // the first byte written at a position since the last report; kNowhere: only appends
-  bool complete = false;    // the writer has closed the file
-  std::uint64_t epoch = 0;  // of the log in which the writer found its chunks; stale_version if that is over. 0: any
-  GFS_FIELDS(inode, size, has_from, from, complete, epoch);
+  bool has_from = false;     // `from` is given: older clients leave it out
+  std::uint64_t from = 0;    // the first byte written at a position since the last report; kNowhere: only appends
+  bool complete = false;     // the writer has closed the file
+  std::uint64_t epoch = 0;   // of the log in which the writer found its chunks; stale_version if that is over. 0: any
+  std::uint64_t writer = 0;  // with `complete`: this claim ends (ClaimFile)
+  std::size_t unused_fields() const { return writer == 0 ? 1 : 0; }
+  GFS_FIELDS(inode, size, has_from, from, complete, epoch, writer);
 };
 
 // Writes a checkpoint of the master's state now, so that a restart needs no older log.

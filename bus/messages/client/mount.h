@@ -34,8 +34,11 @@ struct InodeRecord {
   std::uint64_t holes = 0;  // the part of `size` that lies in chunks which were never written
   // The bytes by which a file can probably grow, within its quotas and the free space. Listings leave it at the default.
   std::uint64_t room = UINT64_MAX;
+  bool takes_claims = false;  // the log level has MountStep::Kind::claim
+  bool watched = false;       // as in FileInfo
+  std::size_t unused_fields() const { return watched ? 0 : takes_claims ? 1 : 2; }
   GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
-             offset, appends, xattrs, read_only, holes, room);
+             offset, appends, xattrs, read_only, holes, room, takes_claims, watched);
 };
 
 struct DirectoryEntry {
@@ -51,6 +54,16 @@ struct ExtendedAttribute {
   GFS_FIELDS(name, value);
 };
 
+// Together with its inode, its size and the log epoch, this identifies a version of a file (docs/design/versions.md).
+struct WriteState {
+  bool known = false;          // false below log level 8
+  std::uint32_t revision = 0;  // changes when existing bytes do; 0: the file has only grown
+  bool being_written = false;
+  std::int64_t open_ms = 0, quiet_ms = 0;  // if so: the times since that began, and since the last change
+  bool rewritten = false;                  // if so: it has not only grown since then
+  GFS_FIELDS(known, revision, being_written, open_ms, quiet_ms, rewritten);
+};
+
 // Asks for one inode: the one at `path` if that is given; else the entry `name` of the directory `inode`; else `inode`.
 // An inode in the trash is found by its number.
 //   not_found: `path` or `inode` does not exist. A missing `name` is not an error
@@ -63,6 +76,9 @@ struct MountLook {
   // Bits of `wants`.
   static constexpr std::uint32_t kPath = 1, kTarget = 2, kXattrs = 4, kGaps = 8, kLayout = 16, kSpace = 32;
   static constexpr std::uint32_t kOwnXattrs = 64;  // kXattrs also returns those of object.h
+  static constexpr std::uint32_t kWriteState = 128;
+  // Keeps the file for `reader` during kReadMs, even if it is removed. A request of that reader without it ends the hold.
+  static constexpr std::uint32_t kHold = 256, kReadMs = 20'000;
   struct Space {
     // In bytes of files, within the quotas. What the trash and the quarantine hold counts as free.
     std::uint64_t total = 0, free = 0;
@@ -84,7 +100,10 @@ struct MountLook {
     Space space;                      // kSpace: for new files in this directory
     std::int64_t wall_ms = 0;         // the master's wall clock
     bool writable = false;            // the key and the log level allow a session
-    GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable);
+    WriteState writes = {};           // kWriteState
+    std::size_t unused_fields() const { return writes.known ? 0 : 1; }
+    GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable,
+               writes);
   };
   InodeId inode;
   std::string name;
@@ -93,7 +112,9 @@ struct MountLook {
   std::uint32_t wants = 0;
   std::int64_t known_ctime_ns = -1;  // no layout is sent if the inode still has this ctime
   std::vector<InodeId> open = {};    // files that the mount has open; they do not expire for kOpenMs
-  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns, open);
+  std::uint64_t reader = 0;          // random
+  std::size_t unused_fields() const { return reader == 0 ? 1 : 0; }
+  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns, open, reader);
 };
 
 // Asks for one page of a directory, by name. not_found, not_a_directory.
@@ -185,6 +206,9 @@ struct MountStep {
     // inode, `entry.name` as the name, `target` as the value; flags kNoReplace, kMustExist or kRemove.
     //   missing_data: there is no such attribute · no_space: ExtendedAttribute::kBytesMax
     xattr = 9,
+    // ClaimFile for `inode`, with the mount as the writer and `offset` as `from`. kMustExist opens, and kRemove closes.
+    // Creating a watched file claims it, and kComplete ends the claim.
+    claim = 10,
   };
   // Bits of `flags`.
   static constexpr std::uint32_t kTemporary = 1;  // the removed or replaced file skips the trash, if it is `inode`
@@ -195,6 +219,7 @@ struct MountStep {
   // flag, and below log level 7, only a rename with kNoReplace has no such event.
   // set, store with kUnfinished: the file is no job until a step with kComplete follows.
   static constexpr std::uint32_t kUnfinished = 512, kFinished = 1024;
+  static constexpr std::uint32_t kExtends = 2048;             // store: the old content is the start of the new one
   static constexpr std::uint64_t kAppended = UINT64_MAX - 1;  // as the offset of kWritten: no old byte has changed
   static constexpr std::uint32_t kLinksMax = 1000;
   static constexpr std::size_t kLocksMax = 1024;

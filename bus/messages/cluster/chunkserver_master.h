@@ -334,7 +334,9 @@ struct MarkJournals {
     std::uint32_t companion = 0;  // 0: -journal, 1: -wal, 3: .wal
     std::uint64_t ended = 0;      // epoch << 48 | index of the last log entry that removed or emptied the journal
     std::int64_t applied_ns = 0;  // the journal's ctime when the database last changed
-    GFS_FIELDS(database, companion, ended, applied_ns);
+    std::uint64_t began = 0;      // as `ended`, of the last entry that created the journal
+    std::size_t unused_fields() const { return began == 0 ? 1 : 0; }
+    GFS_FIELDS(database, companion, ended, applied_ns, began);
   };
   struct Reply {
     std::vector<Mark> marks;

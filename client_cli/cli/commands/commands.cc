@@ -65,6 +65,16 @@ Result<int> run_command(Session& session, const Command& command, Arguments& arg
   return run_traced(session, command.name, [&] { return command.run(session, arguments); });
 }
 
+// Overriding a number is common, but a second path or pattern is usually meant as an addition.
+void warn_of_dropped_values(Session& session, const Command& command, const Arguments& arguments) {
+  for (const Option& option : command.options) {
+    if (option.repeats || option.value == "N" || option.value == "TIME" || option.value == "SIZE") continue;
+    const Words values = arguments.values(option.name);
+    if (std::ranges::adjacent_find(values, std::not_equal_to()) != values.end())
+      session.warn(fmt::format("--{} was given {} times, and only the last value counts", option.name, values.size()));
+  }
+}
+
 }  // namespace
 
 const std::vector<const Command*>& commands() {
@@ -116,6 +126,7 @@ const std::vector<const Command*>& commands() {
                                                &kMirrorAllow,
                                                &kConsume,
                                                &kGroupLs,
+                                               &kGroupRetry,
                                                &kGroupRm,
                                                &kStatus,
                                                &kHealth,
@@ -253,6 +264,7 @@ int execute(Session& session, const Words& words, const Words& patterns) {
   Result<Arguments> arguments = Arguments::parse(rest, with_common_options(command));
   if (!arguments) return session.report(command.name, arguments.error());
   JsonForOnce json(session.out(), arguments->has("json"));
+  warn_of_dropped_values(session, command, *arguments);
   Result<int> code = run_command(session, command, *arguments, rest_patterns);
   Result<> flushed = session.out().flush();
   session.report_staleness();

@@ -25,7 +25,7 @@ extern const Command kScrubStatus, kScrubStart, kScrubPause, kScrubResume;
 extern const Command kGossip, kChunkLs, kChunkInfo, kChunkVerify, kLeaseLs, kLeaseRevoke;
 extern const Command kBackup, kRestore, kOrphanLs, kOrphanGet, kOrphanRm;
 extern const Command kCheckpointNow, kLogStat, kLogDump, kLogRepair;
-extern const Command kConsume, kGroupLs, kGroupRm;
+extern const Command kConsume, kGroupLs, kGroupRetry, kGroupRm;
 extern const Command kWatch, kEventsTail, kCursorLs, kCursorSet, kCursorRm;
 extern const Command kMirror, kMirrorLs, kMirrorAllow;
 extern const Command kGcStatus, kGcLs, kGcAllow, kGcRestore, kGcPurge;

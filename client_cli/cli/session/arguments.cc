@@ -30,7 +30,7 @@ Result<Arguments> Arguments::parse(const Words& words, const std::vector<Option>
       std::string_view name = word.substr(dashes, equals == std::string_view::npos ? equals : equals - dashes);
       auto option = std::ranges::find(options, name, &Option::name);
       if (option == options.end()) return fail(Code::invalid_argument, "unknown option --{}", name);
-      std::string& value = arguments.options_[std::string(name)];
+      std::string& value = arguments.options_[std::string(name)].emplace_back();
       if (option->value.empty()) {
         if (equals != std::string_view::npos) return fail(Code::invalid_argument, "option --{} takes no value", name);
       } else if (equals != std::string_view::npos) {
@@ -46,13 +46,13 @@ Result<Arguments> Arguments::parse(const Words& words, const std::vector<Option>
     const auto counts = std::ranges::find(options, true, &Option::counts);
     if (counts != options.end()) {
       const std::size_t end = std::min(word.find_first_not_of("0123456789", at), word.size());
-      if (end > at) arguments.options_[std::string(counts->name)] = word.substr(at, end - at);
+      if (end > at) arguments.options_[std::string(counts->name)].emplace_back() = word.substr(at, end - at);
       at = end;
     }
     for (; at < word.size(); ++at) {
       auto option = std::ranges::find(options, word[at], &Option::letter);
       if (option == options.end()) return fail(Code::invalid_argument, "unknown option -{}", word[at]);
-      std::string& value = arguments.options_[std::string(option->name)];
+      std::string& value = arguments.options_[std::string(option->name)].emplace_back();
       if (option->value.empty()) continue;
       if (at + 1 < word.size()) {
         value = word.substr(at + 1);
@@ -69,8 +69,10 @@ Result<Arguments> Arguments::parse(const Words& words, const std::vector<Option>
 
 std::string Arguments::value(std::string_view option, std::string absent) const {
   auto found = options_.find(option);
-  return found == options_.end() ? std::move(absent) : found->second;
+  return found == options_.end() ? std::move(absent) : found->second.back();
 }
+
+Words Arguments::values(std::string_view option) const { return has(option) ? options_.find(option)->second : Words(); }
 
 Result<std::uint64_t> Arguments::number(std::string_view option, std::uint64_t absent, std::uint64_t low,
                                         std::uint64_t high) const {

@@ -18,7 +18,8 @@ struct Option {
   std::string_view name;   // without "--"; the key for has() and value()
   std::string_view value;  // the value's name in the help; empty: the option takes no value
   std::string_view help;
-  bool counts = false;  // -5 is short for this option with the value 5
+  bool counts = false;   // -5 is short for this option with the value 5
+  bool repeats = false;  // all of its values are used, and not only the last one
 };
 
 class Arguments {
@@ -28,6 +29,7 @@ class Arguments {
 
   bool has(std::string_view option) const { return options_.contains(option); }
   std::string value(std::string_view option, std::string absent = {}) const;
+  Words values(std::string_view option) const;
   // The value of an option within limits. The error (invalid_argument) names the option and the limits.
   Result<std::uint64_t> number(std::string_view option, std::uint64_t absent, std::uint64_t low,
                                std::uint64_t high) const;
@@ -44,7 +46,7 @@ class Arguments {
   }
 
  private:
-  std::map<std::string, std::string, std::less<>> options_;
+  std::map<std::string, Words, std::less<>> options_;
   Words rest_;
   std::vector<std::size_t> places_;
 };

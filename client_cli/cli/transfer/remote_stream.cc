@@ -11,11 +11,17 @@ Task<> RemoteReader::open_file(RemoteReader& reader, Filesystem& filesystem, std
   reader.size_ = reader.file_->size();
   reader.start_ = from.value_or(reader.file_->info().begin);
   reader.file_->seek(reader.start_);
+  if (reader.warns_) co_await reader.version_.emplace(filesystem, *reader.file_).begin();
 }
 
-Task<Bytes> RemoteReader::next_piece(RemoteReader& reader) { co_return co_await reader.file_->next(); }
+Task<Bytes> RemoteReader::next_piece(RemoteReader& reader) {
+  Bytes piece = co_await reader.file_->next();
+  if (piece.empty() && reader.version_) reader.warning_ = co_await reader.version_->warning();
+  co_return piece;
+}
 
 Task<> RemoteReader::drop(RemoteReader& reader) {
+  reader.version_.reset();
   reader.file_.reset();
   co_return;
 }
@@ -37,11 +43,13 @@ Result<> RemoteReader::open(const std::string& path, std::optional<std::uint64_t
 }
 
 Result<Bytes> RemoteReader::next() {
-  return session_.run<Bytes>([this](Filesystem&) { return next_piece(*this); });
+  Result<Bytes> piece = session_.run<Bytes>([this](Filesystem&) { return next_piece(*this); });
+  if (!warning_.empty()) session_.warn(file_->info().path + " " + warning_);
+  return piece;
 }
 
-Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from) {
-  RemoteReader reader(session);
+Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from, bool warns) {
+  RemoteReader reader(session, warns);
   Result<> opened = reader.open(path, from);
   if (!opened) return opened;
   while (true) {
@@ -54,12 +62,13 @@ Result<> write_to_output(Session& session, const std::string& path, std::optiona
   }
 }
 
-Task<> RemoteWriter::begin_target(RemoteWriter& writer, Filesystem& filesystem, RemoteTarget::Settings settings) {
-  writer.target_ = co_await RemoteTarget::begin(filesystem, std::move(settings));
+Task<> RemoteWriter::begin_target(RemoteWriter& writer, Filesystem& filesystem, NewFile::Settings settings) {
+  const Filesystem::Finish how{settings.replace, settings.attributes};
+  co_await writer.target_.emplace(filesystem, settings.name, how, settings.replicas).begin();
 }
 
 Task<> RemoteWriter::append_piece(RemoteWriter& writer, Bytes bytes) {
-  co_await writer.target_->file().append(std::move(bytes));
+  co_await writer.target_->append(std::move(bytes));
 }
 
 Task<> RemoteWriter::finish_target(RemoteWriter& writer) { co_await writer.target_->finish(); }
@@ -73,7 +82,7 @@ RemoteWriter::~RemoteWriter() {
   if (target_) (void)session_.run_to_end<void>([this](Filesystem&) { return drop(*this); });
 }
 
-Result<> RemoteWriter::begin(RemoteTarget::Settings settings) {
+Result<> RemoteWriter::begin(NewFile::Settings settings) {
   return session_.run<void>(
       [this, settings](Filesystem& filesystem) { return begin_target(*this, filesystem, settings); });
 }

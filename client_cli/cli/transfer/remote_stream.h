@@ -11,12 +11,15 @@
 
 #include "client_cli/cli/session/session.h"
 #include "client_cli/client/transfer/transfer.h"
+#include "client_cli/client/whole/upload.h"
+#include "client_cli/client/whole/version_watch.h"
 
 namespace gfs::cli {
 
 class RemoteReader {
  public:
-  explicit RemoteReader(Session& session) : session_(session) {}
+  // `warns`: at the end, if the bytes may not be of one version.
+  explicit RemoteReader(Session& session, bool warns = false) : session_(session), warns_(warns) {}
   ~RemoteReader();
 
   // `from`: the offset at which next() starts. Without it, that is the first byte that retention has kept.
@@ -31,30 +34,34 @@ class RemoteReader {
   static Task<> drop(RemoteReader& reader);
 
   Session& session_;
+  const bool warns_;
+  std::string warning_;
   std::uint64_t start_ = 0, size_ = 0;
-  std::shared_ptr<client::File> file_;  // the client's thread only
+  std::shared_ptr<client::File> file_;           // the client's thread only
+  std::optional<client::VersionWatch> version_;  // the same
 };
 
-// Writes a file to standard output. `from` is as for RemoteReader::open().
-Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from);
+// Writes a file to standard output. The other arguments are those of RemoteReader.
+Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from,
+                         bool warns = false);
 
 class RemoteWriter {
  public:
   explicit RemoteWriter(Session& session) : session_(session) {}
   ~RemoteWriter();
 
-  Result<> begin(RemoteTarget::Settings settings);
+  Result<> begin(NewFile::Settings settings);
   Result<> append(std::string piece);
   Result<> finish();
 
  private:
-  static Task<> begin_target(RemoteWriter& writer, Filesystem& filesystem, RemoteTarget::Settings settings);
+  static Task<> begin_target(RemoteWriter& writer, Filesystem& filesystem, NewFile::Settings settings);
   static Task<> append_piece(RemoteWriter& writer, Bytes bytes);
   static Task<> finish_target(RemoteWriter& writer);
   static Task<> drop(RemoteWriter& writer);
 
   Session& session_;
-  std::shared_ptr<RemoteTarget> target_;  // the client's thread only
+  std::optional<client::Upload> target_;  // the client's thread only
 };
 
 }  // namespace gfs::cli

@@ -35,8 +35,8 @@ CopyOptions printing_steps(CopyOptions options, Output& out) {
 
 }  // namespace
 
-ShownCopy::ShownCopy(Session& session, Steps steps, const CopyOptions& options, bool summary)
-    : TreeCopy(session, std::move(steps), printing_steps(options, session.out())),
+ShownCopy::ShownCopy(Session& session, Route::Settings route, const CopyOptions& options, bool summary)
+    : TreeCopy(session, std::move(route), printing_steps(options, session.out())),
       out_(session.out()),
       verb_(options.verb),
       dry_run_(options.choice.dry_run),

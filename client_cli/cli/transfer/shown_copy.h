@@ -11,7 +11,7 @@ namespace gfs::cli {
 class ShownCopy : public TreeCopy {
  public:
   // `summary`: print a last line with the totals.
-  ShownCopy(Session& session, Steps steps, const CopyOptions& options, bool summary);
+  ShownCopy(Session& session, Route::Settings route, const CopyOptions& options, bool summary);
   // Calls finish(), and prints the totals.
   CopyDone finish_and_print(const std::string& resume = {});
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/cluster/pages.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
@@ -33,18 +34,19 @@ Result<> walk(Session& session, FileInfo root, const std::function<Result<>(cons
   Result<> visited = visitor({root, 0, true});
   if (!visited || root.type != FileType::directory) return visited;
   const std::size_t above = root.path.size() - (root.path.ends_with('/') ? 1 : 0);
-  std::string after;
-  do {
-    auto ask = [&root, &after](Filesystem& filesystem) { return filesystem.tree_page(root.path, after); };
-    Result<bus::ListTree::Reply> page = session.run<bus::ListTree::Reply>(ask);
+  using Pages = client::Pages<bus::ListTree::Reply>;
+  for (std::optional<Pages> pages; !pages || pages->more();) {
+    Result<Pages::Entries> page = session.run<Pages::Entries>([&](Filesystem& filesystem) {
+      if (!pages) pages.emplace(std::bind_front(&Filesystem::tree_page, &filesystem, root.path));
+      return pages->next();
+    });
     if (!page) return fail(std::move(page));
-    for (const auto& [info, last] : page->entries) {
+    for (const auto& [info, last] : *page) {
       const auto depth = std::ranges::count(std::string_view(info.path).substr(above), '/');
       visited = visitor({info, static_cast<unsigned>(depth), last});
       if (!visited) return visited;
     }
-    after = std::move(page->next);
-  } while (!after.empty());
+  }
   return {};
 }
 

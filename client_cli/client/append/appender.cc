@@ -224,12 +224,18 @@ Task<> OpenAppender::sync() {
   co_await usable();
   co_await file_->sync();
   co_await file_->unsynced().check(losses_);
+  const std::shared_ptr<WriteClaim> claim = claim_;
+  if (!claim) co_return;
+  if (Result<> claimed = co_await claim->check().outcome(); !claimed)
+    co_await fail(after_effects(std::move(claimed).error(), kAppended));
 }
 
 Task<> OpenAppender::close() {
   if (closed_) co_return;
   co_await sync();
   closed_ = true;
+  const std::shared_ptr<WriteClaim> claim = std::move(claim_);
+  if (claim.use_count() == 1) (void)co_await claim->release().outcome();  // or it lapses
 }
 
 }  // namespace gfs::client

@@ -36,6 +36,7 @@
 #include "client_cli/client/cluster/context.h"
 #include "client_cli/client/io/pace.h"
 #include "client_cli/client/io/unsynced_writes.h"
+#include "client_cli/client/io/write_claim.h"
 
 namespace gfs::client {
 
@@ -143,7 +144,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
 class OpenAppender final : public Appender {
  public:
-  OpenAppender(std::shared_ptr<FileAppender> file, FileInfo info) : file_(std::move(file)), info_(std::move(info)) {}
+  OpenAppender(std::shared_ptr<FileAppender> file, FileInfo info, std::shared_ptr<WriteClaim> claim = {})
+      : file_(std::move(file)), info_(std::move(info)), claim_(std::move(claim)) {}
 
   const FileInfo& info() const override { return info_; }
   Task<Appended> append(Bytes record) override;
@@ -159,6 +161,7 @@ class OpenAppender final : public Appender {
   const std::shared_ptr<FileAppender> file_;
   const FileInfo info_;
   const std::uint64_t losses_ = file_->unsynced().losses();
+  std::shared_ptr<WriteClaim> claim_;  // of a watched file
   bool closed_ = false;
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "client_cli/client/cluster/pages.h"
+
 namespace gfs::client {
 
 namespace {
@@ -86,10 +88,8 @@ Task<bus::ListTree::Reply> page_by_lists(Context& context, std::string top, std:
 Task<std::vector<bus::ListUsage::Directory>> add_up(Context& context, std::string top, bool below) {
   std::vector<bus::ListUsage::Directory> all{{top}};
   std::vector<std::size_t> open{0};  // the indices in `all` of the current entry's ancestors
-  std::string after;
-  do {
-    bus::ListTree::Reply page = co_await tree_page(context, top, after);
-    for (bus::ListTree::Entry& entry : page.entries) {
+  for (Pages<bus::ListTree::Reply> pages(std::bind_front(tree_page, std::ref(context), top)); pages.more();) {
+    for (const bus::ListTree::Entry& entry : co_await pages.next()) {
       const FileInfo& info = entry.info;
       while (open.size() > 1 && !info.path.starts_with(all[open.back()].path + "/")) open.pop_back();
       const bool directory = info.type == FileType::directory;
@@ -101,8 +101,7 @@ Task<std::vector<bus::ListUsage::Directory>> add_up(Context& context, std::strin
       open.push_back(all.size());
       all.push_back({info.path});
     }
-    after = std::move(page.next);
-  } while (!after.empty());
+  }
   if (!below) all.resize(1);
   co_return all;
 }

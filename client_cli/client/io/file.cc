@@ -207,6 +207,13 @@ Task<> OpenFile::write_held() {
   held_.clear();
 }
 
+// A new file is incomplete anyway, so it needs no claim while it only grows.
+Task<> OpenFile::claim_from(std::uint64_t offset) {
+  if (!claims_ || (purpose_ == For::writing_new && offset >= size_)) co_return;
+  must_complete_ = must_complete_ || offset < size_;
+  co_await claim_.cover(offset < size_ ? 0 : offset);
+}
+
 Task<> OpenFile::write_to_chunks(std::uint64_t offset, Bytes bytes, SyncHint hint) {
   const InFlight::Ticket ticket = in_flight_.begin();
   const Instant deadline = context_.deadline();
@@ -214,6 +221,7 @@ Task<> OpenFile::write_to_chunks(std::uint64_t offset, Bytes bytes, SyncHint hin
   std::size_t parts = 0;
   TaskGroup writes;
   Semaphore::Held turn = co_await write_turn_.take(1);
+  co_await claim_from(offset);
   for (std::uint64_t sent = 0; sent < bytes.size();) {
     ++parts;
     Result<Admitted> next = co_await admit(offset + sent, bytes.slice(sent), deadline).outcome();
@@ -247,6 +255,7 @@ Task<> OpenFile::append(Bytes bytes) {
   if (held && *held) co_return;
   if (!held) append_error_ = held.error();
   const Semaphore::Held write_turn = co_await write_turn_.take(1);
+  if (!bytes.empty()) co_await claim_from(start);
   for (std::uint64_t sent = 0; sent < bytes.size() && !append_error_;) {
     Result<Admitted> next = co_await admit(start + sent, bytes.slice(sent), context_.deadline()).outcome();
     if (append_error_) break;
@@ -360,6 +369,7 @@ Task<FileInfo> OpenFile::stat_by_path() {
 Task<> OpenFile::truncate(std::uint64_t size) {
   co_await check_writable(0, 0);
   co_await sync();
+  co_await claim_from(WriteClaim::kNoBytes);
   const std::string what = "truncate " + info_.path;
   bus::TruncateInode ask{info_.inode, size};
   Result<FileInfo> done = co_await context_.master.change(ask, what, context_.deadline()).outcome();
@@ -375,6 +385,7 @@ Task<> OpenFile::truncate(std::uint64_t size) {
   if (!done) co_await fail(std::move(done));
   unsynced_.note_truncated(done->chunks);
   size_ = append_at_ = size;
+  must_complete_ = must_complete_ || (size == 0 && !done->appends);
 }
 
 Task<OpenFile::Forced> OpenFile::force() {
@@ -396,9 +407,15 @@ Task<> OpenFile::save(std::uint64_t from, bool closing) {
   };
   Unless unreported{written_from_, from};
   const Forced forced = co_await force();
-  const bool complete = closing && (purpose_ == For::writing_new || writes_ > 0);
+  if (Result<> claimed = co_await claim_.check().outcome(); !claimed)
+    co_await fail(after_effects(std::move(claimed).error(), kWritten));
+  const bool complete = closing && (purpose_ == For::writing_new || writes_ > 0 || must_complete_);
   if (forced.size > 0 || complete) {
     bus::SetSize ask{info_.inode, forced.size, true, from, complete};
+    if (complete) {
+      ask.writer = claim_.writer();
+      claim_.note_completing();
+    }
     Result<> saved = co_await unsynced_.report(ask, forced.deadline).outcome();
     // Everything was synced before: nobody has to hear that a file is complete that has been removed since.
     const bool needless =
@@ -423,6 +440,7 @@ Task<> OpenFile::close() {
   if (closed_) co_return;
   co_await save(std::exchange(written_from_, bus::SetSize::kNowhere), true);
   closed_ = true;
+  (void)co_await claim_.release().outcome();  // or it lapses
 }
 
 }  // namespace gfs::client

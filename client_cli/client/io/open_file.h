@@ -31,6 +31,7 @@
 #include "client_cli/client/io/pace.h"
 #include "client_cli/client/io/read_ahead.h"
 #include "client_cli/client/io/unsynced_writes.h"
+#include "client_cli/client/io/write_claim.h"
 
 namespace gfs::client {
 
@@ -68,6 +69,12 @@ class OpenFile final : public File {
 
   bool has_lost_end() const { return has_lost_end_; }
   For purpose() const { return purpose_; }
+  WriteClaim& claim() { return claim_; }
+  // For a writer that will not close the file, which is hidden or already incomplete.
+  Task<> write_unclaimed() {
+    claims_ = false;
+    return claim_.release();
+  }
   // Waits for all writes so far and forces them to the disks of the chunks' members. Then the caller tells the master,
   // and says so by reported().
   using Forced = UnsyncedWrites::Synced;
@@ -107,6 +114,7 @@ class OpenFile final : public File {
   // Returns true if the bytes stay in memory. Otherwise the bytes that were held are in the file's chunk afterwards.
   Task<bool> hold(std::uint64_t offset, Bytes bytes);
   Task<> write_held();
+  Task<> claim_from(std::uint64_t offset);
   Task<> write_to_chunks(std::uint64_t offset, Bytes bytes, SyncHint hint = SyncHint::none);
   Result<> check_open() const;
   Result<> check_writable(std::uint64_t offset, std::uint64_t size) const;
@@ -159,6 +167,9 @@ class OpenFile final : public File {
   std::optional<Error> append_error_;
   HeldBytes held_;
   bool offered_ = false;
+  bool claims_ = purpose_ == For::writing || purpose_ == For::writing_new;
+  bool must_complete_ = false;  // the master may take the file for incomplete, although nothing was written
+  WriteClaim claim_{context_, info_};
   Semaphore held_turn_{1};
   Pace reading_;
   Pace writing_;

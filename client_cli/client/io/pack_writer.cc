@@ -69,7 +69,7 @@ Task<std::optional<bus::FileInfo>> PackWriter::add_and_name(bus::OpenPack open, 
   const Instant deadline = context_.deadline();
   const Instant last_attempt = context_.executor.now() + context_.settings.deadline / 4;
   co_await context_.master.connect(what, deadline);
-  if (bytes.empty() || bytes.size() > std::min(kFileMax, context_.master.chunk_size() / 2)) co_return std::nullopt;
+  if (!fits(bytes.size(), context_.master.chunk_size())) co_return std::nullopt;
   const Directory directory{open.path.substr(0, open.path.rfind('/')), open.replicas};
   for (int attempt = 0; attempt < kAttemptsMax && context_.executor.now() <= last_attempt; ++attempt) {
     const std::shared_ptr<Pack> pack = co_await find(directory, open, deadline);

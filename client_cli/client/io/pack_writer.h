@@ -25,6 +25,9 @@ namespace gfs::client {
 class PackWriter {
  public:
   static constexpr std::uint64_t kFileMax = 256 << 10;
+  static bool fits(std::uint64_t size, std::uint64_t chunk_size) {
+    return size > 0 && size <= std::min(kFileMax, chunk_size / 2);
+  }
 
   explicit PackWriter(Context& context) : context_(context) {}
 

@@ -61,7 +61,7 @@ void EventReader::note(const bus::Event& event, bus::EventPosition since) {
   if (name && new_name) return renames_.add(work.derive(*name), *new_name, event);
   if (!name && !new_name) return;
   work.name = name ? *name : *new_name;
-  work.expired = event.reason == bus::kExpiredReason;
+  work.expired = event.reason == bus::kExpiredReason || event.reason == bus::kProcessedReason;
   const bool followed = transfers_.wake(work.name);
   // A new version of a chunk is not a change, but its log may be about to grow.
   if (kind == "chunk.version" || (kind == "chunk.created" && followed)) return;
@@ -78,18 +78,16 @@ std::optional<std::string> EventReader::name_of(const std::string& path) const {
 
 Task<> EventReader::find_active_logs() {
   std::set<std::pair<WallMs, std::string>> latest;
-  for (std::string after;;) {
-    Result<Page> page = co_await context_.source.list("", after).outcome();
+  for (auto pages = pages_of(context_.source); pages.more();) {
+    const Result<std::vector<Entry>> page = co_await pages.next().outcome();
     if (!page) {
       co_await context_.executor.sleep(5s);
       continue;
     }
-    for (const Entry& entry : page->entries) {
+    for (const Entry& entry : *page) {
       if (entry.log && !is_reserved(entry.name)) latest.emplace(entry.attributes.mtime_ms, entry.name);
       if (latest.size() > Transfers::kFollowedMax) latest.erase(latest.begin());
     }
-    after = std::move(page->next);
-    if (after.empty()) break;
   }
   for (const auto& [time, name] : latest) context_.backlog.add(Lane::compare, {.name = name});
 }

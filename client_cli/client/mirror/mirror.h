@@ -11,8 +11,8 @@
 #pragma once
 
 #include "base/random.h"
-#include "client_cli/client/mirror/names.h"
 #include "client_cli/client/mirror/options.h"
+#include "client_cli/client/mirror/state/names.h"
 
 namespace gfs::mirror {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/time.h"
-#include "client_cli/client/mirror/turnover.h"
+#include "client_cli/client/mirror/state/turnover.h"
 
 namespace gfs::mirror {
 

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "base/random.h"
-#include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/mirror/options.h"
+#include "client_cli/client/mirror/state/marker.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {

@@ -4,7 +4,7 @@
 // Options, none of them is done. Marker::held then records that all removals wait for `mirror allow`.
 #pragma once
 
-#include "client_cli/client/mirror/context.h"
+#include "client_cli/client/mirror/state/context.h"
 
 namespace gfs::mirror {
 

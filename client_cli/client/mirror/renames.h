@@ -6,7 +6,7 @@
 
 #include <deque>
 
-#include "client_cli/client/mirror/transfers.h"
+#include "client_cli/client/mirror/copy/transfers.h"
 
 namespace gfs::mirror {
 

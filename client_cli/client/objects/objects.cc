@@ -26,7 +26,30 @@ Object::Kind object_kind(const bus::InodeRecord& record) {
 
 }  // namespace
 
-Task<Object> Objects::look(std::string path) { return describe({.path = path}, path); }
+Task<Object> Objects::look(std::string path, Use use) {
+  const bus::MountLook ask{.path = path, .wants = bus::MountLook::kXattrs | bus::MountLook::kOwnXattrs};
+  const auto reader = std::make_shared<VersionReader>(filesystem_, path);
+  Task<> opening = use ? reader->open(ask, *use) : reader->open_now(ask, VersionReader::Use::attributes);
+  Result<> found = co_await std::move(opening).outcome();
+  Object object;
+  object.key = std::move(path);
+  if (!found && (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
+    co_return object;
+  co_await std::move(found);
+  const bus::MountLook::Reply& reply = reader->found();
+  object.kind = object_kind(reply.record);
+  object.version = {reply.record.inode, reply.record.ctime_ns};
+  object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
+  object.mtime_ms = reply.record.attributes.mtime_ms;
+  object.appends = reply.record.appends;
+  object.writable = reply.writable;
+  object.epoch = bus::epoch_of(reply.stamp);
+  if (use) object.content = reader;
+  for (const bus::ExtendedAttribute& one : reply.xattrs) {
+    if (one.name == bus::kObjectXattr) object.description = one.value;
+  }
+  co_return object;
+}
 
 Task<bus::ListObjects::Reply> Objects::list(bus::ListObjects ask) {
   return ask_leader(parts_.context, ask, "list " + ask.top);
@@ -37,17 +60,6 @@ std::shared_ptr<File> Objects::open(InodeId inode, std::string path, std::uint64
   FileInfo info{.path = std::move(path), .size = size, .inode = inode};
   return std::make_shared<OpenFile>(parts_.context, parts_.reader, parts_.writer, std::move(info),
                                     OpenFile::For::reading);
-}
-
-// The ctime would not do, because it also changes when the file is replaced and moves to the trash.
-Task<> Objects::confirm(Object object) {
-  const Object now = co_await describe({.inode = object.version.inode}, object.key);
-  const bool unchanged =
-      now.size == object.size &&
-      (object.description.empty() ? now.mtime_ms == object.mtime_ms : now.description == object.description);
-  const bool has_grown = object.appends && now.size >= object.size;
-  if (now.epoch != object.epoch || !(unchanged || has_grown))
-    co_await fail(Code::conflict, "{} changed while it was being read", object.key);
 }
 
 Task<std::shared_ptr<File>> Objects::begin(std::string path, Duration keep) {
@@ -113,28 +125,6 @@ Task<> Objects::prepare_root(std::string root) {
 
 Task<> Objects::report(bus::ReportGateway ask) {
   (void)co_await ask_leader(parts_.context, std::move(ask), "report to the leader");
-}
-
-Task<Object> Objects::describe(bus::MountLook ask, std::string path) {
-  ask.wants = bus::MountLook::kXattrs | bus::MountLook::kOwnXattrs | bus::MountLook::kGaps;
-  Result<bus::MountLook::Reply> found = co_await ask_leader(parts_.context, std::move(ask), "stat " + path).outcome();
-  Object object;
-  object.key = std::move(path);
-  if (!found && (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
-    co_return object;
-  bus::MountLook::Reply reply = co_await std::move(found);
-  object.kind = object_kind(reply.record);
-  object.version = {reply.record.inode, reply.record.ctime_ns};
-  object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
-  object.mtime_ms = reply.record.attributes.mtime_ms;
-  object.appends = reply.record.appends;
-  object.writable = reply.writable;
-  object.epoch = bus::epoch_of(reply.stamp);
-  object.map = FileMap(parts_.context.master.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
-  for (bus::ExtendedAttribute& one : reply.xattrs) {
-    if (one.name == bus::kObjectXattr) object.description = std::move(one.value);
-  }
-  co_return object;
 }
 
 }  // namespace gfs::client

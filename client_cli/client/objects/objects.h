@@ -6,6 +6,7 @@
 
 #include "bus/messages/client/object.h"
 #include "client_cli/client/filesystem.h"
+#include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::client {
 
@@ -15,21 +16,20 @@ struct Object : bus::ListObjects::Entry {
   enum class Kind : std::uint8_t { missing, file, directory, other };
   Kind kind = Kind::missing;
   bool appends = false;
-  bool writable = false;  // the client's key has a role that may write
-  FileMap map;
+  bool writable = false;                        // the client's key has a role that may write
+  std::shared_ptr<VersionReader> content = {};  // if look() had a `use`
 };
 
 class Objects {
  public:
-  explicit Objects(Filesystem& filesystem) : parts_(filesystem.parts()) {}
+  explicit Objects(Filesystem& filesystem) : filesystem_(filesystem), parts_(filesystem.parts()) {}
 
-  // The result has the path as its key.
-  Task<Object> look(std::string path);
+  // The result has the path as its key. With a `use`, a file is opened as by VersionReader::open().
+  using Use = std::optional<VersionReader::Use>;
+  Task<Object> look(std::string path, Use use = {});
   Task<bus::ListObjects::Reply> list(bus::ListObjects ask);
   // Opens a file, with or without a name, to read up to `size`.
   std::shared_ptr<File> open(InodeId inode, std::string path, std::uint64_t size);
-  // Confirms that what was read since look() is the content of the object. Otherwise: conflict.
-  Task<> confirm(Object object);
 
   // Begins an unfinished file, which is kept for at least `keep`.
   Task<std::shared_ptr<File>> begin(std::string path, Duration keep);
@@ -52,8 +52,7 @@ class Objects {
  private:
   std::shared_ptr<OpenFile> open_unfinished(InodeId inode, std::string path);
 
-  Task<Object> describe(bus::MountLook ask, std::string path);
-
+  Filesystem& filesystem_;
   Admin::Parts& parts_;
 };
 

@@ -10,7 +10,8 @@ using bus::FileType;
 bool same_content(const Node& source, const Node& there) {
   if (source.type != there.type) return false;
   if (source.type == FileType::link) return source.target == there.target;
-  return source.size == there.size && source.attributes.mtime_ms == there.attributes.mtime_ms;
+  return source.size == there.size &&
+         (there.has_mtime(source.attributes.mtime_ms) || source.has_mtime(there.attributes.mtime_ms));
 }
 
 bool same_attributes(const Attributes& source, const Attributes& there) {

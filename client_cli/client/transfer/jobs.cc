@@ -37,7 +37,7 @@ struct State {
     std::string advice;
   };
   std::vector<Failure> failures;
-  std::vector<std::string> only_synced;
+  std::vector<std::string> warnings;
   std::uint64_t not_tried = 0;
   Semaphore bytes{kBytesInFlight};
 
@@ -69,7 +69,7 @@ Task<> run_job(State& state, Filesystem& filesystem, std::size_t index) {
   }
   state.done.files += moved->files;
   state.done.bytes += moved->bytes;
-  if (moved->only_synced) state.only_synced.push_back(job.name);
+  if (!moved->warning.empty()) state.warnings.push_back(job.name + " " + moved->warning);
   for (Error& error : moved->failures) state.fail(std::move(error));
   if (moved->doubt.empty()) co_return;
   state.done.note_failure(Code::conflict);
@@ -114,8 +114,7 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
     }
   }
   for (const State::Failure& failure : state.failures) host.failed(verb, failure.error, failure.advice);
-  for (const std::string& name : state.only_synced)
-    host.warn(name + " was copied as of its last sync; any later writes are unreachable or lost");
+  for (const std::string& warning : state.warnings) host.warn(warning);
   if (!ran) return ran;
   if (state.not_tried > 0) {
     host.warn(fmt::format("{} more were not tried: {}", state.not_tried,

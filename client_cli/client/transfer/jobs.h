@@ -13,12 +13,15 @@ namespace gfs::transfer {
 
 inline constexpr std::size_t kInFlight = 16;  // transfers at a time
 
+inline constexpr std::string_view kChangedWhileRead =
+    "changed while it was read: what is stored may be neither the old nor the new one";
+
 struct Moved {
   std::uint64_t bytes = 0;
   std::string doubt;  // why the copy may be unusable although it completed
   std::uint64_t files = 1;
   std::vector<Error> failures;  // the files that failed, in a job of several files
-  bool only_synced = false;     // File::in_doubt() of the source
+  std::string warning = {};     // follows the name of the file
 };
 
 struct FileJob {

@@ -29,7 +29,7 @@ class RemoteCursor : public TreeCursor {
 
   Result<> next() override {
     page_.pop_front();
-    while (page_.empty() && !after_.empty()) {
+    while (page_.empty() && pages_ && pages_->more()) {
       if (Result<> read = read_page(); !read) return read;
     }
     return {};
@@ -37,7 +37,7 @@ class RemoteCursor : public TreeCursor {
 
   Result<> skip() override {
     const std::string name = current()->name;
-    if (name.empty()) after_.clear();
+    if (name.empty()) pages_.reset();
     Result<> moved = next();
     while (moved && is_below(name)) moved = next();
     return moved;
@@ -56,18 +56,17 @@ class RemoteCursor : public TreeCursor {
     return node;
   }
 
-  static Task<Page> list(ClusterTree tree, std::string after) { co_return co_await tree.list("", std::move(after)); }
-
   Result<> read_page() {
-    auto ask = [this](Filesystem& filesystem) { return list(ClusterTree(filesystem, top()), after_); };
-    Result<Page> page = host_.run<Page>(ask);
+    Result<std::vector<Entry>> page = host_.run<std::vector<Entry>>([this](Filesystem& filesystem) {
+      if (!pages_) pages_ = pages_of(tree_.emplace(filesystem, top()));
+      return pages_->next();
+    });
     if (!page) return fail(std::move(page));
-    for (const Entry& entry : page->entries) {
+    for (const Entry& entry : *page) {
       Node node = convert(entry);
       if (Result<> placed = check_place(node); !placed) return placed;
       page_.push_back(std::move(node));
     }
-    after_ = std::move(page->next);
     return {};
   }
 
@@ -88,7 +87,8 @@ class RemoteCursor : public TreeCursor {
   Host& host_;
   const bool for_get_;
   std::deque<Node> page_;
-  std::string after_;            // where the next page starts; empty after the last page
+  std::optional<ClusterTree> tree_;
+  std::optional<client::Pages<Page>> pages_;
   std::vector<Parent> parents_;  // of the last entry of the page
 };
 

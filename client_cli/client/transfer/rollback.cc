@@ -27,16 +27,14 @@ class TreeRollback {
     // The removals come first, because they make space under a quota or a size limit.
     co_await undo_all(true);
     co_await undo_all(false);
-    std::string after;
     const std::optional<Entry> top = co_await source_->find("");
     if (top) co_await count_failure("", restore_attributes(*top));
-    for (bool more = top && top->is_directory(); more; more = !after.empty()) {
-      const Page page = co_await source_->list("", after);
-      co_await for_each(page.entries.size(), kInFlight, [&](std::size_t number) {
-        return count_failure(page.entries[number].name, restore_attributes(page.entries[number]));
+    for (auto pages = pages_of(*source_); top && top->is_directory() && pages.more();) {
+      const std::vector<Entry> entries = co_await pages.next();
+      co_await for_each(entries.size(), kInFlight, [&](std::size_t number) {
+        return count_failure(entries[number].name, restore_attributes(entries[number]));
       });
       if (outage_) co_await fail(*outage_);
-      after = page.next;
     }
     co_return totals_;
   }

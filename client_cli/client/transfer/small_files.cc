@@ -17,12 +17,11 @@ Result<SmallSource> read_small(const Step& step, bool replace) {
     all += *piece;
   }
   SmallSource small{{step.to, Bytes::of(std::move(all)), {replace, source->attributes()}}, {}};
-  if (source->changed())
-    small.doubt = step.from + " changed while it was read: what is stored may be neither the old nor the new one";
+  if (source->changed()) small.doubt = fmt::format("{} {}", step.from, kChangedWhileRead);
   return small;
 }
 
-Task<Moved> upload_small(Filesystem& filesystem, ProgressSink& progress, std::vector<Step> steps, bool replace) {
+Task<Moved> upload_small(Target& target, ProgressSink& progress, std::vector<Step> steps, bool replace) {
   Moved moved{.files = 0};
   std::vector<Filesystem::SmallFile> files;
   std::vector<std::uint64_t> sizes;
@@ -39,7 +38,7 @@ Task<Moved> upload_small(Filesystem& filesystem, ProgressSink& progress, std::ve
     files.push_back(std::move(small->file));
   }
   if (files.empty()) co_return moved;
-  std::vector<Result<>> stored = co_await filesystem.store_small(std::move(files));
+  std::vector<Result<>> stored = co_await target.store(std::move(files));
   for (std::size_t i = 0; i < stored.size(); ++i) {
     progress.add(sizes[i]);
     progress.add_file();

@@ -3,7 +3,8 @@
 
 #include <vector>
 
-#include "client_cli/client/transfer/steps.h"
+#include "client_cli/client/transfer/step.h"
+#include "client_cli/client/transfer/transfer.h"
 
 namespace gfs::transfer {
 
@@ -16,6 +17,6 @@ Result<SmallSource> read_small(const Step& step, bool replace);
 
 // Uploads at most Filesystem::kStoredAtOnce files that were small when they were listed. A file counts as failed if it
 // cannot be read or stored, or changes while it is read.
-Task<Moved> upload_small(Filesystem& filesystem, ProgressSink& progress, std::vector<Step> steps, bool replace);
+Task<Moved> upload_small(Target& target, ProgressSink& progress, std::vector<Step> steps, bool replace);
 
 }  // namespace gfs::transfer

@@ -8,6 +8,8 @@
 
 #include "client_cli/client/escape.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/small_files.h"
+#include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::transfer {
 
@@ -41,8 +43,6 @@ Task<Moved> remove(Target& target, const Step& step) {
   co_return Moved{};
 }
 
-Task<> discard_in(std::unique_ptr<Target> target, std::string path) { co_await target->discard(std::move(path)); }
-
 }  // namespace
 
 Result<> StepRunner::run(const std::vector<Step>& batch, const std::function<void()>& top_made) {
@@ -50,7 +50,7 @@ Result<> StepRunner::run(const std::vector<Step>& batch, const std::function<voi
   const auto each = [&](Action action, std::uint64_t* count = nullptr) {
     if (ran) ran = run_each(select(batch, action), count);
   };
-  if (steps_.open_directory) each(Action::open_directory);
+  if (route_.to_disk()) each(Action::open_directory);
   each(Action::change_case);
   if (ran) ran = make_directories(select(batch, Action::make_directory), top_made);
   each(Action::make_link, &done_.files);
@@ -60,7 +60,7 @@ Result<> StepRunner::run(const std::vector<Step>& batch, const std::function<voi
   each(Action::remove, &deleted_);
   each(Action::finish_directory);
   if (!ran) return ran;
-  if (steps_.sync_directories) sync(batch);
+  if (route_.to_disk()) sync(batch);
   if (done_.halted() || missing_directories_.size() > kMissingDirectoriesMax) {
     return fail(Code::unavailable, "too many failures");
   }
@@ -69,8 +69,8 @@ Result<> StepRunner::run(const std::vector<Step>& batch, const std::function<voi
 
 Result<> StepRunner::discard(const std::vector<Step>& changes) {
   for (const Step& step : changes) {
-    Result<> removed = host_.run_to_end<void>(
-        [&](Filesystem& filesystem) { return discard_in(steps_.target(filesystem), step.from); });
+    Result<> removed =
+        host_.run_to_end<void>([&](Filesystem& filesystem) { return route_.target(filesystem).discard(step.from); });
     if (removed) continue;
     host_.warn(fmt::format("the incomplete copy {} could not be removed", escape_for_terminal(step.from)));
     return removed;
@@ -123,7 +123,9 @@ Result<> StepRunner::send_files(const Batch& files) {
   if (files.empty()) return {};
   if (!progress_) progress_ = host_.begin_progress(label_);
   ProgressSink& progress = *progress_;
-  if (steps_.expect) steps_.expect(files);
+  if (route_.to_disk()) route_.form_groups(files);
+  // Files that are stored together get the replica count of their directories.
+  const bool batches = route_.settings().kind == Route::upload && route_.settings().replicas == 0 && files.size() > 1;
   std::vector<FileJob> jobs;
   Batch small;
   std::uint64_t bytes = 0;  // of the small files
@@ -133,14 +135,14 @@ Result<> StepRunner::send_files(const Batch& files) {
     auto together = [this, &progress, group = std::exchange(small, {})](Filesystem& filesystem) {
       std::vector<Step> steps;
       for (const Step* step : group) steps.push_back(*step);
-      return steps_.send_small(filesystem, progress, std::move(steps));
+      return upload_small(route_.target(filesystem), progress, std::move(steps), route_.settings().replace);
     };
     jobs.push_back({name, std::exchange(bytes, 0), std::move(together)});
   };
   for (const Step* step : files) {
     const std::uint64_t size = step->node.size;
     progress.expect_file(size);
-    if (steps_.send_small && files.size() > 1 && size <= Filesystem::kSmallFile) {
+    if (batches && size <= Filesystem::kSmallFile) {
       if (small.size() == Filesystem::kStoredAtOnce || bytes + size > kSmallBytes) add_small();
       small.push_back(step);
       bytes += size;
@@ -150,13 +152,14 @@ Result<> StepRunner::send_files(const Batch& files) {
     jobs.push_back({step->from, size, std::move(alone)});
   }
   add_small();
-  return run_jobs(host_, verb_, std::move(jobs), done_, steps_.settle);
+  return run_jobs(host_, verb_, std::move(jobs), done_,
+                  route_.to_disk() ? Settle([this] { return route_.disk().publish(); }) : Settle());
 }
 
 void StepRunner::sync(const std::vector<Step>& batch) {
   std::set<std::string> changed;
   for (const Step& step : batch) changed.insert(step.action == Action::finish_directory ? step.to : parent_of(step.to));
-  const Result<> synced = steps_.sync_directories({changed.begin(), changed.end()});
+  const Result<> synced = force_directories({changed.begin(), changed.end()});
   if (!synced) report(synced.error());
 }
 
@@ -172,30 +175,33 @@ bool StepRunner::is_in_missing_directory(std::string_view path) const {
 }
 
 Task<Moved> StepRunner::perform(Filesystem& filesystem, const Step& step) {
-  const std::unique_ptr<Target> target = steps_.target(filesystem);
+  Target& target = route_.target(filesystem);
   switch (step.action) {
     case Action::open_directory:
-      steps_.open_directory(step.to);
+      open_directory(step.to);
       break;
     case Action::change_case:
-      co_return co_await change_case(*target, step);
+      co_return co_await change_case(target, step);
     case Action::make_directory:
-      co_await make_directory(*target, step);
-      if (steps_.directory_made) co_await steps_.directory_made(filesystem, step.from, step.to);
+      co_await make_directory(target, step);
+      if (route_.settings().kind != Route::within_cluster) break;
+      if (auto source = co_await filesystem.stat_at_master(step.from).outcome();
+          source ? source->xattrs : source.error().code != Code::not_found)
+        co_await copy_xattrs(filesystem, co_await std::move(source), co_await filesystem.stat_at_master(step.to));
       break;
     case Action::make_link:
-      co_await target->make_link(entry_at_target(step), steps_.replaces_links || step.exists);
+      co_await target.make_link(entry_at_target(step), route_.settings().replace || step.exists);
       break;
     case Action::set_attributes:
     case Action::finish_directory:
-      co_await target->set_attributes(entry_at_target(step));
+      co_await target.set_attributes(entry_at_target(step));
       break;
     case Action::change_type:
-      co_await remove(*target, step);
-      co_await target->rename(step.from, step.to);
+      co_await remove(target, step);
+      co_await target.rename(step.from, step.to);
       break;
     case Action::remove:
-      co_return co_await remove(*target, step);
+      co_return co_await remove(target, step);
     case Action::send:
     case Action::skip_special:
       break;
@@ -214,7 +220,7 @@ Task<> StepRunner::make_directory(Target& target, const Step& step) {
 }
 
 Task<Moved> StepRunner::send(Filesystem& filesystem, ProgressSink& progress, const Step& step) const {
-  Moved moved = co_await steps_.send(filesystem, progress, step);
+  Moved moved = co_await route_.send(filesystem, progress, step);
   progress.add_file();
   co_return moved;
 }

@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
-#include "client_cli/client/transfer/steps.h"
+#include "client_cli/client/transfer/route.h"
 
 namespace gfs::transfer {
 
 class StepRunner {
  public:
   // `label` names the progress bar.
-  StepRunner(Host& host, std::string_view verb, std::string label, const Steps& steps)
-      : host_(host), verb_(verb), label_(std::move(label)), steps_(steps) {}
+  StepRunner(Host& host, std::string_view verb, std::string label, Route& route)
+      : host_(host), verb_(verb), label_(std::move(label)), route_(route) {}
 
   // Performs steps in an order that respects their dependencies. `top_made` is called as soon as the top exists.
   Result<> run(const std::vector<Step>& batch, const std::function<void()>& top_made = {});
@@ -52,7 +52,7 @@ class StepRunner {
   Host& host_;
   const std::string_view verb_;
   const std::string label_;
-  const Steps& steps_;
+  Route& route_;
   bool merges_ = false;
   JobsDone done_;
   std::uint64_t deleted_ = 0;

@@ -25,16 +25,15 @@ constexpr std::array<std::pair<Action, std::string_view>, 7> kShown{{{Action::ch
 
 }  // namespace
 
-TreeCopy::TreeCopy(Host& host, Steps steps, CopyOptions options)
+TreeCopy::TreeCopy(Host& host, Route::Settings route, CopyOptions options)
     : host_(host),
-      steps_(std::move(steps)),
+      route_(host, std::move(route)),
       options_(std::move(options)),
-      planner_(
-          options_.choice, options_.sources_overlap,
-          {.emit = [this](Step step) { return take(std::move(step)); },
-           .refuse = [this](Error error) { refuse(options_.local_target ? on_this_machine(std::move(error)) : error); },
-           .find_alias = steps_.find_alias}),
-      runner_(host, options_.verb, options_.label, steps_) {}
+      planner_(options_.choice, options_.sources_overlap,
+               {.emit = [this](Step step) { return take(std::move(step)); },
+                .refuse = [this](Error error) { refuse(route_.to_disk() ? on_this_machine(std::move(error)) : error); },
+                .find_alias = std::bind_front(&Route::find_alias, &route_)}),
+      runner_(host, options_.verb, options_.label, route_) {}
 
 void TreeCopy::add(TreeCursor& source, TreeCursor& target, std::function<void()> created) {
   if (stop_) return;

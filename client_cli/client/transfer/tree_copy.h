@@ -19,7 +19,6 @@ struct CopyOptions {
   std::string_view verb;
   Choice choice;
   std::string label;             // of the progress bar
-  bool local_target = false;     // errors about the target name this machine
   bool sources_overlap = false;  // see TreePlanner
   // A dry run calls this for each step that it would perform.
   std::function<void(std::string_view action, const std::string& path)> show;
@@ -35,7 +34,7 @@ struct CopyDone {
 
 class TreeCopy {
  public:
-  TreeCopy(Host& host, Steps steps, CopyOptions options);
+  TreeCopy(Host& host, Route::Settings route, CopyOptions options);
 
   // Copies one source, except for its last batch. `created` is called once the top of the target exists.
   void add(TreeCursor& source, TreeCursor& target, std::function<void()> created = {});
@@ -59,7 +58,7 @@ class TreeCopy {
   void show(const std::vector<Step>& batch);
 
   Host& host_;
-  const Steps steps_;
+  Route route_;
   const CopyOptions options_;
   TreePlanner planner_;
   StepRunner runner_;

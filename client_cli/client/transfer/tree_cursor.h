@@ -18,13 +18,15 @@ struct Node {
   std::string name;  // relative to the top of the tree; empty for the top itself
   bus::FileType type = bus::FileType::file;
   std::uint64_t size = 0;
-  bus::Attributes attributes;  // only those that are known
-  std::string target;          // of a link
-  std::uint32_t replicas = 0;  // 0: the default of the destination
-  std::string_view special;    // "a fifo", for an entry that is not a plain file, directory or link
-  InodeId inode;               // only in the cluster
+  bus::Attributes attributes;    // only those that are known
+  std::string target;            // of a link
+  std::uint32_t replicas = 0;    // 0: the default of the destination
+  std::string_view special;      // "a fifo", for an entry that is not a plain file, directory or link
+  InodeId inode;                 // only in the cluster
+  std::int64_t rounding_ms = 0;  // the mtime may have been rounded down by this much
 
   bool is_directory() const { return type == bus::FileType::directory; }
+  bool has_mtime(std::int64_t ms) const { return ms >= attributes.mtime_ms && ms <= attributes.mtime_ms + rounding_ms; }
 };
 
 class TreeCursor {

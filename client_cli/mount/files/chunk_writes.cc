@@ -35,6 +35,34 @@ bool ChunkWrites::can_carry_sync(const DirtyRanges& dirty) const {
   return true;
 }
 
+// Writes that arrive meanwhile behind the cursor, or after the former end, wait for the next call.
+Task<> ChunkWrites::send(DirtyRanges& dirty, Send what, std::function<void()> starting) {
+  const std::uint64_t end = dirty.end();
+  const bool carries_sync = what == Send::for_sync && can_carry_sync(dirty);
+  for (std::uint64_t at = dirty.next(0).value_or(DirtyRanges::Range()).offset; at < end;) {
+    const std::optional<DirtyRanges::Range> range = dirty.next(at);
+    if (!range) break;
+    const bool due = what != Send::whole_blocks || (range->offset + range->size) % DirtyRanges::kBlock == 0;
+    if (due && !has_room(*range)) {
+      co_await progress();
+      continue;
+    }
+    at = range->offset + range->size;
+    if (!due) continue;
+    starting();
+    sent_end_ = std::max(sent_end_, at);
+    const client::SyncHint hint = carries_sync ? hint_for(dirty, *range) : client::SyncHint::none;
+    start(dirty.take(range->offset), hint);
+  }
+}
+
+client::SyncHint ChunkWrites::hint_for(const DirtyRanges& dirty, DirtyRanges::Range range) const {
+  const std::uint64_t chunk_size = services_.connection.chunk_size();
+  const std::optional<DirtyRanges::Range> next = dirty.next(range.offset + range.size);
+  const bool is_last = !next || next->offset / chunk_size != range.offset / chunk_size;
+  return is_last ? client::SyncHint::after_this_write : client::SyncHint::after_more_writes;
+}
+
 void ChunkWrites::start(Patch patch, client::SyncHint hint) {
   Connection& connection = services_.connection;
   if (!file_) {

@@ -23,14 +23,12 @@ class ChunkWrites {
   ChunkWrites(Services& services, FileView& view, std::function<void(Result<>)> ended)
       : services_(services), view_(view), ended_(std::move(ended)) {}
 
-  bool has_room(DirtyRanges::Range range) const;
-  // Becomes ready when a write has ended.
-  Future<void> progress() { return progress_.wait(); }
-  // The view must be up to date, and has_room() true.
-  void start(Patch patch, client::SyncHint hint = client::SyncHint::none);
-  // Whether these ranges can all start now, and are small enough to carry their sync.
-  bool can_carry_sync(const DirtyRanges& dirty) const;
-
+  // Starts the writes of dirty ranges, and calls `starting` before each. The view must be up to date.
+  enum class Send : std::uint8_t { whole_blocks, everything, for_sync };
+  Task<> send(DirtyRanges& dirty, Send what, std::function<void()> starting);
+  // The end of the writes that were started since forget_sent().
+  std::uint64_t sent_end() const { return sent_end_; }
+  void forget_sent() { sent_end_ = 0; }
   // In the cluster's offsets: the first byte that was written, and the end of the last chunk that was written to.
   struct Synced {
     std::uint64_t from = bus::SetSize::kNowhere, size = 0;
@@ -50,6 +48,16 @@ class ChunkWrites {
   std::uint64_t bytes() const { return bytes_; }        // in flight
 
  private:
+  bool has_room(DirtyRanges::Range range) const;
+  // Becomes ready when a write has ended.
+  Future<void> progress() { return progress_.wait(); }
+  // The view must be up to date, and has_room() true.
+  void start(Patch patch, client::SyncHint hint = client::SyncHint::none);
+  // Whether these ranges can all start now, and are small enough to carry their sync.
+  bool can_carry_sync(const DirtyRanges& dirty) const;
+
+  // For a range that is sent together with all later ones, right before a sync.
+  client::SyncHint hint_for(const DirtyRanges& dirty, DirtyRanges::Range range) const;
   Task<> write(Patch patch, client::SyncHint hint);
   Task<> write_stored(std::uint64_t offset, Bytes bytes, client::SyncHint hint = client::SyncHint::none);
   // Extends the last chunk to its full size, if `offset` lies in a later one.
@@ -63,7 +71,7 @@ class ChunkWrites {
   // State.
   std::unique_ptr<client::OpenFile> file_;  // from the first write on
   std::list<Patch> flying_;
-  std::uint64_t bytes_ = 0, unsynced_ = 0;
+  std::uint64_t bytes_ = 0, unsynced_ = 0, sent_end_ = 0;
   Synced written_;  // since the last sync; `size` is the end of the highest write
   WaitList<> progress_;
   TaskGroup group_;

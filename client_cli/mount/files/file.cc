@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/database_files.h"
 #include "base/log.h"
 #include "base/mutant.h"
-#include "base/probe.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/cluster/fragments.h"
 
@@ -16,12 +14,7 @@ namespace {
 
 constexpr Duration kFlushTime = 1s;
 constexpr Duration kReportTime = 50ms;  // from fdatasync() to the step that sets the mtime
-constexpr int kStoresMax = 4;           // while the file is open; each one wastes the space of the one before
-// A file of this size that keeps getting small changes is cheaper in a chunk of its own.
-constexpr std::uint64_t kPatchedSizeMin = 16 << 10;
-constexpr std::uint8_t kPatchesMax = 2;
 constexpr int kAnnounceAttemptsMax = 3;
-constexpr int kStoreAttemptsMax = 4;
 constexpr std::uint64_t kUnsyncedMax = 16384;  // writes; the client keeps a checksum of each
 
 }  // namespace
@@ -32,13 +25,14 @@ File::File(Services& services, Node& node)
       view_(services, node),
       share_(services.budget),
       chunks_(services, view_, [this](const Result<>& written) { note_result(written); }),
-      appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }) {}
+      appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }),
+      claim_(services.connection.executor(), std::bind_front(&File::send_claim, this)) {}
 
-std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), sent_end_, appends_.end()}); }
+std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end()}); }
 
 void File::show_in(InodeRecord& record) const {
   record.size = size();
-  record.holes = dirty_.empty() && sent_end_ == 0 ? view_.holes() : 0;
+  record.holes = dirty_.empty() && chunks_.sent_end() == 0 ? view_.holes() : 0;
   pending_.show_in(record);
 }
 
@@ -85,10 +79,10 @@ Task<Bytes> File::read_with_unsent(std::uint64_t offset, std::uint64_t size, cli
   dirty_.collect({offset, size}, patches);
   if (!patches.empty() && patches.back().offset <= offset && patches.back().end() >= offset + size)
     co_return patches.back().bytes.slice(offset - patches.back().offset, size);
-  const std::uint64_t written_end = std::max(dirty_.end(), sent_end_);
-  const std::uint64_t stored_end = std::max({view_.size(), sent_end_, appends_.end(), offset});
+  const std::uint64_t written_end = std::max(dirty_.end(), chunks_.sent_end());
+  const std::uint64_t stored_end = std::max({view_.size(), chunks_.sent_end(), appends_.end(), offset});
   std::string bytes = (co_await view_.read(offset, std::min(size, stored_end - offset))).str();
-  const std::uint64_t own_end = std::max({dirty_.end(), sent_end_, written_end, offset});
+  const std::uint64_t own_end = std::max({dirty_.end(), chunks_.sent_end(), written_end, offset});
   bytes.resize(std::max(bytes.size(), std::min(size, own_end - offset)));
   apply_patches(patches, offset, bytes);
   co_return Bytes::of(std::move(bytes));
@@ -100,7 +94,7 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
   co_await wait_for_room();
   const bool ends_block = (offset + bytes.size()) / DirtyRanges::kBlock > offset / DirtyRanges::kBlock;
   if (!has_grown()) growth_due_ = services_.connection.now() + kFlushTime / 2;
-  if (since_store_) since_store_->write(offset, bytes);
+  packed_.note_write(offset, bytes);
   dirty_.write(offset, std::move(bytes));
   incomplete_ = true;
   note_written();
@@ -108,9 +102,9 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
 }
 
 Task<> File::append(std::string bytes, std::optional<ThreadId> split_by) {
-  if (!dirty_.empty() || sent_end_ > 0) co_await commit(Commit::all);
+  if (!dirty_.empty() || chunks_.sent_end() > 0) co_await commit(Commit::all);
   co_await wait_for_room();
-  has_chunks_ = true;
+  packed_.note_chunks();
   only_created_ = false;
   appends_.add(std::move(bytes), split_by);
   note_written();
@@ -123,6 +117,7 @@ bool File::may_lack_room() const {
 }
 
 void File::note_written() {
+  if (view_.record().watched) claim_.keep();
   pending_.touch(services_.connection.time_ns());
   node_.pages.reset();
   view_.note_write();
@@ -147,17 +142,33 @@ Task<> File::commit(Commit what) {
 Task<> File::announce_complete(Duration delay) {
   if (!incomplete() || abandoned_) co_return;
   incomplete_ = only_created_ = false;
-  stores_ = 0;
+  packed_.note_complete();
   MountStep step = AttributeChange().step(view_.inode());
   step.flags = MountStep::kComplete;
   step.time_ns = view_.record().ctime_ns;
   // A step also fails if the mount loses its locks or its session. Without this one, the file would never become a job.
   for (int attempt = 1; attempt < kAnnounceAttemptsMax; ++attempt) {
-    const Result<Session::Applied> sent = co_await services_.session.submit(step, delay).outcome();
+    const Result<Session::Applied> sent = co_await submit(step, delay).outcome();
     if (sent || incomplete() || abandoned_) co_return;
     if (sent.error().code != Code::refused && sent.error().code != Code::io_error) co_await fail(Error(sent.error()));
   }
-  (void)co_await services_.session.submit(std::move(step));
+  (void)co_await submit(std::move(step));
+}
+
+Task<Session::Applied> File::submit(MountStep step, Duration delay, std::uint64_t epoch) {
+  if ((step.flags & MountStep::kComplete) != 0) claim_.note_completing();
+  return services_.session.submit(std::move(step), delay, epoch);
+}
+
+Task<> File::send_claim(bus::ClaimFile ask) {
+  if (!view_.record().takes_claims) co_return;
+  MountStep step{.kind = MountStep::Kind::claim, .inode = view_.inode(), .offset = ask.from};
+  step.flags = (ask.opening ? MountStep::kMustExist : 0) | (ask.closing ? MountStep::kRemove : 0);
+  // A step fails if the mount loses its session, or its locks on another file.
+  Result<Session::Applied> sent = co_await submit(step).outcome();
+  const bool may_repeat = !sent && (sent.error().code == Code::refused || sent.error().code == Code::io_error);
+  if (may_repeat && !abandoned_) sent = co_await submit(step).outcome();
+  if (!sent) co_await fail(as_stale(std::move(sent).error()));
 }
 
 void File::flush_within(Duration delay) {
@@ -184,8 +195,8 @@ Task<> File::take_turn(Task<> work) {
 
 Task<> File::flush(bool partial_blocks) {
   (partial_blocks ? flushing_ : streaming_) = false;
-  if (dirty_.empty()) stored_ = {};
-  const bool small = !dirty_.empty() && fits_in_pack(size());
+  if (dirty_.empty()) packed_.drop_cache();
+  const bool small = !dirty_.empty() && packed_.fits(size());
   if (partial_blocks && (small || changed_by_user_)) co_return co_await save(Commit::all);
   if (small) co_return;
   if (const Instant now = services_.connection.now(); partial_blocks && has_grown()) {
@@ -208,25 +219,14 @@ Task<> File::save(Commit what) {
   co_await Result<>(saved);
 }
 
-Result<> File::check_last_store() {
-  if (!last_store_) return {};
-  const InodeRecord& record = view_.record();
-  const std::uint64_t epoch = bus::epoch_of(node_.stamp);
-  const bool restored = epoch > std::exchange(last_store_->epoch, epoch);
-  if (record.pack == last_store_->pack && record.offset == last_store_->offset) return {};
-  if (restored || record.pack.value == 0) last_store_.reset();
-  if (!restored) return {};
-  return fail(Code::io_error, "acknowledged writes to {} may be missing: the master was restored to an earlier state",
-              view_.info().path);
-}
-
 Task<> File::check_epoch() {
-  co_await check_last_store();
+  co_await packed_.check_epoch();
   co_await chunks_.check_epoch(bus::epoch_of(node_.stamp));
   co_await appends_.check_epoch(bus::epoch_of(node_.stamp));
 }
 
 Task<> File::try_save(Commit what) {
+  co_await claim_.check();
   co_await wait_for_lease();
   if (appends_.unsynced()) co_await save_appends();
   if (!dirty_.empty() && co_await store_in_pack(what == Commit::closing)) co_return;
@@ -253,35 +253,18 @@ Task<> File::save_appends() {
   if (reported_ns) note_reported(*reported_ns, false);
 }
 
-// Writes that arrive meanwhile behind the cursor, or after the former end, wait for the next call.
 Task<> File::send_dirty(Send what) {
   if (dirty_.empty()) co_return;
   co_await view_.update();
   co_await wait_for_lease();
-  const std::uint64_t end = dirty_.end();
-  const bool carries_sync = what == Send::for_sync && chunks_.can_carry_sync(dirty_);
-  for (std::uint64_t at = 0; at < end;) {
-    const std::optional<DirtyRanges::Range> range = dirty_.next(at);
-    if (!range) break;
-    const bool due = what != Send::whole_blocks || (range->offset + range->size) % DirtyRanges::kBlock == 0;
-    if (due && !chunks_.has_room(*range)) {
-      co_await chunks_.progress();
-      continue;
-    }
-    at = range->offset + range->size;
-    if (!due) continue;
-    has_chunks_ = true;
-    sent_end_ = std::max(sent_end_, at);
-    const client::SyncHint hint = carries_sync ? hint_for(*range) : client::SyncHint::none;
-    chunks_.start(dirty_.take(range->offset), hint);
+  // Bytes that readers may have seen are overwritten only under a claim.
+  const std::uint64_t end = std::max(view_.size(), chunks_.sent_end());
+  const std::optional<DirtyRanges::Range> first = dirty_.next(0);
+  if (first && first->offset < end) {
+    co_await claim_.cover(0);
+    co_await wait_for_lease();
   }
-}
-
-client::SyncHint File::hint_for(DirtyRanges::Range range) const {
-  const std::uint64_t chunk_size = services_.connection.chunk_size();
-  const std::optional<DirtyRanges::Range> next = dirty_.next(range.offset + range.size);
-  const bool is_last = !next || next->offset / chunk_size != range.offset / chunk_size;
-  return is_last ? client::SyncHint::after_this_write : client::SyncHint::after_more_writes;
+  co_await chunks_.send(dirty_, what, [this] { packed_.note_chunks(); });
 }
 
 void File::note_unreported(ChunkWrites::Synced synced) {
@@ -289,82 +272,17 @@ void File::note_unreported(ChunkWrites::Synced synced) {
   unreported_ = {std::min(before.from, synced.from), std::max(before.size, synced.size)};
 }
 
-bool File::has_grown() const { return appends_.unsynced() || std::max(dirty_.end(), sent_end_) > view_.record().size; }
-
-bool File::fits_in_pack(std::uint64_t size) const {
-  const InodeRecord& record = view_.record();
-  const std::uint64_t limit = std::min(client::PackWriter::kFileMax, services_.connection.chunk_size() / 2);
-  if (record.pack.value != 0 && node_.patches >= kPatchesMax) return false;
-  return !has_chunks_ && stores_ < kStoresMax && !record.appends && (record.chunks == 0 || record.pack.value != 0) &&
-         size > 0 && size <= limit;
+bool File::has_grown() const {
+  return appends_.unsynced() || std::max(dirty_.end(), chunks_.sent_end()) > view_.record().size;
 }
 
-// The dirty ranges stay until the master has the new content, so that they can be applied to another base.
 Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_size) {
-  for (int attempt = 0; attempt < kStoreAttemptsMax; ++attempt) {
-    co_await view_.update();
-    co_await check_last_store();
-    const InodeRecord base = view_.record();
-    if (!fits_in_pack(new_size.value_or(size()))) break;
-    const std::optional<DirtyRanges::Range> first = dirty_.next(0);
-    const bool overwritten = !new_size && first && first->offset == 0 && first->size >= base.size;
-    std::string content;
-    if (base.pack.value != 0 && !overwritten) content = co_await packed_content(base);
-    if (!fits_in_pack(new_size.value_or(size())) || (!new_size && dirty_.empty())) break;
-    content.resize(new_size.value_or(std::max(base.size, dirty_.end())));
-    std::vector<Patch> patches;
-    if (!new_size) dirty_.collect({0, content.size()}, patches);
-    apply_patches(patches, 0, content);
-    // After a restore, a packed database would be older than its journal.
-    if (!closing && !new_size && is_sqlite_database(content)) break;
-    const Bytes bytes = Bytes::of(std::move(content));
-    const bool is_patch = !new_size && base.size >= kPatchedSizeMin && dirty_.cost() < base.size / 4;
-    if (!new_size) since_store_.emplace();
-    MountStep step = pending_.step(view_.inode());
-    const auto add = [&] {
-      return services_.connection.packs.add_content({base.inode, base.parent, base.replicas}, bytes);
-    };
-    const auto added = co_await services_.connection.persist<std::optional<client::PackWriter::Added>>(add);
-    if (!added) break;
-    step.kind = MountStep::Kind::store;
-    step.flags = closing ? MountStep::kComplete : MountStep::kUnfinished;
-    step.pack = added->pack;
-    step.offset = added->offset;
-    step.size = bytes.size();
-    step.base_pack = base.pack;
-    step.base_offset = base.offset;
-    step.base_size = base.size;
-    const std::int64_t time_ns = step.time_ns;
-    const Result<Session::Applied> applied = co_await services_.session.submit(std::move(step)).outcome();
-    if (applied) {
-      ++stores_;
-      node_.patches = is_patch ? node_.patches + 1 : 0;
-      last_store_ = LastStore{applied->record.pack, added->offset, bus::epoch_of(node_.stamp)};
-      // The record shows the file after the whole batch, when another mount may have stored it again.
-      const bool ours = applied->record.offset == added->offset && applied->record.ctime_ns == time_ns;
-      stored_ = closing || !ours ? Stored() : Stored{applied->record.pack, added->offset, bytes};
-      if (since_store_) dirty_ = *std::exchange(since_store_, std::nullopt);
-      view_.forget_layouts();
-      note_reported(time_ns, closing);
-      if (!closing) flush_within(kFlushTime);
-      co_return true;
-    }
-    if (applied.error().code == Code::sealed) {
-      services_.connection.packs.forget(added->pack);
-    } else if (applied.error().code == Code::conflict) {
-      PROBE("a small file was changed by two clients at once");
-      co_await view_.refresh();
-    } else {
-      co_await fail(Error(applied.error()));
-    }
-  }
-  since_store_.reset();
-  co_return false;
-}
-
-Task<std::string> File::packed_content(InodeRecord base) {
-  if (stored_.pack == base.pack && stored_.offset == base.offset) co_return stored_.bytes.str();
-  co_return (co_await view_.read(0, base.size)).str();
+  closing = closing && !claim_.is_held();  // otherwise announce_complete() follows, which ends the claim too
+  const std::optional<std::int64_t> stored_ns = co_await packed_.store(closing, new_size);
+  if (stored_ns && closing) claim_.note_completing();  // of a writer that has come meanwhile
+  if (stored_ns) note_reported(*stored_ns, closing);
+  if (stored_ns && !closing) flush_within(kFlushTime);
+  co_return stored_ns.has_value();
 }
 
 Task<> File::report(bool closing) {
@@ -379,13 +297,13 @@ Task<> File::report(bool closing) {
     step.size = unreported_->size;
   }
   const std::int64_t time_ns = step.time_ns;
-  const Session::Applied applied = co_await services_.session.submit(std::move(step), {}, epoch);
+  const Session::Applied applied = co_await submit(std::move(step), {}, epoch);
   if (epoch != 0 && bus::epoch_of(applied.stamp) > epoch) {
     co_await view_.refresh();
     co_return co_await report(closing);
   }
   unreported_.reset();
-  if (chunks_.unsynced() == 0) sent_end_ = 0;
+  if (chunks_.unsynced() == 0) chunks_.forget_sent();
   note_reported(time_ns, closing);
 }
 
@@ -409,6 +327,8 @@ Task<> File::truncate(std::uint64_t size) {
   node_.pages.reset();
   view_.forget_size();
   if (record.pack.value != 0 && co_await store_in_pack(false, size)) co_return;
+  // Emptying a file other than a log makes it incomplete in the same step.
+  if (size > 0 || record.appends) co_await claim_.cover(client::WriteClaim::kNoBytes);
   client::Context& context = services_.connection.context;
   const bus::LockHolder holder = context.lock_holders.empty() ? bus::LockHolder() : services_.session.holder();
   const bus::TruncateInode ask{view_.inode(), view_.map().stored_size(size), true, holder};
@@ -424,8 +344,7 @@ Task<> File::truncate(std::uint64_t size) {
   chunks_.note_truncated(done->chunks);
   appends_.note_truncated(done->chunks);
   co_await view_.refresh();
-  if (size == 0) has_chunks_ = false;
-  if (size == 0) last_store_.reset();
+  if (size == 0) packed_.note_emptied();
 }
 
 // Only a step is sure not to cut what another mount has just written. Packs and logs need more than a new size.
@@ -436,7 +355,7 @@ Task<> File::grow(std::uint64_t size) {
   if (size <= record.size) co_return;
   if (record.appends || record.pack.value != 0) co_return co_await truncate(size);
   MountStep step = AttributeChange().step(view_.inode());
-  step.flags = MountStep::kWritten;
+  step.flags = MountStep::kWritten | MountStep::kUnfinished;
   step.offset = bus::SetSize::kNowhere;
   step.size = size;
   (void)co_await services_.session.submit(std::move(step));
@@ -450,8 +369,8 @@ void File::note_result(const Result<>& result) {
     ++services_.connection.counters.errors;
     log::write_limited(log::Level::error, "write_failed", {{"path", view_.info().path}, {"why", failure_.text()}});
     dirty_.clear();
-    since_store_.reset();
-    sent_end_ = 0;
+    packed_.note_failure();
+    chunks_.forget_sent();
     unreported_.reset();
     pending_ = {};
     changed_by_user_ = incomplete_ = only_created_ = false;
@@ -466,6 +385,7 @@ void File::abandon() {
   group_.cancel();
   chunks_.abandon();
   appends_.abandon();
+  claim_.note_completing();  // it lapses
   note_result(fail(Code::refused, "this mount has lost its lock because its lease expired; close and reopen the file"));
   abandoned_ = true;
 }

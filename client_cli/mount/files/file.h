@@ -1,6 +1,6 @@
 // File: the content and attributes of an open file, with the changes that this mount has not committed yet.
 //
-//   write ──► DirtyRanges ──┬──► small file: all of it goes to an open pack ──► `store` step
+//   write ──► DirtyRanges ──┬──► PackedWrites, if the file is small ──► `store` step
 //                           └──► ChunkWrites ──► sync ──► `set` step
 //   append ──► AppendStream ──► sync ──► `set` step
 //
@@ -15,8 +15,10 @@
 #include <optional>
 
 #include "client_cli/client/io/range_reader.h"
+#include "client_cli/client/io/write_claim.h"
 #include "client_cli/mount/files/append_stream.h"
 #include "client_cli/mount/files/chunk_writes.h"
+#include "client_cli/mount/files/packed_writes.h"
 #include "client_cli/mount/status.h"
 
 namespace gfs::mount {
@@ -26,6 +28,7 @@ class File {
   File(Services& services, Node& node);
 
   FileView& view() { return view_; }
+  client::WriteClaim& claim() { return claim_; }
   std::uint64_t size() const;
   // Adds the changes that the master does not have yet.
   void show_in(InodeRecord& record) const;
@@ -87,22 +90,18 @@ class File {
   Task<> try_save(Commit what);
   Task<> save_appends();
   Task<> check_epoch();
-  // Fails once if a restore may have undone the last store. Later writes would leave zeros in its place.
-  Result<> check_last_store();
-  enum class Send : std::uint8_t { whole_blocks, everything, for_sync };
+  using Send = ChunkWrites::Send;
   Task<> send_dirty(Send what);
-  // For a range that is sent together with all later ones, right before a sync.
-  client::SyncHint hint_for(DirtyRanges::Range range) const;
   void note_unreported(ChunkWrites::Synced synced);
   // Returns false if the file needs chunks of its own. `new_size` truncates or extends it.
   Task<bool> store_in_pack(bool closing, std::optional<std::uint64_t> new_size = {});
-  Task<std::string> packed_content(InodeRecord base);
   Task<> report(bool closing);
   Task<> truncate(std::uint64_t size);
   Task<> grow(std::uint64_t size);
 
   bool has_grown() const;
-  bool fits_in_pack(std::uint64_t size) const;
+  Task<Session::Applied> submit(MountStep step, Duration delay = {}, std::uint64_t epoch = 0);
+  Task<> send_claim(bus::ClaimFile ask);
   // The master has applied a step that was made when `pending_` had this time.
   void note_reported(std::int64_t time_ns, bool closing);
   void note_written();
@@ -116,34 +115,18 @@ class File {
   // State.
   FileView view_;
   DirtyRanges dirty_;
-  std::optional<DirtyRanges> since_store_;         // the part of dirty_ that the store in flight lacks
-  std::uint64_t sent_end_ = 0;                     // of the writes that have left dirty_, until they are reported
   std::optional<ChunkWrites::Synced> unreported_;  // synced, but the master does not know
   AttributeChange pending_;
   bool changed_by_user_ = false;  // pending_ has more than the mtime of a write
   bool incomplete_ = false, only_created_ = false;
-  // The content that this mount has stored last, so that the next store need not read it.
-  struct Stored {
-    ChunkHandle pack;
-    std::uint64_t offset = 0;
-    Bytes bytes;
-  };
-  Stored stored_;
-  // Where the last store went, as long as the file's content depends on it.
-  struct LastStore {
-    ChunkHandle pack;
-    std::uint64_t offset = 0;
-    std::uint64_t epoch = 0;
-  };
-  std::optional<LastStore> last_store_;
-  int stores_ = 0;
-  bool has_chunks_ = false;  // this mount has begun to write to chunks of the file
   bool abandoned_ = false;
   std::uint64_t failures_ = 0;
   Error failure_;
   WriteBudget::Share share_;
+  PackedWrites packed_{services_, node_, view_, dirty_, pending_};
   ChunkWrites chunks_;
   AppendStream appends_;
+  client::WriteClaim claim_;
   Semaphore turn_{1};
   bool streaming_ = false, flushing_ = false;  // such a task waits for its turn
   Instant flush_due_ = Instant::max();

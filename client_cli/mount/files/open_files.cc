@@ -62,9 +62,10 @@ bool OpenFiles::release(HandleId id) {
   if (found->second->writes && shared->writers == 0) shared->file.note_closed();
   handles_.erase(found);
   if (shared->handles == 0) fenced_.erase(shared.get());
-  const File& file = shared->file;
+  File& file = shared->file;
   const bool locked = shared->locks.granted() || shared->locks.busy() || !shared->locks.held().empty();
-  if (!file.abandoned() && (locked || (is_finished(*shared, was_author) && (!file.clean() || file.incomplete())))) {
+  if (!file.abandoned() && (locked || (is_finished(*shared, was_author) &&
+                                       (!file.clean() || file.incomplete() || file.claim().is_held())))) {
     finishing_.spawn(finish(shared, id, was_author));
   } else {
     retire_if_unused(shared);
@@ -87,6 +88,8 @@ Task<> OpenFiles::finish(std::shared_ptr<Shared> shared, HandleId handle, bool w
   } while (shared->handles == 0 && !file.clean() && !file.abandoned());
   if (file.incomplete() && file.size() == 0) co_await services_.connection.executor().sleep(kCompleteDelay);
   if (is_due() && shared->node.record.links > 0) (void)co_await file.announce_complete(kCompleteDelay).outcome();
+  if (shared->writers == 0 && file.clean()) (void)co_await file.claim().release().outcome();
+  if (shared->writers > 0 && shared->node.record.watched && !file.abandoned()) file.claim().keep();
   retire_if_unused(shared);
 }
 

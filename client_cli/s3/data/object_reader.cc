@@ -8,7 +8,7 @@ ObjectReader::ObjectReader(Call& call, Object object, Extent range)
     : buffers_(call.shared.buffers),
       filesystem_(call.filesystem),
       object_(std::move(object)),
-      file_(call.objects.open(object_.version.inode, object_.key, object_.map.stored_size(range.end()))),
+      unfinished_(object_.content ? nullptr : call.objects.open(object_.version.inode, object_.key, range.end())),
       left_(range) {}
 
 Task<Bytes> ObjectReader::next() {
@@ -21,22 +21,18 @@ Task<Bytes> ObjectReader::next() {
   if (bytes.size() != first.piece.size)
     co_await fail(Code::conflict, "{} was truncated while it was being read", object_.key);
   returned_ = std::move(first.piece.memory);
-  client::Objects objects(*filesystem_);
-  if (left_.size == 0 && ahead_.empty() && object_.kind == Object::Kind::file) co_await objects.confirm(object_);
+  if (left_.size == 0 && ahead_.empty() && object_.content) co_await object_.content->confirm();
   co_return bytes;
 }
 
 Task<> ObjectReader::request_piece() {
-  const client::FileMap::Run run = object_.map.locate(left_.offset);
-  const bool has_expired = run.offset < object_.map.begin();
-  Buffers::Piece piece = co_await buffers_.take_piece(run.offset);
-  const std::uint64_t size = piece.size =
-      std::min({piece.size, left_.size, has_expired ? object_.map.begin() - run.offset : run.size});
+  const std::uint64_t offset = left_.offset;
+  Buffers::Piece piece = co_await buffers_.take_piece(offset);
+  const std::uint64_t size = piece.size = std::min(piece.size, left_.size);
   left_ = {left_.offset + size, left_.size - size};
   Promise<Bytes> promise;
   ahead_.push_back({std::move(piece), promise.future()});
-  if (has_expired) co_return promise.set(client::zeros(size));
-  reads_.spawn(file_->read(run.offset, size),
+  reads_.spawn(unfinished_ ? unfinished_->read(offset, size) : object_.content->read(offset, size),
                [promise = std::move(promise)](Result<Bytes> bytes) mutable { promise.set(std::move(bytes)); });
 }
 

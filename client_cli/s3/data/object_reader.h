@@ -12,7 +12,7 @@ namespace gfs::s3 {
 
 class ObjectReader {
  public:
-  // An unfinished file has the kind `other`, and cannot be confirmed. The reader may outlive the call.
+  // An unfinished file has no Object::content, and is not confirmed. The reader may outlive the call.
   ObjectReader(Call& call, Object object, Extent range);
 
   // Empty at the end. conflict, not_found: the file was changed or deleted meanwhile.
@@ -29,7 +29,7 @@ class ObjectReader {
   Buffers& buffers_;
   const std::shared_ptr<client::Filesystem> filesystem_;
   const Object object_;
-  const std::shared_ptr<client::File> file_;
+  const std::shared_ptr<client::File> unfinished_;
   Extent left_;  // not requested yet
   std::deque<Ahead> ahead_;
   Semaphore::Held returned_;  // the memory of the piece that the caller has

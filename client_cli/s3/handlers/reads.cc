@@ -46,6 +46,7 @@ Result<Fields> object_headers(const Call& call, const Object& object, const Desc
   headers["etag"] = etag_of(object);
   headers["last-modified"] = http_date(object.mtime_ms);
   headers["accept-ranges"] = "bytes";
+  if (object.content->found().writes.being_written) headers["x-gfs-incomplete"] = "true";
   if (description.parts > 0 && call.target.query.contains("partNumber"))
     headers["x-amz-mp-parts-count"] = std::to_string(description.parts);
   return headers;
@@ -60,7 +61,9 @@ Task<Bytes> next_piece(Shared& shared, std::shared_ptr<ObjectReader> reader, Byt
 }
 
 Task<HttpResponse> respond_with_object(Call& call) {
-  const Object object = co_await call.require_object(call.target.bucket, call.target.key);
+  using enum client::VersionReader::Use;
+  const Object object = co_await call.require_object(call.target.bucket, call.target.key,
+                                                     call.http.method == "HEAD" ? attributes : content);
   const Description description = Description::decode(object.description).value_or(Description());
   HttpResponse response{.length = object.size};
   response.headers = co_await object_headers(call, object, description);

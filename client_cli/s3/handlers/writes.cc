@@ -140,7 +140,7 @@ Task<Object> find_copy_source(Call& call) {
   if (name.key.empty()) co_await reject(kInvalidArgument, "x-amz-copy-source must be BUCKET/KEY");
   if (!name.query.empty() && field(name.query, "versionId") != "null")
     co_await reject(kNotImplemented, "versions are not supported");
-  Object source = co_await call.require_object(name.bucket, name.key);
+  Object source = co_await call.require_object(name.bucket, name.key, client::VersionReader::Use::content);
   if (evaluate(call.http.headers, etag_of(source), source.mtime_ms, "x-amz-copy-source-") != Precondition::holds)
     co_await reject(kPreconditionFailed, "a condition on the source does not hold");
   co_return source;

@@ -117,7 +117,8 @@ Result<> DeletionRecords::load(std::string_view piece) {
   }
   while (!in.failed() && !in.done()) {
     const Subject subject{static_cast<Kind>(in.u8()), std::string(in.text()), std::string(in.text())};
-    if (subject.kind > Kind::missed_by_group) return fail(Code::malformed, "a record of a loss has an unknown kind");
+    if (subject.kind > Kind::processed_before_mirror)
+      return fail(Code::malformed, "a record of a loss has an unknown kind");
     losses_[subject] = {time(), in.u64(), in.u64()};
   }
   if (in.failed()) return fail(Code::malformed, "the records of deletions are cut off");

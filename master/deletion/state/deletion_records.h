@@ -20,7 +20,13 @@ class DeletionRecords {
   static constexpr std::uint64_t kMassMin = 100;  // files
 
   // On disk: append, never reorder.
-  enum class Kind : std::uint8_t { mass_deletion, purged_early, missed_by_mirror, missed_by_group };
+  enum class Kind : std::uint8_t {
+    mass_deletion,
+    purged_early,
+    missed_by_mirror,
+    missed_by_group,
+    processed_before_mirror
+  };
   struct Subject {
     Kind kind{};
     std::string path;

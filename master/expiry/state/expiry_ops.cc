@@ -18,17 +18,6 @@ namespace {
 // The events of one op must fit into one block, also in the deepest trees.
 constexpr std::size_t kPathBytesMax = 2 << 20;
 
-// Removes a name, and returns the length of its path.
-std::size_t discard(StateUpdate& update, InodeId name, TrashPeriod period, Decision& decision) {
-  const std::string path = entry_path(update.names, name);
-  const NamePlace at{update.names.inode(name)->parent, std::string_view(path).substr(path.rfind('/') + 1), path};
-  const RemovedTree removed = discard_entry(update.names, at, period, update.shown);
-  for (const InodeId gone : removed.files) (void)update.drop_chunks(gone, 0);
-  decision.files += removed.what.files;
-  decision.directories += removed.what.directories;
-  return path.size();
-}
-
 // Returns whether a file and its companions are unchanged, unused and still beyond a limit.
 bool is_still_due(const StateUpdate& update, const ExpireFilesOp& op, std::span<const ExpireFilesOp::File> family) {
   const ExpiryRule& rule = *update.tables.expiry.find(op.directory);
@@ -42,20 +31,6 @@ bool is_still_due(const StateUpdate& update, const ExpireFilesOp& op, std::span<
   });
 }
 
-// The file or one of its directories may have been moved here, which changes the ctime but not the mtime.
-WallMs arrival_of(const StateUpdate& update, InodeId name) {
-  const Namespace& names = update.names;
-  WallMs arrival = ages_from(names, name, {});
-  for (InodeId at = name; at.value != 0; at = names.inode(at)->parent) {
-    const Inode& inode = *names.inode(names.resolve(at));
-    const WallMs changed = inode.ctime_ns / kNsPerMs;
-    if (changed <= update.shown && changed > inode.mtime)
-      arrival = std::max(arrival, update.now - (update.shown - changed));
-    if (update.tables.expiry.find(names.inode(at)->parent) != nullptr) break;
-  }
-  return arrival;
-}
-
 void note_missed(StateUpdate& update, const ExpireFilesOp& op, InodeId name) {
   using enum DeletionRecords::Kind;
   const std::vector<std::string> groups = update.arrivals().note_expiring(name);
@@ -67,8 +42,7 @@ void note_missed(StateUpdate& update, const ExpireFilesOp& op, InodeId name) {
     if (!MUTANT("silent_expiry_of_jobs")) note(missed_by_group, group);
   }
   for (const ExpireFilesOp::Mirror& mirror : op.mirrors) {
-    if (arrival_of(update, name) > mirror.has_until && is_in(mirror.source, entry_path(update.names, name)))
-      note(missed_by_mirror, mirror.name);
+    if (may_lack(mirror, update.state, name)) note(missed_by_mirror, mirror.name);
   }
 }
 
@@ -119,13 +93,41 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
     if (name.value == 0) continue;
     note_missed(update, op, name);
     InodeId parent = names.inode(name)->parent;
-    path_bytes += discard(update, name, update.trash_period(parent, op.keep), decision);
+    path_bytes += discard_name(update, name, update.trash_period(parent, op.keep), decision);
     while (names.inode(parent)->size == 0 && path_bytes < kPathBytesMax && !is_referenced(update.state, parent) &&
            !awaits_upload(names, parent))
-      path_bytes += discard(update, std::exchange(parent, names.inode(parent)->parent), {update.now, 0}, decision);
+      path_bytes += discard_name(update, std::exchange(parent, names.inode(parent)->parent), {update.now, 0}, decision);
   }
   update.events.give_reason(bus::kExpiredReason);
   return decision;
+}
+
+std::size_t discard_name(StateUpdate& update, InodeId name, TrashPeriod period, Decision& decision) {
+  const std::string path = entry_path(update.names, name);
+  const NamePlace at{update.names.inode(name)->parent, std::string_view(path).substr(path.rfind('/') + 1), path};
+  const RemovedTree removed = discard_entry(update.names, at, period, update.shown);
+  for (const InodeId gone : removed.files) (void)update.drop_chunks(gone, 0);
+  decision.files += removed.what.files;
+  decision.directories += removed.what.directories;
+  return path.size();
+}
+
+// The file or one of its directories may have been moved here, which changes the ctime but not the mtime.
+WallMs arrival_of(const MasterState& state, InodeId name) {
+  const Namespace& names = state.names();
+  WallMs arrival = ages_from(names, name, {});
+  for (InodeId at = name; at.value != 0; at = names.inode(at)->parent) {
+    const Inode& inode = *names.inode(names.resolve(at));
+    const WallMs changed = inode.ctime_ns / kNsPerMs;
+    if (changed <= state.shown_time() && changed > inode.mtime)
+      arrival = std::max(arrival, state.last_time() - (state.shown_time() - changed));
+    if (state.expiry().find(names.inode(at)->parent) != nullptr) break;
+  }
+  return arrival;
+}
+
+bool may_lack(const ExpireFilesOp::Mirror& mirror, const MasterState& state, InodeId name) {
+  return arrival_of(state, name) > mirror.has_until && is_in(mirror.source, entry_path(state.names(), name));
 }
 
 }  // namespace gfs::master

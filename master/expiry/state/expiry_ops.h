@@ -1,6 +1,7 @@
 // Ops on expiry, which removes the oldest whole files of a directory (op_traits.h).
 #pragma once
 
+#include "master/namespace/trash.h"
 #include "master/state/op_traits.h"
 
 namespace gfs::master {
@@ -41,5 +42,12 @@ struct ExpireFilesOp {
   GFS_FIELDS(directory, files, exempt, keep, mirrors);
 };
 Decision apply_op(StateUpdate& update, const ExpireFilesOp& op);
+
+// Removes a name, counts it in the decision, and returns the length of its path.
+std::size_t discard_name(StateUpdate& update, InodeId name, TrashPeriod period, Decision& decision);
+// The master's time since which this name has had its content.
+WallMs arrival_of(const MasterState& state, InodeId name);
+// Whether the mirror copies this name, and has not reported that it has its content.
+bool may_lack(const ExpireFilesOp::Mirror& mirror, const MasterState& state, InodeId name);
 
 }  // namespace gfs::master

@@ -13,7 +13,7 @@
 namespace gfs::master {
 
 // Files from before log level 7 are older than all others, and are ordered by their mtimes.
-inline constexpr WallMs kBeforeAllWrites = INT64_MIN / 2;
+inline constexpr WallMs kBeforeAllWrites = -(WallMs{1} << 44);
 
 inline WallMs order_of(const Inode& file) {
   if (file.order != 0) return file.order;

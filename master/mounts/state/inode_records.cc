@@ -95,6 +95,8 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
     record.offset = part->offset;
   }
   record.appends = inode.appends;
+  record.takes_claims = state.level() >= kLevelOfVersions;
+  record.watched = info.watched;
   record.xattrs = !names.xattrs().find(id).empty();
   record.read_only = names.is_in_snapshot(id);
   return record;

@@ -61,7 +61,8 @@ MountBatch::Applied MountBatch::store(const Step& step) {
       update_.tables.pack_holds.note_move(old->inode, old->begun, update_.now);
     update_.release_pack(step.base_pack);
   }
-  update_.resize_written(file, step.size, step.base_size > 0);
+  update_.resize_written(file, step.size, step.base_size > 0,
+                         (step.flags & Step::kExtends) != 0 && step.size >= step.base_size);
   if (step.size < step.base_size) update_.tables.groups.cut(file, step.size, update_.state.index());
   set_given_attributes(file, step);
   if (step.base_size == 0 && step.size == 0) update_.events.changed(file, "attributes");
@@ -92,6 +93,15 @@ MountBatch::Applied MountBatch::keep(const Step& step) {
   Result<> kept = check_reachable(step.inode);
   if (kept) kept = keep_removed(names_, step.inode, update_.now, update_.now + Step::kKeepMs);
   if (!kept) return fail(std::move(kept));
+  return bus::MountApply::StepResult{.inode = step.inode};
+}
+
+MountBatch::Applied MountBatch::claim(const Step& step) {
+  const ClaimFileOp op{
+      {step.inode, op_.mount, step.offset, (step.flags & Step::kMustExist) != 0, (step.flags & Step::kRemove) != 0}};
+  if (Result<> writable = check_writable(step.inode); !writable && !op.request.closing)
+    return fail(std::move(writable));
+  if (const Decision claimed = apply_op(update_, op); !claimed.ok()) return fail(claimed.error());
   return bus::MountApply::StepResult{.inode = step.inode};
 }
 

@@ -75,6 +75,8 @@ MountBatch::Applied MountBatch::apply_step(const Step& step) {
       return lock(step);
     case Step::Kind::xattr:
       return set_xattr(step);
+    case Step::Kind::claim:
+      if (update_.tables.level >= kLevelOfVersions) return claim(step);
   }
   return fail(Code::invalid_argument, "the kind {} of a step is unknown", static_cast<int>(step.kind));
 }

@@ -51,6 +51,7 @@ class MountBatch {
   // Applies the flags that say whether the writer has closed the file.
   void note_progress(const Step& step);
   Applied keep(const Step& step);
+  Applied claim(const Step& step);
   Applied lock(const Step& step);
   Applied set_xattr(const Step& step);
 

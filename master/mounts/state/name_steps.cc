@@ -16,6 +16,8 @@ MountBatch::Applied MountBatch::create(const Step& step) {
   if (!made) return fail(std::move(made));
   touch(*made);
   set_given_attributes(*made, step);
+  if (names_.inode(*made)->is_regular() && is_watched(names_, update_.tables.directory_groups, *made))
+    (void)claim({.inode = *made, .offset = bus::SetSize::kNowhere});
   return bus::MountApply::StepResult{.inode = *made};
 }
 

@@ -1,27 +1,15 @@
 #include "master/queues/state/arrivals.h"
 
-#include <fnmatch.h>
-
 #include <algorithm>
-#include <clocale>
 #include <vector>
 
 #include "base/mutant.h"
+#include "bus/messages/client/inode.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
 
 namespace {
-
-// All masters must decide alike, whatever locale their process has.
-bool matches_pattern(const DirectoryGroup& group, std::string_view name) {
-  if (group.match().empty()) return true;
-  static const auto kBytewise = newlocale(LC_ALL_MASK, "C", nullptr);
-  auto* const before = uselocale(kBytewise);
-  const bool matches = fnmatch(group.match().c_str(), std::string(name).c_str(), 0) == 0;
-  uselocale(before);
-  return matches;
-}
 
 NamePlace place_of_entry(const Namespace& names, InodeId name) {
   const InodeId parent = names.inode(name)->parent;
@@ -30,8 +18,8 @@ NamePlace place_of_entry(const Namespace& names, InodeId name) {
 
 // Whether the group covers a file at this place, or looks into a directory there.
 bool covers_place(const Namespace& names, InodeId top, const DirectoryGroup& group, NamePlace at, InodeId name) {
-  if (names.inode(name)->type != FileType::directory && !matches_pattern(group, at.name)) return false;
-  for (; at.parent.value != 0 && !at.name.starts_with('.'); at = place_of_entry(names, at.parent)) {
+  if (names.inode(name)->type != FileType::directory && !admits_file(group.rules(), at.name)) return false;
+  for (; at.parent.value != 0 && admits_directory(group.rules(), at.name); at = place_of_entry(names, at.parent)) {
     if (at.parent == top) return true;
   }
   return false;
@@ -56,14 +44,14 @@ void walk_covered(const Namespace& names, const DirectoryGroup& group, InodeId h
   const auto look_at = [&](InodeId id, std::string_view name) {
     const Inode& inode = *names.inode(id);
     if (inode.type == FileType::directory) directories.push_back(id);
-    if (inode.is_regular() && (name.empty() || matches_pattern(group, name))) visit(id, inode);
+    if (inode.is_regular() && (name.empty() || admits_file(group.rules(), name))) visit(id, inode);
   };
   look_at(names.resolve(head), {});
   while (!directories.empty()) {
     const InodeId directory = directories.back();
     directories.pop_back();
     names.list(directory, {}, [&](std::string_view name, InodeId id) {
-      if (!name.starts_with('.')) look_at(id, name);
+      if (admits_directory(group.rules(), name)) look_at(id, name);
       return true;
     });
   }
@@ -105,17 +93,65 @@ std::vector<std::string> Arrivals::note_expiring(InodeId name) {
 }
 
 void Arrivals::note_complete(InodeId file) {
-  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.add(file, now_, stamp_); });
+  each_group_covering(file, [&](InodeId, DirectoryGroup& group) {
+    if (!group.settles()) group.add(file, now_, stamp_);
+    set_due(group, file, now_);
+  });
 }
 
 void Arrivals::note_incomplete(InodeId file) {
-  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { group.withdraw(file, stamp_ != 0); });
+  each_group_covering(file, [&](InodeId, DirectoryGroup& group) {
+    if (group.settles()) return offer(group, file);
+    group.withdraw(file, stamp_ != 0);
+    leave_out(group, file);
+  });
+}
+
+void Arrivals::note_changed(InodeId file) {
+  each_group_covering(file, [&](InodeId, DirectoryGroup& group) {
+    if (names_.inode(file)->appends && MUTANT("append_goes_unnoticed")) return;
+    group.settles() ? offer(group, file) : leave_out(group, file);
+  });
+}
+
+void Arrivals::note_claims_changed(InodeId file) {
+  each_group_covering(file, [&](InodeId, DirectoryGroup& group) { set_due(group, file, now_); });
+}
+
+void Arrivals::note_upgrade() {
+  for (const DirectoryGroups::Key& key : std::views::keys(groups_.all())) {
+    DirectoryGroup& group = *groups_.find(key);
+    group.members().older = true;
+    walk_covered(names_, group, key.first, [&](InodeId file, const Inode& inode) {
+      if (inode.incomplete && !group.settles()) leave_out(group, file);
+    });
+  }
+}
+
+void Arrivals::offer(DirectoryGroup& group, InodeId file, WallMs written) {
+  const Inode& inode = *names_.inode(file);
+  if (inode.incomplete && !group.settles()) return leave_out(group, file);
+  group.add(file, now_, stamp_, written);
+  set_due(group, file, inode.written);
+}
+
+void Arrivals::set_due(DirectoryGroup& group, InodeId file, WallMs quiet_since) {
+  if (!group.settles()) return;
+  // Its writer may have opened it before it was watched.
+  if (const Inode& inode = *names_.inode(file); inode.incomplete && !inode.appends)
+    quiet_since = std::max<WallMs>(quiet_since, inode.written + bus::ClaimFile::kLastsMs);
+  const bool is_open = claims_ != nullptr && claims_->since(file) && !MUTANT("open_file_settles");
+  group.set_due(file, is_open ? SettlingFiles::kNever : quiet_since + group.rules().settle_ms, now_);
+}
+
+void Arrivals::leave_out(DirectoryGroup& group, InodeId file) {
+  using enum DirectoryGroup::Mark;
+  const Inode& inode = *names_.inode(file);
+  if (stamp_ != 0) group.leave_out(file, inode.incomplete && !inode.appends ? unclosed : appended, now_);
 }
 
 void Arrivals::add_existing(InodeId directory, DirectoryGroup& group) {
-  walk_covered(names_, group, directory, [&](InodeId file, const Inode& inode) {
-    if (!inode.incomplete) group.add(file, now_, stamp_);
-  });
+  walk_covered(names_, group, directory, [&](InodeId file, const Inode&) { offer(group, file); });
 }
 
 void Arrivals::each_group_above(InodeId directory, const VisitGroup& visit) {
@@ -137,9 +173,8 @@ void Arrivals::each_group_covering(InodeId file, const VisitGroup& visit) {
 void Arrivals::enter(InodeId top, DirectoryGroup& group, InodeId name, std::vector<InodeId>& logs) {
   if (MUTANT("moved_directory_gives_no_jobs") && names_.inode(name)->type == FileType::directory) return;
   walk_covered(names_, group, name, [&](InodeId file, const Inode& inode) {
-    if (inode.incomplete && inode.appends) logs.push_back(file);
-    if (!inode.incomplete && !is_covered_outside(names_, top, group, file, name))
-      group.add(file, now_, stamp_, inode.written);
+    if (inode.incomplete && inode.appends && !group.settles()) logs.push_back(file);
+    if (!is_covered_outside(names_, top, group, file, name)) offer(group, file, inode.written);
   });
 }
 
@@ -158,18 +193,27 @@ std::string covered_path(const Namespace& names, InodeId top, const DirectoryGro
   return {};
 }
 
-Result<> check_match_pattern(std::string_view pattern) {
-  if (pattern.size() > kComponentMax || pattern.contains('\0'))
-    return fail(Code::invalid_argument, "a pattern has at most {} bytes, and no NUL", kComponentMax);
-  if (pattern.contains('/'))
-    return fail(Code::invalid_argument, "the pattern {} has a slash, but is compared with file names, not paths",
-                pattern);
-  if (pattern.starts_with('.'))
-    return fail(Code::invalid_argument, "the pattern {} begins with a dot, and such names are never jobs", pattern);
-  if (const std::size_t brace = pattern.find('{'); brace != pattern.npos && pattern.find(',', brace) != pattern.npos)
-    return fail(Code::invalid_argument, "the pattern {} has a list in braces, but only *, ? and [] are supported",
-                pattern);
-  return {};
+void each_covering(const Namespace& names, const DirectoryGroups& groups, InodeId file, const VisitCovering& visit) {
+  if (groups.all().empty()) return;
+  for (const InodeId name : names.names_of(file)) {
+    for (InodeId top = names.inode(name)->parent; top.value != 0; top = names.inode(top)->parent) {
+      for (const auto& [key, group] : groups.of(top)) {
+        if (covers_entry(names, top, group, name)) visit(group, name);
+      }
+    }
+  }
+}
+
+// Any name counts, because a writer may rename its file to a matching one before it closes it.
+bool is_watched(const Namespace& names, const DirectoryGroups& groups, InodeId file) {
+  if (groups.all().empty()) return false;
+  const auto watches = [](const auto& one) { return one.second.settles() || one.second.members().remove; };
+  for (const InodeId name : names.names_of(file)) {
+    for (InodeId top = names.inode(name)->parent; top.value != 0; top = names.inode(top)->parent) {
+      if (std::ranges::any_of(groups.of(top), watches)) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace gfs::master

@@ -6,6 +6,12 @@
 
 namespace gfs::master {
 
+namespace {
+
+GroupRules wanted_rules(const TakeFilesOp& op) { return op.has_rules ? op.rules : rules_of_pattern(op.match); }
+
+}  // namespace
+
 std::uint32_t needed_level(const TakeRecordsOp& op) { return !op.settled.empty() || op.tries > 1 ? 2 : 1; }
 
 Result<> precheck(const MasterState& state, const TakeRecordsOp& op) {
@@ -32,7 +38,7 @@ Decision apply_op(StateUpdate& update, const TakeRecordsOp& op) {
 }
 
 Result<> precheck(const MasterState& state, const TakeFilesOp& op) {
-  for (const Result<>& valid : {ConsumerGroups::check(op.group, {}), check_match_pattern(op.match)}) {
+  for (const Result<>& valid : {ConsumerGroups::check(op.group, {}), check_rules(wanted_rules(op))}) {
     if (!valid) return valid;
   }
   if (op.member.nil() || op.count > bus::TakeFiles::kCountMax || op.first >= UINT64_MAX - op.count)
@@ -47,10 +53,10 @@ Result<> precheck(const MasterState& state, const TakeFilesOp& op) {
   if (group == nullptr && state.directory_groups().all().size() >= ConsumerGroups::kMost)
     return fail(Code::too_large, "there are already {} groups on directories, which is the limit",
                 ConsumerGroups::kMost);
-  if (group == nullptr || group->match() == op.match) return {};
-  const auto files = [](const std::string& match) { return match.empty() ? "all files" : "the pattern " + match; };
+  if (group == nullptr || group->rules() == wanted_rules(op)) return {};
+  if (group->members().older && op.rules.has_only_matches() && group->rules() == rules_of_pattern(op.match)) return {};
   return fail(Code::invalid_argument, "the group {} on {} is for {}; use another group for {}", op.group,
-              names.name_of(op.inode), files(group->match()), files(op.match));
+              names.name_of(op.inode), rules_text(group->rules()), rules_text(wanted_rules(op)));
 }
 
 Decision apply_op(StateUpdate& update, const TakeFilesOp& op) {
@@ -58,18 +64,43 @@ Decision apply_op(StateUpdate& update, const TakeFilesOp& op) {
   const DirectoryGroups::Key key{op.inode, op.group};
   DirectoryGroup* group = update.tables.directory_groups.find(key);
   if (group == nullptr) {
-    group = &update.tables.directory_groups.create(key, DirectoryGroup(op.match, update.state.index()));
+    group = &update.tables.directory_groups.create(key, DirectoryGroup(wanted_rules(op), update.state.index()));
     if (!op.from_now) update.arrivals().add_existing(op.inode, *group);
   }
-  group->settle({op.settled, op.member, op.until}, update.now);
-  const DirectoryGroup::Describe by_ctime = [&](InodeId file) {
+  if (op.remove) group->members().remove = true;
+  if (!op.has_rules && update.tables.level >= kLevelOfVersions) group->members().older = true;
+  const std::function path_of = [&](InodeId file) { return covered_path(update.names, op.inode, *group, file); };
+  group->settle({op.settled, op.member, op.until}, update.now, op.remove ? path_of : nullptr);
+  const auto by_ctime = [&](InodeId file) {
     const Inode* inode = update.names.inode(file);
     const std::int64_t ctime_ns = inode != nullptr && !MUTANT("file_versions_share_id") ? inode->ctime_ns : 0;
-    return fmt::format("{} {}", ctime_ns, covered_path(update.names, op.inode, *group, file));
+    return fmt::format("{} {}", ctime_ns, path_of(file));
   };
   const bool by_stamp = update.tables.level >= kLevelOfRestorePoints && !MUTANT("file_versions_share_id");
-  group->take({op.member, op.first, op.count, op.until}, update.now, by_stamp ? nullptr : by_ctime);
+  group->take({op.member, op.first, op.count, op.until}, update.now,
+              by_stamp ? DirectoryGroup::Describe{.path = path_of} : DirectoryGroup::Describe{.content = by_ctime});
   return {};
+}
+
+Decision apply_op(StateUpdate& update, const RetryFilesOp& op) {
+  const bus::RetryFiles& ask = op.request;
+  DirectoryGroup* group = update.tables.directory_groups.find({ask.inode, ask.group});
+  if (group == nullptr)
+    return refusal(Code::not_found, fmt::format("{} has no group {}", update.names.name_of(ask.inode), ask.group));
+  Decision decision;
+  const auto retry = [&](InodeId file) {
+    if (!update.state.check_file(file) || group->is_pending(file) ||
+        covered_path(update.names, ask.inode, *group, file).empty())
+      return;
+    update.arrivals().offer(*group, file);
+    decision.files += group->is_pending(file) ? 1 : 0;
+  };
+  const InodeSet& dead = group->marked(DirectoryGroup::Mark::dead);
+  for (InodeId file = dead.next_after({}); ask.marked && file.value != 0; file = dead.next_after(file)) retry(file);
+  for (const std::string& path : ask.paths) {
+    if (group->members().older) retry(update.names.find(path).value_or(InodeId()));
+  }
+  return decision;
 }
 
 Result<> precheck(const MasterState& state, const RemoveGroupOp& op) {

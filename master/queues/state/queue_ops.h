@@ -55,10 +55,22 @@ struct TakeFilesOp {
   std::vector<bus::SettledRecords> settled;
   std::uint64_t first = 0;
   std::uint32_t count = 0;
-  GFS_FIELDS(inode, group, member, match, from_now, until, settled, first, count);
+  bool has_rules = false;
+  bus::GroupRules rules = {};  // normalized
+  bool remove = false;
+  std::size_t unused_fields() const { return has_rules ? 0 : 3; }
+  GFS_FIELDS(inode, group, member, match, from_now, until, settled, first, count, has_rules, rules, remove);
 };
+inline std::uint32_t needed_level(const TakeFilesOp& op) { return op.has_rules ? kLevelOfVersions : kLevelOfFileJobs; }
 Result<> precheck(const MasterState& state, const TakeFilesOp& op);
 Decision apply_op(StateUpdate& update, const TakeFilesOp& op);
+
+struct RetryFilesOp {
+  static constexpr OpTraits traits{"retry_files", kLevelOfVersions};
+  bus::RetryFiles request;
+  GFS_FIELDS(request);
+};
+Decision apply_op(StateUpdate& update, const RetryFilesOp& op);
 
 struct RemoveGroupOp {
   static constexpr OpTraits traits{"remove_group", 1};

@@ -113,7 +113,10 @@ Decision apply_op(StateUpdate& update, const SealChunkOp& op) {
   if (chunk->inode.value == 0) return {};
   Inode* inode = update.names.change(chunk->inode);
   inode->touch(update.shown);
-  if (chunk->index * update.state.chunk_size() + length > inode->size) update.note_written(chunk->inode);
+  if (chunk->index * update.state.chunk_size() + length > inode->size) {
+    update.note_written(chunk->inode);
+    update.note_content(chunk->inode, StateUpdate::Content::grown);
+  }
   update.names.resize(chunk->inode, std::max(inode->size, chunk->index * update.state.chunk_size() + length));
   return {};
 }

@@ -44,11 +44,14 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   if (!overtaken) inode->touch(update.shown);
   const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));
   const WallMs order = order_of(*inode);
-  update.resize_written(op.inode, size, op.changed && inode->size > 0);
+  // LocateForWrite assumes an overwrite, but a claim has already said whether it is one.
+  const bool is_claimed = op.overtaken_at_ns == 1 && update.tables.claims.since(op.inode);
+  update.resize_written(op.inode, size, op.changed && inode->size > 0, is_claimed);
   if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) order_before_restore(update, op.inode, order);
   if (op.changed) update.drop_description(op.inode);  // also that of an empty file
   if (op.writing) update.begin_writing(op.inode);
   if (op.complete) update.complete_file(op.inode);
+  if (op.writer != 0) update.end_claim(op.inode, op.writer);
   return {};
 }
 
@@ -106,7 +109,10 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.drop_description(op.inode);
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
   update.names.retention().cut(op.inode, inode->chunks);
+  const std::uint64_t before = inode->size;
   update.names.resize(op.inode, length);
+  if (length != before)
+    update.note_content(op.inode, length < before ? StateUpdate::Content::rewritten : StateUpdate::Content::grown);
   update.tables.groups.cut(op.inode, length, update.state.index());
   // An emptied file is no job. It is incomplete only if it was emptied through an open file, which will be closed.
   if (op.size == 0 && !inode->appends) update.arrivals().note_incomplete(op.inode);

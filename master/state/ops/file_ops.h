@@ -16,11 +16,16 @@ struct SetSizeOp {
   std::int64_t overtaken_at_ns = 0;
   static constexpr std::int64_t kAlwaysOvertaken = -1;  // from kLevelOfObjects on
   bool writing = false;                                 // its writer has synced it, and will report `complete` later
+  std::uint64_t writer = 0;                             // with `complete`: this claim ends
 
   // Without the fields that came later if they are not set: a request that an older master has logged keeps its
   // digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (writer != 0)
+      return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete, "writer",
+                                       writer)
+          .pack(packer);
     if (writing)
       return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "writing", writing)
           .pack(packer);
@@ -35,7 +40,7 @@ struct SetSizeOp {
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
     return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete,
-                                    "overtaken_at_ns", overtaken_at_ns, "writing", writing)
+                                    "overtaken_at_ns", overtaken_at_ns, "writing", writing, "writer", writer)
         .unpack(in);
   }
 };

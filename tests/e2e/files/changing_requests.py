@@ -159,6 +159,7 @@ class ChangingRequests:
             "master.set_size": self.by_inode(size=1 << 24, has_from=True, complete=True),
             "master.truncate": self.by_path(size=1),
             "master.truncate_inode": self.by_inode(size=1) + self.by_inode(size=1, nameless=True),
+            "master.claim_file": self.by_inode(writer=1, **{"from": 0}),
             "master.drop_file": self.by_inode(),
             "master.rename": itertools.chain(
                 ({"source": path, "target": self.unused_path()} for path in self.paths),
@@ -194,6 +195,7 @@ class ChangingRequests:
         return {
             "group.take": self.by_inode(**member),
             "group.take_files": self.by_inode(count=1, **member),
+            "group.retry": self.by_inode(group="other"),
             "group.wait": self.by_inode(**member),
             "group.remove": self.by_inode(group="other"),
             "cursor.set": [{"name": self.name, "from": 1, "path": self.top}],

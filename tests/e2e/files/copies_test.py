@@ -188,6 +188,27 @@ class Copies(ClusterTest):
     def test_get_to_a_disk_that_ignores_case(self):
         self.run_seeds("get", self.mount_exfat())
 
+    def test_a_mirror_on_exfat_keeps_names_apart(self):
+        disk, cli = self.mount_exfat() / "copy", self.cluster.cli
+        mirror = ("mirror", "/m", str(disk), "--to", "local", "--once")
+        cli("mkdir", "-p", "/m/dir")
+        for name in ("a", "dir/b"):
+            cli("put", "-", "/m/" + name, stdin=name.encode())
+        cli(*mirror)
+        cli("mv", "/m/a", "/m/A")
+        cli("mv", "/m/dir", "/m/DIR")
+        cli("put", "-f", "-", "/m/DIR/b", stdin=b"newer")
+        cli(*mirror)
+        self.assertEqual(sorted(name for name in os.listdir(disk) if name[0] != "."), ["A", "DIR"])
+        self.assertEqual([(disk / name).read_bytes() for name in ("A", "DIR/b")], [b"a", b"newer"])
+        self.assertEqual([old.read_bytes() for old in disk.glob(".gfs-mirror.trash/*/DIR/b")], [b"dir/b"])
+        self.assertEqual(self.cluster.json(*mirror)[0]["files"], 0)
+        cli("put", "-", "/m/a", stdin=b"twin")
+        self.assertIn(b"ignores case", cli(*mirror, check=False).stderr)
+        cli("rm", "/m/a")
+        cli(*mirror, "--delete")
+        self.assertEqual((disk / "A").read_bytes(), b"a")
+
     def mount_exfat(self):
         image, disk = Path(self.work, "image"), Path(self.work, "usb")
         disk.mkdir()

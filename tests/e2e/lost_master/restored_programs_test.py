@@ -113,6 +113,7 @@ class RestoredPrograms(ClusterTest):
             for database in databases.values():
                 database.close()
         self.restore()
+        wait_for("the report", lambda: "journal_lost database=/closed" in self.cluster.logs())
         self.cluster.cli("--timeout", "60", "cat", "/closed")
         self.assertIn("journal_set_aside", self.cluster.master.log())
         self.cluster.cli("get", "-r", "/", f"{self.work}/copy")

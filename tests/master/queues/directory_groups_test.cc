@@ -40,7 +40,9 @@ class DirectoryGroupTest : public testing::Test {
     close(file);
     return file;
   }
-  TakeFilesOp request() const { return {inbox, "g", member, match, false, time + 1 + kLease, {}, next}; }
+  TakeFilesOp request() const {
+    return {inbox, "g", member, match, false, time + 1 + kLease, {}, next, 0, has_rules, rules, has_rules};
+  }
   const DirectoryGroup& group() const { return *state.directory_groups().find({inbox, "g"}); }
 
   std::vector<std::string> take(std::uint32_t count = 100) {
@@ -72,6 +74,8 @@ class DirectoryGroupTest : public testing::Test {
   InodeId inbox;
   ClientId member{.bytes = {1}};
   std::string match;
+  bool has_rules = false;  // and removes its inputs
+  bus::GroupRules rules;
   std::uint64_t next = 1;
   FileJob latest;
 };
@@ -86,6 +90,103 @@ TEST_F(DirectoryGroupTest, ANewGroupBeginsWithTheCompleteFiles) {
   close(open);
   EXPECT_THAT(work(), ElementsAre("/in/open"));
   EXPECT_THAT(work(), IsEmpty());
+}
+
+TEST_F(DirectoryGroupTest, AReplacementWaitsForTheJobOfItsPath) {
+  write("/in/a");
+  EXPECT_THAT(take(), ElementsAre("/in/a"));
+  write("/out/a");
+  run(RenameOp{"/out/a", "/in/a", true});
+  write("/in/b");
+  EXPECT_THAT(take(), ElementsAre("/in/b"));
+  EXPECT_GT(group().next_due(), time);
+  settle_all(Fate::done);
+  EXPECT_THAT(take(), ElementsAre("/in/a"));
+  EXPECT_EQ(latest.tries, 1u);
+}
+
+TEST_F(DirectoryGroupTest, PatternsExcludeTreesAndIgnoreCase) {
+  has_rules = true;
+  rules = {{"*.jpg", "*.png"}, {"tmp*"}, true};
+  run(MakeDirectoryOp{"/in/TMP"});
+  for (const char* path : {"/in/a.JPG", "/in/b.png", "/in/c.txt", "/in/tmp.jpg", "/in/TMP/d.jpg"}) write(path);
+  EXPECT_THAT(work(), ElementsAre("/in/a.JPG", "/in/b.png"));
+  run(RenameOp{"/in/TMP", "/in/day"});
+  EXPECT_THAT(work(), ElementsAre("/in/day/d.jpg"));
+}
+
+TEST_F(DirectoryGroupTest, AReleasedGroupAcceptsItsLastPattern) {
+  match = "*.png";
+  for (const char* path : {"/in/a.jpg", "/in/b.png"}) write(path);
+  take(0);
+  has_rules = true;
+  rules = {{"*.jpg", "*.png"}};
+  EXPECT_THAT(work(), ElementsAre("/in/b.png"));
+  rules.ignore_case = true;
+  EXPECT_FALSE(precheck(state, request()));
+}
+
+TEST_F(DirectoryGroupTest, AFileSettlesWhenItsDeadWritersClaimLapses) {
+  has_rules = true;
+  rules.settle_ms = 1000;
+  take(0);
+  run(ClaimFileOp{{begin("/in/a"), 7}});
+  time += bus::ClaimFile::kLastsMs;
+  EXPECT_THAT(take(), IsEmpty());
+  run(LapseClaimsOp{});
+  EXPECT_THAT(take(), IsEmpty());
+  time += 1000;
+  EXPECT_THAT(take(), ElementsAre("/in/a"));
+}
+
+TEST_F(DirectoryGroupTest, OnlyTheProcessedVersionIsRemoved) {
+  has_rules = true;
+  const std::vector<InodeId> files{write("/in/same"), write("/in/grown"), write("/in/opened"), write("/in/dead")};
+  take();
+  run(SetSizeOp{files[1], 20});
+  run(ClaimFileOp{{files[2], 7}});
+  TakeFilesOp gives_up = request();
+  gives_up.settled = {{.range = {4, 5}, .dead = true}};
+  run(gives_up);
+  settle_all(Fate::done);
+  EXPECT_EQ(run(RemoveProcessedOp{files}).files, 1u);
+  EXPECT_FALSE(state.names().find("/in/same"));
+  EXPECT_EQ(group().marked(DirectoryGroup::Mark::appended).size(), 1u);
+  EXPECT_EQ(run(RetryFilesOp{{inbox, "g", {"/in/opened"}}}).files, 1u);
+  EXPECT_THAT(work(), ElementsAre("/in/dead"));
+}
+
+TEST_F(DirectoryGroupTest, AFileThatLeftItsJobsPathIsNotRemoved) {
+  has_rules = true;
+  const InodeId file = write("/in/a");
+  take();
+  run(RenameOp{"/in/a", "/in/b"});
+  settle_all(Fate::done);
+  EXPECT_EQ(removable_name(state, file), InodeId());
+  EXPECT_THAT(work(), ElementsAre("/in/b"));
+  EXPECT_EQ(removable_name(state, file), file);
+}
+
+TEST_F(DirectoryGroupTest, AFileThatWasOpenBeforeItsGroupWaitsForItsClose) {
+  has_rules = true;
+  rules.settle_ms = 1000;
+  const InodeId file = begin("/in/a");
+  time += 5000;
+  EXPECT_THAT(take(), IsEmpty());
+  close(file);
+  time += 1000;
+  EXPECT_THAT(take(), ElementsAre("/in/a"));
+}
+
+TEST_F(DirectoryGroupTest, ARewriteEndsWithItsLastWriter) {
+  const InodeId file = write("/out/a");
+  for (const std::uint64_t writer : {7u, 9u}) run(ClaimFileOp{{file, writer, 0}});
+  for (const std::uint64_t writer : {7u, 9u}) {
+    EXPECT_TRUE(write_state(state, file, time).rewritten);
+    run(SetSizeOp{.inode = file, .complete = true, .writer = writer});
+  }
+  run(ClaimFileOp{{file, 7, 10}});
+  EXPECT_FALSE(write_state(state, file, time).rewritten);
 }
 
 TEST_F(DirectoryGroupTest, AGroupFromNowLeavesOutExistingFiles) {
@@ -234,7 +335,7 @@ TEST(DirectoryGroupModel, RandomOpsKeepTheBacklogExact) {
       const DirectoryGroup* group = state.directory_groups().find({top, "g"});
       if (group == nullptr || !is_live(state.names(), top)) break;
       DirectoryGroups none;
-      DirectoryGroup expected(group->match(), 0);
+      DirectoryGroup expected(group->rules(), 0);
       Arrivals(state.names(), none, 0).add_existing(top, expected);
       seen += expected.waiting().size();
       ASSERT_EQ(group->waiting().size(), expected.waiting().size()) << "seed " << seed << ": " << name_of(op.body);

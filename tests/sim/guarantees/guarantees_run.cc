@@ -11,6 +11,7 @@
 #include "tests/sim/guarantees/mirrors.h"
 #include "tests/sim/guarantees/objects/objects_run.h"
 #include "tests/sim/guarantees/pipeline.h"
+#include "tests/sim/guarantees/versions.h"
 #include "tests/sim/guarantees/writers.h"
 #include "tests/sim/site/inspections.h"
 
@@ -197,13 +198,15 @@ Task<> exercise(Stage& stage, std::string& counts) {
       std::erase(choices, "late_retry") > 0 || (plan.procedures.empty() && stage.random.chance(0.05));
   if (plan.procedures.empty())
     choices = {"power_cut", "power_cut", "one_stays_off", "last_machine", "restore", "continuous_restore"};
+  const bool versions = plan.procedures.contains("versions");
+  if (versions) choices = {"power_cut", "one_stays_off", "restart"};
   co_await stage.op.set_up();
   co_await check_whole(stage.op);
   co_await stage.op.command("mkdir", [](client::Filesystem& filesystem) -> Task<> {
     (void)co_await filesystem.make_directory(kDirectory, true);
   });
 
-  const std::set<std::string> drawn = plan.features();
+  const std::set<std::string> drawn = versions ? std::set<std::string>{"versions"} : plan.features();
   if (drawn.size() == 1 &&
       (plan.ages() || plan.only_restores_late() || drawn.contains("expiry") || drawn.contains("objects"))) {
     counts = co_await exercise_alone(stage, *drawn.begin());
@@ -220,6 +223,10 @@ Task<> exercise(Stage& stage, std::string& counts) {
   if (drawn.contains("aging")) features.push_back(aging_programs(stage));
   if (drawn.contains("objects")) features.push_back(buckets_in_use(stage, writers.mount()));
   if (drawn.contains("mirrors")) features.push_back(mirrored_files(stage));
+  if (versions) {
+    features.push_back(rewritten_files(stage, writers.mount()));
+    features.push_back(settling_uploads(stage, writers.mount()));
+  }
   Outages outages(stage, writers, features);
   TaskGroup users;
   writers.start(users);

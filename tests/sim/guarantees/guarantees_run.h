@@ -7,7 +7,7 @@
 namespace gfs::sim::guarantees {
 
 // `plan.procedures` selects from "power_cut", "one_stays_off", "last_machine", "restore", "continuous_restore" and
-// "late_retry", or is "late_restore", "expiry" or "objects".
+// "late_retry", or is "late_restore", "expiry", "versions" or "objects".
 RunResult run(const Plan& plan);
 
 }  // namespace gfs::sim::guarantees

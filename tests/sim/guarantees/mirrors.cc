@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
-#include "client_cli/client/mirror/fetch_back.h"
+#include "client_cli/client/mirror/disk/mirror_disk.h"
+#include "client_cli/client/mirror/fetch/fetch_back.h"
 #include "client_cli/client/mirror/mirror.h"
-#include "client_cli/client/mirror/mirror_disk.h"
 #include "client_cli/client/transfer/target/disk_target.h"
 
 namespace gfs::sim::guarantees {

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "base/check.h"
-#include "client_cli/client/mirror/mirror_disk.h"
+#include "client_cli/client/mirror/disk/mirror_disk.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/target/disk_target.h"
 #include "tests/sim/cluster/hardware.h"

@@ -31,7 +31,7 @@ class Sink {
     if (path == "-") return Sink(session, std::nullopt);
     bus::Attributes attributes;
     attributes.mode = 0600;
-    Result<LocalTarget> target = LocalTarget::begin(path, {.replace = replace, .through_link = true}, attributes);
+    Result<NewLocalFile> target = NewLocalFile::begin(path, {.replace = replace, .through_link = true}, attributes);
     if (!target) return fail(std::move(target));
     return Sink(session, std::move(*target));
   }
@@ -54,12 +54,12 @@ class Sink {
   }
 
  private:
-  Sink(Session& session, std::optional<LocalTarget> target)
+  Sink(Session& session, std::optional<NewLocalFile> target)
       : session_(&session), is_file_(target.has_value()), target_(std::move(target)) {}
 
   Session* session_;
   bool is_file_;
-  std::optional<LocalTarget> target_;
+  std::optional<NewLocalFile> target_;
 };
 
 Result<Begun> begin(Session& session) {

@@ -136,9 +136,9 @@ Result<int> run_get(Session& session, const Arguments& arguments) {
   if (!handle) return fail(std::move(handle));
   const std::string& path = arguments[1];
   Output& out = session.out();
-  std::optional<LocalTarget> target;
+  std::optional<NewLocalFile> target;
   if (path != "-") {
-    Result<LocalTarget> begun = LocalTarget::begin(path, {arguments.has("force"), true}, {});
+    Result<NewLocalFile> begun = NewLocalFile::begin(path, {arguments.has("force"), true}, {});
     if (!begun) return fail(std::move(begun));
     target.emplace(std::move(*begun));
   }

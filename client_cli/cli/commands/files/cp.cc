@@ -4,7 +4,6 @@
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/remote_steps.h"
 #include "client_cli/client/transfer/transfer.h"
 
 namespace gfs::cli {
@@ -20,7 +19,7 @@ class Copy {
         recursive_(arguments.has("recursive")),
         several_(sources_.size() > 1),
         targets_(session, destination_, sources_),
-        copy_(session, copy_steps(arguments.has("force")),
+        copy_(session, {Route::within_cluster, arguments.has("force")},
               {.verb = "cp",
                .choice = {.replace = arguments.has("force")},
                .label = std::string(base_name(several_ ? destination_.path : sources_.front())),
@@ -101,9 +100,9 @@ const Command kCp{
     .summary = "copy files within the cluster",
     .help =
         "The data passes through this machine. If TARGET is a directory, the copies are\n"
-        "placed in it. Each copy keeps the replica count, mode, owner and modification\n"
-        "time of its source. Of a file with a retention policy, the part that is still\n"
-        "kept is copied.\n"
+        "placed in it. Each copy keeps the replica count, mode, owner, modification time\n"
+        "and extended attributes of its source. Of a file with a retention policy, the\n"
+        "part that is still kept is copied.\n"
         "Example: cp /logs/today /backup/",
     .options = {{'f', "force", "", "overwrite existing files"},
                 {'r', "recursive", "", "copy directories and their contents"}},

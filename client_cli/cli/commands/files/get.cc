@@ -15,7 +15,6 @@
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/cli/transfer/walk.h"
 #include "client_cli/client/special_files.h"
-#include "client_cli/client/transfer/downloads.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/local/local_tree.h"
 #include "client_cli/client/transfer/paths.h"
@@ -35,7 +34,7 @@ Destination destination_here(const std::string& text) {
 
 // Writes a file into a device, fifo or socket, which stays what it is. Waits for the reader of a fifo.
 Result<int> get_into(Session& session, const std::string& path, const std::string& local) {
-  RemoteReader reader(session);
+  RemoteReader reader(session, true);
   Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return fail(std::move(opened));
   const int target = ::open(local.c_str(), O_WRONLY | O_CLOEXEC);
@@ -66,12 +65,11 @@ class Get {
         recursive_(arguments.has("recursive")),
         several_(sources_.size() > 1),
         choice_(choice),
-        downloads_(session, interrupted),
-        copy_(session, downloads_.steps(arguments.has("salvage")),
+        copy_(session,
+              {.kind = Route::download, .stop = interrupted, .lost = arguments.has("salvage") ? &lost_ : nullptr},
               {.verb = "get",
                .choice = choice,
                .label = std::string(base_name(sources_.front())),
-               .local_target = true,
                .sources_overlap = may_overlap(sources_)},
               choice.update || ((recursive_ || several_) && session.out().errors_to_terminal())),
         to_(destination_.path) {}
@@ -144,7 +142,7 @@ class Get {
   // Returns kPartly if anything is lost.
   int print_done(const CopyDone& done) {
     Json gone = Json::array();
-    for (const auto& [of, parts] : downloads_.lost()) {
+    for (const auto& [of, parts] : lost_) {
       for (const Lost& part : parts) {
         session_.warn(fmt::format("{}: {} bytes at {} are damaged in every replica; wrote zeros instead",
                                   escape_for_terminal(of), part.size, part.offset));
@@ -165,7 +163,7 @@ class Get {
   const std::span<const std::string> sources_;
   const bool recursive_, several_;
   const Choice choice_;
-  Downloads downloads_;
+  LostByPath lost_;
   ShownCopy copy_;
   std::string path_;    // of the first source
   std::string to_;      // the target of a single source, or else the destination
@@ -189,7 +187,7 @@ Result<int> run_get(Session& session, const Arguments& arguments) {
     Result<std::string> path = session.path(arguments[0]);
     if (!path) return fail(std::move(path));
     if (local != "-") return get_into(session, *path, local);
-    const Result<> written = write_to_output(session, *path, std::nullopt);
+    const Result<> written = write_to_output(session, *path, std::nullopt, true);
     if (!written) return fail(written.error());
     return kOk;
   }

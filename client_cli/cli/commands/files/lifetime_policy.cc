@@ -8,6 +8,7 @@
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
 #include "client_cli/cli/transfer/remote_tree.h"
+#include "client_cli/client/cluster/pages.h"
 
 namespace gfs::cli {
 
@@ -97,14 +98,12 @@ void explain_units(Session& session, const std::string& text) {
 Task<bool> has_only_whole_files(Filesystem& filesystem, FileInfo top) {
   if (top.type != FileType::directory) co_return top.size > 0 && !top.appends;
   bool has_files = false;
-  std::string after;
-  for (int page = 0; page < kPagesSearchedForLogs && (page == 0 || !after.empty()); ++page) {
-    bus::ListTree::Reply listed = co_await filesystem.tree_page(top.path, after);
-    for (const bus::ListTree::Entry& entry : listed.entries) {
+  client::Pages<bus::ListTree::Reply> pages(std::bind_front(&Filesystem::tree_page, &filesystem, top.path));
+  for (int page = 0; page < kPagesSearchedForLogs && pages.more(); ++page) {
+    for (const bus::ListTree::Entry& entry : co_await pages.next()) {
       if (entry.info.appends) co_return false;
       has_files = has_files || entry.info.type == FileType::file;
     }
-    after = std::move(listed.next);
   }
   co_return has_files;
 }

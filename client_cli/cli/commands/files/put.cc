@@ -13,7 +13,6 @@
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/local/local_tree.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/remote_steps.h"
 
 namespace gfs::cli {
 
@@ -28,7 +27,7 @@ void print_done(Session& session, const std::string& path, const CopyDone& done)
   session.out().object(std::move(json));
 }
 
-Result<int> put_stream(Session& session, const Destination& target, RemoteTarget::Settings settings) {
+Result<int> put_stream(Session& session, const Destination& target, NewFile::Settings settings) {
   if (session.input_is_script()) {
     return fail(Code::invalid_argument, "standard input is the script itself; put a file instead of -");
   }
@@ -79,7 +78,7 @@ class Put {
         several_(sources_.size() > 1),
         choice_(choice),
         targets_(session, destination_, sources_),
-        copy_(session, upload_steps(choice.replace || choice.update, replicas),
+        copy_(session, {Route::upload, choice.replace || choice.update, replicas},
               {.verb = "put",
                .choice = choice,
                .label = several_ ? std::string(base_name(destination_.path)) : local_base_name(sources_.front()),
@@ -165,7 +164,7 @@ Result<int> run_put(Session& session, const Arguments& arguments) {
   if (!target) return fail(std::move(target));
   const auto copies = static_cast<std::uint32_t>(*replicas);
   if (arguments[0] == "-" && arguments.count() == 2) {
-    return put_stream(session, *target, {target->path, arguments.has("force"), copies, {}});
+    return put_stream(session, *target, {target->path, arguments.has("force"), {}, copies});
   }
   return Put(session, arguments, *choice, std::move(*target), copies).run();
 }

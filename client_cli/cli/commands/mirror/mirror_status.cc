@@ -2,8 +2,8 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/client/mirror/marker.h"
 #include "client_cli/client/mirror/options.h"
+#include "client_cli/client/mirror/state/marker.h"
 
 namespace gfs::cli {
 
@@ -31,6 +31,8 @@ Result<int> list_mirrors(Session& session, const Arguments&) {
     if (!report.warning.empty()) report.why = report.why.empty() ? report.warning : report.warning + ": " + report.why;
     if (report.why.empty() && report.missed > 0)
       report.why = fmt::format("up to {} of logs expired before they were copied", format_size(report.missed));
+    if (report.why.empty() && cursor.missed_files > 0)
+      report.why = fmt::format("up to {} files were removed before they were copied", cursor.missed_files);
     if (out.json()) {
       out.object({{"name", name},
                   {"source", report.source},

@@ -62,7 +62,7 @@ Result<> consume(Consuming& consuming, std::uint64_t count, bool length_prefixed
 Result<JobOptions> job_options(const Session& session, const Arguments& arguments) {
   Result<ExecOptions> exec = exec_options(session, arguments);
   if (!exec) return fail(std::move(exec));
-  for (const std::string_view one : {"jobs", "job-timeout"}) {
+  for (const std::string_view one : {"jobs", "job-timeout", "stdin", "remove"}) {
     if (arguments.has(one) && !arguments.has("exec"))
       return fail(Code::invalid_argument, "--{}: only with --exec", one);
   }
@@ -71,6 +71,9 @@ Result<JobOptions> job_options(const Session& session, const Arguments& argument
   if (!workers) return fail(std::move(workers));
   options.workers = *workers;
   options.length_prefixed = arguments.has("length-prefixed");
+  options.with_content = arguments.has("stdin");
+  if (options.with_content && options.length_prefixed)
+    return fail(Code::invalid_argument, "--stdin: not with --length-prefixed");
   if (!arguments.has("job-timeout")) return options;
   const Result<Duration> timeout = parse_duration(arguments.value("job-timeout"));
   if (!timeout || *timeout < 1ms)
@@ -80,8 +83,15 @@ Result<JobOptions> job_options(const Session& session, const Arguments& argument
 }
 
 Result<> read_directory_options(const Arguments& arguments, client::GroupSettings& settings) {
-  settings.match = arguments.value("match");
-  if (arguments.has("match") && settings.match.empty()) return fail(Code::invalid_argument, "--match: no pattern");
+  settings.rules = {arguments.values("match"), arguments.values("exclude"), arguments.has("ignore-case")};
+  settings.remove = arguments.has("remove");
+  if (std::ranges::count(settings.rules.match, "") > 0) return fail(Code::invalid_argument, "--match: no pattern");
+  if (arguments.has("settle")) {
+    const std::int64_t settle_ms = to_ms(parse_duration(arguments.value("settle")).value_or(0s));
+    if (settle_ms < bus::GroupRules::kSettleMinMs || settle_ms > bus::GroupRules::kSettleMaxMs)
+      return fail(Code::invalid_argument, "--settle: must be from 1s to 1d");
+    settings.rules.settle_ms = static_cast<std::uint32_t>(settle_ms);
+  }
   const std::string from(arguments.value("from", "beginning"));
   if (from != "beginning" && from != "now") return fail(Code::invalid_argument, "--from: must be beginning or now");
   settings.from_now = from == "now";
@@ -94,7 +104,7 @@ Task<FileInfo> find_queue(Filesystem& filesystem, std::string path) {
 
 // Whether the options or the path ask for the files of a directory.
 Result<bool> takes_files(Session& session, const std::string& path, const client::GroupSettings& settings) {
-  if (!settings.match.empty() || settings.from_now) return true;
+  if (settings.needs_directory()) return true;
   const Result<FileInfo> info =
       session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
   if (!info) return fail(Error(info.error()));
@@ -119,8 +129,13 @@ Result<int> run(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> valid = read_directory_options(arguments, consuming.settings); !valid) return fail(std::move(valid));
-  Result<bool> by_jobs = arguments.has("exec") ? Result<bool>(true) : takes_files(session, *path, consuming.settings);
+  if (Result<> valid = client::check_dead_letter(*path, consuming.settings, jobs->retries.dead_letter); !valid)
+    return fail(std::move(valid));
+  consuming.settings.warn = [&session](const std::string& text) { session.warn(text); };
+  Result<bool> by_jobs = arguments.has("exec") && !jobs->with_content ? Result<bool>(true)
+                                                                      : takes_files(session, *path, consuming.settings);
   if (!by_jobs) return fail(std::move(by_jobs));
+  if (jobs->with_content && !*by_jobs) return fail(Code::not_a_directory, "--stdin: {} is not a directory", *path);
   const TerminationCaught caught;
   Result<> done;
   if (*by_jobs) {
@@ -163,22 +178,30 @@ const Command kConsume{
         "path takes the place of the record, and the command also gets it in GFS_PATH.\n"
         "Names that begin with a dot are not jobs. A new group begins with the files\n"
         "that already exist, unless it has --from now.\n"
+        "Use --settle for uploads by FTP, SFTP or SMB, which append or reopen files.\n"
         "Example: consume /inbox --match '*.jpg' --exec './thumbnail.sh \"$GFS_PATH\"'\n"
         "Example: consume /queue --group workers --exec './resize.sh' --dead /failed",
-    .options = {{0, "group", "NAME", "name of the consumer group (default: default)"},
-                {0, "match", "PATTERN", "in a directory: only files whose name matches this shell pattern"},
-                {0, "from", "WHEN", "in a directory: a new group starts at the `beginning` (default) or `now`"},
-                {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
-                {0, "batch", "N", "fetch at most N records at a time (default 64)"},
-                {'n', "count", "N",
-                 "exit after N records, or slightly more, because a dead consumer's records arrive together"},
-                {0, "exec", "CMD", "pass each record to this command, run with sh -c"},
-                {0, "jobs", "N", "with --exec: number of concurrent commands (default 1)"},
-                {0, "job-timeout", "TIME",
-                 "with --exec: kill a command that runs longer than this (default: no limit)"},
-                {0, "dead", "PATH", "with --exec: dead-letter file for records that fail too often"},
-                {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"},
-                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
+    .options =
+        {{0, "group", "NAME", "name of the consumer group (default: default)"},
+         {0, "match", "PATTERN", "in a directory: only files whose name matches one of these shell patterns", false,
+          true},
+         {0, "exclude", "PATTERN", "in a directory: leave out files and trees with such names; repeatable", false,
+          true},
+         {0, "ignore-case", "", "patterns ignore the case of ASCII letters"},
+         {0, "settle", "TIME", "in a directory: any changed file is a job, once it is closed and quiet for this long"},
+         {0, "stdin", "", "with --exec: pass the file's content instead of its path"},
+         {0, "remove", "", "with --exec: remove a file once all groups have processed it, unless it has changed"},
+         {0, "from", "WHEN", "in a directory: a new group starts at the `beginning` (default) or `now`"},
+         {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
+         {0, "batch", "N", "fetch at most N records at a time (default 64)"},
+         {'n', "count", "N",
+          "exit after N records, or slightly more, because a dead consumer's records arrive together"},
+         {0, "exec", "CMD", "pass each record to this command, run with sh -c"},
+         {0, "jobs", "N", "with --exec: number of concurrent commands (default 1)"},
+         {0, "job-timeout", "TIME", "with --exec: kill a command that runs longer than this (default: no limit)"},
+         {0, "dead", "PATH", "with --exec: dead-letter file for records that fail too often"},
+         {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"},
+         {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run,

@@ -1,18 +1,40 @@
-// The commands that show and remove consumer groups.
+// The commands that show, retry and remove consumer groups.
+#include <fmt/ranges.h>
+
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/retry_rules.h"
 
 namespace gfs::cli {
 
 namespace {
 
+struct FileCount {
+  std::uint64_t files;
+  const char *field, *text;
+};
+
+std::vector<FileCount> counts_of(const bus::ListGroups::Group& one) {
+  std::vector<FileCount> counts{{one.expired, "expired", "expired unprocessed"},
+                                {one.dead, "dead", "dead"},
+                                {one.settling, "settling", "settling"},
+                                {one.unclosed, "unclosed", "left out (not closed)"},
+                                {one.appended, "appended", "left out (appended to; see --settle)"}};
+  std::erase_if(counts, [](const FileCount& count) { return count.files == 0; });
+  return counts;
+}
+
 void print_json(Output& out, const bus::ListGroups::Group& one) {
   Json json{{"path", one.path}, {"group", one.name}, {"frontier", one.frontier}, {"under_way", one.under_way}};
   json[one.of_directory ? "backlog_files" : "backlog_bytes"] = one.backlog;
-  if (one.expired > 0) json["expired"] = one.expired;
   if (!one.match.empty()) json["match"] = one.match;
+  if (one.rules.match.size() > 1) json["matches"] = one.rules.match;
+  if (!one.rules.exclude.empty()) json["exclude"] = one.rules.exclude;
+  if (one.rules.ignore_case) json["ignore_case"] = true;
+  if (one.rules.settle_ms > 0) json["settle_ms"] = one.rules.settle_ms;
+  for (const FileCount& count : counts_of(one)) json[count.field] = count.files;
   json.update({{"oldest_ms", one.oldest_ms},
                {"retries", one.retries},
                {"consumers", one.consumers},
@@ -22,12 +44,13 @@ void print_json(Output& out, const bus::ListGroups::Group& one) {
 
 std::vector<std::string> row_of(const Output& out, const bus::ListGroups::Group& one) {
   std::string path = one.path.empty() ? "-" : out.name(one.path);
-  if (!one.match.empty()) path += fmt::format(" ({})", out.name(one.match));
+  const std::string match = one.rules.match.empty() ? one.match : fmt::format("{}", fmt::join(one.rules.match, " "));
+  if (!match.empty()) path += fmt::format(" ({})", out.name(match));
   const bool idle = one.backlog == 0 && one.under_way == 0;
   std::string state = idle ? "idle" : "working";
   if (one.consumers == 0) state = "no consumers";
   if (one.stalled_ms > 0) state = "stalled";
-  if (one.expired > 0) state += fmt::format("; {} expired unprocessed", one.expired);
+  for (const FileCount& count : counts_of(one)) state += fmt::format("; {} {}", count.files, count.text);
   return {std::move(path),
           out.name(one.name),
           one.of_directory ? fmt::format("{} {}", one.backlog, one.backlog == 1 ? "file" : "files")
@@ -56,6 +79,23 @@ Result<int> list(Session& session, const Arguments&) {
     }
   }
   if (!out.json() && out.to_terminal() && !reply->groups.empty()) table.print(out);
+  return kOk;
+}
+
+Result<int> retry(Session& session, const Arguments& arguments) {
+  if (!arguments.has("dead")) return fail(Code::invalid_argument, "--dead must name the group's dead-letter file");
+  const Result<std::string> path = session.path(arguments[0]), dead = session.path(arguments.value("dead"));
+  if (!path || !dead) return fail((path ? dead : path).error());
+  auto work = [&](Filesystem& filesystem) {
+    return client::retry_dead_letters(filesystem, *path, arguments[1], *dead);
+  };
+  Result<std::uint64_t> files = session.run<std::uint64_t>(work);
+  if (!files) return fail(std::move(files));
+  if (session.out().json()) {
+    session.out().object({{"path", *path}, {"group", arguments[1]}, {"files", *files}});
+  } else {
+    session.out().line(*files == 1 ? "1 file is a job again" : fmt::format("{} files are jobs again", *files));
+  }
   return kOk;
 }
 
@@ -89,6 +129,22 @@ const Command kGroupLs{
         "Example: group ls",
     .options = {},
     .run = list,
+};
+
+const Command kGroupRetry{
+    .name = "group retry",
+    .group = "Records and queues",
+    .usage = "DIR GROUP --dead PATH",
+    .summary = "make the dead letters of files jobs again",
+    .help =
+        "Each file whose job has failed too often gets a new job, unless it has been\n"
+        "removed or replaced since. The dead-letter file is not changed.\n"
+        "Example: group retry /inbox thumbnails --dead /failed",
+    .options = {{0, "dead", "PATH", "the dead-letter file of the group's workers"}},
+    .arguments_min = 2,
+    .arguments_max = 2,
+    .run = retry,
+    .takes = {Takes::path, Takes::text},
 };
 
 const Command kGroupRm{

@@ -1,15 +1,19 @@
 #include "client_cli/cli/commands/records/job_workers.h"
 
+#include <fcntl.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <thread>
 #include <utility>
 
 #include "client_cli/cli/commands/records/following.h"
+#include "client_cli/cli/commands/records/process_tree.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/commands/records/shell_job.h"
 #include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/transfer/local/local_files.h"
 
 namespace gfs::cli {
 
@@ -60,8 +64,7 @@ Result<> JobWorkers::run() {
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   std::unique_lock lock(mutex_);
   const auto ended = [this] { return working_ == 0; };
-  while (!changed_.wait_for(lock, 50ms, ended) && !interrupted()) {
-  }
+  while (!changed_.wait_for(lock, 50ms, ended) && !interrupted()) reap_orphans();
   lock.unlock();
   if (interrupted()) on_client([this] { feed_->stop(); });
   for (std::thread& one : workers) one.join();
@@ -80,7 +83,7 @@ void JobWorkers::work() {
     }
     warn_of_missed(session_, options_.path, job->offset, job->missed);
     if (!options_.command.empty()) {
-      settle(*job, options_.retries.is_exhausted(*job) ? Result<int>(1) : execute(*job));
+      attempt(*job);
     } else if (Result<> printed = print(*job); !printed) {
       stop(std::move(printed).error());
       break;
@@ -102,7 +105,44 @@ Result<Job> JobWorkers::next() {
   }
 }
 
-Result<int> JobWorkers::execute(Job& job) {
+void JobWorkers::attempt(Job& job) {
+  if (options_.retries.is_exhausted(job)) return settle(job, 1);
+  if (!options_.with_content) return settle(job, execute(job));
+  const Result<Spool> content = spool(job);
+  if (content) return settle(job, execute(job, content->get()));
+  const Code code = content.error().code;
+  const bool is_expected = code == Code::conflict || code == Code::cancelled;
+  if (!is_expected)
+    session_.warn(fmt::format("cannot read the input of {}: {}", name_of_job(job), content.error().message));
+  if (!is_expected && !client::is_temporary(code)) return settle(job, 1);
+  on_client([&job] { job.postpone(); });
+  const std::lock_guard lock(mutex_);
+  --claimed_;
+}
+
+Result<JobWorkers::Spool> JobWorkers::spool(const Job& job) {
+  const char* const chosen = std::getenv("TMPDIR");
+  const std::string directory = chosen != nullptr && *chosen != 0 ? chosen : "/var/tmp";
+  const auto failed = [&directory](int number) {
+    return fail(Code::io_error, "{}: {}; check TMPDIR", directory, std::strerror(number));
+  };
+  std::string name = directory + "/.gfs-job-XXXXXX";
+  const int descriptor = ::mkostemp(name.data(), O_CLOEXEC);
+  if (descriptor < 0) return failed(errno);
+  ::unlink(name.c_str());
+  Spool file(::fdopen(descriptor, "r"), std::fclose);
+  if (!file) return failed(errno);
+  const auto write = [&](const Bytes& piece) -> Result<> {
+    const int number = transfer::write_fully(descriptor, piece.view());
+    return number == 0 ? Result<>() : failed(number);
+  };
+  if (Result<> read = session_.run<void>([&](Filesystem&) { return job.read_content(write); }); !read)
+    return fail(std::move(read));
+  if (::lseek(descriptor, 0, SEEK_SET) != 0) return failed(errno);
+  return file;
+}
+
+Result<int> JobWorkers::execute(Job& job, std::FILE* content) {
   const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job.since_ms(); };
   const std::int64_t since_ms = session_.run_to_end<std::int64_t>(since).value_or(0);
   Environment variables{{"GFS_TRIES", std::to_string(job.tries())},
@@ -110,7 +150,13 @@ Result<int> JobWorkers::execute(Job& job) {
                         {"GFS_JOB_SINCE", std::to_string(since_ms)}};
   if (!job.path.empty()) variables.emplace_back("GFS_PATH", job.path);
   const std::string input = job_text(options_.path, job, session_.options().json, options_.length_prefixed);
-  Result<int> status = run_shell_job(options_.command, input, session_.out().streams(), variables, options_.timeout);
+  Streams streams = session_.out().streams();
+  if (content != nullptr) streams.input = ::fileno(content);
+  Result<int> status = content != nullptr
+                           ? run_shell_job(options_.command, streams, variables, options_.timeout)
+                           : run_shell_job(options_.command, input, streams, variables, options_.timeout);
+  if (status && *status != 0 && !interrupted())
+    session_.warn(fmt::format("attempt {} of {} failed with exit status {}", job.tries(), name_of_job(job), *status));
   if (status || status.error().code != Code::deadline) return status;
   session_.warn(fmt::format("attempt {} of {} failed: {}", job.tries(), name_of_job(job), status.error().message));
   return kTimedOut;
@@ -135,7 +181,7 @@ void JobWorkers::settle(Job& job, Result<int> exit_code) {
   Duration pause = interrupted() ? 0s : options_.retries.delay_after(job.tries());
   if (exit_code && options_.retries.is_last(job) && !interrupted()) {
     Result<> aside = set_aside(job);
-    if (aside) return on_client([&job] { job.done(); });
+    if (aside) return on_client([&job] { job.give_up(); });
     session_.warn("a record could not be appended to " + options_.retries.dead_letter +
                   ", and will be redelivered: " + aside.error().message);
   }

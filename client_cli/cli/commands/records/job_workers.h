@@ -7,6 +7,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <cstdio>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -27,6 +28,7 @@ struct JobOptions {
   std::uint64_t count = UINT64_MAX;  // end after this many records are done
   bool length_prefixed = false;
   std::optional<Duration> timeout = {};  // of one command
+  bool with_content = false;             // the command reads the job's file
 };
 
 class JobWorkers {
@@ -40,8 +42,12 @@ class JobWorkers {
  private:
   void work();
   Result<client::Job> next();
-  // Returns the exit status of the command.
-  Result<int> execute(client::Job& job);
+  void attempt(client::Job& job);
+  // Copies the job's file to an unnamed local one, so that the command starts only with a whole version.
+  using Spool = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+  Result<Spool> spool(const client::Job& job);
+  // Returns the exit status of the command. Without `content`, it reads the job's record.
+  Result<int> execute(client::Job& job, std::FILE* content = nullptr);
   Result<> print(client::Job& job);
   void settle(client::Job& job, Result<int> exit_code);
   // Appends a record whose last attempt has failed to the dead-letter file.

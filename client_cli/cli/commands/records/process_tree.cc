@@ -101,4 +101,8 @@ void kill_process_tree(pid_t leader) {
   signal_groups(groups, leader, SIGKILL);
 }
 
+void reap_orphans() {
+  while (::getpid() == 1 && ::waitpid(-1, nullptr, WNOHANG | __WNOTHREAD) > 0) continue;
+}
+
 }  // namespace gfs::cli

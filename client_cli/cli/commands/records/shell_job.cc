@@ -102,6 +102,11 @@ Result<int> run_shell_job(const std::string& command, std::string_view input, St
   const Input file(input);
   if (file.failed() != 0) return fail(Code::no_space, "the command's input: {}", std::strerror(file.failed()));
   streams.input = file.descriptor();
+  return run_shell_job(command, streams, extra, timeout);
+}
+
+Result<int> run_shell_job(const std::string& command, Streams streams, const Environment& extra,
+                          std::optional<Duration> timeout) {
   Result<pid_t> process = spawn_shell(command, streams, extra, timeout.has_value());
   if (!process) return fail(std::move(process));
   const bool late = timeout && !exits_within(*process, *timeout);

@@ -28,4 +28,8 @@ Result<pid_t> start_shell(const std::string& command, Streams streams, const Env
 Result<int> run_shell_job(const std::string& command, std::string_view input, Streams streams, const Environment& extra,
                           std::optional<Duration> timeout = {});
 
+// The same with `streams.input` as its input.
+Result<int> run_shell_job(const std::string& command, Streams streams, const Environment& extra,
+                          std::optional<Duration> timeout);
+
 }  // namespace gfs::cli

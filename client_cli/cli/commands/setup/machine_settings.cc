@@ -43,7 +43,7 @@ Result<> change_settings(const std::string& path, const SettingChanges& changes)
   Result<std::string> text = source->read();  // up to 1 MiB, which is the limit of a settings file
   if (!text) return fail(std::move(text));
   for (const auto& [name, value] : changes) *text = with_setting(std::move(*text), name, value);
-  Result<LocalTarget> target = LocalTarget::begin(path, {.replace = true, .through_link = true}, {});
+  Result<NewLocalFile> target = NewLocalFile::begin(path, {.replace = true, .through_link = true}, {});
   if (!target) return fail(std::move(target));
   Result<> written = target->write(*text);
   if (written) written = target->end();

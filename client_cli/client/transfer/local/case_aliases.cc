@@ -9,9 +9,6 @@
 
 namespace gfs::transfer {
 
-namespace {
-
-// Returns the code points of a UTF-8 name in lower case, as a key for comparison.
 std::string folded(std::string_view name) {
   static const locale_t kUnicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   const locale_t before = ::uselocale(kUnicode);
@@ -30,8 +27,6 @@ std::string folded(std::string_view name) {
   ::uselocale(before);
   return key;
 }
-
-}  // namespace
 
 Result<std::string> CaseAliases::find(const std::string& path) {
   if (!local_node(path, false)) return std::string();
@@ -55,6 +50,19 @@ Result<std::string> CaseAliases::find(const std::string& path) {
     return fail(Code::conflict, "{}: the target treats this name as that of another entry", path);
   }
   return path.substr(0, path.size() - name.size()) + found->second;
+}
+
+Result<bool> CaseAliases::is_spelled_as(const std::string& path) {
+  constexpr std::size_t kSpellingsMax = 1 << 16;
+  const std::string key = folded(path), directory = parent_of(path);
+  Result<Node> exists = local_node(path, false);
+  if (!exists && exists.error().code != Code::not_found) return fail(std::move(exists));
+  if (spellings_.size() > kSpellingsMax && !spellings_.contains(key)) forget();
+  if (!exists) spellings_[key] = base_name(path);
+  const auto note = [&](std::string_view one) { spellings_[folded(join(directory, one))] = one; };
+  if (Result<> read = spellings_.contains(key) ? Result<>() : for_each_local_name(directory, note); !read)
+    return fail(std::move(read));
+  return spellings_.contains(key) && spellings_.at(key) == base_name(path);
 }
 
 }  // namespace gfs::transfer

@@ -48,7 +48,7 @@ int set(const Attributes& wanted, Chown chown, Chmod chmod, SetTimes set_times) 
     --seconds;
   }
   timespec times[2]{};
-  times[0].tv_nsec = UTIME_OMIT;
+  times[0].tv_nsec = UTIME_NOW;  // exfat-fuse ignores the call without an atime
   times[1].tv_sec = seconds;
   times[1].tv_nsec = rest * 1'000'000 + wanted.mtime_ns;
   return errno_unless_unsupported(set_times(times));

@@ -64,7 +64,7 @@ int link_unnamed(int descriptor, const std::string& path) {
 
 }  // namespace
 
-Result<LocalTarget> LocalTarget::begin(std::string path, Onto onto, const Attributes& attributes) {
+Result<NewLocalFile> NewLocalFile::begin(std::string path, Onto onto, const Attributes& attributes) {
   Attributes wanted = attributes;
   struct stat found{};
   bool there = ::lstat(path.c_str(), &found) == 0;
@@ -98,12 +98,12 @@ Result<LocalTarget> LocalTarget::begin(std::string path, Onto onto, const Attrib
   if (there && ::fchown(descriptor, static_cast<uid_t>(-1), found.st_gid) != 0) {
     // Not an error: the file keeps this user's group.
   }
-  LocalTarget target(std::move(path), std::move(temporary), onto.replace, descriptor);
+  NewLocalFile target(std::move(path), std::move(temporary), onto.replace, descriptor);
   target.attributes_ = wanted;
   return target;
 }
 
-LocalTarget::LocalTarget(LocalTarget&& other) noexcept
+NewLocalFile::NewLocalFile(NewLocalFile&& other) noexcept
     : path_(std::move(other.path_)),
       temporary_(std::exchange(other.temporary_, {})),
       replace_(other.replace_),
@@ -111,22 +111,22 @@ LocalTarget::LocalTarget(LocalTarget&& other) noexcept
       attributes_(other.attributes_),
       direct_(std::move(other.direct_)) {}
 
-LocalTarget::~LocalTarget() {
+NewLocalFile::~NewLocalFile() {
   if (descriptor_ >= 0) ::close(descriptor_);
   if (!temporary_.empty()) ::unlink(temporary_.c_str());
 }
 
-void LocalTarget::expect(std::uint64_t size) {
+void NewLocalFile::expect(std::uint64_t size) {
   if (size >= kDirectFrom) direct_ = DirectWriter::open(descriptor_);
 }
 
-Result<> LocalTarget::write(std::string_view bytes) {
+Result<> NewLocalFile::write(std::string_view bytes) {
   int number = direct_ ? direct_->write(bytes) : write_fully(descriptor_, bytes);
   if (number != 0) return failed(path_, number);
   return {};
 }
 
-Result<> LocalTarget::skip(std::uint64_t size) {
+Result<> NewLocalFile::skip(std::uint64_t size) {
   if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
   direct_.reset();
   const off_t end = ::lseek(descriptor_, static_cast<off_t>(size), SEEK_END);
@@ -134,14 +134,14 @@ Result<> LocalTarget::skip(std::uint64_t size) {
   return {};
 }
 
-Result<> LocalTarget::end() {
+Result<> NewLocalFile::end() {
   if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
   direct_.reset();
   if (int number = set_attributes(descriptor_, attributes_); number != 0) return failed(path_, number);
   return {};
 }
 
-Result<> LocalTarget::appear() {
+Result<> NewLocalFile::appear() {
   if (temporary_.empty()) {
     if (link_unnamed(descriptor_, path_) == 0) return {};
     if (errno != EEXIST || !replace_) return failed(path_, errno);
@@ -159,10 +159,10 @@ std::vector<std::pair<std::string, Error>> LocalArrivals::appear() {
   std::vector<std::pair<std::string, Error>> errors;
   FileSyncer sync_one(targets_.size());
   int number = 0;
-  for (const LocalTarget& target : targets_) {
+  for (const NewLocalFile& target : targets_) {
     if (number == 0) number = sync_one(target.descriptor());
   }
-  for (LocalTarget& target : targets_) {
+  for (NewLocalFile& target : targets_) {
     Result<> done = number == 0 ? target.appear() : failed(target.path(), number);
     if (!done) errors.emplace_back(target.path(), std::move(done).error());
   }

@@ -1,4 +1,4 @@
-// Local files in transfers: LocalSource reads a file, LocalTarget writes one, and LocalArrivals publishes complete
+// Local files in transfers: LocalSource reads a file, NewLocalFile writes one, and LocalArrivals publishes complete
 // files.
 #pragma once
 
@@ -56,7 +56,7 @@ class LocalSource {
 
 // A local file that is being written. It has no name until appear() is called. On a file system without O_TMPFILE it
 // has a hidden temporary name, which the destructor removes.
-class LocalTarget {
+class NewLocalFile {
  public:
   // How to treat an existing file. With `through_link`, the target of a link is replaced instead of the link.
   struct Onto {
@@ -65,10 +65,10 @@ class LocalTarget {
   };
   // Attributes that are not given are taken from the existing file, or else from the defaults. Fails with
   // already_exists without `replace`, and with refused if the path is a device, FIFO or socket.
-  static Result<LocalTarget> begin(std::string path, Onto onto, const bus::Attributes& attributes);
-  LocalTarget(LocalTarget&& other) noexcept;
-  LocalTarget& operator=(LocalTarget&&) = delete;
-  ~LocalTarget();
+  static Result<NewLocalFile> begin(std::string path, Onto onto, const bus::Attributes& attributes);
+  NewLocalFile(NewLocalFile&& other) noexcept;
+  NewLocalFile& operator=(NewLocalFile&&) = delete;
+  ~NewLocalFile();
 
   // Optional, before the first write. A large file then bypasses the page cache.
   void expect(std::uint64_t size);
@@ -84,7 +84,7 @@ class LocalTarget {
   Result<> appear();
 
  private:
-  LocalTarget(std::string path, std::string temporary, bool replace, int descriptor)
+  NewLocalFile(std::string path, std::string temporary, bool replace, int descriptor)
       : path_(std::move(path)), temporary_(std::move(temporary)), replace_(replace), descriptor_(descriptor) {}
 
   std::string path_;
@@ -99,12 +99,12 @@ class LocalTarget {
 // would take longer than the transfer.
 class LocalArrivals {
  public:
-  void add(LocalTarget target) { targets_.push_back(std::move(target)); }
+  void add(NewLocalFile target) { targets_.push_back(std::move(target)); }
   // Returns the paths that failed, with their errors.
   std::vector<std::pair<std::string, Error>> appear();
 
  private:
-  std::vector<LocalTarget> targets_;
+  std::vector<NewLocalFile> targets_;
 };
 
 // Writes everything, and returns 0 or the errno. `stop` is asked when a signal interrupts the write.

@@ -2,10 +2,12 @@
 
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/inode_xattrs.h"
+#include "client_cli/client/io/open_file.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 #include "client_cli/client/transfer/target/descriptions.h"
+#include "client_cli/client/whole/upload.h"
 
 namespace gfs::transfer {
 
@@ -20,6 +22,27 @@ class ClusterLog final : public LogSink {
 
  private:
   const std::unique_ptr<client::LogWriter> writer_;
+};
+
+struct NewClusterFile final : NewFile {
+  NewClusterFile(Filesystem& in, const Settings& wanted)
+      : filesystem(in),
+        original(wanted.original),
+        upload(in, wanted.name, {wanted.replace, wanted.attributes}, wanted.replicas) {}
+
+  Task<> append(std::uint64_t hole, Bytes bytes) override {
+    if (hole > 0) co_await upload.skip(hole);
+    co_await upload.append(std::move(bytes));
+  }
+  Task<> finish() override {
+    if (original.xattrs) co_await upload.begin();
+    co_await copy_xattrs(filesystem, original, co_await upload.finish());
+  }
+  Task<> drop() override { return upload.drop(); }
+
+  Filesystem& filesystem;
+  const bus::FileInfo original;
+  client::Upload upload;
 };
 
 template <class T>
@@ -69,11 +92,16 @@ class ClusterTarget final : public Target {
   Task<std::unique_ptr<Content>> open(std::string name, bool write) override {
     const Filesystem::Open how = write ? Filesystem::Open::create : Filesystem::Open::read;
     std::shared_ptr<client::File> file = co_await filesystem_.open(tree_.path(name), how);
+    co_await static_cast<client::OpenFile&>(*file).write_unclaimed();
     co_return std::make_unique<ClusterFile>(filesystem_, std::move(file));
   }
   Task<std::unique_ptr<LogSink>> open_log(std::string name) override {
     std::unique_ptr<client::LogWriter> writer = co_await client::LogWriter::open(filesystem_, tree_.path(name));
     co_return std::make_unique<ClusterLog>(std::move(writer));
+  }
+  Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) override {
+    settings.name = tree_.path(settings.name);
+    co_return std::make_unique<NewClusterFile>(filesystem_, settings);
   }
   Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files) override {
     for (Filesystem::SmallFile& file : files) file.path = tree_.path(file.path);

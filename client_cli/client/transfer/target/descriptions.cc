@@ -41,8 +41,17 @@ Task<std::string> description_of(Filesystem& filesystem, std::string path, Entry
   co_return copied_xattrs(now)[kDescription];
 }
 
-Task<> copy_description(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo copy) {
-  if (copy.size != source.size) co_return;
+Task<> copy_xattrs(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo copy) {
+  if (!source.xattrs || source.type != copy.type) co_return;
+  const bool is_file = source.type == FileType::file;
+  Result<bus::MountLook::Reply> found = co_await client::look_at_xattrs(filesystem, source.path).outcome();
+  if (found ? found->record.inode != source.inode : found.error().code == Code::not_found) co_return;
+  for (const auto& [name, value] : copied_xattrs(co_await std::move(found))) {
+    if (name != kDescription || !is_file)
+      (void)co_await client::set_inode_xattr(filesystem, copy, name,
+                                             name == kDescription ? without_stamp(value) : value);
+  }
+  if (!is_file || copy.size != source.size) co_return;
   const std::string description = co_await description_of(filesystem, source.path, entry_of("", source));
   if (description.empty()) co_return;
   const bus::InodeRecord now =
@@ -50,18 +59,6 @@ Task<> copy_description(Filesystem& filesystem, bus::FileInfo source, bus::FileI
   // The copy already had its name, so another client may have written to it.
   if (now.xattrs && !description.starts_with(stamp_of_record(now)))
     (void)co_await client::set_inode_xattr(filesystem, copy, kDescription, std::nullopt);
-}
-
-Task<> copy_directory_marks(Filesystem& filesystem, std::string from, std::string to) {
-  ClusterTree tree(filesystem, from);
-  const std::optional<Entry> source = co_await tree.find("");
-  if (!source || !source->is_directory() || !source->has_xattrs) co_return;
-  const bus::MountLook::Reply found = co_await client::look_at_xattrs(filesystem, std::move(from));
-  const bus::FileInfo copy = co_await filesystem.stat_at_master(std::move(to));
-  if (found.record.type != FileType::directory || copy.type != FileType::directory) co_return;
-  for (const auto& [name, value] : found.xattrs) {
-    if (name.starts_with(bus::kOwnXattrPrefix)) (void)co_await client::set_inode_xattr(filesystem, copy, name, value);
-  }
 }
 
 }  // namespace gfs::transfer

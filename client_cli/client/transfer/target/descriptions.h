@@ -19,9 +19,7 @@ std::string without_stamp(std::string_view description);
 
 // Call this after reading the bytes of `version`. Returns their description, or "" if the file has none or has changed.
 Task<std::string> description_of(Filesystem& filesystem, std::string path, Entry version);
-// Gives a new file the description of the file that it was copied from.
-Task<> copy_description(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo copy);
-// Gives a new directory the gfs.* attributes of its source.
-Task<> copy_directory_marks(Filesystem& filesystem, std::string from, std::string to);
+// Gives a new file or directory the extended attributes of the one that it was copied from.
+Task<> copy_xattrs(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo copy);
 
 }  // namespace gfs::transfer

@@ -52,6 +52,18 @@ class DiskContent final : public Content, public LogSink {
   std::uint64_t size_;
 };
 
+struct NewDiskFile final : NewFile {
+  Task<> append(std::uint64_t hole, Bytes bytes) override {
+    if (hole > 0) co_await on_worker(worker, file, &NewLocalFile::skip, hole);
+    co_await on_worker(worker, file, [bytes](NewLocalFile& local) { return local.write(bytes.view()); });
+  }
+  Task<> finish() override { return on_worker(worker, tree, &DiskTree::finish, file); }
+
+  DiskWorkers* worker = nullptr;
+  std::shared_ptr<DiskTree> tree;
+  std::shared_ptr<NewLocalFile> file;
+};
+
 class DiskTarget final : public Target {
  public:
   DiskTarget(Executor& executor, std::shared_ptr<DiskTree> tree, std::shared_ptr<DiskWorkers> worker)
@@ -88,6 +100,12 @@ class DiskTarget final : public Target {
   }
   Task<std::unique_ptr<LogSink>> open_log(std::string name) override {
     co_return co_await open_file(std::move(name), true);
+  }
+  Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) override {
+    auto made = std::make_unique<NewDiskFile>();
+    std::tie(made->worker, made->tree) = std::pair(worker_.get(), tree_);
+    made->file = co_await call(&DiskTree::create, std::move(settings));
+    co_return std::unique_ptr<NewFile>(std::move(made));
   }
   Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files) override {
     return call(&DiskTree::store, std::move(files), now());

@@ -173,23 +173,34 @@ Result<> DiskTree::write(const std::shared_ptr<SparseFile>& file, std::uint64_t 
   return with_room("", bytes.size(), [&](const std::string&) { return file->write(offset, bytes.view()); });
 }
 
+Result<std::shared_ptr<NewLocalFile>> DiskTree::create(const NewFile::Settings& settings) const {
+  Result<NewLocalFile> file = if_ok(path(settings.name), [&](const std::string& at) {
+    return NewLocalFile::begin(at, {settings.replace, settings.through_link}, settings.attributes);
+  });
+  if (!file) return fail(std::move(file));
+  file->expect(settings.size);
+  return std::make_shared<NewLocalFile>(std::move(*file));
+}
+
+Result<> DiskTree::finish(const std::shared_ptr<NewLocalFile>& file) {
+  Result<> ended = file->end();
+  if (ended) arrivals_.add(std::move(*file));
+  return ended;
+}
+
 Result<std::vector<Result<>>> DiskTree::store(const std::vector<Filesystem::SmallFile>& files, Clocks now) {
-  LocalArrivals arrivals;
   std::vector<Result<>> results;
   results.reserve(files.size());
   for (const Filesystem::SmallFile& file : files) {
     // The target's own files may use its last free space.
-    results.push_back(
-        with_room(file.path, is_own(file.path) ? 0 : file.bytes.size(), [&](const std::string& at) -> Result<> {
-          Result<LocalTarget> local = LocalTarget::begin(at, {.replace = true}, file.how.attributes);
-          if (!local) return fail(std::move(local));
-          Result<> written = if_ok(local->write(file.bytes.view()), [&] { return local->end(); });
-          if (written) arrivals.add(std::move(*local));
-          return written;
-        }));
+    results.push_back(with_room(file.path, is_own(file.path) ? 0 : file.bytes.size(), [&](const std::string&) {
+      return if_ok(create({file.path, true, file.how.attributes}), [&](const std::shared_ptr<NewLocalFile>& local) {
+        return if_ok(local->write(file.bytes.view()), [&] { return finish(local); });
+      });
+    }));
     if (results.back()) keep_replaced(file.path, {}, now);
   }
-  for (const auto& [failed, error] : arrivals.appear()) {
+  for (const auto& [failed, error] : publish()) {
     for (std::size_t i = 0; i < files.size(); ++i) {
       if (path(files[i].path) == failed) results[i] = fail(error);
     }
@@ -282,7 +293,7 @@ Result<std::uint64_t> DiskTree::clone(const std::string& from, const std::string
 Result<> DiskTree::link(const std::string& from, const std::string& to) {
   Result<std::string> old_path = path(from);
   if (!old_path) return fail(std::move(old_path));
-  return with_room(to, 0, [&](const std::string& at) { return checked(at, ::link(old_path->c_str(), at.c_str())); });
+  return with_room(to, 0, [&](const std::string& at) { return link_or_copy(*old_path, at); });
 }
 
 Result<> DiskTree::discard(const std::string& name) const {

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 
+#include "client_cli/client/transfer/local/local_files.h"
 #include "client_cli/client/transfer/local/local_tree.h"
 #include "client_cli/client/transfer/target/sparse_file.h"
 
@@ -45,6 +46,10 @@ class DiskTree {
 
   Result<std::shared_ptr<SparseFile>> open(const std::string& name, bool write);
   Result<> write(const std::shared_ptr<SparseFile>& file, std::uint64_t offset, const Bytes& bytes);
+  Result<std::shared_ptr<NewLocalFile>> create(const NewFile::Settings& settings) const;
+  Result<> finish(const std::shared_ptr<NewLocalFile>& file);
+  // Syncs the finished files and gives them their names. Returns the paths that failed.
+  std::vector<std::pair<std::string, Error>> publish() { return arrivals_.appear(); }
   virtual Result<std::vector<Result<>>> store(const std::vector<Filesystem::SmallFile>& files, Clocks now);
   Result<> make_directory(const Target::NewDirectory& directory);
   Result<> make_link(const Entry& link, bool replace);
@@ -52,8 +57,8 @@ class DiskTree {
   Result<> set_xattr(const std::string& name, const std::string& key, const std::optional<std::string>& value);
   virtual Result<> set_incomplete(const std::string& /*name*/, bool /*incomplete*/) { return {}; }
 
-  Result<> rename(const std::string& from, const std::string& to);
-  Result<> replace(const std::string& from, const std::string& to, Replacement how, Clocks now);
+  virtual Result<> rename(const std::string& from, const std::string& to);
+  virtual Result<> replace(const std::string& from, const std::string& to, Replacement how, Clocks now);
   Result<> retire(const std::string& name, Replacement how, Clocks now);
   Result<std::uint64_t> clone(const std::string& from, const std::string& to);
   Result<> link(const std::string& from, const std::string& to);
@@ -91,6 +96,7 @@ class DiskTree {
   Result<> check_room(const std::string& path, std::uint64_t bytes);
 
   const Stop stop_;
+  LocalArrivals arrivals_;
   std::optional<Listing> listing_;
 };
 

@@ -10,6 +10,7 @@
 #include <cerrno>
 
 #include "base/encoding/hash64.h"
+#include "client_cli/client/transfer/local/local_files.h"
 #include "client_cli/client/transfer/local/local_tree.h"
 
 namespace gfs::transfer {
@@ -17,6 +18,20 @@ namespace gfs::transfer {
 Result<> checked(const std::string& path, int returned) {
   if (returned == 0) return {};
   return fail(local_error(path, errno));
+}
+
+Result<> link_or_copy(const std::string& from, const std::string& to) {
+  const int linked = ::link(from.c_str(), to.c_str());
+  if (linked == 0 || (errno != EPERM && errno != ENOSYS && errno != ENOTSUP)) return checked(to, linked);
+  Result<LocalSource> original = LocalSource::open(from, false);
+  Result<NewLocalFile> copy = original ? NewLocalFile::begin(to, {}, original->attributes()) : fail(original.error());
+  if (!copy) return fail(std::move(copy));
+  for (Result<std::string> piece; !(piece = original->read()) || !piece->empty();) {
+    if (Result<> written = piece ? copy->write(*piece) : fail(piece.error()); !written) return written;
+  }
+  Result<> done = copy->end();
+  if (done) done = checked(to, ::fsync(copy->descriptor()));
+  return done ? copy->appear() : done;
 }
 
 SparseFile::~SparseFile() { ::close(number_); }

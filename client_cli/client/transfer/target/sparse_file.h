@@ -7,6 +7,8 @@ namespace gfs::transfer {
 
 // Turns the return value of a system call on `path`, and errno, into a result.
 Result<> checked(const std::string& path, int returned);
+// Like link(2), but makes a synced copy on a file system without hard links.
+Result<> link_or_copy(const std::string& from, const std::string& to);
 
 class SparseFile {
  public:

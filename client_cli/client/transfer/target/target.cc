@@ -21,11 +21,8 @@ Task<std::optional<std::uint64_t>> fingerprint_of(Target& target, std::string na
   Fingerprint sum;
   sum.add("", *top);
   const std::size_t prefix = name.empty() || name.ends_with('/') ? name.size() : name.size() + 1;
-  std::string after;
-  for (bool more = top->is_directory(); more; more = !after.empty()) {
-    Page page = co_await target.list(name, after);
-    for (const Entry& entry : page.entries) sum.add(std::string_view(entry.name).substr(prefix), entry);
-    after = std::move(page.next);
+  for (auto pages = pages_of(target, name); top->is_directory() && pages.more();) {
+    for (const Entry& entry : co_await pages.next()) sum.add(std::string_view(entry.name).substr(prefix), entry);
   }
   co_return sum.value();
 }

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "client_cli/client/cluster/pages.h"
 #include "client_cli/client/filesystem.h"
 #include "client_cli/client/transfer/tree_cursor.h"
 
@@ -37,6 +38,33 @@ struct Entry : Node {
 struct Page {
   std::vector<Entry> entries;
   std::string next;  // the page covers the names up to this one; empty: it is the last page
+};
+
+// `tree` is a Target or a ClusterTree, and outlives the result.
+template <class Listed>
+client::Pages<Page> pages_of(Listed& tree, const std::string& directory = {}) {
+  return client::Pages<Page>(std::bind_front(&Listed::list, &tree, directory));
+}
+
+// A file that is written from front to back. Its name shows nothing, the old file, or all of the new one.
+class NewFile {
+ public:
+  struct Settings {
+    std::string name;
+    bool replace = false;
+    bus::Attributes attributes = {};
+    std::uint32_t replicas = 0;   // in a cluster; 0: those of its directory
+    bus::FileInfo original = {};  // in a cluster: a file of it whose extended attributes are copied
+    std::uint64_t size = 0;       // on a disk: as far as it is known
+    bool through_link = false;    // on a disk: replaces the target of a link, instead of the link
+  };
+
+  virtual ~NewFile() = default;
+  // Leaves a hole before the bytes.
+  virtual Task<> append(std::uint64_t hole, Bytes bytes) = 0;
+  // On a disk, the name appears only with DiskTree::publish().
+  virtual Task<> finish() = 0;
+  virtual Task<> drop() { co_return; }
 };
 
 // An open file.
@@ -108,6 +136,7 @@ class Target {
   // With `write`, a missing file is created.
   virtual Task<std::unique_ptr<Content>> open(std::string name, bool write) = 0;
   virtual Task<std::unique_ptr<LogSink>> open_log(std::string name) = 0;
+  virtual Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) = 0;
   // Stores each file atomically. The paths are names.
   virtual Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files) = 0;
   // An existing directory is not an error, unless the target is a cluster and `is_top` is set. On a disk, a directory that
@@ -133,7 +162,7 @@ class Target {
   // Gives `to` the bytes of `from`, or of a similar earlier version, and returns how many bytes that has written. After a
   // failure, `to` may hold a part of them.
   virtual Task<std::uint64_t> clone(std::string from, std::string to) = 0;
-  // Keeps a file, which is about to be replaced, under a second name. This needs no space.
+  // Keeps a file, which is about to be replaced, under a second name. This needs no space, except on exFAT.
   virtual Task<> link(std::string from, std::string to) = 0;
   // Both remove a file or a tree, which need not exist. discard() bypasses the trash.
   virtual Task<> remove(std::string name) = 0;

@@ -1,0 +1,242 @@
+#include "client_cli/client/mirror/disk/mirror_disk.h"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/disk/mount_points.h"
+#include "client_cli/client/transfer/local/local_attributes.h"
+#include "client_cli/client/transfer/paths.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+using transfer::join;
+using transfer::local_error;
+
+constexpr std::uint64_t kMarkerReserve = 256 << 10;  // bytes that no copy may use
+constexpr std::uint64_t kFreeShare = 20;             // the trash leaves one part in so many of the disk free
+constexpr Duration kExpireEvery = 1min;
+const std::string kStoredOrderKey = "user.mirror." + kOrderKey;
+constexpr WallMs kFatEpoch = 315'619'200'000, kFatTick = 2000;  // the former is in 1980
+
+std::string mark_of(const std::string& path) {
+  return join(transfer::parent_of(path), kMarkPrefix) += transfer::base_name(part_name(transfer::base_name(path)));
+}
+
+}  // namespace
+
+std::optional<MirrorDisk::DirectoryId> MirrorDisk::id_of_top() const {
+  struct stat found{};
+  if (::stat(top_.c_str(), &found) != 0) return std::nullopt;
+  return DirectoryId{found.st_dev, found.st_ino};
+}
+
+Result<Target::Identity> MirrorDisk::identify() {
+  identified_ = id_of_top();
+  struct statfs found{};
+  spellings_.forget();
+  ignores_case_ = ignores_case_ || (::access(join(top_, ".GFS-MIRROR").c_str(), F_OK) == 0 &&
+                                    spellings_.is_spelled_as(join(top_, ".GFS-MIRROR")) == false);
+  const bool known = ::statfs((identified_ ? top_ : transfer::parent_of(top_)).c_str(), &found) == 0;
+  return Target::Identity{.path = top_, .may_be_mount = known && found.f_type == FUSE_SUPER_MAGIC};
+}
+
+Result<std::string> MirrorDisk::path(const std::string& name) const {
+  if (!name.empty() && !transfer::stays_below(name)) return fail(Code::malformed, "a name leads out of {}", top_);
+  if (id_of_top() != identified_)
+    return fail(Code::conflict, "{} is no longer the same directory; its disk may have been removed", top_);
+  for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
+    const std::string above = join(top_, name.substr(0, slash));
+    struct stat found{};
+    if (::lstat(above.c_str(), &found) != 0) return fail(local_error(above, errno));
+    if (!S_ISDIR(found.st_mode)) return fail(local_error(above, ENOTDIR));
+  }
+  for (std::string at = name; ignores_case_ && !at.empty(); at = parent_name(at)) {
+    Result<bool> exact = spellings_.is_spelled_as(join(top_, at));
+    if (!exact) return fail(std::move(exact));
+    if (!*exact) return fail(Code::not_found, "the target ignores case, and has {} in another spelling", at);
+  }
+  return join(top_, name);
+}
+
+Entry MirrorDisk::describe(std::string name, transfer::Node node, const std::string& path) const {
+  Entry entry = DiskTree::describe(std::move(name), std::move(node), path);
+  ssize_t keys = entry.type == FileType::link ? 0 : ::llistxattr(path.c_str(), nullptr, 0);
+  if (std::array<char, 24> text{};
+      keys > 0 && ::lgetxattr(path.c_str(), kStoredOrderKey.c_str(), text.data(), text.size() - 1) > 0) {
+    entry.written_ms = std::strtoll(text.data(), nullptr, 10);
+    keys -= std::ssize(kStoredOrderKey) + 1;
+  }
+  entry.has_xattrs = keys > 0;
+  entry.incomplete = entry.is_plain_file() && (entry.attributes.mode & S_ISVTX) != 0;
+  if (entry.incomplete) entry.attributes.mode &= ~std::int64_t{S_ISVTX};
+  if (ignores_case_) {
+    entry.incomplete = entry.is_plain_file() &&
+                       (transfer::is_below(entry.name, kOpenName) || ::access(mark_of(path).c_str(), F_OK) == 0);
+    entry.rounding_ms = kFatTick - 1;
+    entry.attributes = {.mtime_ms = entry.attributes.mtime_ms};
+  }
+  if (struct stat found{}; entry.name == kPartsName && ::lstat(path.c_str(), &found) == 0) entry.inode = {found.st_ino};
+  return entry;
+}
+
+Result<> MirrorDisk::prepare() {
+  if (Result<> mounted = check_mounted(top_); !mounted) return mounted;
+  if (::mkdir(top_.c_str(), 0777) != 0 && errno != EEXIST) return fail(local_error(top_, errno));
+  if (!identified_) identified_ = id_of_top();
+  if (Result<> made = make_directory({kPartsName}); !made) return made;
+  ignores_case_ = ::access(join(top_, ".GFS-MIRROR.PARTS").c_str(), F_OK) == 0;
+  (void)::rmdir(join(top_, kPartsName).c_str());  // fails if it holds unfinished copies
+  return {};
+}
+
+Result<> MirrorDisk::rename(const std::string& from, const std::string& to) {
+  if (!ignores_case_) return DiskTree::rename(from, to);
+  const std::string aside = transfer::folded(from) == transfer::folded(to)
+                                ? std::string(transfer::base_name(transfer::temporary_beside(to)))
+                                : to;
+  Result<> moved = DiskTree::rename(from, aside);
+  if (moved && aside != to) moved = DiskTree::rename(aside, to);
+  if (moved) (void)set_incomplete(from, false);
+  spellings_.forget();
+  return moved;
+}
+
+Result<> MirrorDisk::replace(const std::string& from, const std::string& to, transfer::Replacement how, Clocks now) {
+  const bool changes_case = ignores_case_ && transfer::folded(from) == transfer::folded(to);
+  Result<> done = ignores_case_ && how.incomplete && !changes_case ? set_incomplete(to, true) : Result<>();
+  if (done) done = changes_case ? rename(from, to) : DiskTree::replace(from, to, how, now);
+  if (done && ignores_case_) done = set_incomplete(from, false);
+  return done && ignores_case_ ? set_incomplete(to, how.incomplete) : done;
+}
+
+// The owner keeps the permissions that the mirror needs for later changes.
+bus::Attributes MirrorDisk::storable(const Entry& entry) const {
+  if (ignores_case_) return {.mtime_ms = std::max(entry.attributes.mtime_ms, kFatEpoch) / kFatTick * kFatTick};
+  bus::Attributes attributes = transfer::attributes_here(entry.attributes, entry.type);
+  if (entry.size_limited && !entry.log) attributes.written_ms = entry.written_ms;
+  if (entry.type == FileType::link) attributes.mode = bus::Attributes::kKeep;
+  if (attributes.mode == bus::Attributes::kKeep) return attributes;
+  attributes.mode |= entry.is_directory() ? S_IRWXU : S_IRUSR;
+  if (entry.log || entry.incomplete) attributes.mode |= S_IWUSR;
+  if (!entry.is_directory()) attributes.mode &= ~std::int64_t{S_ISVTX};
+  return attributes;
+}
+
+Result<transfer::Xattrs> MirrorDisk::xattrs(const std::string& name) const {
+  Result<transfer::Xattrs> all = DiskTree::xattrs(name);
+  if (all) all->erase(kOrderKey);
+  return all;
+}
+
+// If this fails, the mtime serves as the order.
+void MirrorDisk::store_order(const std::string& name, WallMs written_ms) {
+  (void)set_xattr(name, kOrderKey, written_ms != 0 ? std::optional(std::to_string(written_ms)) : std::nullopt);
+}
+
+Result<std::vector<Result<>>> MirrorDisk::store(const std::vector<Filesystem::SmallFile>& files, Clocks now) {
+  std::set<std::string> names;
+  const auto collides = [&names](const auto& file) { return !names.insert(transfer::folded(file.path)).second; };
+  if (ignores_case_ && std::ranges::any_of(files, collides)) {
+    std::vector<Result<>> results(files.size());
+    std::ranges::transform(files, results.begin(),
+                           [&](const auto& file) { return DiskTree::store({file}, now)->front(); });
+    return results;
+  }
+  Result<std::vector<Result<>>> stored = DiskTree::store(files, now);
+  for (std::size_t i = 0; stored && i < files.size(); ++i) {
+    const auto& [name, bytes, finish] = files[i];
+    if ((*stored)[i] && finish.attributes.written_ms != 0) store_order(name, finish.attributes.written_ms);
+  }
+  return stored;
+}
+
+Result<> MirrorDisk::set_attributes(const Entry& entry) {
+  Result<std::optional<Entry>> there = find(entry.name);
+  if (!there) return fail(std::move(there));
+  if (!*there) return fail(local_error(join(top_, entry.name), ENOENT));
+  Entry wanted = **there;
+  if (wanted.is_plain_file() && wanted.written_ms != entry.attributes.written_ms)
+    store_order(entry.name, entry.attributes.written_ms);
+  wanted.attributes = entry.attributes;
+  if (wanted.incomplete && wanted.attributes.mode != bus::Attributes::kKeep) wanted.attributes.mode |= S_ISVTX;
+  return DiskTree::set_attributes(wanted);
+}
+
+Result<> MirrorDisk::set_incomplete(const std::string& name, bool incomplete) {
+  if (ignores_case_) {
+    const std::string mark = mark_of(join(top_, name));
+    if (!incomplete || is_reserved(name))
+      return ::unlink(mark.c_str()) == 0 || errno == ENOENT ? Result<>() : fail(local_error(mark, errno));
+    const int number = ::creat(mark.c_str(), 0600);
+    return transfer::checked(mark, number < 0 ? number : ::close(number));
+  }
+  Result<std::optional<Entry>> there = find(name);
+  if (!there) return fail(std::move(there));
+  if (!*there || !(*there)->is_plain_file() || (*there)->incomplete == incomplete) return {};
+  Entry marked = **there;
+  marked.attributes = {.mode = marked.attributes.mode | (incomplete ? S_ISVTX : 0)};
+  return DiskTree::set_attributes(marked);
+}
+
+// The old version is not worth the failure of the new one.
+void MirrorDisk::keep_replaced(const std::string& name, transfer::Replacement how, Clocks now) {
+  const std::optional<Entry> old = find(name).value_or(std::nullopt);
+  if (!old || !old->is_plain_file() || old->size == 0 || (ignores_case_ && make_room(0).value_or(0) < old->size))
+    return;
+  (void)with_room(name, 0, [&](const std::string& at) {
+    if (how.similar) return trash_.keep_previous(at, name, now);
+    return is_reserved(name) ? Result<>() : trash_.keep_version(at, name, now);
+  });
+}
+
+bool MirrorDisk::take_similar(const std::string& name, const std::string& to) {
+  const Result<std::string> at = path(to);
+  return at && trash_.take_previous(name, *at);
+}
+
+Result<> MirrorDisk::remove(const std::string& name, Clocks now) {
+  Result<std::optional<Entry>> there = find(name);
+  if (!there) return fail(std::move(there));
+  if (!*there) return {};
+  forget_listing();
+  if (ignores_case_) (void)set_incomplete(name, false);
+  Result<> moved = with_room(name, 0, [&](const std::string& at) { return trash_.move_in(at, name, now); });
+  return !moved && moved.error().code == Code::no_space ? discard(name) : moved;
+}
+
+Result<std::uint64_t> MirrorDisk::make_room(std::uint64_t bytes) {
+  if (Result<std::string> at = path(""); !at) return fail(std::move(at));
+  struct statfs disk{};
+  if (::statfs(top_.c_str(), &disk) != 0) return fail(local_error(top_, errno));
+  if (disk.f_blocks == 0) return UINT64_MAX;  // the file system does not report its size
+  std::uint64_t free = (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * static_cast<std::uint64_t>(disk.f_bsize);
+  // The freed space is counted, because a file system may show it late.
+  while (bytes > 0 && free < bytes + kMarkerReserve) {
+    const std::optional<std::uint64_t> freed = trash_.purge_oldest(bytes + kMarkerReserve - free);
+    if (!freed) break;
+    free += *freed;
+  }
+  return free - std::min(free, kMarkerReserve);
+}
+
+Result<> MirrorDisk::sync(Clocks now) {
+  if (Result<std::string> at = path(""); !at) return fail(std::move(at));
+  if (struct statfs disk{}; now.since_boot >= next_expiry_ && ::statfs(top_.c_str(), &disk) == 0) {
+    next_expiry_ = now.since_boot + to_ms(kExpireEvery);
+    (void)make_room(disk.f_blocks * static_cast<std::uint64_t>(disk.f_bsize) / kFreeShare);
+    trash_.expire(now);
+  }
+  const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (number < 0) return fail(local_error(top_, errno));
+  return transfer::SparseFile(number, top_).sync_file_system();
+}
+
+}  // namespace gfs::mirror

@@ -1,0 +1,59 @@
+// MirrorDisk: the directory of this machine that a mirror copies into.
+//
+// No operation follows a symbolic link below the top, so a link that was copied from the source cannot redirect a later
+// write. None reaches the directory that an unmounted disk has uncovered. Removed and replaced files go to a DiskTrash,
+// which is purged when space is needed. The sticky bit marks an incomplete file, because it moves with the file.
+//
+// A file system that ignores case is treated like exFAT, which has coarse times and no modes, so an empty file is the
+// mark. A name exists there only in its exact spelling, because removing "a" after a rename to "A" would
+// remove the only copy.
+#pragma once
+
+#include <atomic>
+
+#include "client_cli/client/mirror/disk/disk_trash.h"
+#include "client_cli/client/transfer/local/case_aliases.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
+
+namespace gfs::mirror {
+
+class MirrorDisk : public transfer::DiskTree {
+ public:
+  // `top` is absolute.
+  explicit MirrorDisk(std::string top) : top_(std::move(top)), trash_(top_) {}
+
+  Result<Target::Identity> identify() override;
+  Result<> prepare() override;
+  Result<> rename(const std::string& from, const std::string& to) override;
+  Result<> replace(const std::string& from, const std::string& to, transfer::Replacement how, Clocks now) override;
+  bus::Attributes storable(const Entry& entry) const override;
+  Result<transfer::Xattrs> xattrs(const std::string& name) const override;
+  Result<std::vector<Result<>>> store(const std::vector<Filesystem::SmallFile>& files, Clocks now) override;
+  Result<> set_attributes(const Entry& entry) override;
+  Result<> set_incomplete(const std::string& name, bool incomplete) override;
+  Result<> remove(const std::string& name, Clocks now) override;
+  Result<std::uint64_t> make_room(std::uint64_t bytes) override;
+  // Also purges the trash.
+  Result<> sync(Clocks now) override;
+
+ private:
+  using DirectoryId = std::pair<std::uint64_t, std::uint64_t>;  // device and inode
+
+  Result<std::string> path(const std::string& name) const override;
+  Entry describe(std::string name, transfer::Node node, const std::string& path) const override;
+  bool is_own(std::string_view name) const override { return is_reserved(name); }
+  void keep_replaced(const std::string& name, transfer::Replacement how, Clocks now) override;
+  bool take_similar(const std::string& name, const std::string& to) override;
+  bool purge_oldest() override { return trash_.purge_oldest(0).has_value(); }
+  void store_order(const std::string& name, WallMs written_ms);
+  std::optional<DirectoryId> id_of_top() const;
+
+  const std::string top_;
+  DiskTrash trash_;
+  std::atomic<bool> ignores_case_ = false;  // also read on the client's thread
+  mutable transfer::CaseAliases spellings_;
+  std::optional<DirectoryId> identified_;
+  WallMs next_expiry_ = 0;  // since the boot
+};
+
+}  // namespace gfs::mirror

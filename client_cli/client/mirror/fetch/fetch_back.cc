@@ -1,0 +1,451 @@
+#include "client_cli/client/mirror/fetch/fetch_back.h"
+
+#include <algorithm>
+#include <map>
+#include <ranges>
+#include <set>
+
+#include "client_cli/client/log_copy.h"
+#include "client_cli/client/mirror/copy/database_copy.h"
+#include "client_cli/client/mirror/copy/log_layout.h"
+#include "client_cli/client/mirror/fetch/database_progress.h"
+#include "client_cli/client/mirror/fetch/fetch_order.h"
+#include "client_cli/client/transfer/jobs.h"
+#include "client_cli/client/transfer/size_limits.h"
+#include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/descriptions.h"
+#include "client_cli/client/transfer/transfer.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+constexpr std::size_t kSortedMax = 1 << 19;  // files, of about 100 bytes each
+// The bytes of an open file are readable before its mtime changes, so times this close do not show which copy is newer.
+constexpr WallMs kMtimeLagMs = 5000;
+
+class FetchBack {
+ public:
+  FetchBack(const Options& options, Filesystem& source, Target& target, Totals& totals)
+      : options_(options),
+        source_(source, options.source),
+        into_(transfer::cluster_target(source, options.source)),
+        from_(target),
+        totals_(totals) {}
+
+  Task<> run() {
+    if (!co_await from_.find(kMarkerName))
+      co_await fail(Code::not_found, "{} is not the target of a mirror", options_.target);
+    if (co_await from_.find(kNextName)) {
+      co_await fail(Code::refused,
+                    "the update of a database was interrupted; first move the files in {} to their places", kNextName);
+    }
+    co_await into_->prepare();
+    co_await into_->make_directory({kPartsName});
+    co_await order_.begin(from_);
+    if (order_.is_ahead()) co_await name_moved_files();
+    co_await find_groups();
+    fetches_open_ = order_.has_restore() && co_await from_.find(kOpenName);
+    for (auto pages = pages_of(from_); pages.more();) {
+      std::vector<Entry> entries = co_await pages.next();
+      std::erase_if(entries, [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
+      co_await fetch_page(std::move(entries), false);
+      if (!pages.more() || waiting_ >= kSortedMax) co_await fetch_limited();
+    }
+    co_await order_.end();
+    co_await into_->discard(kPartsName);
+    for (const std::string& name : {kKeptName, kOpenName}) {
+      if ((name == kKeptName || !fetches_open_) && co_await from_.find(name))
+        options_.warn(fmt::format("{} of the target has {} further versions, which were not fetched", name,
+                                  co_await from_.count_files(name)));
+    }
+  }
+
+ private:
+  struct Limited {
+    WallMs written_ms = 0;
+    std::string name;
+    std::uint64_t bytes = 0;
+    auto operator<=>(const Limited&) const = default;
+  };
+
+  using Later = FetchOrder::Later;
+
+  Task<> name_moved_files() {
+    std::string missing;
+    for (auto pages = pages_of(source_); pages.more();) {
+      for (const Entry& entry : co_await pages.next()) {
+        if (is_reserved(entry.name) || main_file_of(entry.name) || !entry.special.empty()) continue;
+        if (!missing.empty() && is_at_or_below(entry.name, missing)) continue;
+        if (co_await from_.find(entry.name) || co_await order_.compare(entry) != Later::copy) continue;
+        missing = entry.name;
+        options_.warn(fmt::format("keeping {}, which was moved or removed after the backup", source_.path(missing)));
+      }
+    }
+  }
+
+  Task<> find_groups() {
+    Result<bus::ListGroups::Reply> listed = co_await source_.filesystem().groups().outcome();
+    if (listed) groups_ = std::move(listed->groups);
+    if (!listed) groups_ = {{.path = options_.source}};  // a restricted key cannot list them
+  }
+
+  // A fetched file is a new one, so its jobs have new ids.
+  void warn_of_groups(const std::string& name) {
+    const std::string path = source_.path(name);
+    std::erase_if(groups_, [&](const bus::ListGroups::Group& group) {
+      if (group.path.empty() || (group.path != "/" && !is_at_or_below(path, group.path))) return false;
+      options_.warn(fmt::format("{} of {} gets new jobs for what is fetched there, and may store second results",
+                                group.name.empty() ? "any consumer group" : "the consumer group " + group.name,
+                                group.path));
+      return true;
+    });
+  }
+
+  // The name under which the mirror has the latest version.
+  std::string origin(const std::string& name) const { return open_.contains(name) ? kOpenName + "/" + name : name; }
+
+  Task<Entry> latest_version(Entry copy) {
+    std::optional<Entry> open = fetches_open_ ? co_await from_.find(kOpenName + "/" + copy.name) : std::nullopt;
+    if (!open || !open->is_plain_file()) co_return copy;
+    open_.insert(open->name = copy.name);
+    open->incomplete = true;
+    co_return *std::move(open);
+  }
+
+  static WallMs order_of(const Entry& copy) {
+    return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
+  }
+
+  // Returns whether a size limit applies, so that the file waits for fetch_limited().
+  Task<bool> defer_if_limited(Entry copy) {
+    const std::string holder = co_await limits_.holder_of(source_.path(parent_name(copy.name)));
+    if (holder.empty()) co_return false;
+    Limited file{order_of(copy), copy.name, copy.size - copy.begin};
+    for (const std::string& name :
+         co_await is_database(copy.name) ? companions_of(copy.name) : std::vector<std::string>()) {
+      const std::optional<Entry> companion = co_await from_.find(name);
+      if (companion) file = {std::max(file.written_ms, order_of(*companion)), copy.name, file.bytes + companion->size};
+    }
+    limited_[holder].push_back(std::move(file));
+    ++waiting_;
+    co_return true;
+  }
+
+  // The newest come first, so that no file is fetched only to be displaced by the next.
+  Task<> fetch_limited() {
+    waiting_ = 0;
+    for (auto& [holder, files] : std::exchange(limited_, {})) {
+      std::ranges::sort(files, std::greater());
+      for (auto file = files.begin(); file != files.end();) {
+        std::vector<Entry> batch;
+        for (std::uint64_t bytes = 0; file != files.end() && batch.size() < transfer::kInFlight; ++file) {
+          const bus::CheckFit ask{source_.path(file->name), bytes + file->bytes, file->written_ms};
+          if (const std::string why = co_await limits_.objection(ask); !why.empty()) {
+            options_.warn("left in the mirror: " + why);
+          } else if (std::optional<Entry> copy = co_await from_.find(file->name)) {
+            batch.push_back(*std::move(copy));
+            bytes = ask.bytes;
+          }
+        }
+        // Expiry removes the directories that it empties.
+        for (const Entry& copy : batch) {
+          if (!co_await source_.find(parent_name(copy.name))) co_await into_->make_directory({parent_name(copy.name)});
+        }
+        co_await fetch_page(std::move(batch), true);
+      }
+    }
+  }
+
+  Task<> fetch_page(std::vector<Entry> entries, bool fit) {
+    std::optional<Error> outage;
+    const auto fetch_one = [&](std::size_t number, bool directories) -> Task<> {
+      if (outage || entries[number].is_directory() != directories) co_return;
+      Result<> done = co_await fetch(entries[number], fit).outcome();
+      // Older files have to expire first.
+      Executor& executor = source_.filesystem().executor();
+      while (fit && !done && done.error().code == Code::quota_exceeded && executor.now() < last_progress_ + 1min) {
+        co_await executor.sleep(2s);
+        done = co_await fetch(entries[number], fit).outcome();
+      }
+      if (done) last_progress_ = executor.now();
+      if (done) co_return;
+      if (client::is_temporary(done.error().code) && !co_await source_.find("").outcome()) outage = done.error();
+      options_.warn(fmt::format("cannot fetch {}: {}", source_.path(entries[number].name), done.error().message));
+      ++totals_.failed;
+    };
+    co_await transfer::for_each(entries.size(), 1, [&](std::size_t number) { return fetch_one(number, true); });
+    co_await transfer::for_each(entries.size(), transfer::kInFlight,
+                                [&](std::size_t number) { return fetch_one(number, false); });
+    if (outage) co_await fail(*std::move(outage));
+  }
+
+  Task<> fetch(Entry copy, bool fits) {
+    const std::optional<Entry> present = co_await source_.find(copy.name);
+    if (!copy.special.empty()) co_return;
+    if (present && present->type != copy.type)
+      co_await fail(Code::already_exists, "the source has an entry of another type");
+    if (copy.is_directory()) {
+      if (present) co_return co_await fetch_mode(std::move(copy), *present);
+      co_await into_->make_directory({copy.name});
+      co_return co_await describe(copy.name, copy);
+    }
+    if (copy.type == FileType::link) {
+      if (!present || (present->target != copy.target &&
+                       decide(copy.name, co_await order_.compare(*present), is_newer(copy, present))))
+        co_await into_->make_link(copy, true);
+      co_return;
+    }
+    if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
+    if (!present && !fits && co_await defer_if_limited(copy)) co_return;
+    if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
+    copy = co_await latest_version(std::move(copy));
+    if (present && !co_await replaces(copy, *present)) co_return co_await fetch_mode(std::move(copy), *present);
+    co_await fetch_file(std::move(copy));
+  }
+
+  Task<bool> replaces(Entry copy, Entry present) {
+    const std::optional<bool> longer = co_await compared(continues_source(copy, present));
+    // Unlike a file in chunks, a packed one cannot have later bytes than the backup, so any difference counts.
+    const bool may_differ = order_.has_restore()
+                                ? !transfer::same_content(copy, present) || (present.packed && order_.is_ahead())
+                                : is_newer(copy, present);
+    if (!longer.value_or(may_differ) || co_await compared(is_contained(copy))) co_return false;
+    const Later later = co_await order_.compare(present);
+    if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
+    if (!is_newer(copy, present)) warn_of_replacement(copy.name);
+    co_return true;
+  }
+
+  // Returns whether a copy replaces the different file of the source.
+  bool decide(const std::string& name, Later later, bool is_newer_by_mtime) const {
+    if (!order_.has_restore()) return is_newer_by_mtime;
+    if (later == Later::copy || (later == Later::unknown && is_newer_by_mtime)) {
+      options_.warn(fmt::format("replacing {}: its copy is newer by {}", source_.path(name),
+                                later == Later::copy ? "log position" : "mtime"));
+      return true;
+    }
+    const char* why = later == Later::after_restore ? "it has changed since the restore"
+                      : later == Later::source      ? "the mirror had not got as far"
+                                                    : "that is not newer by mtime";
+    options_.warn(fmt::format("keeping {}, which differs from its copy: {}", source_.path(name), why));
+    return false;
+  }
+
+  Task<> fetch_mode(Entry copy, Entry present) {
+    const std::int64_t mode = copy.attributes.mode;
+    present.incomplete = copy.incomplete;
+    if (mode == bus::Attributes::kKeep || mode == present.attributes.mode || mode == from_.storable(present).mode)
+      co_return;
+    if (!order_.is_ahead() || co_await order_.compare(present) != Later::copy) co_return;
+    present.attributes = {.mode = mode};
+    co_await into_->set_attributes(std::move(present));
+  }
+
+  // A file that cannot be read now may have more than its copy, or less.
+  template <class T>
+  static Task<T> compared(Task<T> comparison) {
+    Result<T> result = co_await std::move(comparison).outcome();
+    if (result) co_return *std::move(result);
+    co_return fail(result.error().code, "it cannot be compared ({}); if its data is lost, remove it and fetch again",
+                   result.error().message);
+  }
+
+  void warn_of_replacement(const std::string& name) const {
+    options_.warn(fmt::format("replacing {}: its copy is not newer by mtime, but continues it", source_.path(name)));
+  }
+
+  static bool is_newer(const Entry& copy, const std::optional<Entry>& present) {
+    return !present || copy.attributes.mtime_ms > present->attributes.mtime_ms;
+  }
+
+  static bool has_similar_time(const Entry& copy, const std::optional<Entry>& present) {
+    return present && std::abs(copy.attributes.mtime_ms - present->attributes.mtime_ms) <= kMtimeLagMs;
+  }
+
+  // Compares a file that was growing with its copy. Returns whether the copy is the longer one, or nothing unless one is
+  // the beginning of the other.
+  Task<std::optional<bool>> continues_source(Entry copy, std::optional<Entry> present) {
+    if (!(has_similar_time(copy, present) || order_.has_restore()) || copy.size == present->size)
+      co_return std::nullopt;
+    if (!copy.log && !copy.incomplete && !present->log) co_return std::nullopt;
+    const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
+    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
+    if (!file || file->size() == content->size()) co_return std::nullopt;
+    const std::uint64_t common = std::min(file->size(), content->size());
+    if (common == 0 || !co_await same_bytes(*file, *content, common, file->chunk_size())) co_return std::nullopt;
+    co_return content->size() > common &&
+        !co_await was_written_after(copy.name, copy.attributes.mtime_ms + copy.rounding_ms);
+  }
+
+  // A restored file has its old time, even if its servers have the newest bytes.
+  Task<bool> is_contained(Entry copy) {
+    const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
+    if (!file) co_return false;
+    if (file->info().appends)
+      co_return co_await is_start_of(from_, origin(copy.name), *file, co_await LogLayout::of(from_, *file), true);
+    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
+    if (file->size() != content->size() || file->info().size != content->size()) co_return false;
+    co_return !file->info().incomplete && co_await same_bytes(*file, *content, file->size(), file->chunk_size());
+  }
+
+  Task<bool> is_database(std::string name) {
+    const std::optional<Entry> main = co_await from_.find(name);
+    if (!main || !main->is_plain_file() || main->begin > 0) co_return false;
+    const std::unique_ptr<Content> content = co_await from_.open(name, false);
+    if (has_database_header((co_await content->read(0, kDatabaseHeader)).view())) co_return true;
+    if (!main->incomplete) co_return false;
+    for (const std::string& companion : companions_of(name)) {
+      const std::optional<Entry> there = co_await from_.find(companion);
+      if (!there || !there->is_plain_file()) continue;
+      const std::unique_ptr<Content> log = co_await from_.open(companion, false);
+      if (has_database_header((co_await log->read(0, kDatabaseHeader)).view())) co_return true;
+    }
+    co_return false;
+  }
+
+  Task<std::optional<DatabaseProgress>> progress_in_source(std::string name) {
+    const std::unique_ptr<Content> main = co_await source_.open(name);
+    const std::unique_ptr<Content> journal = co_await source_.open(name + "-journal");
+    const std::unique_ptr<Content> log = co_await source_.open(name + "-wal");
+    if (!main) co_return std::nullopt;
+    co_return co_await progress_of(*main, journal.get(), log.get());
+  }
+
+  Task<std::optional<DatabaseProgress>> progress_in_target(const std::vector<Entry>& copies) {
+    std::map<std::string, std::unique_ptr<Content>> by_suffix;
+    for (const Entry& copy : copies) {
+      std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
+      by_suffix[copy.name.substr(copies.front().name.size())] = std::move(content);
+    }
+    co_return co_await progress_of(*by_suffix[""], by_suffix["-journal"].get(), by_suffix["-wal"].get());
+  }
+
+  // `copies` begins with the main file. `newest` is the latest mtime of the database's files in the source.
+  Task<bool> is_newer_database(const std::vector<Entry>& copies, WallMs newest, Later later) {
+    const Entry& main = copies.front();
+    WallMs copied = INT64_MIN;
+    for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
+    copied = std::clamp(newest, copied, copied + main.rounding_ms);
+    const std::optional<Entry> present = co_await source_.find(main.name);
+    const bool differs = copied != newest ||
+                         (present && present->packed && later == Later::copy && !co_await compared(is_contained(main)));
+    const auto by_order = [&] { return differs && decide(main.name, later, copied > newest); };
+    if (later == Later::after_restore || !has_similar_time(main, present)) co_return by_order();
+    const auto ours = co_await compared(progress_in_source(main.name));
+    const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
+    if (!ours || !theirs) co_return by_order();
+    if (theirs->is_ahead_of(*ours)) {
+      if (co_await was_written_after(main.name, copied) || co_await was_written_after(main.name + "-wal", copied))
+        co_return false;
+      if (copied <= newest) warn_of_replacement(main.name);
+      co_return true;
+    }
+    // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
+    if (ours->is_ahead_of(*theirs) && co_await has_changed_since(main.name, copied)) co_return false;
+    co_return by_order();
+  }
+
+  // Whether a program has written the file in the source after this time. A fetch sets an mtime that is long past.
+  Task<bool> was_written_after(std::string name, WallMs time) {
+    constexpr WallMs kLongPastMs = 1000;
+    const std::optional<Entry> present = co_await source_.find(name);
+    if (!present || present->attributes.mtime_ms <= time) co_return false;
+    co_return !co_await has_changed_since(std::move(name), present->attributes.mtime_ms + kLongPastMs);
+  }
+
+  Task<bool> has_changed_since(std::string name, WallMs time) {
+    const Filesystem::Details details = co_await source_.filesystem().details(source_.path(name));
+    co_return to_ms(std::chrono::nanoseconds(details.ctime_ns)) > time;
+  }
+
+  // The main file is missing while its companions change, so an interrupted fetch leaves no mixture, and is repeated.
+  Task<> fetch_database(Entry main) {
+    std::vector<Entry> copies{main};
+    std::vector<std::string> outdated;
+    WallMs newest = INT64_MIN;
+    Later later = Later::unknown;
+    std::vector<std::string> names = companions_of(main.name);
+    names.insert(names.begin(), main.name);
+    for (const std::string& name : names) {
+      const std::optional<Entry> present = co_await source_.find(name), copy = co_await from_.find(name);
+      if (present && present->is_plain_file()) outdated.push_back(name);
+      if (!is_copied_companion(name)) continue;
+      if (present) newest = std::max(newest, present->attributes.mtime_ms);
+      const Later of_file = present ? co_await order_.compare(*present) : later;
+      if (name == main.name || of_file == Later::after_restore) later = of_file;
+      if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
+    }
+    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest, later)) {
+      if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_mode(main, *kept);
+      co_return;
+    }
+    for (const std::string& name : outdated) co_await into_->remove(name);
+    for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
+  }
+
+  Task<> fetch_file(Entry copy) {
+    copy.attributes.written_ms = order_.before_restore(order_of(copy));
+    warn_of_groups(copy.name);
+    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
+    if (!copy.log && !copy.incomplete && !copy.has_xattrs) {
+      co_await copy_content(*content, *into_, {copy.name, true, copy.attributes});
+    } else {
+      const std::string part = part_name(copy.name);
+      co_await into_->discard(part);
+      co_await (copy.log ? write_log(static_cast<ClusterFile&>(*content), part)
+                         : copy_content(*content, *into_, {part}));
+      co_await describe(part, copy);
+      co_await into_->replace(part, copy.name, {.incomplete = copy.incomplete && !copy.log});
+    }
+    ++totals_.files;
+    totals_.bytes += content->size() - content->begin();
+  }
+
+  Task<> write_log(ClusterFile& copy, std::string part) {
+    const std::unique_ptr<transfer::LogSink> log = co_await into_->open_log(std::move(part));
+    while (true) {
+      client::Written piece = co_await client::read_log(copy.file(), log->end());
+      if (piece.bytes.empty()) break;
+      co_await log->append(piece.offset, std::move(piece.bytes));
+    }
+    co_await log->sync();
+  }
+
+  // Gives an entry of the source the attributes of a copy.
+  Task<> describe(std::string name, Entry copy) {
+    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(origin(copy.name)) : transfer::Xattrs()) {
+      const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_stamp(copy));
+      if (!is_outdated) co_await into_->set_xattr(name, key, value);
+    }
+    copy.name = std::move(name);
+    co_await into_->set_attributes(std::move(copy));
+  }
+
+  const Options& options_;
+  ClusterTree source_;
+  const std::unique_ptr<Target> into_;
+  Target& from_;
+  Totals& totals_;
+  FetchOrder order_{source_, *into_};
+  bool fetches_open_ = false;
+  std::set<std::string> open_;                  // the names whose latest versions are in kOpenName
+  std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
+  transfer::SizeLimits limits_{source_.filesystem()};
+  std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
+  std::size_t waiting_ = 0;
+  Instant last_progress_{};
+};
+
+}  // namespace
+
+Task<> fetch_back(const Options& options, Filesystem& source, Target& target, Totals& totals) {
+  const Target::Identity identity = co_await target.identify();
+  (void)co_await source.exists(options.source);  // the first reply has the chunk size
+  if (identity.chunk_size != 0 && identity.chunk_size != source.chunk_size())
+    co_await fail(Code::invalid_argument, "the clusters have different chunk sizes");
+  FetchBack fetch(options, source, target, totals);
+  co_await fetch.run();
+}
+
+}  // namespace gfs::mirror

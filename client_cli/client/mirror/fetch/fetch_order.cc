@@ -1,0 +1,106 @@
+#include "client_cli/client/mirror/fetch/fetch_order.h"
+
+#include <sstream>
+
+#include "client_cli/client/subscriber.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+const std::string kFetchesKey = "gfs.fetches";
+constexpr std::size_t kFetchesMax = 16;
+
+}  // namespace
+
+Task<> FetchOrder::begin(Target& mirror) {
+  MarkerFile file(mirror);
+  const Result<bool> loaded = co_await file.load().outcome();
+  if (!loaded && loaded.error().code != Code::refused) co_await fail(loaded.error());
+  marker_ = file.marker;
+  const bus::ListCursors::Reply log = co_await source_.filesystem().cursors();
+  const bool has_followed = marker_.source_epoch == log.last.epoch && !marker_.restored;
+  if (log.restored_ms == 0 || has_followed || (loaded && marker_.cluster != source_.filesystem().cluster().text()))
+    co_return;
+  restored_to_ = log.restored_to;
+  restored_ms_ = log.restored_ms;
+  co_await find_moves(log.last);
+  const std::uint64_t now = co_await moment();
+  std::istringstream in((co_await source_.xattrs(""))[kFetchesKey]);
+  WallMs of_restore = 0;
+  in >> of_restore;
+  for (Fetch one; of_restore == restored_ms_ && in >> one.first >> one.end >> one.done.epoch >> one.done.index;)
+    fetches_.push_back(
+        {one.first, std::min(one.end, now), {one.done.epoch, one.done.index, bus::EventPosition::kWhole}});
+  if (fetches_.size() >= kFetchesMax) fetches_.erase(fetches_.begin());
+  fetches_.push_back({.first = now, .done = marker_.done});
+  co_await save();
+}
+
+Task<> FetchOrder::end() {
+  if (restored_ms_ == 0) co_return;
+  fetches_.back().end = co_await moment();
+  co_await save();
+}
+
+Task<FetchOrder::Later> FetchOrder::compare(Entry present) {
+  if (restored_ms_ == 0) co_return Later::unknown;
+  if (present.written_ms >= restored_ms_) co_return Later::after_restore;
+  for (std::string name = present.name; !name.empty(); name = parent_name(name)) {
+    if (moved_.contains(source_.path(name))) co_return Later::after_restore;
+  }
+  for (const Fetch& fetch : fetches_) {
+    if (present.inode.value > fetch.first && present.inode.value < fetch.end) co_return compare_with(fetch.done);
+  }
+  // Each epoch has its own inode numbers, so this also covers earlier restores.
+  if (marker_.read.epoch != 0 && marker_.read.epoch < restored_to_.epoch &&
+      present.inode.value >> 32 >= marker_.read.epoch)
+    co_return Later::after_restore;
+  // The restored master gives this order to the files that it finds longer or shorter, and changes their ctimes.
+  if (present.written_ms != restored_ms_ - 1) {
+    const Filesystem::Details details = co_await source_.filesystem().details(source_.path(present.name));
+    if (to_ms(std::chrono::nanoseconds(details.ctime_ns)) >= restored_ms_) co_return Later::after_restore;
+  }
+  co_return compare_with(restored_to_);
+}
+
+FetchOrder::Later FetchOrder::compare_with(bus::EventPosition source) const {
+  if (source.epoch == 0 || marker_.read.epoch != source.epoch) return Later::unknown;
+  if (marker_.done > source) return Later::copy;
+  return marker_.read <= source ? Later::source : Later::unknown;
+}
+
+// The files in a moved directory keep their ctimes.
+Task<> FetchOrder::find_moves(bus::EventPosition end) {
+  constexpr std::size_t kMovesMax = 1 << 18;
+  bus::ReadEvents ask{.from = bus::ReadFrom::beginning, .wait_ms = 0};
+  ask.filter = {source_.path(""), {"file.renamed", "dir.renamed", "dir.restored"}};
+  while (ask.after < end) {
+    const bus::ReadEvents::Reply reply = co_await source_.filesystem().read_events(ask);
+    for (const bus::Event& event : co_await client::events_of(reply)) {
+      if (event.index > restored_to_.index && !event.path.contains(kPartsName))
+        moved_.insert(event.target.empty() ? event.path : event.target);
+    }
+    if (moved_.size() > kMovesMax)
+      co_await fail(Code::too_large, "too many names have moved since the restore; fetch into a new directory");
+    ask.from = bus::ReadFrom::position;
+    ask.after = reply.next;
+  }
+}
+
+Task<std::uint64_t> FetchOrder::moment() {
+  co_await into_.discard(kPartsName);
+  co_await into_.make_directory({kPartsName});
+  const std::optional<Entry> parts = co_await source_.find(kPartsName);
+  if (!parts) co_await fail(Code::conflict, "another fetch is running");
+  co_return parts->inode.value;
+}
+
+Task<> FetchOrder::save() {
+  std::string text = std::to_string(restored_ms_);
+  for (const Fetch& one : fetches_)
+    text += fmt::format(" {} {} {} {}", one.first, one.end, one.done.epoch, one.done.index);
+  return into_.set_xattr("", kFetchesKey, std::move(text));
+}
+
+}  // namespace gfs::mirror

@@ -1,0 +1,57 @@
+// FetchOrder: tells a fetch whether the mirror or the restored source has the later version of a file.
+//
+// It compares the log position that the mirror had reached with the one at which the source was restored. The source
+// directory records which inodes each fetch has created, so that several mirrors can be fetched in any order.
+#pragma once
+
+#include <set>
+
+#include "client_cli/client/mirror/state/marker.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
+
+namespace gfs::mirror {
+
+class FetchOrder {
+ public:
+  enum class Later : std::uint8_t {
+    unknown,  // a position is missing, or the mirror was in the middle of the changes
+    copy,
+    source,
+    after_restore,  // the file has changed in the source since then
+  };
+
+  // `into` writes to the same directory as `source`.
+  FetchOrder(transfer::ClusterTree& source, Target& into) : source_(source), into_(into) {}
+
+  // Both may recreate the directory kPartsName of the source, because its inode number marks the moment.
+  Task<> begin(Target& mirror);
+  Task<> end();
+
+  Task<Later> compare(Entry present);
+  bool has_restore() const { return restored_ms_ != 0; }
+  // Whether the mirror had all changes that the backup has.
+  bool is_ahead() const { return restored_ms_ != 0 && compare_with(restored_to_) == Later::copy; }
+  // Returns the write order for a fetched file, which must not count as written after the restore.
+  WallMs before_restore(WallMs order) const { return restored_ms_ == 0 ? order : std::min(order, restored_ms_ - 2); }
+
+ private:
+  struct Fetch {
+    std::uint64_t first = 0, end = UINT64_MAX;  // inodes
+    bus::EventPosition done = {};
+  };
+
+  Later compare_with(bus::EventPosition source) const;
+  Task<> find_moves(bus::EventPosition end);
+  Task<std::uint64_t> moment();
+  Task<> save();
+
+  transfer::ClusterTree& source_;
+  Target& into_;
+  Marker marker_;
+  bus::EventPosition restored_to_;
+  WallMs restored_ms_ = 0;  // 0: the source was not restored since the mirror last followed it
+  std::vector<Fetch> fetches_;
+  std::set<std::string> moved_;  // the paths to which something was moved after the restore
+};
+
+}  // namespace gfs::mirror

@@ -1,0 +1,85 @@
+#include "client_cli/client/mirror/state/context.h"
+
+#include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/transfer/comparison.h"
+#include "client_cli/client/transfer/target/descriptions.h"
+
+namespace gfs::mirror {
+
+using transfer::kDescription;
+
+Task<> Context::check_source_unchanged() const {
+  ClusterTree live(source.filesystem(), options.source);
+  const std::optional<Entry> top = co_await live.find("");
+  const Marker& marker = marker_file.marker;
+  if (!top || top->inode.value != marker.inode || (co_await live.position()).epoch != marker.source_epoch)
+    co_await fail(Code::unavailable, "the source was restored or replaced");
+}
+
+Task<bool> Context::is_from_lost_log(std::optional<Entry> copy) const {
+  const Marker& marker = marker_file.marker;
+  if (!marker.restored || !copy || copy->incomplete) co_return false;
+  const bus::ListCursors::Reply log = co_await source.filesystem().cursors();
+  if (marker.done.epoch != log.restored_to.epoch || marker.done <= log.restored_to) co_return false;
+  ClusterTree live(source.filesystem(), options.source);
+  const std::optional<Entry> present = co_await live.find(copy->name);
+  co_return present && present->written_ms < log.restored_ms && !transfer::same_content(*present, *copy);
+}
+
+Task<bool> Context::make_directories(std::string name) const {
+  if (name.empty()) co_return true;
+  if (const std::optional<Entry> there = co_await target.find(name)) co_return there->is_directory();
+  if (!co_await make_directories(parent_name(name))) co_return false;
+  co_await target.make_directory({std::move(name)});
+  co_return true;
+}
+
+Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std::string description) {
+  const bool was_closed = there && there->incomplete && !wanted.incomplete && !wanted.log;
+  transfer::Xattrs xattrs;
+  if (wanted.has_xattrs) xattrs = co_await source.xattrs(wanted.name);
+  if (wanted.is_directory() && xattrs.contains(kDescription)) description = xattrs.at(kDescription);
+  if (wanted.has_xattrs || (there && there->has_xattrs)) co_await copy_xattrs(xattrs, wanted.name, description);
+  if (was_closed) co_await target.complete(wanted.name);
+  // A cluster counts that as a change, and drops the description.
+  if (was_closed && !description.empty()) co_await copy_xattrs(xattrs, wanted.name, description);
+  // The copy may be from before the size limit. A cluster never stores an order that is later than its own time.
+  const WallMs order = wanted.attributes.written_ms;
+  const bool lacks_order = there && order != 0 && (wanted.size_limited || there->size_limited) &&
+                           (target.has_chunks() ? there->written_ms > order : there->written_ms != order);
+  if (was_closed || lacks_order ||
+      !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
+    co_await target.set_attributes(std::move(wanted));
+}
+
+Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description) const {
+  wanted.erase(kOrderKey);  // the --fetch of 0.5.0 copies it into the source
+  const transfer::Xattrs present = co_await target.xattrs(name);
+  if (!present.contains(kDescription) || present.at(kDescription) != wanted[kDescription]) wanted.erase(kDescription);
+  if (!description.empty()) wanted[kDescription] = std::move(description);
+  std::vector<std::pair<std::string, std::optional<std::string>>> changes;
+  for (const auto& [key, value] : present) {
+    if (!wanted.contains(key)) changes.emplace_back(key, std::nullopt);
+  }
+  for (const auto& [key, value] : wanted) {
+    if (!present.contains(key) || present.at(key) != value) changes.emplace_back(key, value);
+  }
+  for (auto& [key, value] : changes) {
+    Result<> set = co_await target.set_xattr(name, key, std::move(value)).outcome();
+    if (!set && set.error().code != Code::refused) co_await fail(Error(set.error()));
+    if (!set && !std::exchange(totals.lacks_xattrs, true)) options.warn(set.error().message);
+  }
+}
+
+Task<bool> Context::lacks_description(Entry wanted, Entry there) const {
+  if (totals.lacks_xattrs && !there.has_xattrs) co_return false;
+  const std::string description =
+      co_await transfer::description_of(source.filesystem(), source.path(wanted.name), wanted);
+  if (description.empty()) co_return false;
+  transfer::Xattrs present = co_await target.xattrs(there.name);
+  co_return present[kDescription] != description;
+}
+
+client::IdlePace Context::idle_pace() { return client::IdlePace::of(source.filesystem().parts().context.settings); }
+
+}  // namespace gfs::mirror

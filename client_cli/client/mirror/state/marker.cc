@@ -1,0 +1,147 @@
+#include "client_cli/client/mirror/state/marker.h"
+
+#include <nlohmann/json.hpp>
+
+#include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/transfer/comparison.h"
+
+namespace gfs::mirror {
+
+namespace {
+
+using nlohmann::ordered_json;
+
+constexpr int kMarkerVersion = 1;
+constexpr std::uint64_t kMarkerSizeMax = 4096;
+constexpr std::size_t kNoteSizeMax = 1024;
+const std::string kPositionKey = "gfs.position";
+
+// Leaves `value` as it is if the field is missing or has another type.
+template <class T>
+void read_field(const ordered_json& object, const char* name, T& value) {
+  const auto found = object.find(name);
+  if (found == object.end()) return;
+  const bool fits = std::is_same_v<T, bool> ? found->is_boolean()
+                    : std::is_integral_v<T> ? found->is_number_integer()
+                                            : found->is_string();
+  if (fits) value = found->get<T>();
+}
+
+std::string json_line(const ordered_json& object) {
+  return object.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
+}
+
+}  // namespace
+
+Task<bool> MarkerFile::load() {
+  seen_ = co_await target_.find(kMarkerName);
+  if (!seen_) co_return false;
+  Bytes text;
+  if (seen_->type == FileType::file) {
+    const std::unique_ptr<Content> file = co_await target_.open(kMarkerName, false);
+    text = co_await file->read(0, kMarkerSizeMax);
+  }
+  const ordered_json json = ordered_json::parse(text.view(), nullptr, false);
+  int version = 0;
+  std::string allowed;
+  read_field(json, "v", version);
+  read_field(json, "id", marker.id);
+  read_field(json, "cluster", marker.cluster);
+  read_field(json, "inode", marker.inode);
+  read_field(json, "source_epoch", marker.source_epoch);
+  read_field(json, "target_epoch", marker.target_epoch);
+  read_field(json, "scanned_ms", marker.scanned_ms);
+  read_field(json, "verified_ms", marker.verified_ms);
+  read_field(json, "held", marker.held);
+  read_field(json, "held_ms", marker.held_ms);
+  read_field(json, "restored", marker.restored);
+  read_field(json, "has_kept", marker.has_kept);
+  read_field(json, "emptied_ms", marker.emptied_ms);
+  marker.gapless = false;
+  read_field(json, "gapless", marker.gapless);
+  read_field(json, "allowed", allowed);
+  marker.allowed = bus::parse_event_position(allowed).value_or(bus::EventPosition());
+  if (version != kMarkerVersion || marker.id.empty())
+    co_await fail(Code::refused, "{} in the target is damaged, or from a newer version; remove it", kMarkerName);
+  const std::string positions = seen_->has_xattrs ? (co_await target_.xattrs(kMarkerName))[kPositionKey] : "";
+  const std::size_t space = positions.find(' ');
+  marker.done = bus::parse_event_position(positions.substr(0, space)).value_or(bus::EventPosition());
+  marker.read = bus::parse_event_position(positions.substr(space + 1)).value_or(bus::EventPosition());
+  co_return true;
+}
+
+Task<> MarkerFile::save() {
+  const Semaphore::Held turn = co_await turn_.take(1);
+  const ordered_json json{{"v", kMarkerVersion},
+                          {"id", marker.id},
+                          {"cluster", marker.cluster},
+                          {"inode", marker.inode},
+                          {"source_epoch", marker.source_epoch},
+                          {"target_epoch", marker.target_epoch},
+                          {"scanned_ms", marker.scanned_ms},
+                          {"verified_ms", marker.verified_ms},
+                          {"held", marker.held},
+                          {"held_ms", marker.held_ms},
+                          {"restored", marker.restored},
+                          {"has_kept", marker.has_kept},
+                          {"emptied_ms", marker.emptied_ms},
+                          {"gapless", marker.gapless},
+                          {"allowed", marker.allowed.text()}};
+  std::vector<Filesystem::SmallFile> files{{kMarkerName, Bytes::of(json_line(json) + "\n"), {.replace = true}}};
+  std::vector<Result<>> stored = co_await target_.store(std::move(files));
+  co_await std::move(stored.front());
+  co_await save_position();
+  co_await target_.sync();
+  seen_ = co_await target_.find(kMarkerName);
+}
+
+Task<> MarkerFile::save_position() {
+  if (marker.read.epoch == 0) co_return;
+  Result<> saved =
+      co_await target_.set_xattr(kMarkerName, kPositionKey, marker.done.text() + " " + marker.read.text()).outcome();
+  if (!saved && client::is_temporary(saved.error().code)) co_await std::move(saved);
+}
+
+Task<bool> MarkerFile::unchanged() {
+  const Semaphore::Held turn = co_await turn_.take(1);
+  const std::optional<Entry> now = co_await target_.find(kMarkerName);
+  co_return now&& seen_ && now->inode == seen_->inode&& transfer::same_content(*now, *seen_);
+}
+
+Report Report::parse(const std::string& note) {
+  const ordered_json json = ordered_json::parse(note, nullptr, false);
+  Report report;
+  read_field(json, "id", report.id);
+  read_field(json, "source", report.source);
+  read_field(json, "target", report.target);
+  read_field(json, "state", report.state);
+  read_field(json, "why", report.why);
+  read_field(json, "warning", report.warning);
+  read_field(json, "waiting", report.waiting);
+  read_field(json, "missed", report.missed);
+  read_field(json, "reported_ms", report.reported_ms);
+  read_field(json, "allowed_ms", report.allowed_ms);
+  report.lag_ms = 0;
+  read_field(json, "lag_ms", report.lag_ms);
+  return report;
+}
+
+std::string Report::note() const {
+  for (std::size_t most = kNoteSizeMax;; most = most * 3 / 4) {
+    ordered_json json({{"id", id.substr(0, 32)},
+                       {"source", source.substr(0, most)},
+                       {"target", target.substr(0, most)},
+                       {"state", state},
+                       {"why", why.substr(0, most)},
+                       {"waiting", waiting},
+                       {"missed", missed},
+                       {"reported_ms", reported_ms},
+                       {"allowed_ms", allowed_ms},
+                       {"lag_ms", lag_ms}});
+    if (!warning.empty()) json["warning"] = warning.substr(0, std::max<std::size_t>(most, 1));
+    std::string text = json_line(json);
+    if (text.size() <= kNoteSizeMax || most == 0) return text;
+  }
+}
+
+}  // namespace gfs::mirror

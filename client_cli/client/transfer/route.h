@@ -1,0 +1,56 @@
+// Route: where the files of a copy come from and go to. Functions with a Filesystem run on the client's thread.
+#pragma once
+
+#include "client_cli/client/transfer/local/case_aliases.h"
+#include "client_cli/client/transfer/packed_reads.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
+#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/client/transfer/tree_planner.h"
+
+namespace gfs::transfer {
+
+class Route {
+ public:
+  struct Settings {
+    enum class Kind : std::uint8_t { upload, download, within_cluster } kind;
+    bool replace = false;        // in a cluster, also a file or link that was not listed
+    std::uint32_t replicas = 0;  // of uploads; 0: the default of the target
+    Stop stop = {};              // of downloads
+    LostByPath* lost = nullptr;  // as in copy_remote()
+  };
+  using enum Settings::Kind;
+
+  Route(Host& host, Settings settings) : host_(host), settings_(std::move(settings)) {}
+
+  const Settings& settings() const { return settings_; }
+  bool to_disk() const { return settings_.kind == download; }
+  // It takes whole paths as names.
+  Target& target(Filesystem& filesystem);
+  DiskTree& disk() { return *disk_; }
+
+  // Gets the files that are sent next, in their order.
+  void form_groups(const std::vector<const Step*>& files);
+  Task<Moved> send(Filesystem& filesystem, ProgressSink& progress, Step step);
+  // See TreePlanner::Hooks.
+  Result<Alias> find_alias(const Step& step);
+
+ private:
+  // Small files that are read together, when the first of them is needed.
+  struct Group {
+    std::vector<std::string> unread;
+    std::uint64_t bytes = 0;
+    PackedFiles files;
+    Semaphore turn{1};
+  };
+
+  Task<std::optional<PackedFile>> take_from_group(Filesystem& filesystem, std::string path);
+
+  Host& host_;
+  const Settings settings_;
+  const std::shared_ptr<DiskTree> disk_ = std::make_shared<DiskTree>(settings_.stop);
+  std::unique_ptr<Target> target_;
+  std::map<std::string, std::shared_ptr<Group>> groups_;  // by the paths that are not downloaded yet
+  CaseAliases aliases_;
+};
+
+}  // namespace gfs::transfer

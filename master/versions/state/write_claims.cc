@@ -1,0 +1,72 @@
+#include "master/versions/state/write_claims.h"
+
+#include "base/encoding/little_endian.h"
+#include "base/id.h"
+#include "base/time.h"
+#include "bus/messages/client/inode.h"
+
+namespace gfs::master {
+
+bool WriteClaims::hold(InodeId file, std::uint64_t writer, WallMs now) {
+  const Claim claim{since(file).value_or(now), now + bus::ClaimFile::kLastsMs, rewrites(file)};
+  if (!release(file, writer) && claims_.size() >= kMax) return false;
+  claims_[{file, writer}] = claim;
+  by_end_.insert({claim.until, {file, writer}});
+  return true;
+}
+
+bool WriteClaims::release(InodeId file, std::uint64_t writer) {
+  const auto claim = claims_.extract({file, writer});
+  if (claim) by_end_.erase({claim.mapped().until, claim.key()});
+  return !claim.empty();
+}
+
+std::optional<WallMs> WriteClaims::since(InodeId file) const {
+  const auto first = claims_.lower_bound({file, 0});
+  if (first == claims_.end() || first->first.first != file) return std::nullopt;
+  return first->second.since;
+}
+
+void WriteClaims::note_rewrite(InodeId file) {
+  for (auto one = claims_.lower_bound({file, 0}); one != claims_.end() && one->first.first == file; ++one)
+    one->second.rewrites = true;
+}
+
+std::optional<WriteClaims::Key> WriteClaims::first_lapsed(WallMs now) const {
+  if (by_end_.empty() || by_end_.begin()->first > now) return std::nullopt;
+  return by_end_.begin()->second;
+}
+
+std::vector<std::string> WriteClaims::freeze() const {
+  constexpr std::size_t kClaimsPiece = 16 << 10;
+  std::vector<std::string> pieces;
+  for (const auto& [key, claim] : claims_) {
+    if (pieces.empty() || pieces.back().size() >= kClaimsPiece) pieces.emplace_back();
+    put(pieces.back(), key.first.value);
+    put(pieces.back(), key.second);
+    put(pieces.back(), static_cast<std::uint64_t>(claim.since));
+    put(pieces.back(), static_cast<std::uint64_t>(claim.until));
+    put(pieces.back(), static_cast<std::uint8_t>(claim.rewrites));
+  }
+  return pieces;
+}
+
+Result<> WriteClaims::load(std::string_view piece) {
+  for (ByteReader reader(piece); !reader.done();) {
+    const Key key{InodeId{reader.u64()}, reader.u64()};
+    const Claim claim{static_cast<WallMs>(reader.u64()), static_cast<WallMs>(reader.u64()), reader.u8() != 0};
+    if (reader.failed() || claim.since < 0 || !claims_.emplace(key, claim).second)
+      return fail(Code::malformed, "a claim on file {} is damaged", key.first);
+    by_end_.insert({claim.until, key});
+  }
+  return {};
+}
+
+std::string WriteClaims::dump() const {
+  std::string text;
+  for (const auto& [key, claim] : claims_)
+    text += fmt::format("claim {} {:x} {} {} {}\n", key.first, key.second, claim.since, claim.until, claim.rewrites);
+  return text;
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,49 @@
+// WriteClaims: the writers that have announced themselves, and have not closed their files (bus::ClaimFile).
+//
+// Pure: part of the state that the log rebuilds; time is an argument. Owned by MasterState.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "bus/messages/types.h"
+
+namespace gfs::master {
+
+class WriteClaims {
+ public:
+  static constexpr std::size_t kMax = 250'000;
+  // Stands for the writers that have only reported their writes. Any writer's close ends this claim.
+  static constexpr std::uint64_t kUnnamed = 0;
+
+  // Begins or renews a claim. Returns false if the table is full.
+  bool hold(InodeId file, std::uint64_t writer, WallMs now);
+  // Returns whether there was such a claim.
+  bool release(InodeId file, std::uint64_t writer);
+  // Since when the file has been claimed without a break.
+  std::optional<WallMs> since(InodeId file) const;
+  // Whether existing bytes have changed in that time.
+  bool rewrites(InodeId file) const { return since(file) && claims_.lower_bound({file, 0})->second.rewrites; }
+  void note_rewrite(InodeId file);
+
+  using Key = std::pair<InodeId, std::uint64_t>;
+  std::optional<Key> first_lapsed(WallMs now) const;
+
+  // Rows of {inode u64, writer u64, since u64, until u64, rewrites u8}.
+  std::vector<std::string> freeze() const;
+  Result<> load(std::string_view piece);
+  std::string dump() const;
+
+ private:
+  struct Claim {
+    WallMs since = 0, until = 0;
+    bool rewrites = false;
+  };
+
+  std::map<Key, Claim> claims_;
+  std::set<std::pair<WallMs, Key>> by_end_;
+};
+
+}  // namespace gfs::master

@@ -1,0 +1,73 @@
+"""GET, `get` and `cp` of a file that changes meanwhile."""
+
+import os
+import time
+import unittest
+from pathlib import Path
+
+from botocore.exceptions import BotoCoreError
+
+from bucket_case import MIB, BucketCase
+import mounts
+
+
+class Removed(BucketCase):
+
+    def test_a_download_outlasts_its_file_without_a_trash(self):
+        self.cli("setpolicy", self.top, "--trash", "0s")
+        self.put("a", data := os.urandom(48 * MIB))
+        body, got = self.other.get_object(**self.at("a"))["Body"], b""
+        self.put("a", b"new")
+        for _ in range(24):  # longer than a file lingers by itself
+            got += body.read(MIB)
+            time.sleep(1)
+        self.assertTrue(got + body.read() == data)
+
+
+@unittest.skipIf(mounts.why_not(), mounts.why_not())
+class Written(BucketCase):
+
+    def setUp(self):
+        super().setUp()
+        self.file = Path(self.enterContext(mounts.Mount(self.cluster, self.top, "xattr")).path, "a")
+
+    def test_an_overwrite_ends_a_download_despite_the_old_mtime(self):
+        self.file.write_bytes(bytes(48 * MIB))
+        before, body = self.file.stat(), self.other.get_object(**self.at("a"))["Body"]
+        with self.file.open("r+b") as file:
+            file.write(b"new")
+        os.utime(self.file, ns=(before.st_atime_ns, before.st_mtime_ns))
+        self.assertRaises(BotoCoreError, body.read)
+
+    def test_a_rewrite_is_refused_until_it_is_closed(self):
+        self.put("a", b"old")
+        with self.file.open("wb", buffering=0) as file:
+            file.write(b"ne")
+            os.fsync(file)
+            self.assertEqual(self.request("GET", "a").status, 503)
+            for verb, to in (("get", str(self.work)), ("get", "-"), ("cp", self.top + "/b")):
+                self.assertIn(b"mix versions", self.cluster.cli(verb, self.top + "/a", to).stderr)
+            file.write(b"w")
+        self.assertEqual(self.request("GET", "a").body, b"new")
+        self.assertEqual(self.cluster.cli("get", self.top + "/a", "-").stderr, b"")
+
+    def test_a_recording_is_served_as_incomplete(self):
+        with self.file.open("wb", buffering=0) as file:
+            for _ in range(8):
+                file.write(b"x")
+                os.fsync(file)
+            reply = self.request("GET", "a")
+        self.assertEqual((reply.body, reply.headers["x-gfs-incomplete"]), (b"x" * 8, "true"))
+
+    def test_cp_keeps_extended_attributes(self):
+        self.file.mkdir()
+        (self.file / "file").write_bytes(b"x")
+        for name in ("", "file"):
+            os.setxattr(self.file / name, "user.note", b"text")
+        self.cli("cp", "-r", self.top + "/a", self.top + "/b")
+        for name in ("", "file"):
+            self.assertEqual(os.getxattr(self.file.with_name("b") / name, "user.note"), b"text")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
