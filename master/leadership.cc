@@ -137,7 +137,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
              {settings_.replicas, settings_.lease, settings_.trash_items, settings_.minimum_for_writing}),
       events_(state_, journal_, replica.events, {}),
       groups_(state_, journal_, syncer_, executor_,
-              {to_ms(settings_.trash), [this] { return collector_.held_back(); }}),
+              {to_ms(settings_.trash), [this] { return collector_.held_back(); }, open_inodes_}),
       keys_(executor_, state_, journal_, replica.keys,
             {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.make_admin,
              [this](ServerId server) { return servers_.up(server, executor_.now()); },

@@ -100,7 +100,7 @@ void DirectoryConsumer::warn_of(const bus::TakeFiles& ask, const bus::TakeFiles:
     log::warn("files_left_out", {{"path", path()}, {"why", text}});
   };
   if (directory_.value == 0 && ask.rules.match.size() > 1 && !reply.has_rules)
-    warn(fmt::format("the group {} has only the pattern {}; all patterns need a new group, after `upgrade finalize`",
+    warn(fmt::format("the group {} has only the pattern {}; a new group in a finalized cluster takes them all",
                      ask.group, ask.match));
   if (reply.appended <= 10 * warned_of_) return;
   warned_of_ = reply.appended;

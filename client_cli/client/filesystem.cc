@@ -18,6 +18,12 @@ constexpr Duration kSnapshotTime = 15s;  // of one try: the master gives the wri
 constexpr Duration kSnapshotWait = 3s;   // between two reports that a large snapshot is in progress
 constexpr std::uint32_t kEventsMax = (1 << 20) + (64 << 10);  // bytes in one answer
 
+// After an attempt without an answer, the code says only that the creation may have happened.
+bool finds_it_existing(const Error& error) {
+  return error.code == Code::already_exists ||
+         (!error.why.empty() && error.why.back().reason.starts_with(name_of(Code::already_exists)));
+}
+
 // A worker may remove a file between its lookup and its claim.
 Task<bool> claim_unless_removed(WriteClaim* claim) {
   Result<> claimed = co_await claim->open().outcome();
@@ -65,7 +71,7 @@ Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::ui
     if (created) {
       info = std::move(*created);
       purpose_of_file = OpenFile::For::writing_new;
-    } else if (how == Open::create_new || created.error().code != Code::already_exists) {
+    } else if (how == Open::create_new || !finds_it_existing(created.error())) {
       co_await fail(std::move(created));
     }
   }
@@ -191,7 +197,7 @@ Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, Appe
     std::string real = co_await without_links(master, path, LastLink::followed, deadline, kMaster);
     bus::CreateFile create{std::move(real), options.replicas};
     info = co_await master.change_aside(std::move(create), "create " + path, deadline).outcome();
-    if (info || info.error().code != Code::already_exists) break;
+    if (info || !finds_it_existing(info.error())) break;
     info = co_await parts_->find_file(path, deadline, kMaster).outcome();
   }
   if (!info) co_await fail(std::move(info));

@@ -51,15 +51,19 @@ Task<std::uint64_t> retry_dead_letters(Filesystem& filesystem, std::string direc
   if (top.type != FileType::directory)
     co_await fail(Code::not_a_directory,
                   "{} is not a directory; append the dead letters of records to their queue instead", directory);
-  std::shared_ptr<File> file = co_await filesystem.open(dead_letter, Filesystem::Open::read);
-  const std::uint64_t end = file->size();  // the jobs may fail again meanwhile
-  RecordReader letters(std::move(file), filesystem.chunk_size(), 0);
+  std::optional<RecordReader> letters;
+  std::uint64_t end = 0;  // the jobs may fail again meanwhile
+  if (!dead_letter.empty()) {
+    std::shared_ptr<File> file = co_await filesystem.open(dead_letter, Filesystem::Open::read);
+    end = file->size();
+    letters.emplace(std::move(file), filesystem.chunk_size(), 0);
+  }
   Context& context = filesystem.parts().context;
   std::uint64_t files = 0;
-  for (bool more = true, first = true; more; first = false) {
+  for (bool more = letters.has_value(), first = true; more || first; first = false) {
     bus::RetryFiles ask{top.inode, group, {}, first};
     while (more && ask.paths.size() < bus::RetryFiles::kPathsMax) {
-      const std::optional<Record> letter = co_await letters.next();
+      const std::optional<Record> letter = co_await letters->next();
       more = letter && letter->offset < end;
       if (more && letter->bytes.size() <= kLetterMax) ask.paths.push_back(letter->bytes.str());
     }

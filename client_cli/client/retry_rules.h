@@ -35,7 +35,7 @@ Task<> append_dead_letter(Filesystem& filesystem, std::string path, ClientId id,
 
 // invalid_argument: the dead-letter file could become a job of the group.
 Result<> check_dead_letter(const std::string& directory, const GroupSettings& settings, const std::string& dead_letter);
-// Makes the dead letters of a group on a directory jobs again, and returns how many.
+// Makes the dead letters of a group on a directory jobs again, and returns how many. `dead_letter` may be empty.
 Task<std::uint64_t> retry_dead_letters(Filesystem& filesystem, std::string directory, std::string group,
                                        std::string dead_letter);
 

@@ -19,20 +19,24 @@ class OpenInodes {
 
   explicit OpenInodes(Executor& executor) : executor_(executor) {}
 
-  void hold(InodeId file, Duration time) {
+  void hold(InodeId file, Duration time, bool written = false) {
     Instant& until = until_.size() >= kMax && !until_.contains(file) ? overflowed_until_ : until_[file];
     until = std::max(until, executor_.now() + time);
+    if (written && contains(file)) written_until_[file] = executor_.now() + time;
   }
   bool contains(InodeId file) const { return until_.contains(file); }
+  // Whether it has a writer that has not claimed it.
+  bool is_written(InodeId file) const { return written_until_.contains(file); }
   // False while there are open files that did not fit. Nothing may expire then.
   bool is_complete() const { return executor_.now() >= overflowed_until_; }
   void forget_lapsed() {
-    std::erase_if(until_, [now = executor_.now()](const auto& one) { return one.second <= now; });
+    for (auto* files : {&until_, &written_until_})
+      std::erase_if(*files, [now = executor_.now()](const auto& one) { return one.second <= now; });
   }
 
  private:
   Executor& executor_;
-  std::map<InodeId, Instant> until_;
+  std::map<InodeId, Instant> until_, written_until_;
   Instant overflowed_until_{};
 };
 

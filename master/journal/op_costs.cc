@@ -24,7 +24,8 @@ bool step_grows(const bus::MountStep& step) {
 bool frees_space(const OpBody& body) {
   if (const auto* batch = std::get_if<MountBatchOp>(&body)) {
     return std::ranges::all_of(batch->steps, [](const bus::MountStep& step) {
-      return step.kind == bus::MountStep::Kind::remove || step.kind == bus::MountStep::Kind::claim;
+      return step.kind == bus::MountStep::Kind::remove ||
+             (step.kind == bus::MountStep::Kind::claim && step.offset == bus::SetSize::kNowhere);
     });
   }
   if (const auto* lock = std::get_if<LockSnapshotsOp>(&body)) return !lock->request.locked && lock->request.keep == 0;
@@ -33,7 +34,7 @@ bool frees_space(const OpBody& body) {
   if (const auto* holds = std::get_if<HoldPacksOp>(&body)) return !holds->backup;
   return is_one_of<RemoveOp, ExpireOp, PurgeOp, TruncateOp, CloseClientOp, RemoveSnapshotOp, TrimHeadOp, CloseMountOp,
                    SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp,
-                   RemoveProcessedOp>(body);
+                   RemoveProcessedOp, KeepReadFilesOp, LapseClaimsOp>(body);
 }
 
 std::uint64_t memory_growth(const MasterState& state, const OpBody& body) {

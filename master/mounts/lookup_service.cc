@@ -32,7 +32,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   const bool by_inode = ask.path.empty() && ask.name.empty() && ask.names.empty();
   const bool own_snapshot = by_inode && is_in_own_snapshot(state_.names(), ask.inode, caller);
   const std::string limit = own_snapshot ? std::string() : limit_of(caller);
-  co_await hold_open(ask.open, limit_of(caller));
+  co_await hold_open(ask.open, limit_of(caller), (ask.wants & bus::MountLook::kOpenToWrite) != 0);
   const InodeId found = co_await find(ask, limit);
   bus::MountLook::Reply reply;
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
@@ -78,13 +78,13 @@ Task<bus::MountList::Reply> LookupService::list(bus::MountList ask, bus::Caller 
   co_return reply;
 }
 
-Result<> LookupService::hold_open(const std::vector<InodeId>& files, std::string_view limit) {
+Result<> LookupService::hold_open(const std::vector<InodeId>& files, std::string_view limit, bool written) {
   if (files.size() > bus::MountLook::kOpenMax)
     return fail(Code::too_large, "{} open files in one request; the limit is {}", files.size(),
                 bus::MountLook::kOpenMax);
   for (const InodeId file : files) {
     if (check_visible(state_.names(), file, limit))
-      open_.hold(file, std::chrono::milliseconds(bus::MountLook::kOpenMs));
+      open_.hold(file, std::chrono::milliseconds(bus::MountLook::kOpenMs), written);
   }
   return {};
 }

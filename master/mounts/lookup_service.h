@@ -37,7 +37,7 @@ class LookupService {
   // See bus::MountLook::Reply::moved.
   Result<std::uint32_t> moved_names(InodeId id, const std::vector<bus::DirectoryEntry>& known,
                                     std::string_view limit) const;
-  Result<> hold_open(const std::vector<InodeId>& files, std::string_view limit);
+  Result<> hold_open(const std::vector<InodeId>& files, std::string_view limit, bool written);
   // Adds what `wants` asks for, except the layout.
   Result<> add_details(bus::MountLook::Reply& reply, std::uint32_t wants, const bus::Caller& caller) const;
 

@@ -5,7 +5,8 @@
 namespace gfs::master {
 
 Task<> InputRemover::remove_due(std::vector<InodeId> files) {
-  std::erase_if(files, [this](InodeId file) { return removable_name(state_, file).value == 0; });
+  std::erase_if(files,
+                [this](InodeId file) { return removable_name(state_, file).value == 0 || may_have_writer(file); });
   if (files.empty() || !settings_.held_back().empty()) co_return;
   RemoveProcessedOp op{{}, settings_.trash, known_mirrors(state_.cursors())};
   std::erase_if(files, [&](InodeId file) {
@@ -22,6 +23,7 @@ Task<> InputRemover::remove_due(std::vector<InodeId> files) {
 
 Task<> InputRemover::run() {
   constexpr std::size_t kExaminedPerSecond = 4096;
+  began_ = journal_.now();
   DirectoryGroups::Key in_group;
   for (InodeId after;;) {
     co_await executor_.sleep(1s);
@@ -39,6 +41,16 @@ Task<> InputRemover::run() {
     in_group = group == groups.end() ? DirectoryGroups::Key() : group->first;
     (void)co_await remove_due(std::move(files)).outcome();
   }
+}
+
+bool InputRemover::may_have_writer(InodeId file) {
+  constexpr WallMs kReportedMs = 3000;  // after the open
+  if (state_.mounts().all().empty()) return false;
+  const Inode& inode = *state_.names().inode(file);
+  const WallMs now = journal_.now();
+  const bool awaits_reports = inode.written <= began_ && now < began_ + bus::MountLook::kOpenMs / 2;
+  return awaits_reports || !settings_.open.is_complete() || settings_.open.is_written(file) ||
+         (inode.appends && now < inode.written + kReportedMs);
 }
 
 }  // namespace gfs::master

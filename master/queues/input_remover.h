@@ -3,6 +3,7 @@
 // Owned by QueueService; lives on its loop.
 #pragma once
 
+#include "master/expiry/open_inodes.h"
 #include "master/journal/journal.h"
 
 namespace gfs::master {
@@ -14,6 +15,7 @@ class InputRemover {
   struct Settings {
     WallMs trash = 0;                        // the cluster's default
     std::function<std::string()> held_back;  // returns why nothing may be deleted now, or an empty string
+    const OpenInodes& open;
   };
 
   InputRemover(const MasterState& state, Journal& journal, Executor& executor, Settings settings)
@@ -25,10 +27,14 @@ class InputRemover {
   Task<> run();
 
  private:
+  // A mount claims a file only if it was watched when it was opened or last written.
+  bool may_have_writer(InodeId file);
+
   const MasterState& state_;
   Journal& journal_;
   Executor& executor_;
   const Settings settings_;
+  WallMs began_ = 0;  // this leadership, in the master's time
 };
 
 }  // namespace gfs::master

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "client_cli/client/io/open_file.h"
 #include "tests/client/fake_cluster.h"
 
 namespace gfs::client::fake {
@@ -434,6 +435,7 @@ TEST_F(Writing, SyncReportsAnAppendThatWasSentInPart) {
     has(some_bytes(half_fits ? kChunk - (1 << 19) : kChunk - (1 << 20)));
     ASSERT_TRUE(run(open()->write(0, Bytes::of(some_bytes(1 << 19))))) << "this opens the window";
     auto file = open();
+    ASSERT_TRUE(run(static_cast<OpenFile&>(*file).claim().cover(0))) << "so that both begin at the same moment";
     std::optional<Result<>> written, appended;
     TaskGroup group;
     servers[0].faults["write"] = {{Code::ok, false, true}};
@@ -457,6 +459,13 @@ TEST_F(Writing, ACreateWhoseAnswerWasLostIsDoneOnce) {
   ASSERT_EQ(master.requests.size(), 2u);
   EXPECT_EQ(master.requests[0], master.requests[1]);
   EXPECT_EQ(master.requests[0], fs().last_request());
+}
+
+TEST_F(Writing, AnExistingFileIsOpenedAfterACreateWithoutAnswer) {
+  ASSERT_TRUE(run(fs().create("/f")));
+  master.faults["create"] = {{Code::ok, true, true}};
+  const Result<std::shared_ptr<File>> file = run(fs().open("/f", Filesystem::Open::create));
+  EXPECT_TRUE(file) << file.error().text();
 }
 
 TEST_F(Writing, AMissingMasterIsReportedInTime) {

@@ -217,3 +217,10 @@ class S3:
 
     def remove(self, path: str) -> None:
         self._call("delete_object", **place_of(path))
+
+
+class SnapshotS3(S3):
+    """A snapshot between close() and the kernel's release has the whole file, but marks it as incomplete."""
+
+    def get_closed(self, path: str) -> Reply:
+        return retry(f"GET to serve {path}", lambda: self.get(path), 90)  # a rewritten file must be quiet for 60 s

@@ -21,7 +21,7 @@ from random import Random
 import site_test  # noqa: F401; first, because it sets the search paths
 import gfs
 from bare_site import Tally, run_isolated
-from differential_clients import S3, Cli, Directory, Library, retry
+from differential_clients import S3, Cli, Directory, Library, SnapshotS3, retry
 from differential_model import ModelFile, Version, describe, difference
 from gateways import add_access_key, connect, secret_of
 from mirror_copies import connect_to_centre
@@ -57,7 +57,7 @@ class Lane:
         self.cli = Cli(site.cluster.command(key=site.key), local)
         self.python = Library("Python", gfs.Client(site.cluster.address, key=site.key), local)
         self.mounts = [Directory(f"mount {name}", site.mountpoint(name)) for name in "ab"]
-        self.s3, self.snapshot_s3 = S3(gateways["/site"]), S3(gateways["/.snapshots"])
+        self.s3, self.snapshot_s3 = S3(gateways["/site"]), SnapshotS3(gateways["/.snapshots"])
         self.with_handles = [self.python, *self.mounts]
         self.native = [self.cli, *self.with_handles]
         self.interfaces = [*self.native, self.s3]

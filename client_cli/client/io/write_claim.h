@@ -35,6 +35,7 @@ class WriteClaim {
 
   // Whether the master may have the claim.
   bool is_held() const { return held_; }
+  bool is_kept() const { return kept_; }
   // The id under which the second constructor's claim is held; 0 before the first request.
   std::uint64_t writer() const { return writer_; }
 

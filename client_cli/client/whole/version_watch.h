@@ -28,6 +28,7 @@ class VersionWatch {
   const File& file_;
   VersionReader reader_;
   bool watching_ = false;
+  bool unanswered_ = false;
 };
 
 }  // namespace gfs::client

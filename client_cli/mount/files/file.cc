@@ -147,12 +147,19 @@ Task<> File::announce_complete(Duration delay) {
   step.flags = MountStep::kComplete;
   step.time_ns = view_.record().ctime_ns;
   // A step also fails if the mount loses its locks or its session. Without this one, the file would never become a job.
-  for (int attempt = 1; attempt < kAnnounceAttemptsMax; ++attempt) {
-    const Result<Session::Applied> sent = co_await submit(step, delay).outcome();
-    if (sent || incomplete() || abandoned_) co_return;
-    if (sent.error().code != Code::refused && sent.error().code != Code::io_error) co_await fail(Error(sent.error()));
+  for (int attempt = 1; !incomplete() && !abandoned_; ++attempt) {
+    // A file whose content a restore has lost must stay incomplete.
+    const std::uint64_t epoch = bus::epoch_of(node_.stamp);
+    const Result<> kept = co_await check_epoch().outcome();
+    note_result(kept);
+    co_await Result<>(kept);
+    const Result<Session::Applied> sent = co_await submit(step, delay, epoch).outcome();
+    if (sent ? bus::epoch_of(sent->stamp) <= epoch : incomplete() || abandoned_) co_return;
+    const bool may_repeat = sent || (attempt < kAnnounceAttemptsMax &&
+                                     (sent.error().code == Code::refused || sent.error().code == Code::io_error));
+    if (!may_repeat) co_await fail(Error(sent.error()));
+    co_await view_.refresh();
   }
-  (void)co_await submit(std::move(step));
 }
 
 Task<Session::Applied> File::submit(MountStep step, Duration delay, std::uint64_t epoch) {
@@ -226,12 +233,13 @@ Task<> File::check_epoch() {
 }
 
 Task<> File::try_save(Commit what) {
-  co_await claim_.check();
   co_await wait_for_lease();
+  co_await claim_.check();
   if (appends_.unsynced()) co_await save_appends();
   if (!dirty_.empty() && co_await store_in_pack(what == Commit::closing)) co_return;
   co_await send_dirty(Send::for_sync);
   if (chunks_.unsynced() > 0) note_unreported(co_await chunks_.sync());
+  co_await claim_.check();  // it may have lapsed during the waits above
   const bool grown = unreported_ && unreported_->size > view_.map().stored_size(view_.record().size);
   if (what == Commit::data && !grown && services_.nodes.is_fresh(node_)) {
     if (unreported_) flush_within(kReportTime);
@@ -286,7 +294,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_si
 }
 
 Task<> File::report(bool closing) {
-  const std::uint64_t epoch = unreported_ ? bus::epoch_of(node_.stamp) : 0;
+  const std::uint64_t epoch = unreported_ || closing ? bus::epoch_of(node_.stamp) : 0;
   co_await check_epoch();  // the size must not cover chunks that a restore has lost
   MountStep step = pending_.step(view_.inode());
   if (closing && incomplete()) step.flags |= MountStep::kComplete;
@@ -327,6 +335,8 @@ Task<> File::truncate(std::uint64_t size) {
   node_.pages.reset();
   view_.forget_size();
   if (record.pack.value != 0 && co_await store_in_pack(false, size)) co_return;
+  // The announcement of an earlier close must not complete the truncated file.
+  co_await services_.session.barrier();
   // Emptying a file other than a log makes it incomplete in the same step.
   if (size > 0 || record.appends) co_await claim_.cover(client::WriteClaim::kNoBytes);
   client::Context& context = services_.connection.context;

@@ -124,15 +124,13 @@ void DirectoryGroup::settle(const SettledParts& settled, WallMs now,
       } else if (job.state == FileJob::State::current && part.fate != bus::Fate::done) {
         const auto wait = static_cast<WallMs>(std::min(part.wait_ms, ConsumerGroups::kWaitMax));
         insert(file, {{}, 0, now + wait, part.tries, job.since, job.version});
+        // A postponed job has had its turn too. Jobs have a path from log level 8 on.
+        if (part.tries == 0 && wait > 0 && job.path != 0) new_first_ = true;
       } else if (job.state == FileJob::State::current && part.dead) {
         leave_out(file, Mark::dead, now);
       } else if (job.state == FileJob::State::current && removal && hash_of_path(removal(file)) != job.path) {
-        insert(file, {{},
-                      0,
-                      now,
-                      job.tries - 1,
-                      job.since,
-                      job.version});  // the member may have read another file at the old path
+        // The member may have read another file at the old path.
+        insert(file, {{}, 0, now, job.tries - 1, job.since, job.version});
       } else if (job.state == FileJob::State::current && removal && !needs(file)) {
         mark(file, Mark::removable, now);
       }

@@ -228,6 +228,7 @@ class ChangingRequests:
                 "set": [{"attributes": ATTRIBUTES}, {"flags": written, "size": 1 << 24}],
                 "store": [self.packed_junk() | base],
                 "keep": [{}],
+                "claim": [{}],
                 "lock": [{"locks": [{"exclusive": True}]}],
                 "xattr": [{"entry": {"name": "user.note"}, "target": "damaged"}],
                 "rename": [{"entry": entry, "to": unused}, {"entry": own, "to": entry, "flags": exchange},

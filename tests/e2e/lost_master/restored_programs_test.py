@@ -122,6 +122,18 @@ class RestoredPrograms(ClusterTest):
                 self.assertEqual(database.execute("pragma integrity_check").fetchall(), [("ok",)], name)
                 self.assertGreaterEqual(database.execute("select count(*) from items").fetchone()[0], rows, name)
 
+    @unittest.skipIf(mounts.why_not(), "needs FUSE")
+    def test_closing_a_file_whose_content_was_lost_gives_no_job(self):
+        with mounts.Mount(self.cluster) as mount:
+            with open(f"{mount.path}/lost", "wb", buffering=0) as file:
+                self.back_up()
+                file.write(b"content")
+                os.fsync(file)
+                self.restore()
+            time.sleep(5)
+        self.put("/whole", "content")
+        self.assertEqual(self.cluster.cli("consume", "/", "-n", "1").stdout, b"/whole\n")
+
     def test_a_fetch_follows_the_log_and_not_the_mtimes(self):
         def mirror(disk, *options, check=True):
             return self.cluster.cli("mirror", "/d", f"{self.work}/{disk}", "--to", "local", "--name", disk,

@@ -39,6 +39,15 @@ class Workers(ClusterTest):
         self.assertEqual(worker.communicate(timeout=30)[0], b"first second")
         wait_for("the removal", lambda: b"/in/a" in self.cluster.cli("trash", "ls").stdout)
 
+    def test_a_log_that_was_open_before_its_group_is_not_removed(self):
+        with (self.inbox / "a").open("ab", buffering=0) as file:
+            file.write(b"first ")
+            time.sleep(1)
+            self.consume("--settle", "1s", "--remove")
+            time.sleep(5)
+            file.write(b"second")
+        self.assertEqual(self.consume("--settle", "1s").stdout, b"first second")
+
     def test_a_dead_letter_stays_and_is_retried_once(self):
         with (self.inbox / "log").open("ab") as file:
             file.write(b"line")

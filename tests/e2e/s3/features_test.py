@@ -101,7 +101,8 @@ class Features(BucketCase):
             self.assertEqual(writer.stdout.readline(), "7\n")
             self.cli("cp", f"{self.top}/{key}", f"{self.top}/{key}-cp")
             self.cli("snapshot", "create", f"{self.top}/{key}", f"{self.top}/{key}-clone")
-            self.s3.copy_object(**self.at(f"{key}-copy"), CopySource=self.at(key))
+            source = {"x-amz-copy-source": f"{self.bucket}/{key}"}
+            self.assertEqual(self.request("PUT", f"{key}-copy", headers=source).status, 503)
             self.assertNotIn(old, [row["ETag"] for row in self.listed().values()])
 
     def test_symbolic_links_are_not_followed(self):

@@ -57,6 +57,7 @@ class Written(BucketCase):
                 file.write(b"x")
                 os.fsync(file)
             reply = self.request("GET", "a")
+            self.assertEqual(self.request("PUT", "b", headers={"x-amz-copy-source": self.bucket + "/a"}).status, 503)
         self.assertEqual((reply.body, reply.headers["x-gfs-incomplete"]), (b"x" * 8, "true"))
 
     def test_cp_keeps_extended_attributes(self):

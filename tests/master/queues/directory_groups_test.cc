@@ -105,6 +105,15 @@ TEST_F(DirectoryGroupTest, AReplacementWaitsForTheJobOfItsPath) {
   EXPECT_EQ(latest.tries, 1u);
 }
 
+TEST_F(DirectoryGroupTest, APostponedJobDoesNotHoldBackNewFiles) {
+  write("/in/unreadable");
+  EXPECT_THAT(take(1), ElementsAre("/in/unreadable"));
+  latest.tries = 0;
+  settle_all(Fate::again, 1);
+  write("/in/b");
+  EXPECT_THAT(take(1), ElementsAre("/in/b"));
+}
+
 TEST_F(DirectoryGroupTest, PatternsExcludeTreesAndIgnoreCase) {
   has_rules = true;
   rules = {{"*.jpg", "*.png"}, {"tmp*"}, true};

@@ -383,7 +383,8 @@ class OperatorScenario {
     for (std::size_t i = 0; i < kNew; ++i) {
       files_.emplace_back();
       (void)world_.run(write(kFiles + i), kAsk);
-      (void)world_.run(read(kFiles + i), kAsk);
+      // With fewer than 100 samples, the p99 would be the single longest pause of any disk.
+      for (int sample = 0; sample < 10; ++sample) (void)world_.run(read(kFiles + i), kAsk);
       if (holders(path(kFiles + i)).contains(7)) found(path(kFiles + i) + " is on the slow server");
     }
     print("new files: p99 of {} writes {} ms, of {} reads {} ms", write_times_.size(), p99(write_times_),

@@ -5,7 +5,9 @@
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/group_consumer.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -89,7 +91,7 @@ Result<> read_directory_options(const Arguments& arguments, client::GroupSetting
   if (arguments.has("settle")) {
     const std::int64_t settle_ms = to_ms(parse_duration(arguments.value("settle")).value_or(0s));
     if (settle_ms < bus::GroupRules::kSettleMinMs || settle_ms > bus::GroupRules::kSettleMaxMs)
-      return fail(Code::invalid_argument, "--settle: must be from 1s to 1d");
+      return fail(Code::invalid_argument, "--settle: must be a time with its unit, from 1s to 1d");
     settings.rules.settle_ms = static_cast<std::uint32_t>(settle_ms);
   }
   const std::string from(arguments.value("from", "beginning"));
@@ -109,6 +111,23 @@ Result<bool> takes_files(Session& session, const std::string& path, const client
       session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
   if (!info) return fail(Error(info.error()));
   return info->type == bus::FileType::directory;
+}
+
+Task<> probe_dead_letter(Filesystem& filesystem, std::string path) {
+  Result<FileInfo> found = co_await find_queue(filesystem, path).outcome();
+  if (found && found->type == FileType::directory) co_await fail(Code::is_a_directory, "{} is a directory", path);
+  if (!found && found.error().code == Code::not_found)
+    found = co_await find_queue(filesystem, transfer::parent_of(path)).outcome();
+  if (!found && !client::is_temporary(found.error().code)) co_await fail(std::move(found));
+}
+
+// Its directory may be created later, so this is no error.
+void warn_of_dead_letter(Session& session, const std::string& path) {
+  if (path.empty()) return;
+  const Result<> usable =
+      session.run<void>([&path](Filesystem& filesystem) { return probe_dead_letter(filesystem, path); });
+  if (!usable && usable.error().code != Code::cancelled)
+    session.warn("--dead cannot be written: " + usable.error().message);
 }
 
 Result<int> run(Session& session, const Arguments& arguments) {
@@ -139,6 +158,7 @@ Result<int> run(Session& session, const Arguments& arguments) {
   const TerminationCaught caught;
   Result<> done;
   if (*by_jobs) {
+    warn_of_dead_letter(session, jobs->retries.dead_letter);
     jobs->path = *path;
     jobs->group = consuming.settings;
     jobs->count = *count;

@@ -12,16 +12,16 @@ namespace gfs::cli {
 namespace {
 
 struct FileCount {
-  std::uint64_t files;
   const char *field, *text;
+  std::uint64_t files;
 };
 
 std::vector<FileCount> counts_of(const bus::ListGroups::Group& one) {
-  std::vector<FileCount> counts{{one.expired, "expired", "expired unprocessed"},
-                                {one.dead, "dead", "dead"},
-                                {one.settling, "settling", "settling"},
-                                {one.unclosed, "unclosed", "left out (not closed)"},
-                                {one.appended, "appended", "left out (appended to; see --settle)"}};
+  std::vector<FileCount> counts{{"expired", "expired unprocessed", one.expired},
+                                {"dead", "dead", one.dead},
+                                {"settling", "settling", one.settling},
+                                {"unclosed", "not closed", one.unclosed},
+                                {"appended", "left out (appended to; see --settle)", one.appended}};
   std::erase_if(counts, [](const FileCount& count) { return count.files == 0; });
   return counts;
 }
@@ -55,7 +55,9 @@ std::vector<std::string> row_of(const Output& out, const bus::ListGroups::Group&
           out.name(one.name),
           one.of_directory ? fmt::format("{} {}", one.backlog, one.backlog == 1 ? "file" : "files")
                            : format_size(one.backlog),
-          idle ? "-" : format_duration(std::chrono::seconds(one.oldest_ms / 1000)),
+          idle                   ? "-"
+          : one.oldest_ms < 1000 ? "0s"
+                                 : format_duration(std::chrono::seconds(one.oldest_ms / 1000)),
           std::to_string(one.under_way - one.retries),
           std::to_string(one.retries),
           std::to_string(one.consumers),
@@ -83,8 +85,8 @@ Result<int> list(Session& session, const Arguments&) {
 }
 
 Result<int> retry(Session& session, const Arguments& arguments) {
-  if (!arguments.has("dead")) return fail(Code::invalid_argument, "--dead must name the group's dead-letter file");
-  const Result<std::string> path = session.path(arguments[0]), dead = session.path(arguments.value("dead"));
+  const Result<std::string> path = session.path(arguments[0]),
+                            dead = arguments.has("dead") ? session.path(arguments.value("dead")) : std::string();
   if (!path || !dead) return fail((path ? dead : path).error());
   auto work = [&](Filesystem& filesystem) {
     return client::retry_dead_letters(filesystem, *path, arguments[1], *dead);
@@ -134,13 +136,13 @@ const Command kGroupLs{
 const Command kGroupRetry{
     .name = "group retry",
     .group = "Records and queues",
-    .usage = "DIR GROUP --dead PATH",
+    .usage = "DIR GROUP [--dead PATH]",
     .summary = "make the dead letters of files jobs again",
     .help =
         "Each file whose job has failed too often gets a new job, unless it has been\n"
         "removed or replaced since. The dead-letter file is not changed.\n"
         "Example: group retry /inbox thumbnails --dead /failed",
-    .options = {{0, "dead", "PATH", "the dead-letter file of the group's workers"}},
+    .options = {{0, "dead", "PATH", "the dead-letter file; only workers of version 0.5.0 make it necessary"}},
     .arguments_min = 2,
     .arguments_max = 2,
     .run = retry,

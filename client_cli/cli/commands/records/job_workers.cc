@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <thread>
 #include <utility>
 
@@ -123,8 +124,12 @@ void JobWorkers::attempt(Job& job) {
 Result<JobWorkers::Spool> JobWorkers::spool(const Job& job) {
   const char* const chosen = std::getenv("TMPDIR");
   const std::string directory = chosen != nullptr && *chosen != 0 ? chosen : "/var/tmp";
-  const auto failed = [&directory](int number) {
-    return fail(Code::io_error, "{}: {}; check TMPDIR", directory, std::strerror(number));
+  // A failure counts against the job only if its file can never fit.
+  const auto failed = [&](int number) {
+    std::error_code unknown;
+    const bool can_fit = number != EFBIG && job.file.size <= std::filesystem::space(directory, unknown).capacity;
+    return fail(can_fit ? Code::unavailable : Code::too_large, "{}: {}; check TMPDIR", directory,
+                std::strerror(number));
   };
   std::string name = directory + "/.gfs-job-XXXXXX";
   const int descriptor = ::mkostemp(name.data(), O_CLOEXEC);

@@ -103,7 +103,8 @@ Result<> MirrorDisk::rename(const std::string& from, const std::string& to) {
                                 ? std::string(transfer::base_name(transfer::temporary_beside(to)))
                                 : to;
   Result<> moved = DiskTree::rename(from, aside);
-  if (moved && aside != to) moved = DiskTree::rename(aside, to);
+  // path() would still find the old spelling in the kernel's cache.
+  if (moved && aside != to) moved = transfer::checked(to, transfer::rename_to_new(join(top_, aside), join(top_, to)));
   if (moved) (void)set_incomplete(from, false);
   spellings_.forget();
   return moved;
