@@ -85,6 +85,7 @@ void NodeTable::update(const InodeRecord& record, Stamp stamp) {
 void NodeTable::store(Node& node, const InodeRecord& record, Stamp stamp) {
   if (node.record.pack != record.pack || node.record.offset != record.offset) node.placed = executor_.now();
   node.record = record;
+  if (record.links > 0) node.watched = record.watched;
   node.stamp = stamp;
   node.expires = is_overtaken(record.inode, stamp) ? Instant{} : executor_.now() + kCacheTime;
 }

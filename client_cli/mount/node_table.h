@@ -49,6 +49,7 @@ struct Node {
   std::uint64_t kernel_size = 0;        // an upper bound of the size that the kernel has (padding_guard.h)
   bool padded = false;                  // the kernel may have cached the page with the end of the file
   std::uint8_t patches = 0;             // stores in a row that changed only a small share of the file
+  bool watched = false;                 // as in the last record in which the file had a name
   std::optional<Instant> created;       // by this mount
 };
 

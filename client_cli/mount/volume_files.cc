@@ -115,6 +115,9 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
     for (const DirectoryEntry& name : names) co_await parts.files.check_not_fenced(name);
   }
   const std::shared_ptr<OpenFiles::Shared> in_use = parts.files.find(found->record.inode);
+  // Samba reopens an O_PATH descriptor through /proc, which reaches an input that a worker has just removed.
+  if (writes && found->watched && reply->record.links == 0 && (!in_use || in_use->writers == 0))
+    co_await fail(Code::stale_version, "the file was removed");
   if (!in_use && found->pages != ContentVersion::of(reply->record)) found->padded = false;  // the open drops all pages
   co_await parts.kernel.prepare_open(found, std::max(reply->record.size, in_use ? in_use->file.size() : 0), thread);
   const HandleId id = ++parts.last_handle;

@@ -32,6 +32,7 @@ class Server:
 
     def __init__(self, site: BareSite, mount: Path) -> None:
         self.home, self.directory = site.work / self.name, mount / self.name
+        self.refused: set[str] = set()
         self.home.mkdir()
         self.directory.mkdir()
         self.directory.chmod(0o777)
@@ -109,6 +110,10 @@ class ServerWithClientProgram(Server):
             client = subprocess.Popen(command, cwd=scratch, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
             interrupted = interruption and self._forward(relay, interruption)
             output, _ = client.communicate(timeout=TIMEOUT)
+        if client.returncode and "opening remote file" in output and name not in self.refused:
+            print(f"repeating an upload that met the removal of its name: {output.strip()}")
+            self.refused.add(name)
+            return self.upload(name, data, resume, interruption)
         assert interrupted or not interruption, f"the upload ended before its interruption:\n{output}"
         if resume and "stat remote: No such file" in output:  # sftp cannot resume a file that has been removed
             self.upload(name, data)

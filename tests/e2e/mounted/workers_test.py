@@ -1,5 +1,7 @@
 """`consume` on a directory that a mount writes to: settling, removal, dead letters, and process 1."""
 
+import errno
+import os
 import subprocess
 import sys
 import time
@@ -47,6 +49,18 @@ class Workers(ClusterTest):
             time.sleep(5)
             file.write(b"second")
         self.assertEqual(self.consume("--settle", "1s").stdout, b"first second")
+
+    def test_a_removed_input_cannot_be_reopened_for_writing(self):
+        (self.inbox / "first").write_bytes(b"x")
+        self.consume("--remove")
+        (self.inbox / "a").write_bytes(b"old")
+        reference = os.open(self.inbox / "a", os.O_PATH)
+        self.addCleanup(os.close, reference)
+        self.consume("--remove")
+        wait_for("the removal", lambda: b"/in/a" in self.cluster.cli("trash", "ls").stdout)
+        with self.assertRaises(OSError) as refusal:
+            Path(f"/proc/self/fd/{reference}").write_bytes(b"new")
+        self.assertEqual(refusal.exception.errno, errno.ESTALE)
 
     def test_a_dead_letter_stays_and_is_retried_once(self):
         with (self.inbox / "log").open("ab") as file:

@@ -10,6 +10,7 @@
 #include "client_cli/client/mirror/copy/log_layout.h"
 #include "client_cli/client/mirror/fetch/database_progress.h"
 #include "client_cli/client/mirror/fetch/fetch_order.h"
+#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/size_limits.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
