@@ -92,7 +92,7 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   ChunkUse use(chunk);
   Semaphore::Held turn = co_await chunk->activity->gate.take(1);
   co_await core_.usable();
-  Chunk* from = co_await forkable(source.handle, source.version);
+  co_await forkable(source.handle, source.version);
   if (chunk->version == kFirst && chunk->serial.value == 0) {
     std::uint32_t expected = 0;
     if (!is_whole) {
@@ -111,6 +111,7 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   std::string meta = meta_path(handle);
   const bool lost = co_await core_.disk.exists(meta);
   if (lost) co_await fail(Code::conflict, "chunk {}: {} exists and is damaged: move it away", handle, meta);
+  Chunk* from = co_await forkable(source.handle, source.version);  // it may have become cold meanwhile
   ChunkUse use_of_source(from);
   {
     const Semaphore::Held turn_of_source = co_await from->activity->gate.take(1);

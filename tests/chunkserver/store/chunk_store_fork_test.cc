@@ -317,6 +317,19 @@ TEST_F(ForkTest, C19_CheckpointDuringForkLosesNothing) {
   }
 }
 
+TEST_F(ForkTest, TheSourceMayBecomeColdDuringAFork) {
+  hold();
+  checkpoint_and_reopen();
+  TaskGroup group;
+  bool forked = false;
+  group.spawn(store().forks().fork({kChunk, Version{2}, {}}, kNew), [&](Result<bus::ReplicaState>) { forked = true; });
+  while (!forked) {
+    const_cast<ChunkRegistry&>(store().chunks()).cool_down(2);  // as the load of another chunk does
+    world.step();
+  }
+  expect_whole();
+}
+
 TEST_F(ForkTest, FullDiskLeavesNoFork) {
   hold();
   platter->set_capacity(platter->used() + 2 * kBlockSize);
