@@ -1,6 +1,7 @@
 #include "chunkserver/store/recovery.h"
 
 #include <algorithm>
+#include <list>
 
 #include "base/check.h"
 #include "base/encoding/crc32c.h"
@@ -177,13 +178,17 @@ void Recovery::apply(Chunk* chunk, Lsn lsn, const IntentRecord& intent) {
 // Metadata files are read in parallel, because a cold disk may take long for each.
 Task<> Recovery::settle_all() {
   for (auto next = tails_.begin(); next != tails_.end();) {
+    std::list<ChunkUse> uses;  // or one read could make the chunk of another one cold
     std::vector<Task<>> batch;
     auto end = next;
     for (; end != tails_.end() && batch.size() < kFilesAtOnce; ++end) {
       Chunk* found = store_.chunks_.look_up(end->first);
-      if (found != nullptr && !found->loaded) batch.push_back(store_.chunks_.read_meta(found));
+      if (found == nullptr || found->loaded) continue;
+      uses.emplace_back(found);
+      batch.push_back(store_.chunks_.read_meta(found));
     }
     (void)co_await all_of(std::move(batch));  // settle() tries a failed one again and handles the error
+    uses.clear();
     for (; next != end; ++next) co_await settle(next->first);
   }
 }
