@@ -261,6 +261,19 @@ class Files(MountedMirror):
         self.assertIn("/alias is a symbolic link", str(done.stderr))
         self.assertEqual(self.cluster.json("ls", "/data"), [])
 
+    def test_new_records_are_not_appended_to_the_old_version_of_a_log(self):
+        source, copy = self.data / "log", self.disk / "log"
+        with open(source, "ab") as log:
+            log.write(b"a" * 20_000)
+        self.start(*self.to_disk)
+        wait_for("the copy", lambda: content(copy) == content(source))
+        with open(source, "r+b") as log:
+            os.pwrite(log.fileno(), b"b", 10_000)
+        with open(source, "ab") as log:
+            log.write(b"c")
+        wait_for("the new record", lambda: (content(copy) or b"").endswith(b"c"), 60)
+        self.assertEqual(content(copy).find(b"b"), 10_000)
+
     def test_a_renamed_database_takes_its_log_along(self):
         with contextlib.closing(sqlite3.connect(Path(self.work, "a"), isolation_level=None)) as database:
             database.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")

@@ -7,12 +7,14 @@
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/transfer/comparison.h"
+#include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::mirror {
 
 namespace {
 
 constexpr std::size_t kBorder = 64;
+constexpr std::size_t kComparedMax = 1 << 16;
 constexpr std::uint64_t kBurst = 4 << 20;
 constexpr std::uint64_t kUnsyncedMax = 256 << 10;  // between bursts, so that many followed logs need little memory
 constexpr Duration kSettleEvery = 3s;
@@ -25,12 +27,27 @@ Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Do
     source_ = co_await context_.source.open(name_);
     if (!source_ || !source_->info().appends) co_return std::nullopt;
     layout_ = co_await LogLayout::of(context_.target, *source_);
+    const auto compared = compared_.find(source_->info().inode);
+    const std::uint64_t known = revision_ = compared == compared_.end() ? 0 : compared->second;
+    revision_ = co_await read_revision();
+    if (revision_ != known) doubt = Doubt::all;
     if (!there || co_await is_start_of(context_.target, name_, *source_, layout_, doubt != Doubt::none)) co_return true;
   }
   const bool has_gaps = layout_.is_gapless() && there->size > source_->begin() &&
                         co_await is_start_of(context_.target, name_, *source_, LogLayout(), true);
   if (has_gaps) co_await remove_gaps(context_, staging_, *there, source_->begin(), layout_);
   co_return has_gaps;
+}
+
+Task<std::uint64_t> LogShipper::read_revision() {
+  constexpr auto kUse = client::VersionReader::Use::attributes;
+  client::VersionReader version(context_.source.filesystem(), source_->info().path);
+  const bus::MountLook ask{.inode = source_->info().inode};
+  co_await version.open_now(ask, kUse);
+  const bus::WriteState& writes = version.found().writes;
+  if (writes.revision != revision_ && client::is_being_rewritten(writes))
+    (void)co_await version.open(ask, kUse).outcome();
+  co_return writes.revision;
 }
 
 Task<Copied> LogShipper::copy(Doubt doubt) {
@@ -44,6 +61,8 @@ Task<Copied> LogShipper::copy(Doubt doubt) {
     PROBE("a mirror copied a log again from its start");
     co_await set_aside();
   }
+  if (compared_.size() >= kComparedMax) compared_.clear();
+  if (revision_ != 0) compared_[source_->info().inode] = revision_;
   // The file may have been open for other writes before it became a log.
   if (there && continues && there->incomplete && !target.has_chunks()) co_await target.complete(name_);
   if (!there) context_.totals.turnover.note_created();
@@ -146,6 +165,8 @@ Task<bool> LogShipper::ship() {
     if (piece.bytes.empty()) break;
     co_await check_source_has(end() - tail_.size(), tail_);
     co_await check_source_has(border_offset_, border_);
+    if (co_await read_revision() != revision_)
+      co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
     if (piece.missed > 0 && end() > 0) {
       context_.totals.missed += piece.missed;
       context_.options.warn(

@@ -2,8 +2,11 @@
 //
 // The end of the copy is the only position. The copy is continued only while its first and last bytes are also in the source.
 // Otherwise the log was replaced or truncated: the old copy is set aside, and the log is copied from its start.
+// After a change of the revision, all bytes are compared.
 // Appends produce no events, so an active log is followed at its chunkserver. A shipper is not used after an error.
 #pragma once
+
+#include <map>
 
 #include "client_cli/client/mirror/copy/log_layout.h"
 
@@ -11,9 +14,12 @@ namespace gfs::mirror {
 
 class LogShipper {
  public:
+  // The revisions at which copies were equal to their logs. Revision 0 needs no entry.
+  using Compared = std::map<InodeId, std::uint64_t>;
+
   // `bursts` limits the number of logs that hold data in memory.
-  LogShipper(Context& context, Staging& staging, Semaphore& bursts, std::string name)
-      : context_(context), staging_(staging), bursts_(bursts), name_(std::move(name)) {}
+  LogShipper(Context& context, Staging& staging, Semaphore& bursts, Compared& compared, std::string name)
+      : context_(context), staging_(staging), bursts_(bursts), compared_(compared), name_(std::move(name)) {}
 
   // Copies the log up to its present end, durably.
   Task<Copied> copy(Doubt doubt);
@@ -26,6 +32,8 @@ class LogShipper {
  private:
   // Opens the source, and returns whether the copy can be continued. Returns nothing if the source is not a log.
   Task<std::optional<bool>> open_source(std::optional<Entry> there, Doubt doubt);
+  // Waits a moment for a writer that has begun a new revision.
+  Task<std::uint64_t> read_revision();
   Task<> set_aside();
   // The offset in the log at which the copy ends.
   std::uint64_t end() const { return layout_.end_in_log(sink_->end()); }
@@ -44,10 +52,12 @@ class LogShipper {
   Context& context_;
   Staging& staging_;
   Semaphore& bursts_;
+  Compared& compared_;
   const std::string name_;
   std::unique_ptr<ClusterFile> source_;
   std::unique_ptr<transfer::LogSink> sink_;
   LogLayout layout_;
+  std::uint64_t revision_ = 0;
   std::string tail_;    // the last bytes of the copy
   std::string border_;  // a few bytes from the start of a record, which identify it even if the tail is only padding
   std::uint64_t border_offset_ = 0;

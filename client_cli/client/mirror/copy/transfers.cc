@@ -46,7 +46,7 @@ Task<> Transfers::copy_file(Work work) {
 }
 
 Task<> Transfers::copy_log(Work work) {
-  LogShipper shipper(context_, copiers_.staging, bursts_, work.name);
+  LogShipper shipper(context_, copiers_.staging, bursts_, compared_logs_, work.name);
   const Result<Copied> copied = co_await shipper.copy(work.doubt).outcome();
   conclude(work, copied);
   if (copied != Copied::done || !context_.continuous() || !make_room_for(shipper)) co_return;

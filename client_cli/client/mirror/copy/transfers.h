@@ -40,6 +40,7 @@ class Transfers {
   Context& context_;
   Copiers& copiers_;
   Semaphore bursts_{4};
+  LogShipper::Compared compared_logs_;
   std::map<std::string, Active> active_;
   TaskGroup tasks_;
 };
