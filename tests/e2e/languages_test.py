@@ -277,9 +277,9 @@ class Vectors(unittest.TestCase):
         for kind, fields in questions:
             fields = re.sub(r"\{[^{}]*\}", "", fields)
             names = {field.split(":")[0].strip() for field in " ".join(fields.split()).split(", ") if field}
-            later = sorted(glob.glob(os.path.join(SOURCE, f"tests/bus/golden/v1/{kind}.[2-9].hex")))  # with new fields
-            newest = os.path.basename(later[-1]).removesuffix(".hex") if later else kind
-            self.assertLessEqual(names, set(self.vector(newest)), kind)
+            vectors = glob.glob(f"{kind}.*hex", root_dir=os.path.join(SOURCE, "tests/bus/golden/v1"))
+            requests = [self.vector(name.removesuffix(".hex")) for name in vectors if ".reply" not in name]
+            self.assertLessEqual(names, set().union(*requests), kind)
 
     def test_checksums(self):
         self.assertEqual(crc32c(b"123456789"), 0xe3069283)
