@@ -153,7 +153,7 @@ class Rules(unittest.TestCase):
             etag = s3.upload_part(**place, PartNumber=1, Body=b"part")["ETag"]
             return place | {"MultipartUpload": {"Parts": [{"PartNumber": 1, "ETag": etag}]}}
 
-        objects = {"large": b"x" * 32 * MIB, "small": b"small"}
+        objects = {"large": b"x" * 48 * MIB, "small": b"small"}  # socket buffers can hold 36 MiB
         for key, data in objects.items():
             s3.put_object(Bucket="bucket", Key=key, Body=data)
         self.cli("append", "/d/bucket/log", stdin=b"synced\n")
