@@ -30,6 +30,8 @@ class TemporaryHandle {
   const OpenFiles::Handle& handle_;
 };
 
+bool has_writer(const std::shared_ptr<OpenFiles::Shared>& file) { return file && file->writers > 0; }
+
 Task<> change_file(OpenFiles::Shared* shared, StatusChange change) {
   if (change.size) co_await shared->file.resize(*change.size);
   shared->file.change(change);
@@ -77,7 +79,15 @@ Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
   }
   if (file_type_of(found->record) != S_IFREG)
     co_await fail(Code::invalid_argument, "only a regular file can be truncated");
-  for (const DirectoryEntry& name : NodeTable::names_of(*found)) co_await parts.files.check_not_fenced(name);
+  const std::vector<DirectoryEntry> names = NodeTable::names_of(*found);
+  if (change.size && !has_writer(parts.files.find(found->record.inode))) {
+    // This is truncate(2), whose cached name may belong to another file by now.
+    Result<bus::MountLook::Reply> reply =
+        co_await parts.connection.ask(bus::MountLook{.inode = found->record.inode, .names = names}).outcome();
+    if (!reply) co_await fail(as_stale(std::move(reply).error()));
+    co_await parts.check_names(names, reply->moved, thread);
+  }
+  for (const DirectoryEntry& name : names) co_await parts.files.check_not_fenced(name);
   if (change.size) co_await parts.files.check_not_abandoned(*found);
   const bool is_open = parts.files.find(found->record.inode) != nullptr;
   const TemporaryHandle handle(parts.files, ++parts.last_handle, *found);
@@ -116,7 +126,7 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   }
   const std::shared_ptr<OpenFiles::Shared> in_use = parts.files.find(found->record.inode);
   // Samba reopens an O_PATH descriptor through /proc, which reaches an input that a worker has just removed.
-  if (writes && found->watched && reply->record.links == 0 && (!in_use || in_use->writers == 0))
+  if (writes && found->watched && reply->record.links == 0 && !has_writer(in_use))
     co_await fail(Code::stale_version, "the file was removed");
   if (!in_use && found->pages != ContentVersion::of(reply->record)) found->padded = false;  // the open drops all pages
   co_await parts.kernel.prepare_open(found, std::max(reply->record.size, in_use ? in_use->file.size() : 0), thread);

@@ -33,6 +33,22 @@ class Writes(ClusterTest):
         self.addCleanup(os.close, descriptor)
         return descriptor
 
+    def test_truncate_does_not_trust_a_cached_name(self):
+        for name in ("a", "b", "c"):
+            self.cluster.cli("put", "-", f"/{name}", stdin=b"old")
+            self.cluster.cli("put", "-", "/next", stdin=b"new")
+            (self.top / name).stat()
+            with ThreadPoolExecutor() as threads:
+                self.mount.process.send_signal(signal.SIGSTOP)
+                try:
+                    self.cluster.cli("mv", "-f", "/next", f"/{name}")
+                    truncated = threads.submit(os.truncate, self.top / name, 1)
+                    self.cluster.cli("stat", "/")  # meanwhile, the kernel resolves the name
+                finally:
+                    self.mount.process.send_signal(signal.SIGCONT)
+                truncated.result()
+            self.assertEqual(self.cluster.cli("cat", f"/{name}").stdout, b"n")
+
     def test_appends_stay_whole_if_fcntl_sets_the_flag(self):
         def append(directory, letter):
             with open(f"{directory}/log", "r+b", 0) as log:
