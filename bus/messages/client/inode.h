@@ -29,7 +29,7 @@ struct TruncateInode {
   GFS_FIELDS(inode, size, nameless, holder);
 };
 
-// Announces a writer before its bytes reach the chunkservers (docs/design/versions.md). A claim excludes nobody, and lapses
+// Announces a writer before its bytes reach the chunkservers (docs/design/versions.md). A claim is not a lock, and lapses
 // after kLastsMs unless it is repeated.
 //   not_found: the file is gone, or is being opened and has no name · unknown_kind: the log level is below 8
 struct ClaimFile {
