@@ -5,6 +5,13 @@
 #include <algorithm>
 #include <array>
 
+#ifdef __aarch64__
+#include <asm/hwcap.h>
+#include <sys/auxv.h>
+
+#include <cstring>
+#endif
+
 namespace gfs {
 
 namespace {
@@ -35,6 +42,25 @@ constexpr std::array<std::uint32_t, 64> zero_powers() {
 }
 constexpr std::array<std::uint32_t, 64> kZeroPowers = zero_powers();
 
+#ifdef __aarch64__
+// Without PMULL, as on a Raspberry Pi 3, ISA-L falls back to a table although the CPU has CRC instructions.
+bool has_only_crc_instructions() {
+  static const bool has = (getauxval(AT_HWCAP) & (HWCAP_CRC32 | HWCAP_PMULL)) == HWCAP_CRC32;
+  return has;
+}
+
+[[gnu::target("crc")]] std::uint32_t crc_by_instructions(const unsigned char* at, std::size_t size,
+                                                         std::uint32_t state) {
+#pragma clang loop unroll_count(4)
+  for (std::uint64_t word = 0; size >= sizeof word; at += sizeof word, size -= sizeof word) {
+    std::memcpy(&word, at, sizeof word);
+    state = __builtin_arm_crc32cd(state, word);
+  }
+  for (; size > 0; --size) state = __builtin_arm_crc32cb(state, *at++);
+  return state;
+}
+#endif
+
 }  // namespace
 
 std::uint32_t crc32c(const void* data, std::size_t size, std::uint32_t before) {
@@ -42,6 +68,10 @@ std::uint32_t crc32c(const void* data, std::size_t size, std::uint32_t before) {
   constexpr std::size_t kPiece = std::size_t{1} << 30;
   const auto* at = static_cast<const unsigned char*>(data);
   std::uint32_t state = ~before;
+
+#ifdef __aarch64__
+  if (has_only_crc_instructions()) return ~crc_by_instructions(at, size, state);
+#endif
   while (size > 0) {
     std::size_t piece = std::min(size, kPiece);
     state = crc32_iscsi(const_cast<unsigned char*>(at), static_cast<int>(piece), state);
