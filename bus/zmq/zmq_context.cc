@@ -18,9 +18,14 @@ namespace {
 
 constexpr int kSocketsMax = 8192;  // libzmq's default is 1023; each costs an eventfd
 
+// The I/O threads for each direction of bulk data, besides the one for everything else. Fewer than four cores get none.
+unsigned bulk_threads() {
+  static const unsigned count = std::min(std::thread::hardware_concurrency() / 4, 4U);
+  return count;
+}
+
 zmq::context_t* make_context() {
-  // One thread carries several GiB/s; with cores to spare a second one keeps bulk data from delaying small calls.
-  int io_threads = std::thread::hardware_concurrency() >= 4 ? 2 : 1;
+  const auto io_threads = static_cast<int>(1 + 2 * bulk_threads());
   try {
     return new zmq::context_t(io_threads, kSocketsMax);
   } catch (const zmq::error_t&) {
@@ -64,6 +69,15 @@ zmq::context_t& shared_context() {
   if (context == nullptr) context = make_context();  // never deleted: see the header
   CHECK(context != nullptr && watched == 0, "there is memory for a ZeroMQ context");
   return *context;
+}
+
+// Replies to reads travel on control connections, so those may use every thread that does not receive pushed data.
+std::uint64_t io_threads_for(int socket_type) {
+  if (bulk_threads() == 0) return 1;
+  const std::uint64_t receiving = ((std::uint64_t{1} << bulk_threads()) - 1) << 1,
+                      sending = receiving << bulk_threads();
+  if (socket_type == ZMQ_PULL) return receiving;
+  return socket_type == ZMQ_PUSH ? sending : 1 | sending;
 }
 
 std::string next_monitor_address() {

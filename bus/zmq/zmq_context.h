@@ -5,6 +5,7 @@
 // fork() gets one of its own.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <zmq.hpp>
 
@@ -23,6 +24,9 @@ unsigned long raise_descriptor_limit(unsigned long wanted = 65536);
 zmq::context_t& shared_context();
 // The same as libzmq itself takes it.
 void* zmq_context();
+
+// The value of ZMQ_AFFINITY. A server that forwards data should not decrypt and encrypt it on the same thread.
+std::uint64_t io_threads_for(int socket_type);
 
 // A name for one socket monitor, unique in this process.
 std::string next_monitor_address();

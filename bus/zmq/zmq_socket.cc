@@ -94,6 +94,7 @@ void set_options(zmq::socket_t& socket, zmq::socket_type type, const SocketOptio
   using zmq::socket_type;
   namespace option = zmq::sockopt;
   socket.set(option::linger, static_cast<int>(to_ms(kLinger)));
+  socket.set(option::affinity, io_threads_for(static_cast<int>(type)));
   const int messages = static_cast<int>(options.messages_max);
   socket.set(option::sndhwm, messages);
   socket.set(option::rcvhwm, messages);
