@@ -19,10 +19,14 @@ Bytes File::concatenate(const std::vector<Bytes>& parts) {
   return Bytes::of(std::move(whole));
 }
 
-Task<std::optional<Error>> File::write_then(std::uint64_t offset, Bytes bytes, Write next) {
-  co_await write(offset, std::move(bytes));
-  Result<> second = co_await next.file->write(next.offset, std::move(next.bytes)).outcome();
-  co_return second ? std::nullopt : std::optional(std::move(second).error());
+Task<File::StepsDone> File::run(std::vector<Step> steps) {
+  for (std::size_t count = 0; count < steps.size(); ++count) {
+    Step& step = steps[count];
+    Future<void> running = step.is_sync ? step.file->sync() : step.file->write(step.offset, std::move(step.bytes));
+    if (Result<> done = co_await std::move(running).outcome(); !done)
+      co_return StepsDone{count, std::move(done).error()};
+  }
+  co_return StepsDone{steps.size()};
 }
 
 Task<> remove_if_there(Disk& disk, std::string path) {

@@ -57,14 +57,19 @@ class File {
   // write(), then sync(): one step for a disk that can. An error of the sync is io_error, whatever its reason, as the
   // bytes may be durable. The file must live until it ends.
   virtual Task<> write_durably(std::uint64_t offset, Bytes bytes);
-  struct Write {
+  struct Step {
     std::shared_ptr<File> file;
     std::uint64_t offset = 0;
-    Bytes bytes;
+    Bytes bytes = {};
+    bool is_sync = false;  // instead of a write
   };
-  // write(), and only if that succeeds the write `next`: one step for a disk that can. The task's error is that of the
-  // first write, and its value is the error of the second, if any. This file must live until it ends.
-  virtual Task<std::optional<Error>> write_then(std::uint64_t offset, Bytes bytes, Write next);
+  struct StepsDone {
+    std::size_t count = 0;
+    std::optional<Error> error = {};  // of the step after those
+  };
+  // Runs writes and syncs in order until one fails, with one trip to a worker thread if the disk has any. All files must
+  // be on this file's disk. The task itself fails only if no step has begun.
+  virtual Task<StepsDone> run(std::vector<Step> steps);
   // Gives an empty file this many zeros, without holes: they take their space on the disk.
   virtual Task<> allocate(std::uint64_t size);
   virtual Future<void> truncate(std::uint64_t size) = 0;

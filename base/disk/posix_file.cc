@@ -307,21 +307,22 @@ Task<> PosixFile::write_durably(std::uint64_t offset, Bytes bytes) {
 }
 
 // For small writes, the way to a worker and back costs more than the writes.
-Task<std::optional<Error>> PosixFile::write_then(std::uint64_t offset, Bytes bytes, Write next) {
-  const auto* other = dynamic_cast<const PosixFile*>(next.file.get());
-  if (other == nullptr) co_return co_await File::write_then(offset, std::move(bytes), std::move(next));
-  const auto work_of = [](const PosixFile& file, std::uint64_t at, Bytes written) {
-    return [to = file.descriptor_, writable = file.writable_, at, written = std::move(written)] {
-      return write_fully(*to, writable, at, written);
-    };
+Task<File::StepsDone> PosixFile::run(std::vector<Step> steps) {
+  std::vector<std::function<Result<>()>> calls;
+  for (const Step& step : steps) {
+    const auto* file = dynamic_cast<const PosixFile*>(step.file.get());
+    if (file == nullptr) co_return co_await File::run(std::move(steps));
+    calls.emplace_back(
+        [to = file->descriptor_, writable = file->writable_, is_sync = step.is_sync, at = step.offset,
+         bytes = step.bytes] { return is_sync ? sync_data(*to) : write_fully(*to, writable, at, bytes); });
+  }
+  auto all = [calls = std::move(calls)]() -> Result<StepsDone> {
+    for (std::size_t count = 0; count < calls.size(); ++count) {
+      if (Result<> done = calls[count](); !done) return StepsDone{count, std::move(done).error()};
+    }
+    return StepsDone{calls.size()};
   };
-  auto both = [first = work_of(*this, offset, std::move(bytes)),
-               second = work_of(*other, next.offset, std::move(next.bytes))]() -> Result<std::optional<Error>> {
-    if (Result<> done = first(); !done) return fail(std::move(done));
-    Result<> done = second();
-    return done ? std::nullopt : std::optional(std::move(done).error());
-  };
-  co_return co_await workers_->run<std::optional<Error>>(std::move(both));
+  co_return co_await workers_->run<StepsDone>(std::move(all));
 }
 
 // If the file system cannot, for whatever reason, writing does it or gives the error.

@@ -56,7 +56,7 @@ class PosixFile final : public File {
   Future<void> write_direct(std::uint64_t offset, std::vector<Bytes> parts) override;
   Future<void> sync() override;
   Task<> write_durably(std::uint64_t offset, Bytes bytes) override;
-  Task<std::optional<Error>> write_then(std::uint64_t offset, Bytes bytes, Write next) override;
+  Task<StepsDone> run(std::vector<Step> steps) override;
   Task<> allocate(std::uint64_t size) override;
   Future<void> truncate(std::uint64_t size) override;
   Future<std::uint64_t> size() override;

@@ -31,13 +31,17 @@ class WatchedFile final : public File {
     for (const Bytes& part : parts) size += part.size();
     return disk_.watch(Action::write, file_->write_direct(offset, std::move(parts)), {size});
   }
-  Task<std::optional<Error>> write_then(std::uint64_t offset, Bytes bytes, Write next) override {
-    auto* other = dynamic_cast<WatchedFile*>(next.file.get());
-    if (other == nullptr || &other->disk_ != &disk_) return File::write_then(offset, std::move(bytes), std::move(next));
-    dirty_ += bytes.size();
-    other->dirty_ += next.bytes.size();
-    next.file = other->file_;
-    return disk_.watch_writes(file_->write_then(offset, std::move(bytes), std::move(next)));
+  Task<StepsDone> run(std::vector<Step> steps) override {
+    DiskStrain::Work work;
+    for (Step& step : steps) {
+      auto* file = dynamic_cast<WatchedFile*>(step.file.get());
+      CHECK(file != nullptr && &file->disk_ == &disk_, "all steps are for one disk");
+      file->dirty_ += step.bytes.size();
+      work.bytes += step.is_sync ? std::min(std::exchange(file->dirty_, 0), kChunkSize) : step.bytes.size();
+      work.syncs = work.syncs || step.is_sync;
+      step.file = std::shared_ptr(file->file_);
+    }
+    return disk_.watch_steps(std::move(steps), work);
   }
   Future<void> sync() override {
     return disk_.watch(Action::sync, file_->sync(), {std::min(std::exchange(dirty_, 0), kChunkSize), true});
@@ -61,18 +65,20 @@ trace::Span WatchedDisk::span_of(Action action) {
   return trace::Span::child(kNames.at(std::to_underlying(action)));
 }
 
-Task<std::optional<Error>> WatchedDisk::watch_writes(Task<std::optional<Error>> writes) {
+Task<File::StepsDone> WatchedDisk::watch_steps(std::vector<File::Step> steps, DiskStrain::Work work) {
   const Instant since = executor_.now();
   struct Running {
     WatchedDisk& disk;
     std::uint64_t operation;
     ~Running() { disk.health_.strain().end(operation, disk.executor_.now()); }
   };
-  const Running running{*this, health_.strain().begin({}, since)};
-  Result<std::optional<Error>> done = co_await trace::within(span_of(Action::write), std::move(writes)).outcome();
+  const Running running{*this, health_.strain().begin(work, since)};
+  Action action = work.syncs ? Action::sync : Action::write;
+  Result<File::StepsDone> done = co_await trace::within(span_of(action), steps.front().file->run(steps)).outcome();
   const Instant now = executor_.now();
-  const Error* error = !done ? &done.error() : *done ? &**done : nullptr;
-  health_.note(Action::write, error, now - since, now);
+  const Error* error = !done ? &done.error() : done->error ? &*done->error : nullptr;
+  if (error != nullptr && !(done && steps[done->count].is_sync)) action = Action::write;
+  health_.note(action, error, now - since, now);
   co_return std::move(done);
 }
 

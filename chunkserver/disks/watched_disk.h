@@ -37,8 +37,8 @@ class WatchedDisk final : public Disk {
   // Passes on the result of an operation that has just begun, and reports it.
   template <class T>
   Future<T> watch(Action action, Future<T> begun, DiskStrain::Work work = {});
-  // Runs a File::write_then(), and reports it as one write.
-  Task<std::optional<Error>> watch_writes(Task<std::optional<Error>> writes);
+  // Runs steps on files of the inner disk, and reports them as one operation: a sync if there is any, or else a write.
+  Task<File::StepsDone> watch_steps(std::vector<File::Step> steps, DiskStrain::Work work);
 
  private:
   static trace::Span span_of(Action action);

@@ -24,9 +24,10 @@ Task<> MutationJournal::open(Lsn next, SegmentSizes old) {
   co_await begin_segment(next_);
 }
 
-MutationJournal::Appended MutationJournal::append(const JournalRecord& record, Bytes bytes,
+MutationJournal::Appended MutationJournal::append(const JournalRecord& record, Bytes bytes, Need need,
                                                   std::shared_ptr<Sequel> sequel) {
   Waiting waiting;
+  waiting.need = need;
   waiting.lsn = next_++;
   waiting.body = encode_record(record);
   waiting.bytes = std::move(bytes);
@@ -37,7 +38,7 @@ MutationJournal::Appended MutationJournal::append(const JournalRecord& record, B
     return appended;
   }
   waiting_.push_back(std::move(waiting));
-  wake();
+  if (need != Need::nothing) wake();
   return appended;
 }
 
@@ -117,6 +118,11 @@ std::uint64_t MutationJournal::bytes_in_segments() const {
   return bytes;
 }
 
+bool MutationJournal::has_work() const {
+  const auto is_awaited = [](const Waiting& one) { return one.need != Need::nothing; };
+  return !broken_ && (roll_asked_ || !sync_waiters_.empty() || std::ranges::any_of(waiting_, is_awaited));
+}
+
 // The work is posted, so that all records appended in this turn are written together.
 void MutationJournal::wake() {
   if (working_) return;
@@ -124,13 +130,13 @@ void MutationJournal::wake() {
   executor_.post([this] {
     tasks_.spawn(work(), [this](Result<void>) {
       working_ = false;
-      if (!broken_ && (!waiting_.empty() || roll_asked_ || !sync_waiters_.empty())) wake();
+      if (has_work()) wake();
     });
   });
 }
 
 Task<> MutationJournal::work() {
-  while (!broken_ && (!waiting_.empty() || roll_asked_ || !sync_waiters_.empty())) {
+  while (has_work()) {
     if (roll_asked_) {  // before writing: under load there are always records waiting, and they go to the new segment
       Result<void> rolled = co_await switch_segment().outcome();
       roll_asked_ = false;
@@ -195,12 +201,7 @@ Task<> MutationJournal::write_batch() {
   }
   const std::size_t size = bytes.size();
   co_await padding_.prepare(*file_, {position_, size, position_ - durable_position_});
-  Result<void> written;
-  if (batch.size() == 1 && batch.front().sequel) {
-    written = co_await write_with(Bytes::of(std::move(bytes)), batch.front().sequel).outcome();
-  } else {
-    written = co_await file_->write(position_, Bytes::of(std::move(bytes))).outcome();
-  }
+  const Result<bool> written = co_await write_records(Bytes::of(std::move(bytes)), &batch).outcome();
   write_errors_ = !written && written.error().code == Code::io_error ? write_errors_ + 1 : 0;
   if (written) {
     position_ += size;
@@ -212,6 +213,7 @@ Task<> MutationJournal::write_batch() {
   }
   segments_[segment_] = position_;
   written_ = batch.back().lsn;
+  if (written.value_or(false)) note_durable();
   for (Waiting& waiting : batch) {
     if (written) {
       waiting.written.set({});
@@ -222,9 +224,24 @@ Task<> MutationJournal::write_batch() {
   if (tail_dirty_) co_await cut_tail();
 }
 
-Task<> MutationJournal::write_with(Bytes records, std::shared_ptr<Sequel> sequel) {
-  std::optional<Error> failed = co_await file_->write_then(position_, std::move(records), std::move(sequel->write));
-  sequel->result = failed ? Result<>(fail(std::move(*failed))) : Result<>();
+// A record that only needs to be written never waits for another record's sync or sequel.
+Task<bool> MutationJournal::write_records(Bytes records, const std::vector<Waiting>* batch) {
+  const auto unsynced = std::ranges::count(*batch, Need::written, &Waiting::need);
+  const auto synced = std::ranges::count(*batch, Need::synced, &Waiting::need);
+  const bool syncs = unsynced == 0 && (synced > 0 || !sync_waiters_.empty());
+  const std::shared_ptr<Sequel> sequel = unsynced + synced == 1 ? batch->back().sequel : nullptr;
+  std::vector<File::Step> steps{{file_, position_, std::move(records)}};
+  if (syncs) steps.push_back({.file = file_, .is_sync = true});
+  if (sequel) steps.push_back(std::move(sequel->write));
+
+  const File::StepsDone done = co_await file_->run(std::move(steps));
+  if (done.count == 0) co_await fail(*done.error);
+  if (syncs && done.count == 1) {
+    broken_ = done.error;
+    co_return false;
+  }
+  if (sequel) sequel->result = done.error ? Result<>(fail(*done.error)) : Result<>();
+  co_return syncs;
 }
 
 // Syncs the old segment first: only the last segment may have a torn end.
@@ -292,17 +309,20 @@ Task<> MutationJournal::abandon_segment(std::string path) {
 }
 
 Task<> MutationJournal::sync_file() {
-  const Lsn through = written_, kept = kept_;
-  const std::uint64_t position = position_;
-  if (durable_ >= through) co_return;
+  if (durable_ >= written_) co_return;
   Result<void> synced = co_await file_->sync().outcome();
   if (!synced) {
     broken_ = synced.error();
     co_await fail(*broken_);
   }
-  durable_ = through;
-  durable_position_ = position;
-  kept_on_disk_ = kept;
+  note_durable();
+}
+
+// Nothing is written during a sync, so it has covered the whole file.
+void MutationJournal::note_durable() {
+  durable_ = written_;
+  durable_position_ = position_;
+  kept_on_disk_ = kept_;
   end_marker_.advance(durable_end());
 }
 

@@ -42,15 +42,21 @@ class MutationJournal {
     Lsn lsn = 0;
     Future<void> written;
   };
-  // The write to a data file that an intent announces. If the record is written alone, the journal has the disk do this
-  // write right after it, in the same step. It then sets `result` before the record's future completes.
+  // The write to a data file that an intent announces. If nothing else waits for the record's batch, the journal has the
+  // disk do this write right after it, in the same trip. It then sets `result` before the record's future completes.
   struct Sequel {
-    File::Write write;
+    File::Step write;
     std::optional<Result<>> result;
   };
+  // What the caller of append() is going to wait for.
+  enum class Need : std::uint8_t {
+    nothing,  // the record is written with the next record or sync
+    written,
+    synced,  // the journal may sync it before the future completes, and always does so before its sequel
+  };
   // `bytes`: for an intent that carries its bytes.
-  Appended append(const JournalRecord& record, Bytes bytes = {}, std::shared_ptr<Sequel> sequel = {});
-
+  Appended append(const JournalRecord& record, Bytes bytes = {}, Need need = Need::written,
+                  std::shared_ptr<Sequel> sequel = {});
   // Returns when everything appended before the call is on the disk, except records that could not be written.
   Task<> sync();
   // The same, but fails with io_error if a record after `lsn` could not be written.
@@ -83,6 +89,7 @@ class MutationJournal {
     Lsn lsn = 0;
     std::string body;
     Bytes bytes;
+    Need need = Need::written;
     std::shared_ptr<Sequel> sequel;
     Promise<void> written;
   };
@@ -94,7 +101,10 @@ class MutationJournal {
   void wake();
   Task<> work();
   Task<> write_batch();
-  Task<> write_with(Bytes records, std::shared_ptr<Sequel> sequel);
+  bool has_work() const;
+  // Returns whether the records were also synced.
+  Task<bool> write_records(Bytes records, const std::vector<Waiting>* batch);
+  void note_durable();
   Task<> switch_segment();
   Task<> begin_segment(Lsn first);
   Task<> abandon_segment(std::string path);

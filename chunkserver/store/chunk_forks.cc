@@ -200,13 +200,9 @@ Task<InstallRecord> ChunkForks::gather_fork(Chunk* from, ChunkHandle handle) {
 }
 
 Task<> ChunkForks::sync_fork(std::shared_ptr<File> file, ChunkHandle handle) {
-  std::string folder = chunk_folder(handle);
-  Result<> synced = co_await file->sync().outcome();
-  if (synced) synced = co_await core_.disk.sync_directory(folder).outcome();
-  if (synced) synced = co_await core_.disk.sync_directory("chunks").outcome();
-  if (synced) co_return;
-  core_.break_down(synced.error());
-  co_await fail(std::move(synced).error());
+  std::vector<Future<void>> syncs = core_.begin_name_syncs(handle);
+  syncs.push_back(file->sync());
+  co_await core_.await_syncs(std::move(syncs));
 }
 
 // Neighbouring parts share a read, so that a block of the source is verified once.

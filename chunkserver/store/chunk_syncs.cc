@@ -31,6 +31,11 @@ Task<> ChunkSyncs::sync_journal(Chunk* chunk, Lsn lsn) {
   chunk->marked_lsn = std::max(chunk->marked_lsn, lsn);
 }
 
+Task<> ChunkSyncs::sync_record(Chunk* chunk, Lsn lsn) {
+  if (core_.journal.kept_on_disk() < lsn) co_await sync_records();
+  chunk->marked_lsn = std::max(chunk->marked_lsn, lsn);
+}
+
 // Syncs the data file and its name. Calls that arrive during a sync share the next one.
 Task<> ChunkSyncs::sync_data(Chunk* chunk) {
   Activity& activity = *chunk->activity;
@@ -52,27 +57,21 @@ Task<> ChunkSyncs::sync_data(Chunk* chunk) {
 // Syncs the data file, which contains all records through `through`, and its name.
 Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through) {
   std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
+  std::vector<Future<void>> names;
+  if (!chunk->name_durable) names = core_.begin_name_syncs(chunk->handle);
   Result<> synced = co_await file->sync().outcome();
   if (!synced) {
     co_await core_.break_down_at(chunk->handle, synced.error());
     co_await fail(std::move(synced).error());
   }
-  if (!chunk->name_durable) co_await sync_names(chunk);
+  co_await core_.await_syncs(std::move(names));
   chunk->name_durable = true;
   chunk->data_synced_lsn = std::max(chunk->data_synced_lsn, through);
   // Nothing waits for this record: as long as the bytes are unchanged, its loss only makes a start verify them.
   chunk->durable_record_lsn = core_.journal.append(DurableRecord{chunk->handle, chunk->data_synced_lsn}).lsn;
 }
 
-Task<> ChunkSyncs::sync_names(Chunk* chunk) {
-  std::string folder = chunk_folder(chunk->handle);
-  Result<> synced = co_await core_.disk.sync_directory(folder).outcome();
-  if (synced) synced = co_await core_.disk.sync_directory("chunks").outcome();
-  if (!synced) {
-    core_.break_down(synced.error());
-    co_await fail(std::move(synced).error());
-  }
-}
+Task<> ChunkSyncs::sync_names(Chunk* chunk) { co_await core_.await_syncs(core_.begin_name_syncs(chunk->handle)); }
 
 // If this record fails too, so does the intent behind it.
 void ChunkSyncs::repeat_failed_durable_record(Chunk* chunk) {
@@ -119,7 +118,7 @@ Task<> ChunkSyncs::sync_data_once(Chunk* chunk) {
 // already, or will be.
 void ChunkSyncs::note_synced(Chunk* chunk, Lsn through) {
   if (core_.broken || chunk->suspect || chunk->version.value == 0 || through <= chunk->mark_after) return;
-  core_.journal.append(SyncedRecord{chunk->handle, through});
+  core_.journal.append(SyncedRecord{chunk->handle, through}, {}, MutationJournal::Need::nothing);
   if (!MUTANT("synced_not_marked")) chunk->mark_after = through;
 }
 

@@ -22,6 +22,8 @@ class ChunkSyncs {
 
   // For the other parts of the store.
   Task<> sync_journal(Chunk* chunk, Lsn lsn);
+  // The same, but returns at once if that record is on the disk.
+  Task<> sync_record(Chunk* chunk, Lsn lsn);
   Task<> sync_data(Chunk* chunk);
   Task<> sync_data_file(Chunk* chunk, Lsn through);
   Task<> sync_names(Chunk* chunk);

@@ -212,10 +212,16 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   intent.first_block = change.first;
   intent.checksums = change.checksums;
   intent.carries_bytes = size > 0 && (alone || overlays || worth_carrying(*chunk, mutation));
-  const std::shared_ptr<MutationJournal::Sequel> sequel = sequel_for(*chunk, mutation);
+  const std::shared_ptr<MutationJournal::Sequel> sequel =
+      puts && !overwrites && intent.carries_bytes ? sequel_for(*chunk, mutation) : nullptr;
+  const bool is_marked = chunk->marked();
+  // Only the last of several overwrites asks for the sync, so that they share it.
+  const bool needs_sync =
+      overwrites ? mutation.sync_follows && (!is_marked || mutation.offset < chunk->durable_length) : !is_marked;
+  using Need = MutationJournal::Need;
   if (overwrites || cuts) syncs_.repeat_failed_durable_record(chunk);
-  MutationJournal::Appended appended =
-      core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{}, sequel);
+  MutationJournal::Appended appended = core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{},
+                                                            needs_sync ? Need::synced : Need::written, sequel);
 
   auto entry = std::make_shared<InFlight>();
   fill(*entry, intent, appended.lsn);
@@ -243,7 +249,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
     if (!fills || !MUTANT("fill_before_its_record"))
       done = co_await wait_to_overwrite(chunk, appended.lsn, mutation.offset).outcome();
   } else if (done && (cuts || !chunk->marked())) {
-    done = co_await syncs_.sync_journal(chunk, appended.lsn).outcome();
+    done = co_await syncs_.sync_record(chunk, appended.lsn).outcome();
   }
   bool touched = false;
   if (done && sequel && sequel->result) {
@@ -281,14 +287,12 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   co_return co_await std::move(length);
 }
 
-// Only where nothing must be decided between the record and the bytes: no earlier mutation can still fail, and the
-// record need not be synced first.
+// Only where nothing must be decided between the record and the bytes: no earlier mutation can still fail.
 std::shared_ptr<MutationJournal::Sequel> ChunkWrites::sequel_for(const Chunk& chunk, const Mutation& mutation) {
-  if (mutation.what != MutationKind::append || mutation.bytes.size() > kCarriedMax) return nullptr;
-  if (!chunk.activity->in_flight.empty() || !chunk.marked()) return nullptr;
+  if (mutation.bytes.size() > kCarriedMax || !chunk.activity->in_flight.empty()) return nullptr;
   std::shared_ptr<File> file = core_.files.find(chunk.handle);
   if (!file) return nullptr;
-  return std::make_shared<MutationJournal::Sequel>(File::Write{std::move(file), mutation.offset, mutation.bytes});
+  return std::make_shared<MutationJournal::Sequel>(File::Step{std::move(file), mutation.offset, mutation.bytes});
 }
 
 Result<> ChunkWrites::check_order(const Chunk& chunk, const Mutation& mutation) const {
@@ -355,7 +359,7 @@ Task<> ChunkWrites::wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offse
         co_await activity.advanced.wait();
         co_await core_.executor.sleep(Duration::zero());  // the next one takes the gate
       }
-      co_await syncs_.sync_journal(chunk, lsn);
+      co_await syncs_.sync_record(chunk, lsn);
       is_synced = true;
     } else if (activity.in_flight.front()->lsn != lsn) {
       co_await activity.advanced.wait();

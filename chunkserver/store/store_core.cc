@@ -1,6 +1,8 @@
 #include "chunkserver/store/store_core.h"
 
 #include "base/log.h"
+#include "base/mutant.h"
+#include "chunkserver/format/chunk_format.h"
 #include "chunkserver/store/damaged_files.h"
 
 namespace gfs::chunkserver {
@@ -51,6 +53,24 @@ Task<> StoreCore::put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
 Task<> StoreCore::put_new_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {
   std::shared_ptr<File> file = co_await files.open(chunk->handle, true);
   co_await direct.write(chunk->handle, file, offset, std::move(bytes));
+}
+
+std::vector<Future<void>> StoreCore::begin_name_syncs(ChunkHandle handle) {
+  std::vector<Future<void>> syncs;
+  if (MUTANT("new_name_not_synced")) return syncs;
+  syncs.push_back(disk.sync_directory(chunk_folder(handle)));
+  syncs.push_back(disk.sync_directory("chunks"));
+  return syncs;
+}
+
+Task<> StoreCore::await_syncs(std::vector<Future<void>> syncs) {
+  Result<> all;
+  for (Future<void>& sync : syncs) {
+    Result<> synced = co_await std::move(sync).outcome();
+    if (!synced) break_down(synced.error());
+    if (all) all = std::move(synced);
+  }
+  co_await std::move(all);
 }
 
 }  // namespace gfs::chunkserver

@@ -63,6 +63,10 @@ class StoreCore {
   Task<> put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
   // The same for bytes beyond the chunk's end or in a hole, which may bypass the page cache.
   Task<> put_new_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
+  // Starts to sync the directories above a chunk's files. Concurrent syncs can share a commit of the file system.
+  std::vector<Future<void>> begin_name_syncs(ChunkHandle handle);
+  // A failure breaks the store down.
+  Task<> await_syncs(std::vector<Future<void>> syncs);
 
   Executor& executor;
   Disk& disk;

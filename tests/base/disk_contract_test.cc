@@ -145,19 +145,19 @@ Task<> two_writes(Disk& disk) {
   std::shared_ptr<File> first = co_await disk.open("first", Disk::Mode::create_new);
   std::shared_ptr<File> second = co_await disk.open("second", Disk::Mode::create_new);
   std::shared_ptr<File> reader = co_await disk.open("first", Disk::Mode::read);
-  const File::Write next{second, 1, Bytes::of("b")};
-  const Result<std::optional<Error>> neither = co_await reader->write_then(0, Bytes::of("a"), next).outcome();
-  EXPECT_EQ(neither.error().code, Code::read_only);
+  const File::Step sync{.file = first, .is_sync = true}, last{second, 1, Bytes::of("b")};
+  std::vector<File::Step> steps{{first, 0, Bytes::of("a")}, sync, {reader, 0, Bytes::of("no")}, last};
+  const File::StepsDone stopped = co_await first->run(steps);
+  EXPECT_EQ(stopped.count, 2u);
+  EXPECT_EQ(stopped.error.value_or(Error{}).code, Code::read_only);
   EXPECT_EQ(co_await second->size(), 0u);
 
-  const File::Write refused{reader, 0, Bytes::of("no")};
-  const std::optional<Error> only_first = co_await first->write_then(0, Bytes::of("a"), refused);
-  EXPECT_EQ(only_first.value_or(Error{}).code, Code::read_only);
-  EXPECT_FALSE(co_await first->write_then(1, Bytes::of("A"), next));
+  steps = {{first, 1, Bytes::of("A")}, sync, last};
+  EXPECT_EQ((co_await first->run(steps)).count, 3u);
   EXPECT_EQ((co_await first->read(0, 10)).str(), "aA");
   EXPECT_EQ((co_await second->read(1, 10)).str(), "b");
 }
-TEST_P(DiskContract, AWriteCanFollowAnotherOneThatSucceeds) { run(two_writes(disk())); }
+TEST_P(DiskContract, StepsStopAtTheFirstFailure) { run(two_writes(disk())); }
 
 Task<> modes(Disk& disk) {
   Result<std::shared_ptr<File>> missing = co_await disk.open("x", Disk::Mode::read).outcome();

@@ -80,9 +80,9 @@ Task<> AppendStream::send(Bytes record) {
   const std::int64_t asked_ms = co_await connection.persist<std::int64_t>(locate);
   const std::uint64_t sequence = ++services_.last_sequence;
   if (done_ + record.size() == sync_at_) appender_->expect_sync_after(sequence);
-  // Each sync outdates the map of gaps. Asking for it now saves a round trip after the append.
+  // Asking for the map of gaps now saves a round trip after the append.
   TaskGroup ahead;
-  ahead.spawn(view_.update(), [](const Result<>&) {});
+  ahead.spawn(update_view(), [](const Result<>&) {});
   bool repeat = false;
   const auto attempt = [&] {
     if (std::exchange(repeat, true)) {
@@ -96,12 +96,17 @@ Task<> AppendStream::send(Bytes record) {
   view_.note_landed(landed.offset);
   // The record may have sealed a chunk, or moved the file out of its pack.
   const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
-  Task<> updated = known ? view_.update() : view_.refresh();
+  Task<> updated = known ? update_view() : view_.refresh();
   co_await std::move(updated);
+  mapped_chunks_ = view_.record().chunks;
   const std::uint64_t end = view_.map().shown_size(landed.offset + record.size()) + bytes() - record.size();
   // Another client's records came first, so the size that the kernel has may lie inside this one.
   if (std::exchange(end_, end) != end) services_.kernel.invalidate_attributes(services_.nodes.id_of(view_.inode()));
   view_.note_write();
+}
+
+Task<> AppendStream::update_view() {
+  if (!view_.is_fresh() || own_version_ != ContentVersion::of(view_.record())) co_await view_.update();
 }
 
 Task<> AppendStream::drain() {
@@ -125,6 +130,8 @@ Task<> AppendStream::sync(Report report) {
   co_await drain();
   Result<> synced = co_await force(std::move(report)).outcome();
   synced_ = last;
+  const InodeRecord& record = view_.record();
+  if (synced && record.size == end_ && record.chunks == mapped_chunks_) own_version_ = ContentVersion::of(record);
   if (!unsynced()) end_ = 0;
   co_await std::move(synced);
 }

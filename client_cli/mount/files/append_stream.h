@@ -51,6 +51,8 @@ class AppendStream {
   void pump();
   Task<> send(Bytes record);
   Task<> force(Report report);
+  // Updates the map of gaps, unless the file has only grown by these records, within its last chunk.
+  Task<> update_view();
 
   // Set once.
   Services& services_;
@@ -62,7 +64,9 @@ class AppendStream {
   std::deque<std::string> records_;
   std::uint64_t added_ = 0, due_ = 0, done_ = 0, synced_ = 0;  // in bytes since the beginning
   std::uint64_t end_ = 0;
-  std::uint64_t sync_at_ = 0;  // the bytes that the latest sync waits for
+  std::uint64_t sync_at_ = 0;                  // the bytes that the latest sync waits for
+  std::uint64_t mapped_chunks_ = 0;            // of the file, when the last record landed
+  std::optional<ContentVersion> own_version_;  // which the last sync has led to
   bool sending_ = false, lingering_ = false;
   std::optional<ThreadId> split_by_;  // of the last record
   std::optional<ScopedTimer> linger_, split_wait_;

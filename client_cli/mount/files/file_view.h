@@ -34,6 +34,7 @@ class FileView {
     written_here_ = true;
   }
 
+  bool is_fresh() const { return services_.nodes.is_fresh(node_); }
   // Asks the master if the record or the map is stale.
   Task<> update();
   Task<> refresh();
