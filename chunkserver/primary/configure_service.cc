@@ -21,6 +21,16 @@ constexpr int kTries = 3;
 
 bool may_pass(Code code) { return code == Code::deadline || code == Code::lost_link || code == Code::overloaded; }
 
+template <class T>
+Future<std::vector<Result<T>>> start_all(TaskGroup& group, std::vector<Task<T>> tasks) {
+  using Results = std::vector<Result<T>>;
+  Promise<Results> promise;
+  Future<Results> results = promise.future();
+  group.spawn(all_of(std::move(tasks)),
+              [promise = std::move(promise)](Result<Results> all) mutable { promise.set(std::move(all)); });
+  return results;
+}
+
 // Repeats a call whose error says nothing about the member.
 template <class M>
 Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M ask, Duration time,
@@ -154,8 +164,6 @@ Task<ConfigureService::Settled> ConfigureService::settle(bus::Configure ask, std
 }
 
 Task<std::vector<MemberState>> ConfigureService::prepare(bus::Configure ask) {
-  // Promise the version here first: from now on an older primary cannot get all confirmations.
-  bus::PrepareVersion::Reply own = co_await replica_.prepare(ask.handle, ask.version, self_);
   std::vector<Task<bus::PrepareVersion::Reply>> asked;
   std::vector<bus::Member> others;
   for (const bus::Member& member : ask.members) {
@@ -164,7 +172,11 @@ Task<std::vector<MemberState>> ConfigureService::prepare(bus::Configure ask) {
     others.push_back(member);
     asked.push_back(prepare_there(member, std::move(there)));
   }
-  std::vector<Result<bus::PrepareVersion::Reply>> answers = co_await all_of(std::move(asked));
+  // After any member's promise, an older primary cannot get all confirmations.
+  TaskGroup group;
+  auto theirs = start_all(group, std::move(asked));
+  const bus::PrepareVersion::Reply own = co_await replica_.prepare(ask.handle, ask.version, self_);
+  std::vector<Result<bus::PrepareVersion::Reply>> answers = co_await std::move(theirs);
   std::vector<Result<>> results;
   for (Result<bus::PrepareVersion::Reply>& answer : answers) {
     results.push_back(answer ? Result<>() : Result<>(fail(answer.error())));
@@ -260,19 +272,17 @@ Task<> ConfigureService::adopt(bus::Configure ask, bus::ReplicaState base) {
     }
     return its;
   };
-  // The adoption of an unwritten chunk fences off older versions. For other chunks the promise did that, and this
-  // server adopts last: a process that starts with an adopted version may have been its active primary.
-  if (ask.virgin) {
-    (void)co_await replica_.adopt(adoption_by(self_));
-    adopted_here_[ask.handle] = ask.version;
-  }
   std::vector<Task<>> adoptions;
   for (const bus::Member& member : others) adoptions.push_back(adopt_there(member, adoption_by(member.server)));
-  std::vector<Result<>> adopted = co_await all_of(std::move(adoptions));
+  // The members are equal and have fenced off all older versions, so they may adopt in any order. A process that
+  // starts with an adopted version may have been its active primary, and therefore needs the next one (may_lead).
+  TaskGroup group;
+  auto theirs = start_all(group, std::move(adoptions));
+  (void)co_await replica_.adopt(adoption_by(self_));
+  adopted_here_[ask.handle] = ask.version;
+  const std::vector<Result<>> adopted = co_await std::move(theirs);
   Error error = failed(ask, "adopt it", others, adopted);
   if (!error.why.empty()) co_await fail(std::move(error));
-  if (!ask.virgin) (void)co_await replica_.adopt(adoption_by(self_));
-  adopted_here_[ask.handle] = ask.version;
 }
 
 Task<> ConfigureService::adopt_there(bus::Member member, bus::AdoptVersion ask) {
