@@ -10,6 +10,9 @@
 // all replicas (or 100), so that an import of many files does not lift the limit, or as many as were replaced in the last
 // hour. Replaced replicas do not count against the other limits.
 //
+// A stale replica, whose chunk is whole elsewhere, is subject only to the rule of one half. Otherwise rebalancing would
+// use up the limit that deletions need.
+//
 // Owned by QuarantineService. Pure: `now` is an argument.
 #pragma once
 
@@ -43,6 +46,9 @@ class QuarantineLimit {
 
   // How many more replicas may go now.
   std::uint64_t left(std::uint64_t held, std::uint64_t quarantined, Instant now);
+  bool takes_stale(std::uint64_t held, std::uint64_t quarantined, Instant now) const {
+    return quarantined < std::max(settings_.chunks, held) || (allowed_ > 0 && now < allowed_until_);
+  }
   // Counts replicas that have gone into quarantine, also those of earlier processes.
   void took(std::uint64_t count, Instant now);
   // Counts chunks that began on this server, which holds this many replicas now.

@@ -122,7 +122,10 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
   if (!disks_.find(item.handle)) co_return Done::gone;
   if (restored_.contains(item.handle)) co_return Done::busy;
   remember_earlier_lives(now_ms);
-  if (!ordered && limit_.left(disks_.count(), disks_.quarantined().size(), executor_.now()) == 0) {
+  const bool is_stale = item.why == bus::Garbage::stale;
+  if (!ordered && is_stale && !limit_.takes_stale(disks_.count(), disks_.quarantined().size(), executor_.now()))
+    co_return Done::busy;
+  if (!ordered && !is_stale && limit_.left(disks_.count(), disks_.quarantined().size(), executor_.now()) == 0) {
     PROBE("a server refused to collect more");
     log::write_limited(
         log::Level::warn, "collection_refused",
@@ -135,7 +138,7 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
                       .quarantine(item.handle, item.version, item.fence, item.why, now_ms)
                       .outcome();
   if (done) {
-    if (!ordered) limit_.took(1, executor_.now());
+    if (!ordered && !is_stale) limit_.took(1, executor_.now());
     const std::optional<Quarantined> away = disks_.quarantined().newest(item.handle);
     if (on_collected && away) on_collected(item.handle, away->version, item.why, index);
     co_return Done::quarantined;

@@ -27,9 +27,10 @@ class QuarantineScenario : public ServerTest {
     bus::Peer server = master.peers.at(id_of(0));
     return world.run(master.endpoint.call(std::move(server), std::move(message)));
   }
-  std::vector<Done> collect(std::vector<std::uint64_t> handles, std::uint64_t version = 1) {
+  std::vector<Done> collect(std::vector<std::uint64_t> handles, std::uint64_t version = 1,
+                            bus::Garbage why = bus::Garbage::orphan) {
     bus::CollectChunks ask;
-    for (std::uint64_t handle : handles) ask.items.push_back({{handle}, {version}, {version}, bus::Garbage::orphan});
+    for (std::uint64_t handle : handles) ask.items.push_back({{handle}, {version}, {version}, why});
     Result<bus::CollectChunks::Reply> reply = order(std::move(ask));
     EXPECT_TRUE(reply) << reply.error().text();
     return reply ? reply->done : std::vector<Done>{};
@@ -96,6 +97,16 @@ TEST_F(QuarantineScenario, C21_ManyReplicasNeedAnOperatorsPermission) {
   EXPECT_EQ(order(bus::AllowCollection{{}, 10, 8ull * 24 * 3600 * 1000}).error().code, Code::invalid_argument);
   world.run_for(1h);
   EXPECT_THAT(collect({5}), ElementsAre(Done::refused)) << "half of the replicas are in quarantine";
+}
+
+TEST_F(QuarantineScenario, MovedReplicasLeaveTheLimitToDeletions) {
+  Settings settings;
+  settings.collect_limit = 1;
+  start_with(6, settings);
+  restart(0, settings);
+  EXPECT_THAT(collect({1, 2, 3, 4}, 1, bus::Garbage::stale),
+              ElementsAre(Done::quarantined, Done::quarantined, Done::quarantined, Done::busy));
+  EXPECT_THAT(collect({5, 6}), ElementsAre(Done::quarantined, Done::refused));
 }
 
 TEST_F(QuarantineScenario, OrderSizeIsLimited) {
