@@ -216,10 +216,14 @@ bool Keyring::is_other_node(const Address& address) const {
                               [&](const Address& one) { return std::ranges::count(all, one) > 0; });
 }
 
-std::vector<KnownMaster> Keyring::known_masters() const {
+std::vector<KnownMaster> Keyring::known_masters() const { return listed_with(kMaster); }
+
+std::vector<KnownMaster> Keyring::known_servers() const { return listed_with(kChunkserver); }
+
+std::vector<KnownMaster> Keyring::listed_with(Role role) const {
   std::vector<KnownMaster> all;
   for (const Known& one : listed_) {
-    if (one.identity.role != kMaster) continue;
+    if (one.identity.role != role) continue;
     for (const Address& address : one.addresses) {
       KnownMaster master{address, one.identity.key};
       if (std::ranges::find(all, master) == all.end()) all.push_back(std::move(master));

@@ -86,6 +86,11 @@ class Keyring {
   bool is_other_node(const Address& address) const;
   // The masters of the last list, for a key file.
   std::vector<KnownMaster> known_masters() const;
+  // The addresses and keys of the chunkservers in the last list.
+  std::vector<KnownMaster> known_servers() const;
+  // The same from an earlier process. These keys are not trusted: they only allow a handshake to begin early.
+  void recall_servers(std::vector<KnownMaster> servers) { recalled_ = std::move(servers); }
+  const std::vector<KnownMaster>& recalled_servers() const { return recalled_; }
   std::vector<PublicKey> master_keys() const;
   // A master may answer at this address, although no list names it.
   void expect_master(const Address& address);
@@ -121,6 +126,7 @@ class Keyring {
   std::shared_ptr<const Table> table() const;
   // Returns the keys that are listed or learned for the address. The most recently successful key comes last.
   std::vector<PublicKey> listed_at(const Address& address) const;
+  std::vector<KnownMaster> listed_with(Role role) const;
   void notify_observers(bool revoked);
   // Builds the table from listed_, endorsed_ and guest_.
   void rebuild();
@@ -129,6 +135,7 @@ class Keyring {
   ClusterId cluster_;
   std::uint64_t version_ = 0, listed_version_ = 0;  // listed_version_ belongs to the last complete list
   std::vector<Known> listed_;
+  std::vector<KnownMaster> recalled_;
   Endorsement endorsed_;
   PublicKey guest_;
   std::set<Address> expected_;

@@ -15,6 +15,7 @@ namespace gfs::bus {
 namespace {
 
 constexpr off_t kRememberedMax = 64 << 10;
+constexpr std::size_t kRememberedServersMax = 6;  // with more, most early connections would stay unused
 
 struct Remembered {
   std::uint64_t version = 0;
@@ -63,6 +64,21 @@ void remember(const std::filesystem::path& path, const Remembered& now) {
   if (!written || ::rename(temporary.c_str(), path.c_str()) != 0) ::unlink(temporary.c_str());
 }
 
+void remember_servers(const std::filesystem::path& path, Keyring& keys) {
+  keys.recall_servers(recall(path).value_or(Remembered()).masters);
+  (void)keys.on_change([path, ring = &keys](bool) {
+    std::vector<KnownMaster> servers = ring->known_servers();
+    if (servers.empty()) return;  // the list has not arrived yet
+    std::erase_if(servers, [](const KnownMaster& one) {
+      return !one.address.starts_with("tcp://") || one.address.starts_with("tcp://127.");
+    });
+    if (servers.size() > kRememberedServersMax) servers.clear();
+    if (servers == ring->recalled_servers()) return;
+    remember(path, {0, servers});
+    ring->recall_servers(std::move(servers));
+  });
+}
+
 }  // namespace
 
 void forget_newer_masters(const KeyFile& issued) {
@@ -80,6 +96,7 @@ std::shared_ptr<Keyring> remembering_keyring(KeyFile file) {
   file.beside = false;  // only a daemon listens beside its ports
   auto keys = std::make_shared<Keyring>(file);
   if (path.empty()) return keys;
+  remember_servers(std::filesystem::path(path).replace_extension(".servers"), *keys);
   auto last = std::make_shared<Remembered>(file.version, file.masters);
   (void)keys->on_change([path, ring = keys.get(), last](bool) {
     Remembered now{ring->version(), ring->known_masters()};

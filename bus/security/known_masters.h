@@ -1,6 +1,7 @@
 // What a client remembers of a cluster's masters between its runs, like the known_hosts file of ssh.
 //
 //   $XDG_STATE_HOME/gfs/CLUSTER.masters   the version of the key list, then one line for each master: address and key
+//   $XDG_STATE_HOME/gfs/CLUSTER.servers   the same for the chunkservers of a small site, with the version 0
 //
 // The key file itself is never rewritten: it may be read-only, and it holds the only copy of a secret. Without this file
 // a client still works; it then needs the address of a current master, and has not seen any removal.

@@ -248,7 +248,8 @@ Result<> ZmqBus::push(const Address& to, Frames frames) {
 void ZmqBus::connect_ahead(const Address& to, Port port) {
   const ZmqLink::Kind kind = port == Port::data ? ZmqLink::Kind::data : ZmqLink::Kind::control;
   const bool room = links(kind).size() < limits_.connections_max / 2;  // the rest is for connections that are needed
-  if (room && to.starts_with("tcp://")) (void)link_to(kind, to);
+  if (!room || !to.starts_with("tcp://") || links(kind).contains(to)) return;
+  if (port == Port::data || !connect_recalled(to)) (void)link_to(kind, to);
 }
 
 std::optional<Duration> ZmqBus::round_trip_to(const Address& to) const {
@@ -271,7 +272,10 @@ Result<> ZmqBus::send_on_link(ZmqLink::Kind kind, const Address& to, Frames fram
 
 Result<ZmqLink*> ZmqBus::link_to(ZmqLink::Kind kind, const Address& to) {
   auto found = links(kind).find(to);
-  if (found != links(kind).end()) return found->second.get();
+  if (found != links(kind).end()) {
+    if (found->second->confirm()) return found->second.get();
+    links(kind).extract(found).mapped()->close();
+  }
   Result<Transport> transport = check_dial_address(to);
   if (!transport) return fail(std::move(transport));
   if (links(kind).size() >= limits_.connections_max)
@@ -321,6 +325,7 @@ void ZmqBus::on_link_up(ZmqLink& link) {
 }
 
 void ZmqBus::on_link_message(ZmqLink& link, const Parts& parts) {
+  if (!link.is_confirmed()) return;
   Peer peer = Peer::at(link.address());
   Frames frames;
   if (!take_frames(parts, 0, peer, frames, !link.peer().nil() || !link.address().starts_with("tcp://"))) return;
@@ -337,6 +342,7 @@ void ZmqBus::on_link_down(ZmqLink& link, const LinkLoss& loss) {
   auto found = links(link.kind()).find(address);
   if (found != links(link.kind()).end() && found->second.get() == &link) links(link.kind()).erase(found);
   std::erase_if(spares_, [&link](const auto& one) { return one.second.get() == &link; });
+  if (!link.is_confirmed()) return;
   if (loss.never_connected && !link.is_local()) resting_[address] = loop_.now() + random_.jitter(kRest);
   log::write_limited(log::Level::debug, "link_lost", {{"peer", address}, {"reason", loss.reason}});
   if (receiver_ != nullptr && link.used())

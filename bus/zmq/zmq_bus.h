@@ -125,6 +125,8 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   void follow_publishers();
   Result<> watch_handshakes(const Address& publisher, Subscription& subscription, ZmqSocket& socket);
   void close_revoked();
+  // Returns false unless the only key for this address is one that an earlier process has seen.
+  bool connect_recalled(const Address& to);
   Result<ListenAt> bind_local_sockets();
   void switch_to_local(ZmqLink& link);
   Result<> open_events();

@@ -97,6 +97,18 @@ Result<> ZmqLink::start(Instant not_before) {
   return dial();
 }
 
+Result<> ZmqLink::start_unconfirmed(const PublicKey& peer) {
+  peer_ = peer;
+  confirmed_ = false;
+  state_ = State::dialling;
+  return dialler_.start();
+}
+
+bool ZmqLink::confirm() {
+  if (!confirmed_) confirmed_ = keys_->knows(address_) && std::ranges::count(keys_->keys_at(address_), peer_) > 0;
+  return confirmed_;
+}
+
 Result<> ZmqLink::dial() {
   const bool shortcut = keys_ == nullptr && address_.starts_with("ipc://") &&
                         InprocRegistry::instance().is_bound(inproc_shortcut(address_));
@@ -118,7 +130,7 @@ Result<> ZmqLink::dial() {
 // started since the end of the change, it does not.
 void ZmqLink::on_not_dialled(LinkLoss why) {
   const bool no_keys_there = why.cause == Cause::other_keys || why.cause == Cause::handshake_closed;
-  const bool elsewhere = keys_ != nullptr && !why_not_ && (beside_ || no_keys_there);
+  const bool elsewhere = keys_ != nullptr && confirmed_ && !why_not_ && (beside_ || no_keys_there);
   if (!elsewhere) {
     if (beside_ && why_not_) why = std::move(*why_not_);
     return lose(true, std::move(why.reason), why.cause);
@@ -160,7 +172,7 @@ Result<> ZmqLink::dial_inproc() {
 
 Result<> ZmqLink::connect_to(const Address& address) {
   dialled_ = beside_ ? beside(address) : address;
-  if (keys_ != nullptr) {
+  if (keys_ != nullptr && confirmed_) {
     others_ = keys_->keys_at(address_);
     if (others_.empty())
       return fail(Code::unreachable, "{}: the key of that node is not known; a master must be reachable to look it up",
@@ -189,6 +201,7 @@ Result<> ZmqLink::dial_with_next_key() {
 
 Result<> ZmqLink::send(Frames frames) {
   CHECK(state_ != State::closed, "a closed link is not used");
+  CHECK(confirmed_, "nothing is sent to a key that may have been revoked");
   last_used_ = poller_.loop().now();
   if (state_ == State::losing) return {};  // its loss is being reported: this message is lost with it
   if (state_ == State::connected) poller_.touched(*this);
@@ -296,7 +309,7 @@ void ZmqLink::connected() {
   timer_ = 0;
   dialler_.succeeded();
   measure_round_trip();
-  if (keys_ != nullptr && !peer_.nil()) {
+  if (keys_ != nullptr && !peer_.nil() && confirmed_) {
     keys_->learn(address_, peer_);
     keys_->learn_beside(beside_);
   }

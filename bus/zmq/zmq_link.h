@@ -55,6 +55,10 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
 
   // Dials, now or at `not_before`. overloaded: this process is out of sockets.
   Result<> start(Instant not_before);
+  // Connects to a key that no list has confirmed yet. The link carries no messages until confirm() has succeeded.
+  Result<> start_unconfirmed(const PublicKey& peer);
+  bool is_confirmed() const { return confirmed_; }
+  bool confirm();
   // overloaded: the queue is full.
   Result<> send(Frames frames);
   // Does not call the owner.
@@ -125,7 +129,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Keyring* const keys_;
   PublicKey peer_;
   bool joins_ = false;
-  std::vector<PublicKey> others_;    // that may answer instead
+  std::vector<PublicKey> others_;  // that may answer instead
+  bool confirmed_ = true;
   bool beside_ = false;              // it dials the port for keys beside the other one, ...
   std::optional<LinkLoss> why_not_;  // ... or, if that has failed for this reason, the port itself, or the other way
   Address dialled_;

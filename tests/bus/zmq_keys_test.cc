@@ -151,6 +151,21 @@ TEST_F(ZmqKeysTest, AKeyThatIsRevokedBeforeItsFirstMessageLosesItsConnection) {
   EXPECT_TRUE(server->senders.empty());
 }
 
+TEST_F(ZmqKeysTest, ARecalledKeyGetsMessagesOnlyIfTheListConfirmsIt) {
+  for (const std::uint8_t listed : {2, 1}) {
+    Keyring keys(pair(10));
+    keys.recall_servers(known());
+    Node client(loop, &keys);
+    client.bus.connect_ahead(at.control, Bus::Port::control);
+    ASSERT_TRUE(until([&] { return client.bus.reaches(at.control, false); }));
+    keys.set({{{pair(listed).key, "server", kChunkserver, ""}, {at.control}}});
+    say(client);
+    ASSERT_TRUE(until([&] { return !client.losses.empty() || !client.senders.empty(); }));
+    EXPECT_EQ(server->senders.size(), listed == 1 ? 1u : 0u);
+    EXPECT_EQ(client.bus.counters().connections, 1u);
+  }
+}
+
 // A peer can choose a routing id that looks like one that ZeroMQ generated, and reuse it with another key.
 TEST_F(ZmqKeysTest, AKeyIsThatOfItsOwnConnection) {
   for (std::uint8_t number : {10, 11}) {

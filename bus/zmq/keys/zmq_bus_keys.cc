@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "bus/address.h"
 #include "bus/zmq/tcp/socket_ends.h"
 #include "bus/zmq/zmq_bus.h"
 
@@ -49,6 +50,20 @@ bool ZmqBus::reaches(const Address& to, bool data) {
   auto link = std::make_shared<ZmqLink>(poller_, hosts_, owner, kind, to, limits_, keys_);
   if (link->start({})) links(kind).emplace(to, std::move(link));
   return false;
+}
+
+bool ZmqBus::connect_recalled(const Address& to) {
+  if (keys_ == nullptr || keys_->knows(to) || !check_dial_address(to)) return false;
+  const auto recalled = std::ranges::find(keys_->recalled_servers(), to, &KnownMaster::address);
+  if (recalled == keys_->recalled_servers().end()) return false;
+  ZmqLink::Owner& owner = *this;
+  auto link = std::make_shared<ZmqLink>(poller_, hosts_, owner, ZmqLink::Kind::control, to, limits_, keys_);
+  if (link->start_unconfirmed(recalled->key)) {
+    controls_.emplace(to, std::move(link));
+  } else {
+    link->close();
+  }
+  return true;
 }
 
 void ZmqBus::follow_keys(bool revoked) {

@@ -271,7 +271,8 @@ void Session::leave() {
   if (!blocking_ || keep_client_ || interrupted()) return;
   auto close = [this](Filesystem& filesystem) {
     Executor& on = executor();
-    return with_deadline<void>(on, on.now() + 500ms, "closing this client", filesystem.close_client());
+    // This is enough for the request to leave the process. Its reply does not matter.
+    return with_deadline<void>(on, on.now() + 5ms, "closing this client", filesystem.close_client());
   };
   (void)blocking_->run<void>(close);  // if this fails, the master forgets the client by itself later
 }

@@ -127,6 +127,10 @@ Task<> MasterClient::connect(std::string what, Instant deadline) {
   if (masters_.several() && masters_.all().size() <= kDialledAtOnce) {
     for (const bus::Address& one : masters_.all()) endpoint_.bus().connect_ahead(one, bus::Bus::Port::control);
   }
+  if (settings_.keys) {
+    for (const bus::KnownMaster& one : std::vector(settings_.keys->recalled_servers()))
+      endpoint_.bus().connect_ahead(one.address, bus::Bus::Port::control);
+  }
   bus::Hello hello{"gfs-client " GFS_VERSION};
   bus::Hello::Reply reply = co_await decoded<bus::Hello::Reply>(
       tries(bus::encode_request(hello), std::move(what), deadline, RequestId{}, AnswerFrom::any, {}, {}));
@@ -142,10 +146,29 @@ Task<> MasterClient::connect(std::string what, Instant deadline) {
   chunk_size_ = reply.chunk_size;
 }
 
+Task<std::optional<bus::Frames>> MasterClient::connect_and_ask(bus::Outgoing message, std::string what,
+                                                               Instant deadline) {
+  const bus::Address to = masters_.leader();
+  const auto behind = std::make_shared<std::int64_t>(-1);
+  const bus::CallOptions options{std::min(kPatience, deadline - endpoint_.executor().now()), {}, index_, behind};
+  Future<bus::Frames> early = endpoint_.start_call(bus::Peer::at(to), std::move(message), options);
+  co_await connect(std::move(what), deadline);
+  if (masters_.leader() != to) co_return std::nullopt;
+  Result<bus::Frames> reply = co_await std::move(early).outcome();
+  if (!reply || *behind >= 0) co_return std::nullopt;
+  co_return *std::move(reply);
+}
+
 Task<bus::Frames> MasterClient::tries(bus::Outgoing message, std::string what, Instant deadline, RequestId request,
                                       AnswerFrom from, Duration usual, RequestWindow::Slot given) {
   RequestWindow::Slot slot = std::move(given);  // a parameter would last as long as the finished task
   const bool hello = message.kind == bus::Hello::kind;
+  // Only a key proves the cluster before Hello has been answered.
+  if (!hello && chunk_size_ == 0 && settings_.keys && !settings_.stale_ok && from == AnswerFrom::any &&
+      !message.waits) {
+    if (std::optional<bus::Frames> reply = co_await connect_and_ask(message, what, deadline))
+      co_return *std::move(reply);
+  }
   if (!hello && chunk_size_ == 0) co_await connect(what, deadline);
   if (!slot.admitted()) co_await wait_for_turn(slot, what, deadline);
   if (usual == Duration::zero()) usual = settings_.call_deadline;

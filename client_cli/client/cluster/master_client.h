@@ -180,6 +180,8 @@ class MasterClient {
     co_return std::move(reply);
   }
 
+  // Sends a question together with Hello. Returns nothing unless the leader has answered it successfully.
+  Task<std::optional<bus::Frames>> connect_and_ask(bus::Outgoing message, std::string what, Instant deadline);
   // Sends the request until a master replies. `usual`: the deadline of one try, or zero.
   Task<bus::Frames> tries(bus::Outgoing message, std::string what, Instant deadline, RequestId request, AnswerFrom from,
                           Duration usual, RequestWindow::Slot given);

@@ -111,6 +111,11 @@ TEST_F(EndorsementTest, AClientRemembersTheNewestMasters) {
   forget_newer_masters(file_with_master_1(15));
   EXPECT_EQ(remembering_keyring(file_with_master_1(10))->master_keys(), keys_of({1})) << "a new key was issued";
   (void)remembering_keyring(file_with_master_1(10))->update({listed(2)}, false, 20);
+  const KnownMaster server{"tcp://pi3:7510", listed(3).identity.key};
+  (void)remembering_keyring(file_with_master_1(10))
+      ->update({listed(2), {{server.key, "pi3", kChunkserver, ""}, {server.address}}}, false, 20);
+  EXPECT_EQ(remembering_keyring(file_with_master_1(10))->recalled_servers(), std::vector{server});
+  EXPECT_FALSE(remembering_keyring(file_with_master_1(10))->knows(server.address));
   std::filesystem::permissions(state / "gfs" / (cluster.text() + ".masters"), std::filesystem::perms::all);
   EXPECT_EQ(remembering_keyring(file_with_master_1(10))->master_keys(), keys_of({1})) << "others could have written it";
   ::unsetenv("XDG_STATE_HOME");
