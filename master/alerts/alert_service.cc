@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/log.h"
+#include "base/runtime/chores.h"
 #include "bus/monitoring/health_codes.h"
 #include "master/alerts/outage_filter.h"
 
@@ -40,7 +41,7 @@ void AlertService::serve(bus::Endpoint& endpoint) {
 // After a restart, the master's time resumes at the last op. Without a later op, an expired mute would apply again.
 Task<> AlertService::end_mutes() {
   while (true) {
-    co_await executor_.sleep(kHealthEvery);
+    co_await sleep_for_chore(executor_, kHealthEvery);
     const auto& all = state_.alerts().all();
     const auto over = std::ranges::find_if(all, [this](const auto& one) {
       return one.second.muted_until != 0 && one.second.muted_until <= journal_.now();
@@ -57,7 +58,7 @@ Task<> AlertService::run() {
   inherit(planner);
   OutageFilter outages;
   while (true) {
-    co_await executor_.sleep(kHealthEvery);
+    co_await sleep_for_chore(executor_, kHealthEvery);
     const HealthService::Report report = co_await health_.report();
     AlertPlanner::Health health;
     for (const std::string& code : report.facts.status.codes) {
@@ -179,7 +180,7 @@ Task<> watch_for_leader(Executor& executor, AlertService::Settings settings, std
   AlertPlanner planner(settings.planner);
   AlertQueue queue(executor, settings.send);
   while (true) {
-    co_await executor.sleep(kHealthEvery);
+    co_await sleep_for_chore(executor, kHealthEvery);
     AlertMessage message = look();
     AlertPlanner::Health health;
     if (message.alert.firing) health.holding.insert({message.alert.code});

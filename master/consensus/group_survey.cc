@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/runtime/chores.h"
 #include "bus/dial_errors.h"
 #include "bus/embedded_address.h"
 #include "bus/messages/cluster/log_seen.h"
@@ -13,7 +14,7 @@ namespace gfs::master {
 
 namespace {
 
-constexpr Duration kSurveyTick = 250ms, kSurveyEvery = 2s;
+constexpr Duration kSurveyTick = 200ms, kSurveyEvery = 2s;
 // With the handshake, over a long link. A dial that gets no answer fails sooner.
 constexpr Duration kSurveyAnswerTime = 6s;
 constexpr Duration kOlderRelease = 60s;  // after the answer of a master that does not know the question
@@ -39,7 +40,7 @@ Task<> GroupSurvey::run() {
   }
   group_.allow_elections();
   for (std::vector<std::string> passed_on;;) {
-    co_await endpoint_.executor().sleep(kSurveyTick);
+    co_await sleep_for_chore(endpoint_.executor(), kSurveyTick);
     const bool keyed = keys_ != nullptr && keys_->ring.used();
     const bool news = keyed && std::exchange(passed_on, keys_->endorser.texts()) != keys_->endorser.texts();
     if (group_.raft().alone()) continue;

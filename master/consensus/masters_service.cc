@@ -4,6 +4,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
+#include "base/runtime/chores.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "master/consensus/machine_name.h"
@@ -137,7 +138,7 @@ std::string MastersService::needs(const std::set<std::string>& hosts) const {
 
 Task<> MastersService::run() {
   while (true) {
-    co_await endpoint_->executor().sleep(kMemberCheckInterval);
+    co_await sleep_for_chore(endpoint_->executor(), kMemberCheckInterval);
     if (state_.masters().empty() || changing_) continue;
     std::vector<bus::MasterInfo> all = masters();
     const auto learner = std::ranges::find_if(

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 #include "master/consensus/group_message.h"
 #include "master/consensus/recovery_error.h"
 #include "master/consensus/state/group_members.h"
@@ -17,6 +18,7 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kApplyAtOnce = 256;  // entries in one turn of the loop
+constexpr Duration kIdleAfter = 1s;
 constexpr std::size_t kAddressMax = 256, kAddressesMax = 256;
 
 // Derives the id of a cluster's first master from the cluster id.
@@ -70,7 +72,11 @@ void RaftDriver::start() {
     lead_term_ = raft_.term();
   }
   if (!raft_.alone()) parts_.log.note_committed(raft_.commit());
-  parts_.endpoint.leader().delay_while([this] { return !raft_.has_lease(now()) && !MUTANT("answers_without_lease"); });
+  parts_.endpoint.leader().delay_while([this] {
+    if (raft_.has_lease(now()) || MUTANT("answers_without_lease")) return false;
+    note_busy();  // the reply waits for a round of heartbeats
+    return true;
+  });
   turn();
 }
 
@@ -116,15 +122,37 @@ void RaftDriver::turn() {
   if (phase_ == Phase::leading && raft_.leads() && raft_.term() == lead_term_ && !raft_.alone() &&
       !MUTANT("answers_only_with_lease"))
     parts_.endpoint.leader().confirm(raft_.confirmed(now()));
-  if (timer_ == 0 && !raft_.alone()) timer_ = executor().after(settings_.raft.heartbeat / 3, [this] { tick(); });
+  if (raft_.commit() < raft_.last() || writing_ || raft_.handing_over()) note_busy();
+  schedule_tick();
   // This comes last, because it may resume the journal immediately.
   const bool done = appending_ && phase_ == Phase::leading && raft_.leads() && raft_.term() == lead_term_ &&
                     std::min(raft_.commit(), raft_.durable()) >= appending_->last;
   if (done) std::exchange(appending_, std::nullopt)->done.set({});
 }
 
+void RaftDriver::note_busy() {
+  busy_until_ = now() + kIdleAfter;
+  schedule_tick();
+}
+
+void RaftDriver::schedule_tick() {
+  if (stopped_ || raft_.alone()) return;
+  Instant due = std::max(now(), ticked_ + busy_tick());
+  if (raft_.leads() && now() >= busy_until_) {
+    const Instant beaten = raft_.next_beat() - settings_.raft.heartbeat;
+    due = std::max({now(), next_chore(beaten, kChoreStep), raft_.next_beat()});
+  }
+  if (!raft_.leads() && raft_.leader().value != 0)
+    due = std::max(due, leader_heard_.second + kChoreStep + 2 * busy_tick());
+  if (timer_ != 0 && tick_due_ <= due) return;
+  executor().cancel(timer_);
+  tick_due_ = due;
+  timer_ = executor().at(due, [this] { tick(); });
+}
+
 void RaftDriver::tick() {
-  timer_ = 0;
+  executor().cancel(std::exchange(timer_, 0));
+  ticked_ = now();
   if (stopped_) return;
   watch_loop();
   if (std::exchange(counted_term_, raft_.term()) != raft_.term()) ++elections_;
@@ -303,6 +331,7 @@ Task<bus::Done> RaftDriver::hear(bus::GroupMessage message, bus::Caller) {
     }
   }
   turn();
+  if (!raft_.leads() && now() >= ticked_ + busy_tick()) tick();
   co_return bus::Done{};
 }
 

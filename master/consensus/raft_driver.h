@@ -157,6 +157,11 @@ class RaftDriver final : public OpLog {
   // Acts on the algorithm's outputs. Call it after anything that may have changed the algorithm's state.
   void turn();
   void tick();
+  Duration busy_tick() const { return settings_.raft.heartbeat / 3; }
+  // An idle leader ticks, and therefore sends heartbeats, only every kChoreStep. A follower ticks when it gets a
+  // message, and by its timer once a heartbeat is overdue.
+  void schedule_tick();
+  void note_busy();
   void update_leadership();
   void send(const raft::Message& message, std::vector<std::uint32_t> sizes = {}, std::string entries = {});
   void send_entries();
@@ -193,8 +198,9 @@ class RaftDriver final : public OpLog {
   raft::Timing timing_{settings_.raft, settings_.election_limit};
   Witnesses witnesses_{raft_, settings_.epoch, settings_.servers_heard};
   std::uint64_t counted_term_ = raft_.term();
-  std::uint64_t elections_ = 0;                     // since the group last had a working leader
-  Instant ran_{}, stalled_{};                       // when this loop last ran, and last resumed after a long stall
+  std::uint64_t elections_ = 0;  // since the group last had a working leader
+  Instant ran_{}, stalled_{};    // when this loop last ran, and last resumed after a long stall
+  Instant ticked_{}, tick_due_{}, busy_until_{};
   std::pair<std::uint64_t, Instant> leader_heard_;  // its term, and when
   FollowerProgress followers_{executor(), raft_, timing_, settings_.raft.election_max};
   std::optional<CatchUp> applied_;  // while it follows

@@ -22,10 +22,11 @@ constexpr Duration kCountServersEvery = 250ms, kCutOffFor = 3s;
 // ---- measurements
 
 void RaftDriver::watch_loop() {
-  const Duration pause = ran_ == Instant{} ? Duration::zero() : now() - ran_;
-  ran_ = now();
-  if (pause > kLongStall) stalled_ = now();
-  if (pause > kStall && !MUTANT("fixed_election_timeout")) raft_.note_stall(now());
+  const Instant before = std::exchange(ran_, now());
+  if (before == Instant{}) return;
+  if (now() - before > kLongStall) stalled_ = now();  // no timer is that far ahead
+  if (now() - std::max(before, tick_due_ - busy_tick()) > kStall && !MUTANT("fixed_election_timeout"))
+    raft_.note_stall(now());
 }
 
 // A time in which this process was stopped says nothing about the others.

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 #include "bus/codec/codec.h"
 #include "master/events/event_filter.h"
 #include "master/monitoring/counters.h"
@@ -62,7 +63,7 @@ void EventService::serve(bus::Endpoint& endpoint) {
 
 Task<> EventService::run() {
   while (true) {
-    co_await endpoint_->executor().sleep(kHeadEvery);
+    co_await sleep_for_chore(endpoint_->executor(), kHeadEvery);
     bus::Event head;
     head.epoch = events_.last().epoch;
     head.index = events_.last().index;

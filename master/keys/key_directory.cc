@@ -5,6 +5,7 @@
 #include "base/encoding/hash64.h"
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
@@ -114,7 +115,7 @@ Task<> KeyDirectory::run() {
       done = co_await adopt(std::move(admin)).outcome();
     }
     if (!done) log::write_limited(log::Level::warn, "key_not_ready", {{"why", done.error().text()}});
-    co_await executor_.sleep(kKeyListPoll);
+    co_await sleep_for_chore(executor_, kKeyListPoll);
   }
 }
 
@@ -122,7 +123,8 @@ Task<bus::WatchKeys::Reply> KeyDirectory::watch(bus::WatchKeys ask, bus::Caller 
   const Duration wait = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);
   const Instant end = executor_.now() + wait;
   const auto current = [this] { return group_.current ? group_.current() : group_.leader().value != 0; };
-  while (revision_ == ask.revision && current() && executor_.now() < end) co_await executor_.sleep(kKeyListPoll);
+  while (revision_ == ask.revision && current() && executor_.now() < end)
+    co_await sleep_for_chore(executor_, kKeyListPoll);
   // Its list may be old, and stay so. Servers must hear of revocations; for others any list is better than none.
   const bool follows = ask.wait_ms > 0 || (caller.role & (bus::kChunkserver | bus::kShadow)) != 0;
   // A server that has restarted beside the last master has no list, and could accept no reader.

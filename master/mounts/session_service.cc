@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/runtime/chores.h"
 #include "master/monitoring/counters.h"
 #include "master/mounts/mount_caller.h"
 #include "master/mounts/mount_space.h"
@@ -30,7 +31,7 @@ void SessionService::serve(bus::Endpoint& endpoint) {
 
 Task<> SessionService::run() {
   while (true) {
-    co_await executor_.sleep(kSessionsTick);
+    co_await sleep_for_chore(executor_, kSessionsTick);
     const Result<> done = co_await maintain().outcome();
     if (!done) log::write_limited(log::Level::warn, "mounts_not_maintained", {{"why", done.error().text()}});
   }

@@ -1,5 +1,7 @@
 #include "master/servers/decision_broadcast.h"
 
+#include "base/runtime/chores.h"
+
 namespace gfs::master {
 
 namespace {
@@ -10,7 +12,7 @@ constexpr Duration kTick = 500ms;
 
 Task<> DecisionBroadcast::run() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     look();
   }
 }

@@ -3,19 +3,20 @@
 #include <string>
 
 #include "base/log.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
 namespace {
 
-constexpr Duration kTick = 250ms;
+constexpr Duration kTick = 200ms;
 constexpr Duration kAskEvery = 500ms;
 
 }  // namespace
 
 Task<> LossLoop::run() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     look();
   }
 }

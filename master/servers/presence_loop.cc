@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
@@ -14,7 +15,7 @@ constexpr Duration kTick = 500ms;
 
 Task<> PresenceLoop::run() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     Result<> looked = co_await look().outcome();
     if (!looked) log::write_limited(log::Level::warn, "presence_not_noted", {{"why", looked.error().text()}});
   }

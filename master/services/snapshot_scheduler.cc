@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/runtime/chores.h"
 #include "base/units.h"
 #include "master/namespace/path.h"
 #include "master/namespace/tree_copy.h"
@@ -46,7 +47,7 @@ void SnapshotScheduler::serve(bus::Endpoint& endpoint) {
 
 Task<> SnapshotScheduler::run() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     std::vector<Key> keys;
     for (const auto& [key, schedule] : state_.schedules().all()) keys.push_back(key);
     for (const Key& key : keys) {

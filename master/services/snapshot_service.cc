@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 #include "master/namespace/path.h"
 #include "master/namespace/tree_copy.h"
 #include "master/services/answers/snapshot_answers.h"
@@ -73,7 +74,7 @@ Task<> SnapshotService::run() {
       const Result<Decision> done = co_await copy(state_.names().pending_copy()->request).outcome();
       if (!done) log::write_limited(log::Level::warn, "snapshot_not_finished", {{"why", done.error().text()}});
     }
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/runtime/chores.h"
 #include "master/namespace/tree_walk.h"
 #include "master/repair/located_chunks.h"
 #include "master/services/answers/name_answers.h"
@@ -57,7 +58,7 @@ Task<bus::PurgeTrash::Reply> TrashService::purge(bus::PurgeTrash ask, bus::Calle
 Task<> TrashService::run() {
   while (true) {
     const std::uint64_t before = stored_bytes();
-    co_await endpoint_->executor().sleep(kTick);
+    co_await sleep_for_chore(endpoint_->executor(), kTick);
     written_.push_back({endpoint_->executor().now(), std::max(stored_bytes(), before) - before});
     Result<> room = co_await make_room().outcome();
     if (room) room = co_await free_memory().outcome();

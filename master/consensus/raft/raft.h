@@ -102,6 +102,8 @@ class Raft {
   Raft(MasterId self, Kept kept, Settings settings, std::uint64_t seed, Instant now);
 
   void tick(Instant now);
+  // A leader sends heartbeats at its first tick from this time on.
+  Instant next_beat() const { return next_beat_; }
   // Returns the range of the message's entries that were added to the log. They replace any entries from that index on.
   Range receive(const Message& message, Instant now);
   // Appends entries, whose contents the caller keeps, and returns the first index. Fails with unavailable if this

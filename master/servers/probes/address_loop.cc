@@ -2,13 +2,14 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 #include "bus/embedded_address.h"
 
 namespace gfs::master {
 
 namespace {
 
-constexpr Duration kTick = 250ms;
+constexpr Duration kTick = 200ms;
 constexpr unsigned kRounds = 4;
 // Use a longer timeout after a failure, because the link may be busy.
 constexpr Duration kReprobeTimeout = 3 * AddressProbe::kTime;
@@ -17,7 +18,7 @@ constexpr Duration kReprobeTimeout = 3 * AddressProbe::kTime;
 
 Task<> AddressLoop::run() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     start_due_checks();
   }
 }

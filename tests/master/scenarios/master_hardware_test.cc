@@ -47,6 +47,24 @@ TEST_F(GroupHardwareTest, ALeaderAnswersNoReadOnceAnotherOneMayLead) {
   EXPECT_FALSE(call(cut_off.address, bus::Exists{"/a"}));
 }
 
+TEST_F(GroupHardwareTest, AnIdleLeaderSendsLessAndIsStillReplacedQuickly) {
+  world.network.set_faults({.slow = 0});
+  world.clock.run_for(5s);
+  Node& old = *leader();
+  int sent = 0;
+  world.network.set_message_faults([&](const std::string& from, const std::string& to, const bus::Frames&) {
+    if (from == old.host && to == nodes[1]->host) ++sent;
+    return bus::SimNetwork::Odds{};
+  });
+  world.clock.run_for(10s);
+  world.network.set_message_faults({});
+  EXPECT_NEAR(sent, 110, 15);
+  for (const auto& other : nodes) {
+    if (other.get() != &old) world.network.block(old.host, other->host);
+  }
+  EXPECT_TRUE(wait([&] { return nodes[1]->master->leads() || nodes[2]->master->leads(); }, 400ms));
+}
+
 TEST_F(GroupHardwareTest, AStuckFollowerIsNoSpare) {
   nodes[2]->platter.set_faults({.latency_min = 20s, .latency_max = 20s});
   ASSERT_TRUE(ask(bus::CreateFile{"/a"}));
