@@ -18,7 +18,7 @@ constexpr std::uint64_t kPiece = 1 << 20;
 constexpr std::size_t kConcurrentStores = 16;  // files that are stored one by one
 
 using SmallFile = Filesystem::SmallFile;
-static_assert(Filesystem::kSmallFile == PackWriter::kFileMax);
+static_assert(Filesystem::kSmallFile == PackWriter::kSmallMax);
 
 // Such files are not worth a pack of their own, and can be stored concurrently.
 bool are_few_and_distinct(const std::vector<SmallFile>& files) {

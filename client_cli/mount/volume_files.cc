@@ -293,7 +293,7 @@ Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
   if (open->shared->locks.held().has_owner(owner)) {
     co_await detached(parts_->group, commit_and_unlock(open->shared, handle, owner));
   } else if (open->writes) {
-    co_await open->shared->file.commit(File::Commit::all);
+    co_await open->shared->file.commit(File::Commit::flushing);
   }
   if (open->writes) co_await open->check();
 }

@@ -259,7 +259,7 @@ class OneMount(MountTest):
 class SeveralClients(MountTest):
     def test_an_open_sees_what_was_closed(self):
         self.assertFalse((self.b / "f").exists())
-        for text in ("one", "two", "x" * 300_000, "y" * 300_000, ""):
+        for text in ("one", "two", "x" * 300_000, "y" * 1_100_000, "z" * 1_100_000, ""):
             (self.a / "f").write_text(text)
             self.assertTrue((self.b / "f").read_text() == text, text[:3])
         (self.a / "new").write_text("replaced")

@@ -14,6 +14,7 @@ struct SharedWindows {
     // Their network windows together, as last measured. A new file starts with its share of that.
     std::uint64_t measured = 0;
     Instant valid_until{};
+    Instant quick_until{};  // the latest large piece crossed the network quickly
   };
   Direction reads = {}, writes = {};
 };

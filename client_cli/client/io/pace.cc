@@ -16,6 +16,9 @@ constexpr Duration kSmallWindowValid = 5min;  // it cannot overload anything, an
 constexpr int kReadRoundTrips = 4, kWriteRoundTrips = 12;
 constexpr int kPieceRoundTrips = 4;
 constexpr Duration kCoveredMax = 500ms;
+
+constexpr std::uint64_t kQuickPiece = 256 << 10;
+constexpr Duration kQuickPieceTime = 50ms, kQuickValid = 1h;
 // A server forwards only whole pieces, so it takes several to keep all hops of a chain busy. Its writers share them.
 constexpr std::uint64_t kPipelinePieces = 4;
 constexpr std::uint64_t kDiskPieceMin = 256 << 10;  // from this size on, servers use direct I/O
@@ -84,6 +87,12 @@ void Pace::note(const bus::AdaptiveWindow::Sample& sample, const Completion& com
   load_ = completion.load;
   unmeasured_ = false;
   const Duration at_disk = from_us(std::min(load_.disk_us, to_us(sample.took)));
+  if (sample.took - at_disk >
+      kQuickPieceTime * static_cast<std::int64_t>(std::max<std::uint64_t>(sample.volume / kQuickPiece, 1))) {
+    shared_.quick_until = {};
+  } else if (sample.volume >= kQuickPiece) {
+    shared_.quick_until = now + kQuickValid;
+  }
   const Duration round_trip = std::max(completion.round_trip, from_us(load_.round_trip_us));
   const Duration target = kNetworkTime + kPieceRoundTrips * round_trip;
   const std::uint64_t unit = completion.atomic ? std::max(sample.size, kBlockSize) : kBlockSize;

@@ -4,6 +4,7 @@
 #include <deque>
 #include <vector>
 
+#include "base/database_files.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "client_cli/client/cluster/fragments.h"
@@ -21,6 +22,8 @@ constexpr std::size_t kBatchesMax = 4;          // in flight to one pack; more t
 constexpr std::size_t kDirectoriesMax = 1024;
 constexpr Duration kPackAge = 30s;  // less than a ticket lasts
 constexpr Duration kUnsupportedTime = 1min;
+constexpr Duration kQuickWrite = 500ms;
+constexpr std::uint64_t kWaitingBytesMax = 4 << 20;
 
 }  // namespace
 
@@ -71,7 +74,8 @@ Task<std::optional<bus::FileInfo>> PackWriter::add_and_name(bus::OpenPack open, 
   co_await context_.master.connect(what, deadline);
   if (!fits(bytes.size(), context_.master.chunk_size())) co_return std::nullopt;
   const Directory directory{open.path.substr(0, open.path.rfind('/')), open.replicas};
-  for (int attempt = 0; attempt < kAttemptsMax && context_.executor.now() <= last_attempt; ++attempt) {
+  for (int attempt = 0; attempt < kAttemptsMax && is_worth_packing(bytes) && context_.executor.now() <= last_attempt;
+       ++attempt) {
     const std::shared_ptr<Pack> pack = co_await find(directory, open, deadline);
     if (!pack) break;
     const Result<std::uint64_t> offset = co_await add(pack, bytes).outcome();
@@ -92,7 +96,7 @@ Task<std::optional<bus::FileInfo>> PackWriter::add_and_name(bus::OpenPack open, 
 
 Task<std::optional<PackWriter::Added>> PackWriter::add_content(Owner owner, Bytes bytes) {
   const Directory directory{hex(owner.directory), owner.replicas};
-  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kAttemptsMax && is_worth_packing(bytes); ++attempt) {
     bus::OpenPack open{.file = owner.file};
     const std::shared_ptr<Pack> pack = co_await find(directory, std::move(open), context_.deadline());
     if (!pack) break;
@@ -143,6 +147,14 @@ Task<std::shared_ptr<PackWriter::Pack>> PackWriter::ask_master(Directory directo
   co_return latest_;
 }
 
+// A database would soon have to be copied out again.
+bool PackWriter::is_worth_packing(const Bytes& bytes) const {
+  if (bytes.size() <= kSmallMax) return true;
+  if (context_.executor.now() < only_small_until_) return false;
+  return context_.executor.now() < context_.windows.writes.quick_until && !is_sqlite_database(bytes.view()) &&
+         (!latest_ || latest_->waiting_bytes < kWaitingBytesMax);
+}
+
 Task<std::uint64_t> PackWriter::add(std::shared_ptr<Pack> pack, Bytes bytes) {
   pack->waiting_bytes += bytes.size();
   pack->waiting.push_back({std::move(bytes), {}});
@@ -166,12 +178,15 @@ Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
       pack->waiting.pop_front();
       bytes += batch.back().bytes.view();
     }
-    pack->waiting_bytes -= bytes.size();
+    const std::uint64_t size = bytes.size();
+    pack->waiting_bytes -= size;
+
     if (batch.size() > 1) PROBE("several small files share a write to their pack");
     Task<std::uint64_t> sending = context_.meter.measure(Meter::Op::write, send(pack, Bytes::of(std::move(bytes))));
     const Instant sent = context_.executor.now();
     Result<std::uint64_t> offset = co_await std::move(sending).outcome();
     pack->write_time = context_.executor.now() - sent;
+    if (size > kSmallMax && pack->write_time > kQuickWrite) context_.windows.writes.quick_until = {};
     if (!offset) pack->failed = true;
     if (offset && *offset >= bus::OpenPack::kFullAt) forget(pack->open.pack);
     for (Pack::Waiting& file : batch) {

@@ -18,13 +18,17 @@
 #include "base/runtime/single_flight.h"
 #include "bus/messages/client/object.h"
 #include "bus/messages/client/open_pack.h"
+#include "bus/messages/client/pack.h"
 #include "client_cli/client/cluster/context.h"
 
 namespace gfs::client {
 
 class PackWriter {
  public:
-  static constexpr std::uint64_t kFileMax = 256 << 10;
+  static constexpr std::uint64_t kFileMax = bus::FinishPack::kFileMax;
+  // Writes to a pack have no flow control, and the primary sends all copies. A larger file than this is therefore packed
+  // only after an ordinary write has shown that the network is quick.
+  static constexpr std::uint64_t kSmallMax = 256 << 10;
   static bool fits(std::uint64_t size, std::uint64_t chunk_size) {
     return size > 0 && size <= std::min(kFileMax, chunk_size / 2);
   }
@@ -48,6 +52,10 @@ class PackWriter {
   Task<std::optional<Added>> add_content(Owner owner, Bytes bytes);
   // The master has answered `sealed` for this pack.
   void forget(InodeId pack);
+  // A packed file of this size is being changed. If it is large, the next such files get their own chunks right away.
+  void note_changed(std::uint64_t size) {
+    if (size > kSmallMax) only_small_until_ = context_.executor.now() + 10min;
+  }
   // Whether this client has been given an open pack, so the cluster supports them.
   bool in_use() const { return latest_ != nullptr; }
 
@@ -62,6 +70,7 @@ class PackWriter {
   // Returns null if there is no pack for the file.
   Task<std::shared_ptr<Pack>> find(Directory directory, bus::OpenPack ask, Instant deadline);
   Task<std::shared_ptr<Pack>> ask_master(Directory directory, bus::OpenPack ask, Instant deadline);
+  bool is_worth_packing(const Bytes& bytes) const;
   // Returns the offset of the bytes, once they are on the disks of all members.
   Task<std::uint64_t> add(std::shared_ptr<Pack> pack, Bytes bytes);
   Task<> send_waiting(std::shared_ptr<Pack> pack);
@@ -72,6 +81,7 @@ class PackWriter {
   std::map<Directory, std::shared_ptr<Pack>> known_;
   std::shared_ptr<Pack> latest_;  // directories with the same pack share its queue
   Instant unsupported_until_{};   // the cluster is too old for open packs; it is asked again then
+  Instant only_small_until_{};
   SingleFlight<Directory, std::shared_ptr<Pack>> asking_;
   TaskGroup group_;
 };

@@ -41,7 +41,7 @@ class Objects {
   Task<> drop(InodeId inode);
 
   Task<FileInfo> commit(bus::CommitFile ask);
-  // These make the content durable first. The file is from begin(), and the bytes are at most Filesystem::kSmallFile.
+  // These make the content durable first. The file is from begin(), and the bytes are at most 1 MiB.
   Task<FileInfo> commit(bus::CommitFile ask, std::shared_ptr<File> file);
   Task<FileInfo> commit(bus::CommitFile ask, Bytes bytes);
   Task<> remove(bus::RemoveFile ask);

@@ -1,6 +1,7 @@
 #include "client_cli/client/whole/upload.h"
 
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/io/pack_writer.h"
 
 namespace gfs::client {
 
@@ -10,7 +11,7 @@ Task<> Upload::begin() {
 }
 
 Task<> Upload::append(Bytes bytes) {
-  if (!file_ && small_.size() + bytes.size() <= Filesystem::kSmallFile) {
+  if (!file_ && small_.size() + bytes.size() <= PackWriter::kFileMax) {
     small_ += bytes.view();
     co_return;
   }

@@ -117,6 +117,7 @@ bool File::may_lack_room() const {
 }
 
 void File::note_written() {
+  if (view_.record().pack.value != 0) services_.connection.packs.note_changed(view_.record().size);
   if (view_.record().watched) claim_.keep();
   pending_.touch(services_.connection.time_ns());
   node_.pages.reset();
@@ -236,7 +237,8 @@ Task<> File::try_save(Commit what) {
   co_await wait_for_lease();
   co_await claim_.check();
   if (appends_.unsynced()) co_await save_appends();
-  if (!dirty_.empty() && co_await store_in_pack(what == Commit::closing)) co_return;
+  const bool may_pack = what == Commit::flushing || what == Commit::closing || size() <= client::PackWriter::kSmallMax;
+  if (!dirty_.empty() && may_pack && co_await store_in_pack(what == Commit::closing)) co_return;
   co_await send_dirty(Send::for_sync);
   if (chunks_.unsynced() > 0) note_unreported(co_await chunks_.sync());
   co_await claim_.check();  // it may have lapsed during the waits above

@@ -48,8 +48,9 @@ class File {
 
   enum class Commit : std::uint8_t {
     all,
-    data,     // the mtime may follow a moment later
-    closing,  // also causes a file.complete event, if the file has changed since the last one
+    data,      // the mtime may follow a moment later
+    flushing,  // as `all`, for close(2): the file is probably complete
+    closing,   // also causes a file.complete event, if the file has changed since the last one
   };
   Task<> commit(Commit what);
   // Whether commit() has nothing to do.

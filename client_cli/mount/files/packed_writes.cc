@@ -17,6 +17,7 @@ constexpr int kStoreAttemptsMax = 4;
 bool PackedWrites::fits(std::uint64_t size) const {
   const InodeRecord& record = view_.record();
   if (record.pack.value != 0 && node_.patches >= kPatchesMax) return false;
+  if (size > client::PackWriter::kSmallMax && record.size > 0) return false;  // it is stored only once
   return !has_chunks_ && stores_ < kStoresMax && !record.appends && (record.chunks == 0 || record.pack.value != 0) &&
          client::PackWriter::fits(size, services_.connection.chunk_size());
 }

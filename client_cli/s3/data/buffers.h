@@ -34,6 +34,8 @@ class Buffers {
     if (!memory) co_await fail(Code::overloaded, "the gateway's buffers are in use");
     co_return *std::move(memory);
   }
+  // Whether a body that could also be streamed may be read as a whole.
+  bool has_spare_wholes() const { return wholes_.available() > kForWholes / 2; }
 
  private:
   static constexpr std::uint64_t kPiece = 1 << 20, kSmallPiece = 64 << 10;

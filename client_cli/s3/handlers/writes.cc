@@ -1,6 +1,7 @@
 #include "client_cli/s3/handlers/writes.h"
 
 #include "base/mutant.h"
+#include "client_cli/client/io/pack_writer.h"
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/handlers/conditional.h"
 #include "client_cli/s3/protocol/documents.h"
@@ -40,14 +41,16 @@ Task<StoredObject> store_object(Call& call, Payload& payload, Fields headers) {
   const bool is_directory = call.target.key.ends_with('/');
   const std::uint64_t expected = payload.size().value_or(kSmallObject);
   Bytes start;
-  if (expected <= kSmallObject) {
+  const bool is_packed = expected <= client::PackWriter::kFileMax && call.shared.buffers.has_spare_wholes();
+  const std::uint64_t limit = is_packed ? std::max(expected, kSmallObject) : kSmallObject;
+  if (expected <= limit) {
     const Semaphore::Held memory = co_await call.shared.buffers.take_whole(call.shared.executor, expected);
-    start = co_await payload.read_beyond(kSmallObject);
+    start = co_await payload.read_beyond(limit);
     const SendCommit send = [&](bus::CommitFile ask) {
       if (is_directory) ask.content = bus::CommitFile::Content::directory;
       return call.objects.commit(std::move(ask), start);
     };
-    if (start.size() <= (is_directory ? 0 : kSmallObject))
+    if (start.size() <= (is_directory ? 0 : limit))
       co_return co_await verify_and_commit(call, payload, std::move(headers), send);
   }
   if (is_directory)

@@ -142,7 +142,7 @@ class Features(BucketCase):
     def test_a_quota_refuses_objects(self):
         self.cli("setpolicy", self.top, "--quota-bytes", "1MiB")
         self.put("all", b"x" * MIB)
-        for size in (100, 300_000):
+        for size in (100, 1_100_000):
             self.assertEqual(self.request("PUT", "a/b", b"x" * size).error[1], "QuotaExceeded")
         self.assertEqual(self.cli("ls", self.top), b"all\n")
 

@@ -110,7 +110,7 @@ class Objects(BucketCase):
         self.assertEqual(list(self.listed()), ["a/b"])
 
     def test_parents_are_created_only_to_a_limited_depth(self):
-        for size in (1, 300_000):
+        for size in (1, 1_100_000):
             with self.refused(400):
                 self.put("a/" * 500 + "b", b"x" * size)
         self.assertEqual(self.cli("ls", self.top), b"")
@@ -152,7 +152,7 @@ class Objects(BucketCase):
         return etag_of(bodies[statuses.index(200)])
 
     def test_exactly_one_of_16_conditional_puts_wins(self):
-        for number, size in enumerate((100, 100, 100, 300_000)):
+        for number, size in enumerate((100, 100, 100, 1_100_000)):
             etag = self.race(f"{number}/lock", size, {"If-None-Match": "*"})
             self.race(f"{number}/lock", size, {"If-Match": etag})
 

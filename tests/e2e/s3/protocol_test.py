@@ -68,7 +68,7 @@ class Requests(BucketCase):
                 self.assertNotIn("ContentEncoding", self.head("key"))
 
     def test_damaged_framings_leave_nothing(self):
-        for framing, size in itertools.product(FRAMINGS, (100, 400_000)):
+        for framing, size in itertools.product(FRAMINGS, (100, 1_100_000)):
             body, headers = self.framed("a/b", framing, data := b"." * size + b"!")
             for damage, request in {"a changed byte": (body.replace(b"!", b"?"), headers),
                                     "no last chunk": (body[:body.index(b"!") + 3], headers),
@@ -90,7 +90,7 @@ class Requests(BucketCase):
             with self.subTest(name):
                 header = {name: encoded(digest)}
                 self.assertEqual(self.request("PUT", "key", DIGITS, header, "UNSIGNED-PAYLOAD").status, 200)
-                for key, size in itertools.product(("key", "a/b"), (9, 300_000)):
+                for key, size in itertools.product(("key", "a/b"), (9, 1_100_000)):
                     self.assertEqual(self.request("PUT", key, b"x" * size, header).error, (400, "BadDigest"))
                 reply = self.request("GET", "key", headers={"x-amz-checksum-mode": "ENABLED"})
                 self.assertEqual(reply.body, DIGITS)

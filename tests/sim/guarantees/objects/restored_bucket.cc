@@ -7,7 +7,7 @@ const std::string kRestoredBucket = "/restored/";
 // The first byte of each is overwritten. The key says what else happens to it.
 const std::vector<std::string> kEditedKeys = {"edited",    "grown",      "extended", "appended",
                                               "shortened", "lengthened", "plain"};
-constexpr std::uint64_t kUnpackedSize = client::Filesystem::kSmallFile + 1;
+constexpr std::uint64_t kUnpackedSize = kSiteChunkSize / 2 + 1;
 
 // One object stays outside the snapshot schedule until the check, so that its chunk changes in place.
 const std::string kEditedInBucket = kDirectory + kRestoredBucket + "edited", kEditedAside = "/edited-without-snapshots";
