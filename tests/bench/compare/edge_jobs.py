@@ -22,7 +22,7 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e"))
 from slow_sync import SlowSync  # noqa: E402
 
 SYNC_MS, ROUND_TRIP = 10, 0.002
-MOUNT_JOBS = ("untar", "clone", "sqlite", "fsync")
+MOUNT_JOBS = ("untar", "clone", "sqlite", "fsync", "photos")
 
 
 @contextlib.contextmanager
@@ -63,6 +63,8 @@ def gfs(programs: Path, work: Workload, directory: Path) -> Samples:
         if "large" in work.jobs:
             cluster.cli("put", work.large, "/large")
         for place, cluster.client in clients_of(network):
+            if "small" in work.jobs:
+                yield from at_place(place, gfs_jobs.put_photos(cluster, directory / f"photo-{place}"))
             if "tree" in work.jobs:
                 yield from at_place(place, gfs_jobs.read_tree(cluster, directory / f"copies-{place}"))
             if "large" in work.jobs:

@@ -9,7 +9,7 @@ import measure
 from far_network import FarNetwork
 from gfs_cluster import GfsCluster
 from measure import Daemons, Samples, per_gib, seconds_of
-from workload import FAR_ROUND_TRIP, MIB, SMALL, SMALL_FILES, Workload
+from workload import FAR_ROUND_TRIP, MIB, PHOTO_COUNT, SMALL, SMALL_FILES, Workload
 
 APPENDS = ((measure.APPEND_ONE, 1, 1, 3000), (measure.APPEND_MANY, 16, 1, 20000),
            (measure.APPEND_PIPELINED, 1, 512, 60000))  # the metric, writers, records in flight, records in all
@@ -26,6 +26,7 @@ def on_loopback(programs: Path, keys: bool, work: Workload, directory: Path) -> 
             for metric, writers, count in SMALL_FILES:
                 result = cluster.json("bench", "write", "--size", SMALL, "--count", count, "--in-flight", writers)
                 yield metric, result[0]["files_per_second"]
+            yield from put_photos(cluster, directory / "photo")
         if "append" in work.jobs:
             for metric, writers, in_flight, count in APPENDS:
                 result = cluster.json("bench", "append", "--size", SMALL, "--count", count, "--writers", writers,
@@ -40,6 +41,16 @@ def on_loopback(programs: Path, keys: bool, work: Workload, directory: Path) -> 
             measure.evict(directory)
             yield from per_gib(lambda: cluster.cli("cat", "/large", keep_output=False), work.size, measure.READ_CPU,
                                measure.READ_TIME)
+
+
+def put_photos(cluster: GfsCluster, photo: Path) -> Samples:
+    """One shell runs all commands, so that its start does not count for each."""
+    script = photo.with_suffix(".commands")
+    for size, metric in measure.PUT_PHOTOS.items():
+        photo.write_bytes(os.urandom(size))
+        script.write_text("".join(f'put "{photo}" /{photo.name}-{size}-{number}\n' for number in range(PHOTO_COUNT)))
+        command = ["sh", "-c", '"$@" <"$0"', script, *cluster.command(cluster.client)]
+        yield metric, PHOTO_COUNT / seconds_of(lambda: measure.run(command))
 
 
 def store_tree(cluster: GfsCluster, directory: Path) -> None:

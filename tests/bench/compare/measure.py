@@ -69,10 +69,17 @@ MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("random-4k cold", "random 4 KiB reads", "reads/s"),
     ("sqlite-delete", "SQLite, rollback journal", "commits/s"),
     ("sqlite-wal", "SQLite, WAL", "commits/s"),
+    ("sqlite-delete start", "SQLite, rollback journal, start", "databases/s"),
+    ("sqlite-wal start", "SQLite, WAL, start", "databases/s"),
+    ("photos-300K", "photos of 300 KiB", "files/s"),
+    ("photos-3M", "photos of 3 MiB", "files/s"),
     ("append-lines", "appended lines", "lines/s"),
     ("fsync-pages", "fsync of 32 pages", "syncs/s"),
     ("fsync-append", "append with fsync", "syncs/s"),
     ("fsync-100k", "files of 100 KiB with fsync", "files/s"))}
+PHOTOS = {300 << 10: "300 KiB", 3 << 20: "3 MiB"}
+PUT_PHOTOS = {size: Metric(f"put in one shell: photos of {name}", "files/s", True) for size, name in PHOTOS.items()}
+S3_PHOTOS = {size: Metric(f"S3 gateway: photos of {name}", "objects/s", True) for size, name in PHOTOS.items()}
 TREE_GET = Metric("get -r of 4 KiB files", "files/s", True)
 TREE_MIRROR = Metric("mirror of 4 KiB files", "files/s", True)
 READ_TRAFFIC = Metric("network bytes of a large read", "% of the data", False)
@@ -82,12 +89,14 @@ WEAR = {job: (Metric(f"wear: {job}", "KiB", False), Metric(f"flushes: {job}", "c
 # In the edge profile, by where the client runs and by the plain metric.
 PLACES = ("local", "remote")
 AT_PLACE = {(place, metric): replace(metric, name=f"{place} {metric.name}")
-            for place in PLACES for metric in (*MOUNT_JOBS.values(), TREE_GET, TREE_MIRROR, READ_TRAFFIC)}
+            for place in PLACES
+            for metric in (*MOUNT_JOBS.values(), *PUT_PHOTOS.values(), TREE_GET, TREE_MIRROR, READ_TRAFFIC)}
 METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
            LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT,
            TREE_GET, TREE_MIRROR, *AT_PLACE.values(), *(metric for pair in WEAR.values() for metric in pair),
            JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000],
-           *S3_PUT, *S3_GET, S3_SMALL, S3_IDLE, S3_IDLE_PRIVATE, S3_PEAK, *S3_PAGE.values())
+           *S3_PUT, *S3_GET, S3_SMALL, S3_IDLE, S3_IDLE_PRIVATE, S3_PEAK, *S3_PAGE.values(),
+           *PUT_PHOTOS.values(), *S3_PHOTOS.values())
 
 Samples = Iterator[tuple[Metric, float]]
 

@@ -14,22 +14,28 @@ from measure import Daemons, Samples, wait_for
 from workload import Workload
 
 JOBS = 150
+FEW = 15  # jobs in the same time; masters would slow down their heartbeats without any
 PAUSE = 0.07  # seconds between jobs; the workers are idle by then
 
 
 def cpu_per_job(servers: Sequence[subprocess.Popen[bytes]], add_job: Callable[[int], object]) -> float:
-    """Returns milliseconds. They include storing the job."""
+    """Returns milliseconds. They include storing the job, but not what idle servers use in the same time."""
     def used() -> float:
         threads = [thread for server in servers for thread in Path(f"/proc/{server.pid}/task").iterdir()]
         return sum(int((thread / "schedstat").read_text().split()[0]) for thread in threads) / 1e6
 
+    def used_for(numbers: range) -> tuple[float, float]:
+        before, began = used(), time.monotonic()
+        for number in numbers:
+            add_job(number)
+            time.sleep(PAUSE * JOBS / len(numbers))
+        seconds = time.monotonic() - began
+        return (used() - before) / seconds, len(numbers) / seconds
+
     add_job(-1)
     time.sleep(1)
-    before = used()
-    for number in range(JOBS):
-        add_job(number)
-        time.sleep(PAUSE)
-    return (used() - before) / JOBS
+    (quiet_cpu, quiet_rate), (cpu, rate) = used_for(range(FEW)), used_for(range(FEW, FEW + JOBS))
+    return (cpu - quiet_cpu) / (rate - quiet_rate)
 
 
 def median_latency(add_job: Callable[[int], object], receive: Callable[[], object]) -> float:

@@ -15,7 +15,9 @@ FAST_GOALS = dict.fromkeys(SYNCED_JOBS, 1.0) | {
     "ls-lR cold": 2, "ls-lR warm": 2, "git-status warm": 2, "read-tree cold": 1.3, "read-tree warm": 1.3,
     "read cold": 1.3, "random-4k cold": 1.0, "append-lines": 1.3, "rm-r": 0.7}
 MOUNT_GOALS = {measure.MOUNT_JOBS[job]: goal for job, goal in FAST_GOALS.items()} | {
-    measure.AT_PLACE[place, measure.MOUNT_JOBS[job]]: 1.5 for place in measure.PLACES for job in SYNCED_JOBS}
+    measure.AT_PLACE[place, measure.MOUNT_JOBS[job]]: 1.5 for place in measure.PLACES for job in SYNCED_JOBS} | {
+    measure.AT_PLACE[place, measure.MOUNT_JOBS[job]]: 1.0 for place in measure.PLACES
+    for job in ("photos-300K", "photos-3M")}
 MOUNT_WRITE_GOAL = 1.2  # a large write with fsync may take this many times as long as put
 S3_GOALS = {measure.S3_PUT[0]: 0.8, measure.S3_GET[0]: 0.8, measure.S3_SMALL: 1.5}  # as ratios to SeaweedFS
 PLOTTED = (measure.WRITE_CPU, measure.READ_CPU, measure.SMALL_ONE, measure.SMALL_MANY)

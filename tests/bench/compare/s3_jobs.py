@@ -14,7 +14,7 @@ import measure
 from gfs_cluster import GfsCluster
 from measure import Daemons, Failed, Samples, per_gib, run, seconds_of, wait_for
 from peers import ADDRESS, start_seaweedfs
-from workload import SMALL, Workload
+from workload import PHOTO_COUNT, SMALL, Workload
 
 WRITERS = 16
 PAGE = 1000
@@ -46,13 +46,13 @@ class Gateway:
     def put(self, file: Path, key: str) -> str:
         return curl("--upload-file", file, "--include", self.url("PUT", f"/{key}"))
 
-    def put_many(self, file: Path, prefix: str, count: int) -> float:
+    def put_many(self, file: Path, prefix: str, count: int, writers: int = WRITERS) -> float:
         """Returns the time that it took, without signing."""
         urls = (self.url("PUT", f"/{prefix}{number:04}") for number in range(count))
         uploads = file.with_name("uploads")
         uploads.write_text("".join(f'upload-file = "{file}"\nurl = "{url}"\n' for url in urls))
         os.sync()
-        return seconds_of(lambda: curl("--parallel", "--parallel-immediate", "--parallel-max", WRITERS,
+        return seconds_of(lambda: curl("--parallel", "--parallel-immediate", "--parallel-max", writers,
                                        "--config", uploads))
 
     def get(self, key: str, size: int) -> None:
@@ -81,6 +81,10 @@ def transfers(gateway: Gateway, work: Workload, directory: Path) -> Samples:
     small.write_bytes(os.urandom(SMALL))
     yield measure.S3_SMALL, count / gateway.put_many(small, "small-", count)
     gateway.get(f"small-{count - 1:04}", SMALL)
+    for size, metric in measure.S3_PHOTOS.items():
+        small.write_bytes(os.urandom(size))
+        yield metric, PHOTO_COUNT / gateway.put_many(small, f"photo-{size}-", PHOTO_COUNT, writers=1)
+        gateway.get(f"photo-{size}-0000", size)
     yield from per_gib(lambda: gateway.put(work.large, "large"), work.size, *measure.S3_PUT)
     measure.evict(directory)
     yield from per_gib(lambda: gateway.get("large", work.size), work.size, *measure.S3_GET)

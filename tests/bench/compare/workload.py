@@ -6,11 +6,12 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from measure import SMALL_MANY, SMALL_ONE, Samples
+from measure import PUT_PHOTOS, SMALL_MANY, SMALL_ONE, Samples
 
 MIB = 2**20
 SMALL = 4096
 SMALL_FILES = ((SMALL_ONE, 1, 500), (SMALL_MANY, 16, 2000))  # the metric, files at a time, files in all
+PHOTO_COUNT = 40  # one at a time
 FAR_ROUND_TRIP = 0.020
 
 
@@ -35,3 +36,8 @@ def small_files(store: Callable[[str, bytes], None]) -> Samples:
         with ThreadPoolExecutor(writers) as pool:
             list(pool.map(store, [f"small-{writers}-{number}" for number in range(count)], [content] * count))
         yield metric, count / (time.monotonic() - begun)
+    for size, metric in PUT_PHOTOS.items():
+        content, begun = os.urandom(size), time.monotonic()
+        for number in range(PHOTO_COUNT):
+            store(f"photo-{size}-{number}", content)
+        yield metric, PHOTO_COUNT / (time.monotonic() - begun)
