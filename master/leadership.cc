@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/runtime/chores.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/messages/cluster/chunk_replicas.h"
@@ -215,7 +216,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
            restores.find(handle, chunk, executor_.now()).what != RestorePlanner::Finding::What::keep;
   });
   collector_.keep_orphans(settings_.orphans_kept);
-  collector_.spare([this](ChunkHandle handle) { return layout_.copies.is_copying(handle); });
+  collector_.spare([this](ChunkHandle handle) { return layout_.is_in_the_making(handle); });
   layouts_.on_located([this](ChunkHandle handle) { collector_.note_located(handle); });
   files_.before_finishing([this](InodeId file) {
     const bool exists = state_.names().inode(file) != nullptr;
@@ -346,8 +347,12 @@ void Leadership::start(Addresses addresses) {
                              RestoredSizes(state_, journal_, servers_, syncer_, executor_)));
   group_.spawn(snapshots_.run());
   group_.spawn(scheduler_.run());
-  policies_.on_replicas_changed([this](InodeId file) { compactor_.note_replicas(file); });
+  policies_.on_replicas_changed([this](InodeId file) {
+    compactor_.note_replicas(file);
+    shared_goals_.note_replicas_changed();
+  });
   group_.spawn(compactor_.run());
+  group_.spawn(shared_goals_.run());
   group_.spawn(mounts_.sessions.run());
   group_.spawn(address_checks_.run());
   group_.spawn(repair_.run());
@@ -436,7 +441,7 @@ Task<> Leadership::observe(Sheet& sheet) {
 
 Task<> Leadership::tick() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     servers_.note_tick(executor_.now());
     journal_.tick();
     layout_.tick();
@@ -446,7 +451,7 @@ Task<> Leadership::tick() {
 // A new checkpoint needs a new op, which an idle cluster does not have. This one changes nothing.
 Task<> Leadership::advance_log_for_repairs() {
   while (true) {
-    co_await executor_.sleep(kTick);
+    co_await sleep_for_chore(executor_, kTick);
     if (!replica_.faults.any_needs_entries()) continue;
     const OpBody nothing = SetLevelOp{state_.level()};
     if (state_.has_level(level_of(nothing))) (void)co_await journal_.commit(nothing).outcome();
@@ -455,7 +460,7 @@ Task<> Leadership::advance_log_for_repairs() {
 
 Task<> Leadership::count_chunks() {
   while (true) {
-    co_await executor_.sleep(kCensusTick);
+    co_await sleep_for_chore(executor_, kCensusTick);
     census_.advance(executor_.now());
     admin_.advance_space_census(executor_.now());
   }

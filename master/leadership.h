@@ -33,6 +33,7 @@
 #include "master/repair/balance_loop.h"
 #include "master/repair/garbage_collector.h"
 #include "master/repair/repair_loop.h"
+#include "master/repair/shared_goals.h"
 #include "master/replica.h"
 #include "master/servers/decision_broadcast.h"
 #include "master/servers/loss_loop.h"
@@ -136,6 +137,7 @@ class Leadership {
   GatewayReports gateways_{executor_};
   Mounts mounts_;
   PackCompactor compactor_;
+  SharedGoals shared_goals_{executor_, state_, journal_};
   ServerService registrar_;
   GarbageCollector collector_;
   CopyOrders copies_;
@@ -148,7 +150,7 @@ class Leadership {
   KeyService keys_;
   BackupService backups_;
   ReplicaSearch replica_search_;
-  JournalMarker journal_marker_{state_, servers_, endpoint_};
+  JournalMarker journal_marker_{state_, servers_, layout_.copies, endpoint_};
   OrphanService orphans_;
   MastersService masters_;
   HealthService health_;

@@ -11,7 +11,9 @@ void JournalMarker::note(const std::vector<bus::Event>& events) {
     if (event.kind == "file.created" || event.kind == "file.removed" ||
         (event.kind == "file.truncated" && event.size == 0))
       note_boundary(event);
-    if (event.kind == "file.changed" || event.kind == "file.grown") note_change(event.inode);
+    if (event.kind != "file.changed" && event.kind != "file.grown") continue;
+    note_change(event.inode);
+    unpack_database_of(event);
   }
 }
 
@@ -32,6 +34,16 @@ void JournalMarker::note_change(InodeId database) {
     const Inode& inode = *state_.names().inode(journal);
     add({database, companion, 0, inode.ctime_ns});
   }
+}
+
+// The next write to the journal repeats a copy that has failed, or that an election has interrupted.
+void JournalMarker::unpack_database_of(const bus::Event& written) {
+  const std::optional<std::string> main = main_file_of(written.path);
+  if (!main || !is_copied_companion(written.path)) return;
+  const Result<InodeId> database = state_.names().find(*main);
+  if (!database || !state_.chunks().part(*database) || !unpacking_.insert(*database).second) return;
+  tasks_.spawn(copies_.own_chunk(*database, 0),
+               [this, file = *database](const Result<ChunkHandle>&) { unpacking_.erase(file); });
 }
 
 void JournalMarker::add(Mark mark) {

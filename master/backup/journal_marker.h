@@ -1,14 +1,19 @@
 // JournalMarker: tells the chunkservers of a database when its journal begins, ends or is applied.
 //
+// A packed database gets its own chunk when its journal is written. A restore would otherwise put its
+// old content beside the newest journal.
+//
 // No client waits for this. Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "bus/messages/events.h"
+#include "master/layout/copy_on_write.h"
 #include "master/servers/server_table.h"
 #include "master/state/state.h"
 
@@ -16,8 +21,8 @@ namespace gfs::master {
 
 class JournalMarker {
  public:
-  JournalMarker(const MasterState& state, const ServerTable& servers, bus::Endpoint& endpoint)
-      : state_(state), servers_(servers), endpoint_(endpoint) {}
+  JournalMarker(const MasterState& state, const ServerTable& servers, CopyOnWrite& copies, bus::Endpoint& endpoint)
+      : state_(state), servers_(servers), copies_(copies), endpoint_(endpoint) {}
 
   void note(const std::vector<bus::Event>& events);
 
@@ -28,12 +33,15 @@ class JournalMarker {
   void note_boundary(const bus::Event& event);
   void note_change(InodeId database);
   void add(Mark mark);
+  void unpack_database_of(const bus::Event& written);
   Task<> send(ServerId server);
 
   const MasterState& state_;
   const ServerTable& servers_;
+  CopyOnWrite& copies_;
   bus::Endpoint& endpoint_;
   std::map<ServerId, std::map<Key, Mark>> unsent_;  // has the servers for which send() runs
+  std::set<InodeId> unpacking_;
   TaskGroup tasks_;
 };
 

@@ -14,6 +14,7 @@ constexpr int kRoundsMax = 8, kReadyRoundsMax = 4;
 constexpr int kOrdersAlwaysTried = 2;
 constexpr Duration kFurtherOrdersWithin = 5s;
 constexpr Duration kLook = 250ms;
+constexpr Duration kUnloggedWait = 500ms;  // the ordinary activation then joins the one that the primary has begun
 constexpr Duration kRenewalFirst = 100ms, kRenewalLast = 5s;  // pauses between versions that only answer a conflict
 constexpr Duration kRenewalsKept = 60s;
 
@@ -28,6 +29,34 @@ Task<> ChunkActivator::settle(ChunkHandle handle) {
   const bool renew = found != inactive_.end() && found->second.version == chunk->configuration.version &&
                      now() - found->second.since >= suspect_after_;
   co_await join_attempt(handle, {}, renew);
+}
+
+SessionId ChunkActivator::session_of(ServerId server) const {
+  const Server* present = servers_.find(server);
+  return present != nullptr ? present->session : SessionId{};
+}
+
+Task<ChunkActivator::Sessions> ChunkActivator::activate_unlogged(ChunkHandle handle, Chunk chunk) {
+  Sessions sessions;
+  for (const ServerId server : chunk.configuration.members) sessions[server] = session_of(server);
+  std::string what = "activating a new chunk";
+  (void)co_await with_deadline(executor_, now() + kUnloggedWait, std::move(what),
+                               orders_.configure(handle, chunk, false));
+  co_await state_.check_file(chunk.inode);
+  if (must_be_frozen(handle, chunk)) co_await fail(Code::conflict, "a snapshot of file {} has begun", chunk.inode);
+  opened_(chunk.inode);
+  co_return sessions;
+}
+
+Task<> ChunkActivator::conclude_unlogged(ChunkHandle handle, Chunk chunk, Sessions sessions) {
+  const Configuration& first = chunk.configuration;
+  const std::optional<Chunk> logged = state_.chunks().find(handle);
+  if (!logged) (void)co_await orders_.release(first.primary, handle, first.version, false).outcome();
+  if (!logged || logged->configuration.version != first.version) co_return;
+  for (const auto& [server, session] : sessions) {
+    if (session_of(server) == session) servers_.note(server, handle, first.version, 0);
+  }
+  active_.note(handle, {first.version, sessions.at(first.primary)});
 }
 
 Task<> ChunkActivator::add_member(ChunkHandle handle, ServerId learner) {
@@ -150,12 +179,7 @@ Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
 
 Task<bool> ChunkActivator::order(ChunkHandle handle, Chunk chunk) {
   const Configuration& configuration = chunk.configuration;
-  const Server* primary = servers_.find(configuration.primary);
-  const SessionId session = primary != nullptr ? primary->session : SessionId{};
-  const auto session_of = [this](ServerId server) {
-    const Server* present = servers_.find(server);
-    return present != nullptr ? present->session : SessionId{};
-  };
+  const SessionId session = session_of(configuration.primary);
   std::vector<SessionId> sessions;
   for (ServerId server : configuration.members) sessions.push_back(session_of(server));
   const std::optional<Chunk> before = state_.chunks().find(handle);

@@ -50,6 +50,11 @@ class ChunkActivator {
   Task<> activate(ChunkHandle handle, Version failed = {});
   // The same for repair: a version that cannot be made active for some time gives way to the next one.
   Task<> settle(ChunkHandle handle);
+  // For ChunkCreator: activates the first version of a chunk that is not logged yet, and returns the sessions in which
+  // its members have adopted it. After the commit, conclude_unlogged() records that, or releases a refused chunk.
+  using Sessions = std::map<ServerId, SessionId>;
+  Task<Sessions> activate_unlogged(ChunkHandle handle, Chunk chunk);
+  Task<> conclude_unlogged(ChunkHandle handle, Chunk chunk, Sessions sessions);
   // Adds a member, which joins, and makes that configuration active.
   Task<> add_member(ChunkHandle handle, ServerId learner);
 
@@ -106,6 +111,7 @@ class ChunkActivator {
   };
 
   Instant now() const { return executor_.now(); }
+  SessionId session_of(ServerId server) const;
   Task<> make_ready(ChunkHandle handle, Version failed, bool frozen);
   Task<> join_attempt(ChunkHandle handle, Version failed, bool renew);
   Task<> attempt(ChunkHandle handle, Version failed, bool renew);

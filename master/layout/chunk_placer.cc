@@ -8,23 +8,28 @@
 
 namespace gfs::master {
 
-Task<> ChunkPlacer::allocate(InodeId file, std::uint32_t index) {
-  const Inode* found = co_await state_.names().file(file);
+Result<AllocateChunkOp> ChunkPlacer::plan(InodeId file, std::uint32_t index) {
+  Result<const Inode*> inode = state_.names().file(file);
+  if (!inode) return fail(std::move(inode));
+  const Inode* found = *inode;
   const std::size_t needed = minimum(file, found->replicas);
   std::vector<ServerId> members = choose({}, found->replicas, {}, needed, streams_.count(state_, file, now()));
-  if (members.size() < needed) co_await fail(no_place(needed, members.size()));
+  if (members.size() < needed) return fail(no_place(needed, members.size()));
   streams_.note_placed(file, index, members, now());
-  AllocateChunkOp op{file, index, next_handle(), members, members.front()};
   for (ServerId member : members) servers_.placed(member);
-  Result<Decision> allocated = co_await journal_.commit(std::move(op)).outcome();
+  return AllocateChunkOp{file, index, next_handle(), members, members.front(), state_.has_level(kLevelOfSharedCommits)};
+}
+
+Task<> ChunkPlacer::allocate(AllocateChunkOp op) {
+  Result<Decision> allocated = co_await journal_.commit(op).outcome();
   if (!allocated && allocated.error().code != Code::conflict) co_await std::move(allocated);
   if (!allocated) co_return;
-  std::string text = fmt::format("chunk {} of file {} on", index, file);
-  for (ServerId member : members) {
+  std::string text = fmt::format("chunk {} of file {} on", op.index, op.inode);
+  for (ServerId member : op.members) {
     auto known = state_.servers().find(member);
     text += fmt::format(" {} (rack {})", member, known == state_.servers().end() ? "?" : known->second.rack);
   }
-  decisions_.note(Decided::placed, state_.chunks().at(file, index), members.front(), std::move(text));
+  decisions_.note(Decided::placed, state_.chunks().at(op.inode, op.index), op.primary, std::move(text));
 }
 
 Error ChunkPlacer::no_place(std::size_t needed, std::size_t found) const {
@@ -43,8 +48,9 @@ Error ChunkPlacer::no_place(std::size_t needed, std::size_t found) const {
 }
 
 ChunkHandle ChunkPlacer::next_handle() {
-  last_given_ = std::max({last_given_, state_.last_handle(), handles_of(settings_.epoch)}).next();
-  return last_given_;
+  // Servers may hold chunks with the handles that an earlier leader has reserved.
+  if (last_given_.value == 0) last_given_ = std::max(last_reserved(), handles_of(settings_.epoch));
+  return last_given_ = last_given_.next();
 }
 
 std::size_t ChunkPlacer::minimum(InodeId file, std::uint32_t goal) const {
@@ -119,7 +125,7 @@ bool ChunkPlacer::can_join(ServerId id, const Chunk& chunk, const std::vector<Se
 std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, std::size_t copies,
                                           const std::vector<ServerId>& avoid, std::size_t needed,
                                           std::map<ServerId, std::uint32_t> streams) {
-  std::vector<Candidate> candidates, avoided, impaired;
+  std::vector<Candidate> candidates, avoided, impaired, site;
   PlacementWish wish;
   wish.room = settings_.room;
   const WallMs time = state_.time_at(now());
@@ -128,6 +134,7 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
     auto known = state_.servers().find(id);
     if (known == state_.servers().end()) continue;
     Candidate candidate{id, known->second.rack, server.capacity, server.free, server.recent, streams[id]};
+    if (new_chunk && !state_.directives().drains(id)) site.push_back(candidate);
     if (std::find(present.begin(), present.end(), id) != present.end()) {
       wish.present.push_back(candidate);
     } else if (servers_.up(id, now()) && std::find(avoid.begin(), avoid.end(), id) == avoid.end() &&
@@ -139,6 +146,12 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
     }
   }
   std::vector<ServerId> chosen;
+  if (new_chunk) {
+    Copysets& sets = copysets_.try_emplace(copies, copies).first->second;
+    sets.update(site);
+    chosen = sets.choose(candidates, wish.room, endpoint_.random());
+    if (!chosen.empty()) return chosen;
+  }
   const auto take = [&](const std::vector<Candidate>& from, std::size_t up_to) {
     wish.copies = up_to - std::min(up_to, chosen.size());
     for (const ServerId server : place(from, wish, endpoint_.random())) {

@@ -14,6 +14,7 @@
 #include "master/journal/journal.h"
 #include "master/layout/decision_log.h"
 #include "master/layout/planning/configuration_planner.h"
+#include "master/layout/planning/copysets.h"
 #include "master/layout/write_streams.h"
 #include "master/servers/server_table.h"
 
@@ -36,13 +37,16 @@ class ChunkPlacer {
         endpoint_(endpoint),
         settings_(settings) {}
 
-  // Logs a new chunk of the file. Does nothing if another task was faster: the caller looks again.
-  // not_found, is_a_directory, not_enough_servers.
-  Task<> allocate(InodeId file, std::uint32_t index);
+  // Chooses the members and the handle of a new chunk. not_found, is_a_directory, not_enough_servers.
+  Result<AllocateChunkOp> plan(InodeId file, std::uint32_t index);
+  // Logs that chunk. Does nothing if another task was faster: the caller looks again.
+  Task<> allocate(AllocateChunkOp op);
   // The writers of this file have to wait.
   void note_busy(InodeId file) { streams_.note_busy(file, now()); }
   // A handle that no chunk ever had.
   ChunkHandle next_handle();
+  // Whether servers may hear of a handle from next_handle() at once, because no later leader will use it.
+  bool is_reserved(ChunkHandle handle) const { return handle <= last_reserved(); }
 
   // The number of members that a chunk of this file needs to be written to.
   std::size_t minimum(InodeId file, std::uint32_t goal) const;
@@ -59,6 +63,9 @@ class ChunkPlacer {
 
  private:
   Instant now() const { return endpoint_.executor().now(); }
+  ChunkHandle last_reserved() const {
+    return {state_.last_handle().value + (state_.has_level(kLevelOfSharedCommits) ? kHandlesAhead : 0)};
+  }
   // Impaired servers are taken only until the chunk has `needed` members, or two.
   std::vector<ServerId> choose(const std::vector<ServerId>& present, std::size_t copies,
                                const std::vector<ServerId>& avoid, std::size_t needed,
@@ -79,6 +86,7 @@ class ChunkPlacer {
   // State.
   ChunkHandle last_given_;
   WriteStreams streams_;
+  std::map<std::size_t, Copysets> copysets_;  // by the number of replicas
 };
 
 }  // namespace gfs::master

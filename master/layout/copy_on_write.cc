@@ -130,6 +130,13 @@ Task<> CopyOnWrite::copy(Place place, ChunkHandle shared, std::optional<Together
 Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optional<Together> together) {
   const auto [file, index] = place;
   const Semaphore::Held slot = co_await copies_at_once_.take(1);
+  std::list<Moving> moving;
+  const bool fences_first = !together && index == 0 && state_.chunks().part(file) && !reserved_.contains(place);
+  if (fences_first) {
+    co_await activator_.make_frozen(shared);
+    moving.emplace_back(*this, place);
+    co_await fence_and_reserve(place, shared);
+  }
   std::vector<ServerId> members;
   ChunkHandle handle;
   Version frozen;
@@ -161,10 +168,9 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
     members = co_await std::move(copied);
   }
   std::vector<InodeId> sharers = together ? together->sharers : std::vector<InodeId>();
-  std::list<Moving> moving;
-  moving.emplace_back(*this, place);
+  if (!fences_first) moving.emplace_back(*this, place);
   for (const InodeId sharer : sharers) moving.emplace_back(*this, Place{sharer, 0});
-  co_await fence(shared);
+  if (!fences_first) co_await fence(shared);
   const std::optional<Chunk> chunk = state_.chunks().find(shared);
   if (!chunk || chunk->frozen != frozen || (together && together->references != chunk->references)) co_return;
   const bool leads = std::ranges::find(members, chunk->configuration.primary) != members.end();
@@ -305,16 +311,13 @@ Task<ChunkHandle> CopyOnWrite::reserve_handle(Place place, ChunkHandle shared, V
     }
     give_back(place);
   }
-  while (true) {
-    ReserveHandleOp op{placer_.next_handle()};
-    const ChunkHandle handle = op.handle;
-    Result<Decision> reserved = co_await journal_.commit(std::move(op)).outcome();
-    if (!reserved && reserved.error().code == Code::conflict) continue;
-    co_await std::move(reserved);
-    reserved_[place] = {shared, frozen, handle, now()};
-    places_[handle] = place;
-    co_return handle;
-  }
+  const ChunkHandle handle = placer_.next_handle();
+  const ReserveHandleOp op{handle};
+  Result<Decision> reserved = co_await journal_.commit(op).outcome();
+  if (handle > state_.last_handle()) co_await std::move(reserved);  // a higher handle reserves this one too
+  reserved_[place] = {shared, frozen, handle, now()};
+  places_[handle] = place;
+  co_return handle;
 }
 
 void CopyOnWrite::give_back(Place place) {
@@ -329,6 +332,15 @@ Task<> CopyOnWrite::fence(ChunkHandle shared) {
   if (!chunk || !chunk->shared()) co_return;
   co_await reconfigurer_.renew(shared, *chunk);
   co_await activator_.make_frozen(shared);
+}
+
+Task<> CopyOnWrite::fence_and_reserve(Place place, ChunkHandle shared) {
+  const std::optional<Chunk> chunk = state_.chunks().find(shared);
+  if (!chunk || !chunk->shared()) co_return;
+  TaskGroup reserving;
+  reserving.spawn(reserve_handle(place, shared, chunk->frozen));  // the caller repeats it after a failure
+  co_await fence(shared);
+  co_await reserving.idle();
 }
 
 }  // namespace gfs::master

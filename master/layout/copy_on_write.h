@@ -7,6 +7,8 @@
 //             again, and do not go on reading the shared chunk; until the next step is done, the answer waits
 //   replace   in the log: the file has the copy, the other files the shared chunk
 //
+// A part of a pack is copied quickly, so readers can wait for that. Its fence comes first, and overlaps the reservation.
+//
 // The handle is kept for the next try, so that servers that have their copy need not copy again. An unfinished copy
 // belongs to no file and becomes garbage.
 //
@@ -97,6 +99,7 @@ class CopyOnWrite {
   Task<ChunkHandle> reserve_handle(Place place, ChunkHandle shared, Version frozen);
   void give_back(Place place);
   Task<> fence(ChunkHandle shared);
+  Task<> fence_and_reserve(Place place, ChunkHandle shared);
 
   // Set once.
   const MasterState& state_;

@@ -15,6 +15,7 @@ Layout::Layout(const MasterState& state, Journal& journal, ServerTable& servers,
       failures(state, servers, probe, health, reports, reconfigurer, endpoint.executor()),
       activator(state, journal, servers, health, orders, active, reconfigurer, failures, restores, endpoint.executor(),
                 settings.suspect_after),
+      creator(state, placer, activator),
       freezer(state, active, activator, endpoint.executor()),
       copies(state, journal, servers, placer, reconfigurer, activator, endpoint),
       truncation(state, journal, servers, orders, active, activator, copies, freezer, endpoint,
@@ -33,7 +34,9 @@ std::size_t Layout::records() const {
 void Layout::tick() {
   constexpr std::size_t kSweptPerTick = 30'000, kDeadRecordsMax = 100'000;
   if ((sweeping_.empty() && records() <= sweep_above_) || restores.awaits_search()) return;
-  auto gone = [this](ChunkHandle handle) { return !state_.chunks().has(handle) && !copies.has_reserved(handle); };
+  auto gone = [this](ChunkHandle handle) {
+    return !state_.chunks().has(handle) && !copies.has_reserved(handle) && !creator.is_preparing(handle);
+  };
   if (sweeping_.empty()) {
     health.forget_if(gone);
     activator.forget_if(gone);

@@ -1,11 +1,11 @@
 // Layout: the parts that decide which servers hold a chunk and which one leads it, made and tied together.
 //
 //   ChunkPlacer      servers for new chunks and new members      ChunkActivator   makes a configuration active
-//   MemberHealth     the condition of each member                FileFreezer      files that stand still for a snapshot
-//   PrimaryOrders    Configure and Release, to primaries         CopyOnWrite      own copies of shared chunks
-//   ActiveVersions   what the primaries answered                 Truncation       cuts files
-//   Reconfigurer     logs the next configuration                 WaitingWriters   writers that schedules yield to
-//   MemberFailures   reports about members that fail
+//   MemberHealth     the condition of each member                ChunkCreator     new chunks of files
+//   PrimaryOrders    Configure and Release, to primaries         FileFreezer      files that stand still for a snapshot
+//   ActiveVersions   what the primaries answered                 CopyOnWrite      own copies of shared chunks
+//   Reconfigurer     logs the next configuration                 Truncation       cuts files
+//   MemberFailures   reports about members that fail             WaitingWriters   writers that schedules yield to
 //
 // Each part uses only parts above it, or to its left. Clients talk to LayoutService, which has no state of its own.
 //
@@ -13,6 +13,7 @@
 #pragma once
 
 #include "master/layout/chunk_activator.h"
+#include "master/layout/chunk_creator.h"
 #include "master/layout/chunk_placer.h"
 #include "master/layout/copy_on_write.h"
 #include "master/layout/file_freezer.h"
@@ -38,6 +39,8 @@ struct Layout {
 
   // Once a second. Keeps the records of the parts within twice what exists, whatever files come and go.
   void tick();
+  // Whether servers are creating this chunk, which the log does not have yet.
+  bool is_in_the_making(ChunkHandle handle) const { return copies.is_copying(handle) || creator.is_preparing(handle); }
 
   ChunkPlacer placer;
   MemberHealth health;
@@ -48,6 +51,7 @@ struct Layout {
   Reconfigurer reconfigurer;
   MemberFailures failures;
   ChunkActivator activator;
+  ChunkCreator creator;
   FileFreezer freezer;
   CopyOnWrite copies;
   Truncation truncation;

@@ -140,9 +140,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   if (!inode->appends) {
     co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, kChunksMax);
-    co_await pad_to_size(ask.inode);
-    MarkAppendOp op{ask.inode};
-    (void)co_await journal_.commit(std::move(op));
+    co_await mark_for_appends(ask.inode);
   }
   if (ask.first > 0) co_await advance_towards(ask.inode, ask.first);
   for (int round = 0; round < kEndRoundsMax; ++round) {
@@ -174,6 +172,27 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   }
   co_await fail(Code::unavailable, "file {}: its end moves too fast", ask.inode);
   co_return bus::LocateForAppend::Reply{};
+}
+
+// The copy of a packed file needs no padding, so the commit overlaps its activation.
+Task<> LayoutService::mark_for_appends(InodeId file) {
+  const std::uint64_t size = (co_await state_.names().file(file))->size;
+  const std::optional<ChunkPart> part = state_.chunks().part(file);
+  const std::uint64_t truncation = layout_.truncation.stamp(file);
+  ChunkHandle copy;
+  if (part && part->size == size) {
+    co_await layout_.freezer.wait_until_writable(file);
+    copy = co_await layout_.copies.own_chunk(file, 0);
+  }
+  const bool is_unchanged = (co_await state_.names().file(file))->size == size &&
+                            layout_.truncation.stamp(file) == truncation && !layout_.truncation.cuts(file);
+  if (copy.value != 0 && is_unchanged) {
+    group_.spawn(layout_.activator.make_writable(copy));
+  } else {
+    co_await pad_to_size(file);
+  }
+  const MarkAppendOp op{file};
+  (void)co_await journal_.commit(op);
 }
 
 // Skipped chunks are created and sealed while empty. Readers skip such a gap, whereas a hole would read as zeros.
@@ -447,7 +466,7 @@ Task<ChunkHandle> LayoutService::allocate(InodeId file, std::uint32_t index) {
       const std::optional<Chunk> last = state_.chunks().find(state_.chunks().at(file, end - 1));
       if (last && !last->sealed) co_await seal(co_await layout_.copies.own_chunk(file, end - 1));
     }
-    co_await layout_.placer.allocate(file, index);
+    co_await layout_.creator.create(file, index);
   }
   co_await fail(Code::unavailable, "chunk {} of file {}: other clients keep changing the file's end", index, file);
   co_return ChunkHandle{};

@@ -5,7 +5,7 @@
 //           stop), or have ended what it led, or its session must be over
 //   log     compare and swap on the version: of two tasks that change a chunk at once, one fails and looks again
 //
-// No server hears of a version before it is durable in the log.
+// No server hears of such a version before it is durable in the log.
 //
 // Owned by Layout; lives on its loop.
 #pragma once

@@ -71,7 +71,13 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
   const std::uint32_t digest = digest_of(op);
   const ConsumerGroup* group = state_.groups().find(ask.inode, ask.group);
   const bool is_new = group != nullptr && ask.range.from == group->frontier && ask.range.to > ask.range.from;
-  if (is_new && !co_await make_durable(ask)) op.range = {};
+  if (is_new && is_beyond_size(ask.inode, ask.range.to) && !syncs_.flies(ask.inode) &&
+      state_.has_level(kLevelOfSharedCommits)) {
+    co_await begin_sync(ask.inode);
+    op.stamp_limit = ask.loss_stamp == 0 ? UINT64_MAX : std::max(ask.loss_stamp, ask.loss_stamp + 1);
+  } else if (is_new && !co_await make_durable(ask)) {
+    op.range = {};
+  }
   op.until = journal_.now() + ask.lease_ms;
   Result<Decision> taken = co_await journal_.commit(std::move(op), caller.request, digest, caller.index).outcome();
   if (!taken && taken.error().code != Code::conflict) co_await fail(std::move(taken));
@@ -173,9 +179,22 @@ Task<bool> QueueService::make_durable(bus::TakeRecords ask) {
       (ask.loss_stamp == 0 || state_.loss_stamp(ask.inode) <= ask.loss_stamp);
 }
 
-Task<> QueueService::sync(InodeId file) {
+Task<> QueueService::begin_sync(InodeId file) {
+  const auto queued = std::make_shared<Promise<void>>();
+  Future<void> ready = queued->future();
+  // The journal sets its timer for the batch after this one.
+  const auto logging = [this, queued] { executor_.after(Duration::zero(), [queued] { queued->set({}); }); };
+  TaskGroup waiting;
+  waiting.spawn(syncs_.join(file, sync(file, logging)).landing,
+                [queued](Result<> done) { queued->set(std::move(done)); });
+  co_await std::move(ready);
+}
+
+Task<> QueueService::sync(InodeId file, std::function<void()> logging) {
   const SetSizeOp op = co_await syncer_.sync(file, kChunksMax - 1);
-  if (is_beyond_size(file, op.size)) (void)co_await journal_.commit(op);
+  if (!is_beyond_size(file, op.size)) co_return;
+  if (logging) logging();
+  (void)co_await journal_.commit(op);
 }
 
 bool QueueService::is_beyond_size(InodeId file, std::uint64_t offset) const {

@@ -47,8 +47,10 @@ class QueueService {
  private:
   // Whether the records of a new range are still those that the consumer has read, and are synced. Syncs them if needed.
   Task<bool> make_durable(bus::TakeRecords ask);
-  // Syncs the whole file and logs its size.
-  Task<> sync(InodeId file);
+  // Syncs the file, and returns as soon as its size is queued for the log. The caller's op then shares that commit.
+  Task<> begin_sync(InodeId file);
+  // Syncs the whole file and logs its size. `logging` is called right before the commit.
+  Task<> sync(InodeId file, std::function<void()> logging = {});
   bool is_beyond_size(InodeId file, std::uint64_t offset) const;
   Task<> recover_group(ConsumerGroups::Key key);
   // The state of the group, as the caller sees it.

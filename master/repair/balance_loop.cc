@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
@@ -33,22 +34,25 @@ BalanceLoop::BalanceLoop(const MasterState& state, const ServerTable& servers, L
 
 Task<> BalanceLoop::run() {
   while (true) {
-    co_await endpoint_.executor().sleep(kTick);
-    std::vector<BalancePlanner::Move> moves = planner_.plan(now(), state_.time_at(now()), why_not().empty());
-    for (BalancePlanner::Move& move : moves) {
-      group_.spawn(this->move(move), [this, move](Result<std::uint64_t> result) {
-        planner_.done(move, ended(result), now());
-        if (!result && result.error().code == Code::overloaded) return;  // it was not tried
-        ++(result ? moved_ : failed_);
-        if (result) {
-          decisions_.note(Decided::moved, move.handle, move.to, fmt::format("from server {}: {}", move.from, move.why));
-          return;
-        }
-        decisions_.note(Decided::failed, move.handle, move.to, "to be moved: " + result.error().text());
-        log::write_limited(log::Level::warn, "chunk_not_moved",
-                           {{"chunk", move.handle}, {"why", result.error().text()}});
-      });
-    }
+    co_await sleep_for_chore(endpoint_.executor(), kTick);
+    start(planner_.plan(now(), state_.time_at(now()), why_not().empty()));
+  }
+}
+
+void BalanceLoop::start(const std::vector<BalancePlanner::Move>& moves) {
+  for (const BalancePlanner::Move& move : moves) {
+    group_.spawn(this->move(move), [this, move](Result<std::uint64_t> result) {
+      planner_.done(move, ended(result), now());
+      if (!result && result.error().code == Code::overloaded) return;  // it was not tried
+      ++(result ? moved_ : failed_);
+      if (result) {
+        decisions_.note(Decided::moved, move.handle, move.to, fmt::format("from server {}: {}", move.from, move.why));
+        if (why_not().empty()) start(planner_.refill(now()));
+        return;
+      }
+      decisions_.note(Decided::failed, move.handle, move.to, "to be moved: " + result.error().text());
+      log::write_limited(log::Level::warn, "chunk_not_moved", {{"chunk", move.handle}, {"why", result.error().text()}});
+    });
   }
 }
 
@@ -78,11 +82,27 @@ std::string BalanceLoop::why_not() const {
   return {};
 }
 
+Task<std::uint64_t> BalanceLoop::copy(BalancePlanner::Move move) {
+  while (true) {
+    const std::optional<Chunk> chunk = state_.chunks().find(move.handle);
+    if (!chunk || !still_wanted(move)) co_return fail(Code::overloaded, "the move was outdated before its turn");
+    const Result<ServerId> source = copies_.source_for(move.handle, *chunk, move.to);
+    if (!source && source.error().code == Code::overloaded && copying_ > 0) {
+      co_await copy_ended_.wait();
+      continue;
+    }
+    const ServerId from = co_await source;
+    ++copying_;
+    Result<std::uint64_t> bytes = co_await copies_.copy_paced(move.handle, from, move.to).outcome();
+    --copying_;
+    copy_ended_.tell();
+    co_return std::move(bytes);
+  }
+}
+
 Task<std::uint64_t> BalanceLoop::move(BalancePlanner::Move move) {
-  const std::optional<Chunk> chunk = state_.chunks().find(move.handle);
-  if (!chunk) co_await fail(Code::not_found, "chunk {} no longer exists", move.handle);
-  const ServerId source = co_await copies_.source_for(move.handle, *chunk, move.to);
-  const std::uint64_t bytes = co_await copies_.copy(move.handle, source, move.to);
+  const std::uint64_t bytes = co_await copy(move);
+  const Instant copied = now();
   co_await still_wanted(move);  // the copy may have taken minutes
   const MemberHealth::Leaving leaving(layout_.health, move.handle, move.from);
   co_await layout_.activator.add_member(move.handle, move.to);
@@ -93,6 +113,7 @@ Task<std::uint64_t> BalanceLoop::move(BalancePlanner::Move move) {
     if (!after || !after->configuration.has(move.to)) break;
     if (!after->configuration.has(move.from)) {
       PROBE("a replica was moved");
+      planner_.note_switch(now() - copied);
       co_return bytes;
     }
   }

@@ -8,6 +8,7 @@
 
 #include <string>
 
+#include "base/runtime/wait_list.h"
 #include "bus/messages/client/repair.h"
 #include "master/layout/layout.h"
 #include "master/repair/balance_planner.h"
@@ -36,6 +37,9 @@ class BalanceLoop {
   static BalancePlanner::Ended ended(const Result<std::uint64_t>& result);
   // cancelled: the target or the chunk has changed since the move began, or balance is held back now.
   Result<> still_wanted(const BalancePlanner::Move& move) const;
+  void start(const std::vector<BalancePlanner::Move>& moves);
+  // Waits while other moves use all copies that its servers allow.
+  Task<std::uint64_t> copy(BalancePlanner::Move move);
   // Gives the copied bytes.
   Task<std::uint64_t> move(BalancePlanner::Move move);
 
@@ -52,6 +56,8 @@ class BalanceLoop {
   // State.
   BalancePlanner planner_;
   std::uint64_t moved_ = 0, failed_ = 0;  // since the master started
+  std::size_t copying_ = 0;
+  WaitList<> copy_ended_;
   TaskGroup group_;
 };
 

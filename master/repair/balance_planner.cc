@@ -4,69 +4,105 @@
 #include <cmath>
 #include <set>
 
+#include "master/repair/space_census.h"
+
 namespace gfs::master {
 
 namespace {
 
+constexpr Duration kReportedWithin = 3s;  // a server's free space
+constexpr Duration kQuickSwitch = 500ms;
+constexpr std::size_t kStaleRowsPerTick = 20'000;
 constexpr double kFullMost = 0.9;  // a fuller server takes nothing, even if that would use more racks
 
 }  // namespace
 
 void BalancePlanner::measure(Instant now, WallMs wall) {
   fills_.clear();
-  std::erase_if(quarantined_, [this](const auto& one) { return servers_.find(one.first) == nullptr; });
-  std::erase_if(leaving_, [this](const auto& one) { return servers_.find(one.first) == nullptr; });
   std::map<std::string, std::size_t> numbers;
   std::set<std::size_t> racks;
-  double capacity = 0, free = 0;
   for (const auto& [id, server] : servers_.all()) {
     auto known = state_.servers().find(id);
     if (known == state_.servers().end() || !servers_.up(id, now) || !server.reported || server.capacity == 0) continue;
-    const std::uint64_t gone = server.quarantined_bytes + still_leaving(id, server, now);
+
     Fill& fill = fills_[id];
     fill.rack = numbers.try_emplace(known->second.rack, numbers.size()).first->second;
     fill.capacity = server.capacity;
     fill.room = server.free;
-    fill.free = std::min(server.capacity, server.free + gone);
-    fill.share = 1.0 - static_cast<double>(fill.free) / static_cast<double>(fill.capacity);
+    fill.free = std::min(server.capacity, server.free + server.quarantined_bytes);
     fill.takes = !state_.directives().spared(id, wall) && !servers_.avoided(id, now);
     if (fill.takes) racks.insert(fill.rack);
+  }
+  racks_ = racks.size();
+  find_mean();
+  // A balanced cluster is spared the count.
+  if (filling_ || furthest() > settings_.threshold / 2) {
+    count_stale_bytes();
+  } else {
+    stale_.clear();
+  }
+  is_counted_ = std::ranges::all_of(stale_, [](const auto& one) { return one.second.bytes().has_value(); });
+  if (is_counted_) filling_ = furthest() > (filling_ ? settings_.threshold / 2 : settings_.threshold);
+
+  while (!arrived_.empty() && now - arrived_.front().first > kReportedWithin) arrived_.pop_front();
+  for (const auto& [when, move] : arrived_) expect(move.to, static_cast<double>(move.length));
+  for (const auto& [handle, move] : moves_) {
+    expect(move.from, -static_cast<double>(move.length));
+    expect(move.to, static_cast<double>(move.length));
+  }
+}
+
+void BalancePlanner::count_stale_bytes() {
+  std::erase_if(stale_, [this](const auto& one) { return !fills_.contains(one.first); });
+  const std::size_t holdings = servers_.holdings() + 1;
+  for (auto& [id, fill] : fills_) {
+    const Server& server = *servers_.find(id);
+    stale_[id].advance(state_, id, server, kStaleRowsPerTick * server.holdings.size() / holdings + 1);
+    fill.free = std::min(fill.capacity, fill.free + stale_[id].bytes().value_or(0));
+  }
+  find_mean();
+}
+
+void BalancePlanner::find_mean() {
+  double capacity = 0, free = 0;
+  for (auto& [id, fill] : fills_) {
+    fill.share = fill.expected = 1.0 - static_cast<double>(fill.free) / static_cast<double>(fill.capacity);
     if (!fill.takes) continue;
     capacity += static_cast<double>(fill.capacity);
     free += static_cast<double>(fill.free);
   }
-  racks_ = racks.size();
   mean_ = capacity > 0 ? 1.0 - free / capacity : 0;
+}
+
+double BalancePlanner::furthest() const {
   double furthest = 0;
   for (const auto& [id, fill] : fills_) {
     if (fill.takes) furthest = std::max(furthest, std::abs(fill.share - mean_));
   }
-  filling_ = furthest > (filling_ ? settings_.threshold / 2 : settings_.threshold);
+  return furthest;
 }
 
-// The bytes that moved away from the server and are not in its quarantine yet. When the quarantine grows, the oldest
-// moves are done.
-std::uint64_t BalancePlanner::still_leaving(ServerId id, const Server& server, Instant now) {
-  std::uint64_t& before = quarantined_[id];
-  std::uint64_t grown = server.quarantined_bytes > before ? server.quarantined_bytes - before : 0;
-  before = server.quarantined_bytes;
-  auto leaving = leaving_.find(id);
-  if (leaving == leaving_.end()) return 0;
-  std::uint64_t bytes = 0;
-  for (Leaving& one : leaving->second) {
-    const std::uint64_t away = std::min(grown, one.bytes);
-    one.bytes -= away;
-    grown -= away;
-    bytes += one.bytes;
-  }
-  std::erase_if(leaving->second, [&](const Leaving& one) { return one.bytes == 0 || one.since + kLeavingFor < now; });
-  if (leaving->second.empty()) leaving_.erase(leaving);
-  return bytes;
+void BalancePlanner::expect(ServerId server, double bytes) {
+  const auto found = fills_.find(server);
+  if (found == fills_.end()) return;
+  Fill& fill = found->second;
+  fill.expected += bytes / static_cast<double>(fill.capacity);
+  if (bytes > 0) fill.room -= std::min(fill.room, static_cast<std::uint64_t>(bytes));
 }
 
 bool BalancePlanner::busy(ServerId server) const {
-  return std::ranges::any_of(moves_,
-                             [&](const auto& one) { return one.second.from == server || one.second.to == server; });
+  const auto found = loads_.find(server);
+  return found != loads_.end() &&
+         (found->second.moves >= per_server_ || found->second.bytes >= kPerServerLeast * settings_.chunk_size);
+}
+
+bool BalancePlanner::has_room() const {
+  if (moves_.size() >= kMovesMost) return false;
+  bool source = false, target = false;
+  for (const auto& [id, fill] : fills_) {
+    if (fill.takes && !busy(id)) (fill.share > mean_ ? source : target) = true;
+  }
+  return moves_.empty() || !filling_ || (source && target);
 }
 
 bool BalancePlanner::avoided(ChunkHandle handle, Instant now) const {
@@ -74,9 +110,11 @@ bool BalancePlanner::avoided(ChunkHandle handle, Instant now) const {
   return found != avoided_.end() && now < found->second + kAvoided;
 }
 
-std::uint64_t BalancePlanner::size_of(ServerId member, ChunkHandle handle) const {
+std::uint64_t BalancePlanner::size_of(ServerId member, ChunkHandle handle, const Chunk& chunk) const {
   const Held* held = servers_.held(member, handle);
-  return held == nullptr || held->length == 0 ? settings_.chunk_size : held->length;
+  const std::uint64_t reported = held == nullptr ? 0 : held->length;
+  const std::uint64_t length = std::max(reported, estimated_length(state_, chunk, reported));
+  return length == 0 ? settings_.chunk_size : length;
 }
 
 std::size_t BalancePlanner::in_rack(const Chunk& chunk, std::size_t rack) const {
@@ -95,7 +133,8 @@ std::size_t BalancePlanner::racks_of(const Chunk& chunk) const {
 }
 
 bool BalancePlanner::takes(ServerId server, const Fill& fill, const Chunk& chunk, std::uint64_t length) const {
-  return fill.takes && !chunk.configuration.has(server) && fill.room >= settings_.chunk_size + length && !busy(server);
+  return fill.takes && !chunk.configuration.has(server) && fill.room >= settings_.chunk_size + length &&
+         !busy(server) && state_.servers().contains(server);
 }
 
 std::optional<BalancePlanner::Move> BalancePlanner::spread(ChunkHandle handle, const Chunk& chunk) const {
@@ -112,19 +151,20 @@ std::optional<BalancePlanner::Move> BalancePlanner::spread(ChunkHandle handle, c
     worst = one;
     from = member;
   }
-  const std::uint64_t length = size_of(from, handle);
+  const std::uint64_t length = size_of(from, handle, chunk);
   ServerId to;
   double least = 2;
   for (const auto& [id, fill] : fills_) {
-    if (fill.share >= least || !takes(id, fill, chunk, length) || in_rack(chunk, fill.rack) > 0) continue;
-    if (fill.share > kFullMost) continue;
-    least = fill.share;
+    if (fill.expected >= least || !takes(id, fill, chunk, length) || in_rack(chunk, fill.rack) > 0) continue;
+    if (fill.expected > kFullMost) continue;
+    least = fill.expected;
     to = id;
   }
   if (from.nil() || to.nil()) return std::nullopt;
   return Move{
       handle, from, to,
-      fmt::format("its {} members are in {} racks, none in {}", members.size(), racks, state_.servers().at(to).rack)};
+      fmt::format("its {} members are in {} racks, none in {}", members.size(), racks, state_.servers().at(to).rack),
+      length};
 }
 
 std::optional<BalancePlanner::Move> BalancePlanner::fill(ChunkHandle handle, const Chunk& chunk) const {
@@ -132,30 +172,31 @@ std::optional<BalancePlanner::Move> BalancePlanner::fill(ChunkHandle handle, con
   double fullest = mean_;
   for (ServerId member : chunk.configuration.members) {
     const Fill& fill = fills_.at(member);
-    if (fill.share <= fullest || !fill.takes || busy(member)) continue;
-    fullest = fill.share;
+    if (fill.expected <= fullest || fill.share <= mean_ || !fill.takes || busy(member)) continue;
+    fullest = fill.expected;
     from = member;
   }
   if (from.nil()) return std::nullopt;
   const Fill& source = fills_.at(from);
-  const std::uint64_t length = size_of(from, handle);
-  const bool over = source.share > mean_ + settings_.threshold / 2;
+  const std::uint64_t length = size_of(from, handle, chunk);
+  const bool over = source.expected > mean_ + settings_.threshold / 2;
   const bool alone = in_rack(chunk, source.rack) == 1;  // then a rack that has none must take it
   ServerId to;
   double least = mean_;
   for (const auto& [id, fill] : fills_) {
-    if (fill.share >= least || !takes(id, fill, chunk, length)) continue;
-    if (!over && fill.share > mean_ - settings_.threshold / 2) continue;
+    if (fill.expected >= least || fill.share >= mean_ || !takes(id, fill, chunk, length)) continue;
+    if (!over && fill.expected > mean_ - settings_.threshold / 2) continue;
     if (alone && fill.rack != source.rack && in_rack(chunk, fill.rack) > 0) continue;
-    const double then = fill.share + static_cast<double>(length) / static_cast<double>(fill.capacity);
-    if (then > source.share - static_cast<double>(length) / static_cast<double>(source.capacity)) continue;
-    least = fill.share;
+    const double then = fill.expected + static_cast<double>(length) / static_cast<double>(fill.capacity);
+    if (then > source.expected - static_cast<double>(length) / static_cast<double>(source.capacity)) continue;
+    least = fill.expected;
     to = id;
   }
   if (to.nil()) return std::nullopt;
   return Move{handle, from, to,
               fmt::format("server {} is {:.0f} % full, server {} {:.0f} %, the mean is {:.0f} %", from,
-                          100 * source.share, to, 100 * least, 100 * mean_)};
+                          100 * source.expected, to, 100 * least, 100 * mean_),
+              length};
 }
 
 std::optional<BalancePlanner::Move> BalancePlanner::consider(ChunkHandle handle, const Chunk& chunk,
@@ -168,31 +209,54 @@ std::optional<BalancePlanner::Move> BalancePlanner::consider(ChunkHandle handle,
     if (!fills_.contains(member) || state_.directives().drains(member)) return std::nullopt;
   }
   std::optional<Move> move = spread(handle, chunk);
-  if (!move && filling_) move = fill(handle, chunk);
+  if (!move && filling_ && is_counted_) move = fill(handle, chunk);
   if (!move || !whole_(handle, chunk)) return std::nullopt;
   return move;
 }
 
 std::vector<BalancePlanner::Move> BalancePlanner::plan(Instant now, WallMs wall, bool may) {
   measure(now, wall);
+  unwalked_ = may && (filling_ || racks_ >= 2) ? kPiece : 0;
+  return refill(now);
+}
+
+std::vector<BalancePlanner::Move> BalancePlanner::refill(Instant now) {
   std::vector<Move> moves;
-  if (!may || (!filling_ && racks_ < 2)) return moves;
-  std::size_t seen = 0;
+  bool goes_on = unwalked_ > 0 && has_room();
+  if (!goes_on) return moves;
+  bool at_end = true;
   state_.chunks().walk(at_, [&](ChunkHandle handle, const Chunk& chunk) {
-    if (seen++ == kPiece || moves_.size() >= kMovesMost) return false;
-    if (std::optional<Move> move = consider(handle, chunk, now)) {
-      moves_.emplace(handle, *move);
-      moves.push_back(std::move(*move));
-    }
+    at_end = goes_on && unwalked_ > 0;
+    if (!at_end) return false;
+    --unwalked_;
     at_ = handle;
+    std::optional<Move> move = consider(handle, chunk, now);
+    if (!move) return true;
+    expect(move->from, -static_cast<double>(move->length));
+    expect(move->to, static_cast<double>(move->length));
+    for (const ServerId server : {move->from, move->to}) {
+      ++loads_[server].moves;
+      loads_[server].bytes += move->length;
+    }
+    moves_.emplace(handle, *move);
+    moves.push_back(std::move(*move));
+    goes_on = has_room();
     return true;
   });
-  if (seen <= kPiece && moves_.size() < kMovesMost) at_ = {};
+  if (at_end) at_ = {};
   return moves;
+}
+
+void BalancePlanner::note_switch(Duration took) {
+  per_server_ = std::clamp(took < kQuickSwitch ? per_server_ + 1 : per_server_ - 1, kPerServerLeast, kPerServerMost);
 }
 
 void BalancePlanner::done(const Move& move, Ended how, Instant now) {
   if (moves_.erase(move.handle) == 0) return;
+  for (const ServerId server : {move.from, move.to}) {
+    loads_[server].bytes -= move.length;
+    if (--loads_[server].moves == 0) loads_.erase(server);
+  }
   if (how == Ended::not_tried) return;
   if (how == Ended::failed) {
     std::erase_if(avoided_, [&](const auto& one) { return one.second + kAvoided < now; });
@@ -200,7 +264,9 @@ void BalancePlanner::done(const Move& move, Ended how, Instant now) {
     avoided_[move.handle] = now;
     return;
   }
-  leaving_[move.from].push_back({now, size_of(move.to, move.handle)});
+  if (const auto stale = stale_.find(move.from); stale != stale_.end())
+    stale->second.note_moved_away(move.handle, move.length);
+  arrived_.emplace_back(now, move);
 }
 
 }  // namespace gfs::master

@@ -145,4 +145,15 @@ Task<std::uint64_t> CopyOrders::copy(ChunkHandle handle, ServerId source, Server
   co_return bytes;
 }
 
+Task<std::uint64_t> CopyOrders::copy_paced(ChunkHandle handle, ServerId source, ServerId target) {
+  const Instant begun = now();
+  const std::uint64_t limit = rate();
+  const std::uint64_t bytes = co_await copy(handle, source, target);
+  if (limit == 0) co_return bytes;
+  const Counted resting(*this, handle, {source, target});
+  co_await endpoint_.executor().sleep_until(
+      begun + std::chrono::nanoseconds(std::min(bytes, kChunkSize) * 1'000'000'000 / limit));
+  co_return bytes;
+}
+
 }  // namespace gfs::master

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
@@ -27,7 +28,7 @@ void GarbageCollector::serve() {
 
 Task<> GarbageCollector::run() {
   while (true) {
-    co_await endpoint_.executor().sleep(kTick);
+    co_await sleep_for_chore(endpoint_.executor(), kTick);
     const Instant now = endpoint_.executor().now();
     for (const auto& [id, server] : servers_.all()) {
       Walk& walk = walks_[id];

@@ -95,7 +95,9 @@ GarbagePlanner::Found GarbagePlanner::look(ServerId server, const bus::ListHeld&
     while (at != searched.candidates.end() && at->first < held.handle) erase(searched, at++);
     while (unknown != searched.unknown.end() && *unknown < held.handle) unknown = searched.unknown.erase(unknown);
     const bool known_candidate = at != searched.candidates.end() && at->first == held.handle;
-    const bool unknown_handle = is_unknown(held.handle);
+    // An earlier leader may have prepared it. It becomes ordinary garbage with the next allocation.
+    const bool is_prepared = held.length == 0 && held.handle.value <= state_.last_handle().value + kHandlesAhead;
+    const bool unknown_handle = is_unknown(held.handle) && !is_prepared;
     if (unknown != searched.unknown.end() && *unknown == held.handle) {
       unknown = unknown_handle ? std::next(unknown) : searched.unknown.erase(unknown);
     } else if (unknown_handle && searched.unknown.size() < kUnknownMax) {

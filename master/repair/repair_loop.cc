@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "base/log.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
@@ -51,9 +52,10 @@ RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout,
 Task<> RepairLoop::run() {
   group_.spawn(comparison_.run());
   while (true) {
-    co_await endpoint_.executor().sleep(kTickShort);
+    const bool is_busy = planner_.hurries() || planner_.under_way() > 0 || ended_;
+    co_await endpoint_.executor().sleep_until(is_busy ? now() + kTickShort : next_chore(now(), kChoreStep));
     servers_.note_tick(now());
-    if (!due()) continue;
+    if (is_busy && !due()) continue;
     planned_ = now();
     ended_ = false;
     release_dropped();

@@ -4,18 +4,19 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/chores.h"
 
 namespace gfs::master {
 
 namespace {
 
-constexpr Duration kCompareEvery = 250ms, kComparePause = 2ms;
+constexpr Duration kCompareEvery = 200ms, kComparePause = 2ms;
 
 }  // namespace
 
 Task<> ReplicaComparison::run() {
   while (true) {
-    co_await endpoint_.executor().sleep(kCompareEvery);
+    co_await sleep_for_chore(endpoint_.executor(), kCompareEvery);
     if (std::set<ServerId> changed = take_changed(); !changed.empty()) co_await compare_chunks_of(std::move(changed));
   }
 }

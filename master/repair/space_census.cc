@@ -78,7 +78,7 @@ void SpaceCensus::count(Pass& pass, ChunkHandle handle, const Chunk& chunk, Inst
     if (servers_.replica(server, handle, chunk.configuration.unwritten) != ServerTable::Replica::missing) ++replicas;
     if (const Held* held = servers_.held(server, handle)) reported = std::max<std::uint64_t>(reported, held->length);
   }
-  const std::uint64_t length = length_of(chunk, reported);
+  const std::uint64_t length = estimated_length(state_, chunk, reported);
   const auto parts = pass.packs.extract(handle);
   if (!parts && !state_.names().packs().contains(chunk.inode)) {
     const Use* borrowed = pass.borrowed.find(handle);
@@ -102,12 +102,11 @@ SpaceCensus::Use SpaceCensus::use_of(InodeId file) const {
   return names.is_within(file, Namespace::kRoot) || names.is_unfinished(file) ? kLive : kTrash;
 }
 
-// Servers do not report the growth of a chunk, but its file's size shows it.
-std::uint64_t SpaceCensus::length_of(const Chunk& chunk, std::uint64_t reported) const {
+std::uint64_t estimated_length(const MasterState& state, const Chunk& chunk, std::uint64_t reported) {
   if (chunk.sealed) return chunk.sealed_length;
-  const Inode* file = state_.names().inode(chunk.inode);
-  const std::uint64_t begin = chunk.index * state_.chunk_size();
-  return file == nullptr || file->size <= begin ? reported : std::min(file->size - begin, state_.chunk_size());
+  const Inode* file = state.names().inode(chunk.inode);
+  const std::uint64_t begin = chunk.index * state.chunk_size();
+  return file == nullptr || file->size <= begin ? reported : std::min(file->size - begin, state.chunk_size());
 }
 
 }  // namespace gfs::master

@@ -18,6 +18,9 @@
 
 namespace gfs::master {
 
+// Servers do not report the growth of a chunk, but its file's size shows it.
+std::uint64_t estimated_length(const MasterState& state, const Chunk& chunk, std::uint64_t reported);
+
 class SpaceCensus {
  public:
   using Space = bus::ClusterStatus::Space;  // without `quarantine` and `other`
@@ -54,7 +57,6 @@ class SpaceCensus {
   void walk_places(Pass& pass) const;
   void count(Pass& pass, ChunkHandle handle, const Chunk& chunk, Instant now) const;
   Use use_of(InodeId file) const;
-  std::uint64_t length_of(const Chunk& chunk, std::uint64_t reported) const;
 
   const MasterState& state_;
   const ServerTable& servers_;

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/log.h"
+#include "bus/messages/client/group.h"
 #include "tests/sim/mount/mount_process.h"
 #include "tests/sim/scenarios/liveness.h"
 
@@ -20,6 +21,7 @@ struct MountCosts : testing::Test {
     Plan plan = plan_liveness(7, 5);
     plan.masters = plan.chunkservers = 3;
     plan.keys = true;
+    plan.chunk_size = 64 << 20;
     return plan;
   }
   void SetUp() override {
@@ -36,15 +38,21 @@ struct MountCosts : testing::Test {
   }
   SystemCalls& calls() { return process->calls; }
 
-  Task<> store(std::string path, std::size_t size) {
+  Task<> store(std::string path, std::size_t size, bool syncs = false) {
     const OpenFile made = co_await calls().open(std::move(path), Access::create_new);
     if (size > 0) co_await made->write(0, std::string(size, 'x'));
+    if (syncs) co_await made->sync();
     co_await made->close();
   }
   void open_file(std::size_t size) {
-    ASSERT_TRUE(world.run(store("file", size), 60s));
+    ASSERT_TRUE(world.run(store("file", size, size > 0), 60s));
     world.run_for(2s);  // the file is announced as complete
     file = world.run(calls().open("file", Access::write), 60s).value();
+  }
+  Task<> add_line(std::string path) {
+    const OpenFile log = co_await calls().open(std::move(path), Access::create);
+    co_await log->append("a line\n");
+    co_await log->close();
   }
   Task<> overwrite(std::uint64_t pages) {
     for (std::uint64_t page = 0; page < pages; ++page)
@@ -101,6 +109,71 @@ TEST_F(MountCosts, CreatingAndRemovingAFile) {
   rounds = 0;
   EXPECT_EQ(costs_of([this](int round) { return calls().remove(std::to_string(round), false); }),
             "syncs 1, round trips 2");
+}
+
+TEST_F(MountCosts, CreatingAPhoto) {
+  const auto costs_at = [this](std::size_t size) {
+    return costs_of([this, size](int round) { return store(std::to_string(round), size); });
+  };
+  EXPECT_EQ(costs_at(200 << 10), "syncs 3, round trips 7");
+  EXPECT_EQ(costs_at(300 << 10), "syncs 5, round trips 8");
+  EXPECT_EQ(costs_at(1 << 20), "syncs 5, round trips 8");
+  EXPECT_EQ(costs_at(2 << 20), "syncs 6, round trips 16");
+  ASSERT_TRUE(world.run(store("edited", 300 << 10), 60s));
+  ASSERT_TRUE(world.run(add_line("edited"), 60s));
+  EXPECT_EQ(costs_at(300 << 10), "syncs 6, round trips 14") << "without a pack";
+}
+
+TEST_F(MountCosts, CreatingALog) {
+  EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 6, round trips 13");
+}
+
+TEST_F(MountCosts, TheFirstAppendToAPackedFile) {
+  for (int i = 0; i < 4 * kRepeats; ++i) ASSERT_TRUE(world.run(store(std::to_string(i), 10), 60s));
+  EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 12, round trips 17");
+}
+
+TEST_F(MountCosts, ASmallFileAfterItsPackWasClosed) {
+  const auto both = [this](int round) -> Task<> {
+    co_await store(std::to_string(round), 10);
+    co_await add_line(std::to_string(round));
+  };
+  EXPECT_EQ(costs_of(both), "syncs 19, round trips 31");
+}
+
+// The writes and syncs of SQLite for a new database, 20 commits, and the checkpoint when it is closed.
+TEST_F(MountCosts, ANewDatabaseWithAWriteAheadLog) {
+  const auto use = [this](int round) -> Task<> {
+    const std::string name = std::to_string(round), page(kPageSize, 'p');
+    const OpenFile database = co_await calls().open(name, Access::create_new);
+    co_await store(name + "-journal", 512, true);
+    co_await database->write(0, std::string("SQLite format 3") + std::string(kPageSize - 15, '\0'));
+    co_await database->sync();
+    co_await calls().remove(name + "-journal", false);
+    const OpenFile log = co_await calls().open(name + "-wal", Access::create_new);
+    for (std::uint64_t commit = 0; commit < 20; ++commit) {
+      co_await log->write(commit * kPageSize, page);
+      co_await log->sync();
+    }
+    co_await database->write(kPageSize, page);
+    co_await database->close();
+    co_await log->close();
+    co_await calls().remove(name + "-wal", false);
+  };
+  EXPECT_EQ(costs_of(use), "syncs 67, round trips 132");
+}
+
+// The size and the lease share a commit.
+TEST_F(MountCosts, AddingAndTakingAJob) {
+  bus::TakeRecords ask{.inode = world.run(scene.client().create("/jobs"), 60s)->inode, .group = "workers"};
+  ask.generation = world.run(scene.client().take_records(ask), 60s)->generation;
+  const auto appender = world.run(scene.client().open_appender("/jobs"), 60s).value();
+  const auto job = [&](int) -> Task<> {
+    const client::Appended added = co_await appender->append(Bytes::of("job"));
+    ask.range = {added.offset, added.offset + 3};
+    EXPECT_TRUE((co_await scene.client().take_records(ask)).taken);
+  };
+  EXPECT_EQ(costs_of(job), "syncs 2, round trips 6");
 }
 
 TEST_F(MountCosts, OverwritingPages) {

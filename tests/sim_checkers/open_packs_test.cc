@@ -166,12 +166,36 @@ TEST_F(OpenPacksTest, AStreamIsPackedUnlessItIsLargeOrSynced) {
     EXPECT_EQ(info.inode, file->info().inode);
   };
   for (const auto& [path, tail, sync] : {std::tuple<std::string, std::size_t, bool>{"/small", 10, false},
-                                         {"/large", Filesystem::kSmallFile, false},
+                                         {"/large", 1 << 20, false},
                                          {"/synced", 10, true}}) {
     ASSERT_TRUE(run(stream(*filesystem, path, tail, sync)));
     EXPECT_EQ(packed(path), path == "/small");
     EXPECT_EQ(get(path).value(), "Jello" + std::string(tail, 'x'));
   }
+}
+
+TEST_F(OpenPacksTest, APhotoIsPackedOnlyOnANetworkThatWasQuick) {
+  start(3);
+  const auto is_packed = [this](const std::string& path) {
+    EXPECT_TRUE(run(store_in(*filesystem, path, std::string(300 << 10, 'x'))));
+    return packed(path);
+  };
+  EXPECT_FALSE(is_packed("/first"));
+  EXPECT_TRUE(is_packed("/second"));
+  network.set_faults({.delay_min = 100ms, .delay_max = 101ms});
+  EXPECT_TRUE(is_packed("/slow"));
+  EXPECT_FALSE(is_packed("/later"));
+  EXPECT_FALSE(is_packed("/last"));
+}
+
+// After a restore, it would be older than its journal.
+TEST_F(OpenPacksTest, ADatabaseLeavesItsPackWhenItsJournalIsWritten) {
+  start(3);
+  ASSERT_TRUE(store("/db"));
+  ASSERT_TRUE(put("/db-wal", "a commit"));
+  world.run_for(1s);
+  EXPECT_FALSE(packed("/db"));
+  expect_intact({"/db"});
 }
 
 TEST_F(OpenPacksTest, AWriteLeavesSnapshotsAndOtherFilesAlone) {

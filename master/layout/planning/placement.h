@@ -1,9 +1,10 @@
 // Placement: which servers get a new chunk.
 //
-// Different racks come first. Among the servers of a rack, those with more free space are more likely, and those that
-// got fewer chunks since their last heartbeat, as the reported free space is that old. Chance makes equal servers
-// share. A server that is receiving more chunks than others is much less likely, because its link would hold up all of
-// them. A server without room never gets a chunk.
+// Different racks come first. Within that rule, a server's share of the new replicas follows its free space, so that all
+// disks fill up at the same time. A server that is receiving more than its share of the current streams is much less
+// likely, because its link would hold up all of them. A server without room never gets a chunk.
+//
+// New chunks usually go to one of a bounded family of sets (copysets.h), with the same shares.
 //
 // Pure, but for the random source.
 #pragma once
@@ -22,7 +23,7 @@ struct Candidate {
   std::string rack;
   std::uint64_t capacity = 0;
   std::uint64_t free = 0;
-  std::uint64_t recent = 0;
+  std::uint64_t recent = 0;   // chunks that were placed there since `free` was reported
   std::uint32_t streams = 0;  // new chunks that it is receiving
 };
 
@@ -31,6 +32,11 @@ struct PlacementWish {
   std::uint64_t room = 64ull << 20;  // what a server must have free: one chunk
   std::vector<Candidate> present;    // members that the chunk already has
 };
+
+// Each candidate's share of the new replicas. All of them must have room.
+std::vector<double> placement_shares(const std::vector<Candidate>& candidates, std::uint64_t room);
+// A factor for each candidate's next chance, by how far its streams exceed the share that it really gets.
+std::vector<double> idleness_of(const std::vector<Candidate>& candidates, const std::vector<double>& shares);
 
 // Up to `copies` candidates that have room, fewer if there are not enough. The first one becomes primary.
 std::vector<ServerId> place(std::vector<Candidate> candidates, const PlacementWish& wish, Random& random);

@@ -12,7 +12,10 @@ GroupRules wanted_rules(const TakeFilesOp& op) { return op.has_rules ? op.rules 
 
 }  // namespace
 
-std::uint32_t needed_level(const TakeRecordsOp& op) { return !op.settled.empty() || op.tries > 1 ? 2 : 1; }
+std::uint32_t needed_level(const TakeRecordsOp& op) {
+  if (op.stamp_limit != 0) return kLevelOfSharedCommits;
+  return !op.settled.empty() || op.tries > 1 ? 2 : 1;
+}
 
 Result<> precheck(const MasterState& state, const TakeRecordsOp& op) {
   Result<> named = ConsumerGroups::check(op.group, op.range);
@@ -27,7 +30,10 @@ Decision apply_op(StateUpdate& update, const TakeRecordsOp& op) {
   update.tables.groups.settle(op.inode, op.group, op.member, op.done);
   update.tables.groups.settle(op.inode, op.group, {op.settled, op.member, op.until}, update.now, limits);
   Result<> taken;
-  if (op.range.from == op.range.to) {
+  const bool is_durable =
+      op.stamp_limit == 0 || MUTANT("lease_outlives_its_size") ||
+      (op.range.to <= update.names.inode(op.inode)->size && update.state.loss_stamp(op.inode) < op.stamp_limit);
+  if (op.range.from == op.range.to || !is_durable) {
     taken = update.tables.groups.make(op.inode, op.group, update.state.index(),
                                       [&](InodeId inode) { return update.state.check_file(inode).has_value(); });
   } else {

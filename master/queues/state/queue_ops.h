@@ -19,10 +19,18 @@ struct TakeRecordsOp {
   std::uint64_t generation = 0;  // known to the member
   std::vector<bus::SettledRecords> settled;
   std::uint32_t tries = 0;  // of the range; 0: as before
+  // Unless 0, the range is taken only if the file's size covers it, and its loss stamp is below this value.
+  std::uint64_t stamp_limit = 0;
 
   // Without the fields that came later if they are empty: a request that an older master has logged keeps its digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (stamp_limit != 0) {
+      return bus::named_fields<Packer>("inode", inode, "group", group, "member", member, "done", done, "range", range,
+                                       "until", until, "generation", generation, "settled", settled, "tries", tries,
+                                       "stamp_limit", stamp_limit)
+          .pack(packer);
+    }
     if (settled.empty() && tries == 0) {
       return bus::named_fields<Packer>("inode", inode, "group", group, "member", member, "done", done, "range", range,
                                        "until", until, "generation", generation)
@@ -35,7 +43,8 @@ struct TakeRecordsOp {
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
     return bus::named_fields<Later>("inode", inode, "group", group, "member", member, "done", done, "range", range,
-                                    "until", until, "generation", generation, "settled", settled, "tries", tries)
+                                    "until", until, "generation", generation, "settled", settled, "tries", tries,
+                                    "stamp_limit", stamp_limit)
         .unpack(in);
   }
 };

@@ -18,7 +18,7 @@ Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
   if (!kept) return refusal(std::move(kept).error());
   decision.handle = update.chunks.at(op.inode, op.index);
   if (decision.handle.value != 0) return decision;  // another request was faster: its chunk counts
-  if (op.handle <= update.tables.last_handle)
+  if (op.unordered ? op.handle.value == 0 || update.chunks.has(op.handle) : op.handle <= update.tables.last_handle)
     return refusal(Code::conflict, fmt::format("handle {} was given before", op.handle));
   Inode* inode = update.names.change(op.inode);
   // The file will get at least this long, though the master learns the size only later.
@@ -33,11 +33,13 @@ Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
     if (!update.chunks.find(last)->sealed)
       return refusal(Code::conflict, fmt::format("chunk {} has to be sealed before it gets a successor", last));
   }
-  update.tables.last_handle = decision.handle = op.handle;
+  decision.handle = op.handle;
+  update.tables.last_handle = std::max(update.tables.last_handle, op.handle);
   Configuration first{.version = {1}, .members = op.members, .primary = op.primary, .ack = inode->ack};
   first.lone = first.lone_when_active();
   update.chunks.add(op.handle, Chunk{op.inode, op.index, inode->replicas, std::move(first)});
   inode->chunks = std::max(inode->chunks, op.index + 1);
+  if (op.active) (void)apply_op(update, ActivateOp{op.handle, {1}});
   return decision;
 }
 
@@ -49,6 +51,10 @@ void report(EventBuilder& events, const AllocateChunkOp& op, const Decision&) {
   if (!events.earlier().changes) return;
   events.add_of_chunk("chunk.created", op.handle).members = op.members;
   events.report_lease(op.handle);
+  if (!op.active) return;
+  bus::Event& event = events.add_of_chunk("chunk.version", op.handle);
+  event.members = op.members;
+  event.primary = op.primary;
 }
 
 Decision apply_op(StateUpdate& update, const ReconfigureOp& op) {

@@ -5,6 +5,9 @@
 
 namespace gfs::master {
 
+// From kLevelOfSharedCommits on, servers may hold empty chunks with this many handles beyond the last logged one.
+inline constexpr std::uint64_t kHandlesAhead = 4;
+
 // Gives the file a chunk at the index. If it has one, nothing changes and the handle stays unused.
 struct AllocateChunkOp {
   static constexpr OpTraits traits{"allocate_chunk", 1};
@@ -13,8 +16,14 @@ struct AllocateChunkOp {
   ChunkHandle handle;
   std::vector<ServerId> members;
   ServerId primary;
-  GFS_FIELDS(inode, index, handle, members, primary);
+  bool unordered = false;  // a higher handle of the same leader may have overtaken this one
+  bool active = false;     // the members have adopted the first version, so this op includes its ActivateOp
+  std::size_t unused_fields() const { return unordered || active ? 0 : 2; }
+  GFS_FIELDS(inode, index, handle, members, primary, unordered, active);
 };
+inline std::uint32_t needed_level(const AllocateChunkOp& op) {
+  return op.unused_fields() > 0 ? 1 : kLevelOfSharedCommits;
+}
 Decision apply_op(StateUpdate& update, const AllocateChunkOp& op);
 void remember(EventBuilder& events, const AllocateChunkOp& op);
 void report(EventBuilder& events, const AllocateChunkOp& op, const Decision& decision);

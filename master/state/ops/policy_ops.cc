@@ -1,5 +1,7 @@
 #include "master/state/ops/policy_ops.h"
 
+#include <set>
+
 #include "master/namespace/rules.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"
@@ -61,7 +63,7 @@ Decision apply_op(StateUpdate& update, const SetReplicasOp& op) {
   update.names.change(op.inode)->replicas = static_cast<std::uint8_t>(op.replicas);
   for (ChunkHandle handle : update.chunks.range(op.inode, op.first, op.count)) {
     const Chunk chunk = *update.chunks.find(handle);
-    // Other files that share it may still want more replicas.
+    // Other files that share it may still want more replicas. SharedGoals finds out.
     if (chunk.references == 1 || chunk.goal < op.replicas) update.chunks.set_goal(handle, op.replicas);
   }
   Decision decision;
@@ -80,6 +82,22 @@ void report(EventBuilder& events, const SetReplicasOp& op, const Decision&) {
   event.path = op.path;
   event.inode = op.inode;
   event.replicas = op.replicas;
+}
+
+Decision apply_op(StateUpdate& update, const SetSharedGoalsOp& op) {
+  for (const auto& [handle, files] : op.chunks) {
+    const std::optional<Chunk> chunk = update.chunks.find(handle);
+    if (!chunk) continue;
+    std::set<InodeId> sharers;
+    std::uint32_t goal = 1;
+    for (const InodeId file : files) {
+      if (update.chunks.at(file, chunk->index) != handle) continue;
+      sharers.insert(file);
+      goal = std::max<std::uint32_t>(goal, update.names.inode(file)->replicas);
+    }
+    if (sharers.size() == chunk->references) update.chunks.set_goal(handle, goal);
+  }
+  return {};
 }
 
 }  // namespace gfs::master

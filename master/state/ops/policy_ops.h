@@ -40,4 +40,17 @@ Decision apply_op(StateUpdate& update, const SetReplicasOp& op);
 void remember(EventBuilder& events, const SetReplicasOp& op);
 void report(EventBuilder& events, const SetReplicasOp& op, const Decision& decision);
 
+// Gives shared chunks the highest goal of their files. A chunk is ignored unless all files that have it are listed.
+struct SetSharedGoalsOp {
+  static constexpr OpTraits traits{"set_shared_goals", 8};
+  struct Shared {
+    ChunkHandle handle;
+    std::vector<InodeId> files;
+    GFS_FIELDS(handle, files);
+  };
+  std::vector<Shared> chunks;
+  GFS_FIELDS(chunks);
+};
+Decision apply_op(StateUpdate& update, const SetSharedGoalsOp& op);
+
 }  // namespace gfs::master

@@ -125,6 +125,16 @@ TEST_F(BalanceTest, ANewServerIsFilledUpToTheMean) {
   EXPECT_EQ(settle(), 0u) << "then no more moves follow";
 }
 
+TEST_F(BalanceTest, ANewLeaderKnowsWhatHasMoved) {
+  for (int number : {1, 2, 3}) add(number, "r" + std::to_string(number), 0.6);
+  for (int i = 0; i < 900; ++i) chunk({1, 2, 3});
+  add(4, "r4", 0);
+  settle();
+  BalancePlanner next{state, servers, {}, [](ChunkHandle, const Chunk&) { return true; }};
+  EXPECT_TRUE(next.plan(now, 0).empty());
+  EXPECT_NEAR(next.mean(), 0.45, 0.001);
+}
+
 TEST_F(BalanceTest, QuarantinedBytesDoNotCount) {
   for (int number : {1, 2, 3}) add(number, "r" + std::to_string(number), 0.5);
   add(4, "r4", 0.5);
@@ -136,15 +146,15 @@ TEST_F(BalanceTest, QuarantinedBytesDoNotCount) {
   EXPECT_NEAR(share(1), 0.5, 1e-9);
 }
 
-TEST_F(BalanceTest, OneMoveAtATimeForEachServerAndFewInAll) {
+TEST_F(BalanceTest, TwoFullChunksAtATimeForEachServer) {
   for (int number = 1; number <= 30; ++number) add(number, "r" + std::to_string(number), number <= 15 ? 0.9 : 0.1);
   for (int i = 0; i < 300; ++i) chunk({1 + i % 15, 1 + (i + 1) % 15, 1 + (i + 2) % 15});
   const std::vector<BalancePlanner::Move> moves = plan();
-  EXPECT_EQ(moves.size(), BalancePlanner::kMovesMost);
-  std::set<ServerId> seen;
+  EXPECT_EQ(moves.size(), 30u);
+  std::map<ServerId, int> seen;
   for (const BalancePlanner::Move& move : moves) {
-    EXPECT_TRUE(seen.insert(move.from).second);
-    EXPECT_TRUE(seen.insert(move.to).second);
+    EXPECT_LE(++seen[move.from], 2);
+    EXPECT_LE(++seen[move.to], 2);
   }
   EXPECT_TRUE(plan().empty()) << "the first moves are running";
 }
@@ -221,7 +231,9 @@ TEST_F(BalanceTest, AMovedReplicaIsNotCountedTwice) {
   for (ServerId one : {server(1), server(2), server(3)}) {
     std::uint64_t still = 0;
     for (std::uint64_t handle = 1; handle <= 900; ++handle) {
-      if (!state.chunks().find(ChunkHandle{handle})->configuration.has(one)) still += kChunk;
+      if (state.chunks().find(ChunkHandle{handle})->configuration.has(one)) continue;
+      still += kChunk;
+      servers.note_missing(one, {handle});
     }
     quarantined[one] = still;
   }

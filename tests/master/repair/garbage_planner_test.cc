@@ -250,6 +250,15 @@ TEST_F(GarbagePlannerTest, AReplicaOfALoneAcknowledgerStays) {
   EXPECT_FALSE(goes(4, handle));
 }
 
+TEST_F(GarbagePlannerTest, TheNextHandleIsSuspiciousUnlessItsChunkIsEmpty) {
+  chunk({1, 2, 3});
+  const ChunkHandle next = state.last_handle().next();
+  look(2, {{next, {1}, {1}, 0}});
+  EXPECT_EQ(planner.held_back(now), "");
+  look(2, {{next, {1}, {1}, 1}});
+  EXPECT_NE(planner.held_back(now), "");
+}
+
 // C21: the log of the master is outdated.
 TEST_F(GarbagePlannerTest, UnknownHandlesAreNeverGarbageAndStopEverything) {
   const ChunkHandle garbage = orphan();

@@ -74,6 +74,17 @@ TEST_F(MasterWrittenTest, AGroupPassesOnlySyncedRecords) {
   EXPECT_EQ(size(), 100u);
 }
 
+TEST_F(MasterWrittenTest, RecordsThatWereReadBeforeALossAreNotTaken) {
+  bus::TakeRecords ask{.inode = file, .group = "workers"};
+  const bus::TakeRecords::Reply group = call(ask).value();
+  ask.generation = group.generation;
+  ask.loss_stamp = group.loss_stamp - 1;
+  ask.range = {0, 80};
+  EXPECT_FALSE(call(ask)->taken);
+  EXPECT_EQ(size(), 100u);
+  EXPECT_FALSE(call(ask)->taken) << "also without a commit of the size";
+}
+
 TEST_F(MasterWrittenTest, AGroupBeyondTheEndMovesBack) {
   bus::TakeRecords ask{.inode = file, .group = "workers"};
   ask.generation = call(ask)->generation;

@@ -103,6 +103,17 @@ class SnapshotsTest : public testing::Test {
   WallMs time = 1000;
 };
 
+TEST_F(SnapshotsTest, AGoalFallsOnlyIfAllSharersAreListed) {
+  const InodeId source = file("/f");
+  copy("/f", "/c");
+  run(SetReplicasOp{"/f", source, 1, 0, 1});
+  run(SetReplicasOp{"/c", find("/c"), 2, 0, 1});
+  run(SetSharedGoalsOp{{{at("/f"), {source, source, {999}}}}});
+  EXPECT_EQ(state.chunks().find(at("/f"))->goal, 3u);
+  run(SetSharedGoalsOp{{{at("/f"), {source, find("/c")}}}});
+  EXPECT_EQ(state.chunks().find(at("/f"))->goal, 2u);
+}
+
 TEST_F(SnapshotsTest, ACopyHasTheSameChunksAndNames) {
   run(MakeDirectoryOp{"/a/b", true});
   const InodeId first = file("/a/f", 2);

@@ -16,10 +16,11 @@ Scene::Scene(SimExecutor& world_given, Plan plan_given)
   network.set_faults(healthy_network(plan));
 }
 
-Task<> Scene::start() {
+Task<> Scene::start(int chunkservers) {
   for (int i = 0; i < plan.masters; ++i) cluster.start_master(i);
-  for (int i = 0; i < plan.chunkservers; ++i) cluster.start_chunkserver(i);
-  while (!cluster.whole()) co_await world.sleep(100ms);
+  for (int i = 0; i < chunkservers; ++i) cluster.start_chunkserver(i);
+  while (chunkservers == plan.chunkservers ? !cluster.whole() : cluster.registered() < chunkservers)
+    co_await world.sleep(100ms);
   if (plan.masters > 1) {
     GroupOperator people(world, network, cluster, plan);
     co_await people.until_whole();

@@ -18,7 +18,9 @@ struct Scene {
   Scene(SimExecutor& world, Plan plan);
 
   // Starts the cluster, creates the mounted directory, and invites the mounts.
-  Task<> start();
+  Task<> start() { return start(plan.chunkservers); }
+  // The same with only the first chunkservers.
+  Task<> start(int chunkservers);
   void found(std::string_view checker, const std::string& what);
   // Logs a line for --verbose.
   void note(const std::string& who, const std::string& what) const;
