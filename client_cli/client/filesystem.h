@@ -76,7 +76,7 @@ class Filesystem : public Admin {
   Task<FileInfo> create(std::string path, std::uint32_t replicas = 0);
   // A new file that appears when it is complete: begin_file(), append() or write() to it, then finish_file(). Until then
   // nobody finds it, and an unfinished one goes by itself, an hour after its last new chunk or sync(). Up to
-  // 1 MiB stays in memory until the file is synced or read. If it is finished before, it shares a chunk with
+  // kSmallFile bytes stay in memory until the file is synced or read. If it is finished before, it shares a chunk with
   // other small files. A file for which `replicas` is given always gets a chunk of its own.
   Task<std::shared_ptr<File>> begin_file(std::string path, std::uint32_t replicas = 0);
   struct Finish {

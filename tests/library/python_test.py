@@ -387,7 +387,7 @@ class Calls(unittest.TestCase):
         client.put(self.path, b"old")
         file, second = (gfs.Client(timeout=3).open(self.path, "w") for _ in range(2))
         file.write("new")
-        second.write("x" * 1_100_000)  # a small file would stay in memory until it is closed
+        second.write("x" * 300_000)  # a small file would stay in memory until it is closed
         second.flush()
         second.write("second")
         with silent_servers():
@@ -397,7 +397,7 @@ class Calls(unittest.TestCase):
                 second.flush()
         self.assertEqual(client.read(self.path), b"old")
         second.close()
-        self.assertEqual(client.read(self.path), b"x" * 1_100_000 + b"second")
+        self.assertEqual(client.read(self.path), b"x" * 300_000 + b"second")
 
     def test_end_of_a_file_after_an_exception(self):
         impatient = gfs.Client(timeout=3)

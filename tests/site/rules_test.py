@@ -171,7 +171,8 @@ class Rules(unittest.TestCase):
         self.assertRaises(BotoCoreError, download.read)
 
         before_restore = upload("late")
-        etags = {key: s3.put_object(Bucket="bucket", Key=key, Body=b"x" * MIB)["ETag"] for key in ("edited", "kept")}
+        etags = {key: s3.put_object(Bucket="bucket", Key=key, Body=b"x" * 2 * MIB)["ETag"]  # too large for a pack
+                 for key in ("edited", "kept")}
         self.cli("backup", f"{self.work}/backup")
         with self.client().open("/d/bucket/edited", "r+b") as file:
             file.write(b"y")

@@ -30,7 +30,7 @@ OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, F
       has_lost_end_(end.lost),
       loss_stamp_(end.loss_stamp),
       unsynced_(context, writer, info_, purpose != For::writing && purpose != For::writing_new),
-      held_(purpose == For::writing_unfinished ? PackWriter::kFileMax : 0),
+      held_(purpose == For::writing_unfinished ? PackWriter::kSmallMax : 0),
       reading_(Pace::For::reads, kReadsMax * kFragmentMax, context.windows),
       writing_(Pace::For::writes, context.settings.window, context.windows),
       ahead_(context.master.chunk_size(), context.settings.read_ahead, reading_,
