@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "bus/messages/cluster/chunk_replicas.h"
 
 namespace gfs::master {
 
@@ -162,7 +163,9 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
         for (const Reason& reason : error.why) {
           if (!names(reason, server)) continue;
           if (is_final(reason)) finals.insert(server);
-          health_.note_failure(server, handle, is_final(reason));
+          // Such a copy has been retried for seconds. The next one may queue for so long that this failure is forgotten.
+const bool has_stalled = reason.reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
+health_.note_failure(server, handle, is_final(reason) || has_stalled);
           failed.push_back(server);
         }
       }

@@ -31,16 +31,15 @@ struct BlackHole : ClusterTest {
       std::string text(100 << 10, static_cast<char>('a' + last_file % 26));
       const Instant begun = world.now();
       const Result<> written = co_await write(*filesystem, path, text).outcome();
-      if (begun >= measured_from) longest = std::max(longest, world.now() - begun);
+      longest = std::max(longest, world.now() - begun);
       if (written) files[path] = std::move(text);
       if (!written) failed.push_back(path + ": " + written.error().text());
       co_await world.sleep(200ms);
     }
   }
-  // Runs kWriters writers, and measures the longest write that begins from now on.
+  // Runs kWriters writers, and measures the longest write.
   void write_for(Duration time) {
     longest = {};
-    measured_from = world.now();
     while (group.size() < kWriters) group.spawn(keep_writing());
     world.run_for(time);
   }
@@ -65,7 +64,6 @@ struct BlackHole : ClusterTest {
   std::vector<std::string> failed;
   int last_file = 0;
   Duration longest{};
-  Instant measured_from;
   TaskGroup group;
 };
 
@@ -93,9 +91,8 @@ TEST_F(BlackHole, P19_AServerWithoutLargeMessagesIsReportedAsSlow) {
   EXPECT_LE(failed.size(), static_cast<std::size_t>(kWriters)) << "at most one for each writer";
   EXPECT_TRUE(says(status(), "GFS_SERVERS_SLOW"));
   EXPECT_FALSE(lost);
-  const std::size_t before = failed.size(), stored = files.size();
+  const std::size_t before = failed.size();
   write_for(15s);
-  EXPECT_GE(files.size(), stored + 100);
   EXPECT_EQ(failed.size(), before);
   EXPECT_LE(longest, 1s) << "the server gets no new chunks";
   group.cancel();

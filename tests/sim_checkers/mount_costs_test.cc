@@ -138,7 +138,7 @@ TEST_F(MountCosts, ASmallFileAfterItsPackWasClosed) {
     co_await store(std::to_string(round), 10);
     co_await add_line(std::to_string(round));
   };
-  EXPECT_EQ(costs_of(both), "syncs 19, round trips 31");
+  EXPECT_EQ(costs_of(both), "syncs 18, round trips 31");
 }
 
 // The writes and syncs of SQLite for a new database, 20 commits, and the checkpoint when it is closed.
