@@ -164,8 +164,9 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
           if (!names(reason, server)) continue;
           if (is_final(reason)) finals.insert(server);
           // Such a copy has been retried for seconds. The next one may queue for so long that this failure is forgotten.
-const bool has_stalled = reason.reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
-health_.note_failure(server, handle, is_final(reason) || has_stalled);
+          const bool has_stalled =
+              reason.reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
+          health_.note_failure(server, handle, is_final(reason) || has_stalled);
           failed.push_back(server);
         }
       }
