@@ -74,7 +74,9 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
   if (is_new && is_beyond_size(ask.inode, ask.range.to) && !syncs_.flies(ask.inode) &&
       state_.has_level(kLevelOfSharedCommits)) {
     co_await begin_sync(ask.inode);
-    op.stamp_limit = ask.loss_stamp == 0 ? UINT64_MAX : std::max(ask.loss_stamp, ask.loss_stamp + 1);
+    if (ask.loss_stamp != 0 && ask.loss_stamp < state_.loss_stamp(ask.inode)) op.range = {};
+    // The op looks only for later losses. Masters may disagree about those from before log level 7.
+    op.stamp_limit = bus::stamp_of(state_.epoch(), state_.index()) + 1;
   } else if (is_new && !co_await make_durable(ask)) {
     op.range = {};
   }

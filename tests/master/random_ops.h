@@ -211,7 +211,8 @@ class RandomOps {
       return RemoveFileOp{{ask.top, ask.key, static_cast<bus::RemoveFile::Target>(random_.below(5)), ask.expect}, keep};
     ask.description = std::string(random_.below(600), 'd');
     ask.replace = random_.chance(0.8);
-    ask.content = static_cast<bus::CommitFile::Content>(random_.below(7));
+    ask.content = static_cast<bus::CommitFile::Content>(random_.below(state.has_level(kLevelOfTags) ? 8 : 7));
+    if (state.has_level(kLevelOfTags) && random_.chance(0.3)) ask.tags = std::string(random_.below(4000), 't');
     ask.inode = unfinished(state);
     if (const std::optional<Pack> pack = state.names().packs().first(); pack && random_.chance(0.4))
       ask.inode = pack->inode;
@@ -259,8 +260,13 @@ class RandomOps {
       case 7:
       case 8: {
         const std::vector<ServerId> members = servers(3);
-        return AllocateChunkOp{file(state), static_cast<std::uint32_t>(random_.below(6)),
-                               ChunkHandle{state.last_handle().value + 1}, members, members[0]};
+        AllocateChunkOp op{file(state), static_cast<std::uint32_t>(random_.below(6)),
+                           ChunkHandle{state.last_handle().value + 1}, members, members[0]};
+        if (!state.has_level(kLevelOfSharedCommits)) return op;
+        op.unordered = true;
+        op.active = random_.chance(0.3);
+        op.handle.value += random_.below(kHandlesAhead);
+        return op;
       }
       case 9: {
         const ChunkHandle handle = chunk(state);
@@ -345,6 +351,8 @@ class RandomOps {
                            time_ + 3000};
         const ConsumerGroup* group = state.groups().find(take.inode, take.group);
         if (group != nullptr && random_.chance(0.9)) take.generation = group->generation;
+        if (state.has_level(kLevelOfSharedCommits) && random_.chance(0.2))
+          take.stamp_limit = bus::stamp_of(state.epoch(), state.index()) + 1;
         for (std::uint64_t at = random_.below(3); random_.chance(0.5); ++at)
           take.settled.push_back({{at, at + 1},
                                   static_cast<bus::Fate>(random_.below(3)),
