@@ -32,6 +32,13 @@ bool is_final(const Reason& reason) {
   return false;
 }
 
+// Such a copy has been retried for seconds, and the next one may queue for so long that this failure is forgotten.
+// If several members have stalled, the fault is more likely that of their source.
+bool is_one_stalled_copy(const Error& error) {
+  return error.why.size() == 1 &&
+         error.why[0].reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
+}
+
 }  // namespace
 
 Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
@@ -163,10 +170,7 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
         for (const Reason& reason : error.why) {
           if (!names(reason, server)) continue;
           if (is_final(reason)) finals.insert(server);
-          // Such a copy has been retried for seconds. The next one may queue for so long that this failure is forgotten.
-          const bool has_stalled =
-              reason.reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
-          health_.note_failure(server, handle, is_final(reason) || has_stalled);
+          health_.note_failure(server, handle, is_final(reason) || is_one_stalled_copy(error));
           failed.push_back(server);
         }
       }

@@ -39,6 +39,15 @@ TEST_F(FirstChunks, TheNextLeaderSkipsAHandleThatServersHaveSeen) {
   EXPECT_GT(locate(file)->handle, first.next());
 }
 
+TEST_F(FirstChunks, ABurstShowsOnlyReservedHandlesToServers) {
+  for (const auto& one : servers) one->configure_takes = 450ms;
+  std::vector<InodeId> files;
+  for (std::uint64_t i = 0; i <= kHandlesAhead; ++i) files.push_back(make_file(fmt::format("/{}", i)));
+  const std::uint64_t before = call(bus::ClusterStatus{})->index;
+  for (const InodeId file : files) EXPECT_FALSE(call(bus::LocateForWrite{file}, {}, 40ms));
+  EXPECT_EQ(call(bus::ClusterStatus{})->index, before + 1) << "only the last handle is logged before its activation";
+}
+
 TEST_F(FirstChunks, AGoalFallsWithItsLastFileAlsoAfterARestart) {
   ASSERT_TRUE(call(bus::CreateSnapshot{"/first", "monday"}));
   ASSERT_TRUE(call(bus::SetReplicas{"/first", 2}));
