@@ -157,8 +157,7 @@ void RaftDriver::tick() {
   watch_loop();
   if (std::exchange(counted_term_, raft_.term()) != raft_.term()) ++elections_;
   if (raft_.leader().value != 0 && raft_.settled()) elections_ = 0;
-  const std::uint64_t failed = std::max<std::uint64_t>(elections_, 1) - 1;
-  if (!MUTANT("fixed_election_timeout")) raft_.set_slack(timing_.slack(failed, now()));
+  update_slack();
   const bool fit = !disk_full_ && surveyed_ && !witnesses_.ahead();
   if (!fit) raft_.abstain(now());
   watch_progress();

@@ -162,6 +162,7 @@ class RaftDriver final : public OpLog {
   // message, and by its timer once a heartbeat is overdue.
   void schedule_tick();
   void note_busy();
+  void update_slack();
   void update_leadership();
   void send(const raft::Message& message, std::vector<std::uint32_t> sizes = {}, std::string entries = {});
   void send_entries();

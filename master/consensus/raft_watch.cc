@@ -25,8 +25,15 @@ void RaftDriver::watch_loop() {
   const Instant before = std::exchange(ran_, now());
   if (before == Instant{}) return;
   if (now() - before > kLongStall) stalled_ = now();  // no timer is that far ahead
-  if (now() - std::max(before, tick_due_ - busy_tick()) > kStall && !MUTANT("fixed_election_timeout"))
-    raft_.note_stall(now());
+  // A follower's first timer after a heartbeat is close to its election timeout.
+  const bool has_slept = !raft_.leads() && tick_due_ - before > kStall;
+  const Duration pause = now() - std::max(before, tick_due_ - busy_tick());
+  if (pause > (has_slept ? kStall / 2 : kStall) && !MUTANT("fixed_election_timeout")) raft_.note_stall(now());
+}
+
+void RaftDriver::update_slack() {
+  const std::uint64_t failed = std::max<std::uint64_t>(elections_, 1) - 1;
+  if (!MUTANT("fixed_election_timeout")) raft_.set_slack(timing_.slack(failed, now()));
 }
 
 // A time in which this process was stopped says nothing about the others.
@@ -38,6 +45,7 @@ void RaftDriver::measure(const raft::Message& message) {
   if ((message.kind != append && message.kind != install) || message.term < raft_.term()) return;
   const auto [term, before] = std::exchange(leader_heard_, {message.term, now()});
   if (term == message.term && before > stalled_) timing_.note_gap(now() - before, now());
+  update_slack();  // for the timeout that this message starts
 }
 
 void RaftDriver::watch_progress() {
