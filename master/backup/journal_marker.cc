@@ -11,9 +11,13 @@ void JournalMarker::note(const std::vector<bus::Event>& events) {
     if (event.kind == "file.created" || event.kind == "file.removed" ||
         (event.kind == "file.truncated" && event.size == 0))
       note_boundary(event);
-    if (event.kind != "file.changed" && event.kind != "file.grown") continue;
-    note_change(event.inode);
-    unpack_database_of(event);
+    const bool is_written = event.kind == "file.changed" || event.kind == "file.grown";
+    if (is_written) note_change(event.inode);
+    if (!is_written && event.kind != "file.complete" && event.kind != "file.renamed") continue;
+    unpack_database_of(event.kind == "file.renamed" ? event.target : event.path);
+    // A mirror copies a database after its journals.
+    if (event.kind != "file.changed" && state_.chunks().part(event.inode) && has_unpacked_journal(event.inode))
+      unpack(event.inode);
   }
 }
 
@@ -37,13 +41,23 @@ void JournalMarker::note_change(InodeId database) {
 }
 
 // The next write to the journal repeats a copy that has failed, or that an election has interrupted.
-void JournalMarker::unpack_database_of(const bus::Event& written) {
-  const std::optional<std::string> main = main_file_of(written.path);
-  if (!main || !is_copied_companion(written.path)) return;
-  const Result<InodeId> database = state_.names().find(*main);
-  if (!database || !state_.chunks().part(*database) || !unpacking_.insert(*database).second) return;
-  tasks_.spawn(copies_.own_chunk(*database, 0),
-               [this, file = *database](const Result<ChunkHandle>&) { unpacking_.erase(file); });
+void JournalMarker::unpack_database_of(const std::string& journal) {
+  const std::optional<std::string> main = main_file_of(journal);
+  if (!main || !is_copied_companion(journal)) return;
+  if (const Result<InodeId> database = state_.names().find(*main)) unpack(*database);
+}
+
+// A packed journal is restored with its old content too, so it fits its database.
+bool JournalMarker::has_unpacked_journal(InodeId database) const {
+  return std::ranges::any_of(journals_of(state_.names(), database), [this](const auto& one) {
+    return state_.names().inode(one.second)->chunks > 0 && !state_.chunks().part(one.second);
+  });
+}
+
+void JournalMarker::unpack(InodeId database) {
+  if (!state_.chunks().part(database) || !unpacking_.insert(database).second) return;
+  tasks_.spawn(copies_.own_chunk(database, 0),
+               [this, database](const Result<ChunkHandle>&) { unpacking_.erase(database); });
 }
 
 void JournalMarker::add(Mark mark) {

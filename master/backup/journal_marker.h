@@ -1,7 +1,7 @@
 // JournalMarker: tells the chunkservers of a database when its journal begins, ends or is applied.
 //
-// A packed database gets its own chunk when its journal is written. A restore would otherwise put its
-// old content beside the newest journal.
+// A packed database gets its own chunk when its journal is written, or when it appears beside one. A restore would
+// otherwise put its old content beside the newest journal.
 //
 // No client waits for this. Owned by Leadership; lives on its loop.
 #pragma once
@@ -33,7 +33,9 @@ class JournalMarker {
   void note_boundary(const bus::Event& event);
   void note_change(InodeId database);
   void add(Mark mark);
-  void unpack_database_of(const bus::Event& written);
+  void unpack_database_of(const std::string& journal);
+  bool has_unpacked_journal(InodeId database) const;
+  void unpack(InodeId database);
   Task<> send(ServerId server);
 
   const MasterState& state_;

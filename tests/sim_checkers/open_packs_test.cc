@@ -198,6 +198,18 @@ TEST_F(OpenPacksTest, ADatabaseLeavesItsPackWhenItsJournalIsWritten) {
   expect_intact({"/db"});
 }
 
+TEST_F(OpenPacksTest, ADatabaseThatArrivesAfterItsJournalLeavesItsPack) {
+  start(3);
+  for (const char* journal : {"/db-wal", "/renamed-wal"}) ASSERT_TRUE(put(journal, "a commit"));
+  ASSERT_TRUE(store("/db"));
+  ASSERT_TRUE(store("/copy"));
+  ASSERT_TRUE(run(filesystem->rename("/copy", "/renamed")));
+  world.run_for(1s);
+  EXPECT_FALSE(packed("/db"));
+  EXPECT_FALSE(packed("/renamed"));
+  expect_intact({"/db"});
+}
+
 TEST_F(OpenPacksTest, AWriteLeavesSnapshotsAndOtherFilesAlone) {
   start(3);
   ASSERT_TRUE(store("/a"));
