@@ -95,7 +95,7 @@ Task<> MutationJournal::verify() {
     Result<> intact = co_await verify_segment(first, size).outcome();
     if (intact || first < oldest_) continue;
     // An empty segment would be used again. A record that says nothing gives the next one another name.
-    if (next_ == segment_) (void)co_await append(DurableRecord{ChunkHandle{1}, 0}).written.outcome();
+    if (position_ <= kSegmentHeaderSize) (void)co_await append(DurableRecord{ChunkHandle{1}, 0}).written.outcome();
     co_await std::move(intact);
   }
 }
