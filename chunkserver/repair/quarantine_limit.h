@@ -49,6 +49,10 @@ class QuarantineLimit {
   bool takes_stale(std::uint64_t held, std::uint64_t quarantined, Instant now) const {
     return quarantined < std::max(settings_.chunks, held) || (allowed_ > 0 && now < allowed_until_);
   }
+  // With the same arguments. Beyond the rule of one half, a stale replica uses up an operator's permission.
+  void took_stale(std::uint64_t held, std::uint64_t quarantined) {
+    if (quarantined >= std::max(settings_.chunks, held) && allowed_ > 0) --allowed_;
+  }
   // Counts replicas that have gone into quarantine, also those of earlier processes.
   void took(std::uint64_t count, Instant now);
   // Counts chunks that began on this server, which holds this many replicas now.

@@ -123,9 +123,9 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
   if (restored_.contains(item.handle)) co_return Done::busy;
   remember_earlier_lives(now_ms);
   const bool is_stale = item.why == bus::Garbage::stale;
-  if (!ordered && is_stale && !limit_.takes_stale(disks_.count(), disks_.quarantined().size(), executor_.now()))
-    co_return Done::busy;
-  if (!ordered && !is_stale && limit_.left(disks_.count(), disks_.quarantined().size(), executor_.now()) == 0) {
+  const std::uint64_t held = disks_.count(), quarantined = disks_.quarantined().size();
+  if (!ordered && is_stale && !limit_.takes_stale(held, quarantined, executor_.now())) co_return Done::busy;
+  if (!ordered && !is_stale && limit_.left(held, quarantined, executor_.now()) == 0) {
     PROBE("a server refused to collect more");
     log::write_limited(
         log::Level::warn, "collection_refused",
@@ -139,6 +139,7 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
                       .outcome();
   if (done) {
     if (!ordered && !is_stale) limit_.took(1, executor_.now());
+    if (!ordered && is_stale) limit_.took_stale(held, quarantined);
     const std::optional<Quarantined> away = disks_.quarantined().newest(item.handle);
     if (on_collected && away) on_collected(item.handle, away->version, item.why, index);
     co_return Done::quarantined;
@@ -165,7 +166,7 @@ void QuarantineService::remember_earlier_lives(std::int64_t now_ms) {
   const Instant now = executor_.now();
   const WallMs window_begin = now_ms - to_ms(settings_.limit.window);
   if (!earlier_ || earlier_->time > now_ms || earlier_->time < now_ms - to_ms(settings_.quarantine)) {
-    limit_.resume({.taken = quarantined.count_since(window_begin), .charged = quarantined.size()}, {}, now);
+    limit_.resume({.taken = quarantined.count_since(window_begin), .charged = quarantined.count_since(0)}, {}, now);
     return;
   }
   limit_.resume(earlier_->turnover, std::chrono::milliseconds(now_ms - earlier_->time), now);

@@ -80,7 +80,9 @@ std::vector<Quarantined> Quarantine::older_than(WallMs before, std::size_t limit
 }
 
 std::uint64_t Quarantine::count_since(WallMs from) const {
-  return static_cast<std::uint64_t>(std::distance(by_age_.lower_bound({from, ChunkHandle{}, 0}), by_age_.end()));
+  return static_cast<std::uint64_t>(std::count_if(
+      by_age_.lower_bound({from, ChunkHandle{}, 0}), by_age_.end(),
+      [this](const auto& one) { return entries_.at({std::get<1>(one), std::get<2>(one)}).why != Garbage::stale; }));
 }
 
 Lsn Quarantine::void_through(ChunkHandle handle) const {

@@ -106,7 +106,10 @@ TEST_F(QuarantineScenario, MovedReplicasLeaveTheLimitToDeletions) {
   restart(0, settings);
   EXPECT_THAT(collect({1, 2, 3, 4}, 1, bus::Garbage::stale),
               ElementsAre(Done::quarantined, Done::quarantined, Done::quarantined, Done::busy));
+  restart(0, settings);
   EXPECT_THAT(collect({5, 6}), ElementsAre(Done::quarantined, Done::refused));
+  ASSERT_TRUE(order(bus::AllowCollection{.up_to = 1, .for_ms = 60'000}));
+  EXPECT_THAT(collect({4, 6}, 1, bus::Garbage::stale), ElementsAre(Done::quarantined, Done::busy));
 }
 
 TEST_F(QuarantineScenario, OrderSizeIsLimited) {
