@@ -13,7 +13,8 @@ namespace {
 constexpr Duration kReportedWithin = 3s;  // a server's free space
 constexpr Duration kQuickSwitch = 500ms;
 constexpr std::size_t kStaleRowsPerTick = 20'000;
-constexpr double kFullMost = 0.9;  // a fuller server takes nothing, even if that would use more racks
+constexpr std::size_t kStaleRowsAtRest = 4000;  // a site of unequal machines may stay uneven forever
+constexpr double kFullMost = 0.9;               // a fuller server takes nothing, even if that would use more racks
 
 }  // namespace
 
@@ -55,9 +56,11 @@ void BalancePlanner::measure(Instant now, WallMs wall) {
 void BalancePlanner::count_stale_bytes() {
   std::erase_if(stale_, [this](const auto& one) { return !fills_.contains(one.first); });
   const std::size_t holdings = servers_.holdings() + 1;
+  const std::size_t rows =
+      is_counted_ && !stale_.empty() && moves_.empty() && arrived_.empty() ? kStaleRowsAtRest : kStaleRowsPerTick;
   for (auto& [id, fill] : fills_) {
     const Server& server = *servers_.find(id);
-    stale_[id].advance(state_, id, server, kStaleRowsPerTick * server.holdings.size() / holdings + 1);
+    stale_[id].advance(state_, id, server, rows * server.holdings.size() / holdings + 1);
     fill.free = std::min(fill.capacity, fill.free + stale_[id].bytes().value_or(0));
   }
   find_mean();
@@ -98,11 +101,13 @@ bool BalancePlanner::busy(ServerId server) const {
 
 bool BalancePlanner::has_room() const {
   if (moves_.size() >= kMovesMost) return false;
-  bool source = false, target = false;
+  bool source = false, target = false, far = false;  // one end of a move must be far from the mean
   for (const auto& [id, fill] : fills_) {
-    if (fill.takes && !busy(id)) (fill.share > mean_ ? source : target) = true;
+    if (!fill.takes || busy(id)) continue;
+    (fill.share > mean_ ? source : target) = true;
+    far = far || std::abs(fill.expected - mean_) >= settings_.threshold / 2;
   }
-  return moves_.empty() || !filling_ || (source && target);
+  return moves_.empty() || !filling_ || (source && target && far);
 }
 
 bool BalancePlanner::avoided(ChunkHandle handle, Instant now) const {

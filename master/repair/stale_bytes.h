@@ -2,14 +2,15 @@
 //
 // A moved replica keeps its space until the garbage collector has found it. The count comes from the server's holdings,
 // a piece at a time, so a new leader arrives at the same figure. Between two passes it follows moves and collections.
+// The replicas of deleted chunks count as used, because the master may not know their lengths, and servers may keep them.
 //
 // Owned by BalancePlanner, one for each server. Pure.
 #pragma once
 
 #include <optional>
 
+#include "master/repair/space_census.h"
 #include "master/servers/server_table.h"
-#include "master/state/epoch.h"
 #include "master/state/state.h"
 
 namespace gfs::master {
@@ -22,7 +23,8 @@ class StaleBytes {
     if (bytes_ && quarantined_ > before) *bytes_ -= std::min(*bytes_, quarantined_ - before);
     server.holdings.walk(at_, [&](ChunkHandle handle, const Held& held) {
       const std::optional<Chunk> chunk = state.chunks().find(handle);
-      if (chunk ? !chunk->configuration.has(id) : !is_of_earlier_epoch(state.epoch(), handle)) in_pass_ += held.length;
+      if (chunk && !chunk->configuration.has(id))
+        in_pass_ += std::max<std::uint64_t>(held.length, estimated_length(state, *chunk, held.length));
       at_ = handle;
       return --rows > 0;
     });

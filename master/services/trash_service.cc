@@ -153,7 +153,7 @@ Task<> TrashService::make_room() {
   plan = plan_room(state_, due, frees_room, after);
   if (plan.items.empty()) {
     searched_ = std::move(plan.last);
-    if (!searched_ && !gave_recently && from_turnover == 0 && space_(0).due_from_trash > 0)
+    if (!searched_ && !gave_recently && from_turnover == 0 && space.few_fit && space_(0).due_from_trash > 0)
       co_await release_held_packs();
     co_return;
   }
