@@ -124,6 +124,18 @@ TEST_F(MountCosts, CreatingAPhoto) {
   EXPECT_EQ(costs_at(300 << 10), "syncs 6, round trips 14") << "without a pack";
 }
 
+// The mount's next photos then get their own chunks right away.
+TEST_F(MountCosts, TheFirstOverwriteOfAPackedPhoto) {
+  for (int i = 0; i < 4 * kRepeats; ++i) ASSERT_TRUE(world.run(store(std::to_string(i), 512 << 10), 60s));
+  world.run_for(2s);
+  const auto edit = [this](int round) -> Task<> {
+    file = co_await calls().open(std::to_string(round + 1), Access::write);
+    co_await overwrite(1);
+    co_await file->close();
+  };
+  EXPECT_EQ(costs_of(edit), "syncs 0, round trips 0");
+}
+
 TEST_F(MountCosts, CreatingALog) {
   EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 6, round trips 13");
 }

@@ -22,7 +22,8 @@ constexpr std::size_t kBatchesMax = 4;          // in flight to one pack; more t
 constexpr std::size_t kDirectoriesMax = 1024;
 constexpr Duration kPackAge = 30s;  // less than a ticket lasts
 constexpr Duration kUnsupportedTime = 1min;
-constexpr Duration kQuickWrite = 500ms;
+constexpr Duration kQuickWrite = 250ms;  // 1 MiB takes longer at 100 Mbit/s
+constexpr Duration kSlowWriteRemembered = 1min;
 constexpr std::uint64_t kWaitingBytesMax = 4 << 20;
 
 }  // namespace
@@ -186,7 +187,8 @@ Task<> PackWriter::send_waiting(std::shared_ptr<Pack> pack) {
     const Instant sent = context_.executor.now();
     Result<std::uint64_t> offset = co_await std::move(sending).outcome();
     pack->write_time = context_.executor.now() - sent;
-    if (size > kSmallMax && pack->write_time > kQuickWrite) context_.windows.writes.quick_until = {};
+    if (size > kSmallMax && pack->write_time > kQuickWrite)
+      only_small_until_ = std::max(only_small_until_, context_.executor.now() + kSlowWriteRemembered);
     if (!offset) pack->failed = true;
     if (offset && *offset >= bus::OpenPack::kFullAt) forget(pack->open.pack);
     for (Pack::Waiting& file : batch) {
