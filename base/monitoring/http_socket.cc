@@ -27,13 +27,17 @@ Result<int> listen_on(const std::string& host, int port, unsigned backlog) {
   const int unknown = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
   if (unknown != 0) return fail(Code::invalid_argument, "cannot listen on {}: {}", host, ::gai_strerror(unknown));
   const std::unique_ptr<addrinfo, FreeAddresses> address(found);
-  const int one = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  const int yes = 1;
-  if (one >= 0 && ::setsockopt(one, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
-      ::bind(one, found->ai_addr, found->ai_addrlen) == 0 && ::listen(one, static_cast<int>(backlog)) == 0)
-    return one;
-  const int why = errno;
-  if (one >= 0) ::close(one);
+  // A name may also have addresses that this machine lacks.
+  int why = EADDRNOTAVAIL;
+  for (const addrinfo* at = found; at != nullptr && (why == EADDRNOTAVAIL || why == EAFNOSUPPORT); at = at->ai_next) {
+    const int one = ::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const int yes = 1;
+    if (one >= 0 && ::setsockopt(one, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
+        ::bind(one, at->ai_addr, at->ai_addrlen) == 0 && ::listen(one, static_cast<int>(backlog)) == 0)
+      return one;
+    why = errno;
+    if (one >= 0) ::close(one);
+  }
   return fail(why == EADDRINUSE ? Code::in_use : Code::invalid_argument, "cannot listen on {}:{}: {}", host, port,
               std::strerror(why));
 }
