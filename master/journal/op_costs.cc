@@ -44,7 +44,8 @@ std::uint64_t memory_growth(const MasterState& state, const OpBody& body) {
   if (const auto* copy = std::get_if<BeginCopyOp>(&body);
       copy != nullptr && state.names().inode(copy->inode) != nullptr)
     return kBytesPerName * state.names().whole(copy->inode).names();
-  if (const auto* commit = std::get_if<CommitFileOp>(&body)) return kBytesPerName + commit->request.description.size();
+  if (const auto* commit = std::get_if<CommitFileOp>(&body))
+    return kBytesPerName + commit->request.description.size() + commit->request.tags.size();
   const bool grows = is_one_of<CreateFileOp, MakeDirectoryOp, MakeLinkOp, BeginFileOp, StoreFileOp, AllocateChunkOp,
                                SnapshotOp, BeginObjectOp>(body);
   return grows ? kBytesPerName : 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "master/namespace/path.h"
+
 namespace gfs::master {
 
 namespace {
@@ -68,6 +70,28 @@ Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before
   for (const InodeId name : names.names_of(file)) {
     const InodeId directory = names.nameless_path(name) ? names.directory_of(name) : names.inode(name)->parent;
     if (Result<> room = check_quota(names, directory, {.bytes = after}, {.bytes = before}); !room) return room;
+  }
+  return {};
+}
+
+Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordinary_end) {
+  const std::optional<UnfinishedFile> upload = names.policies().empty() ? std::nullopt : names.unfinished().find(file);
+  if (!upload || upload->until <= ordinary_end) return {};
+  const Result<InodeId> old = names.find(upload->path);
+  const std::uint64_t replaced = old && names.inode(*old)->is_regular() ? names.whole(*old).bytes : 0;
+  for (InodeId at = names.directory_of(file); at.value != 0; at = names.inode(at)->parent) {
+    const bus::Policy* policy = names.policies().find(at);
+    if (policy == nullptr || policy->quota_bytes < 0) continue;
+    const std::string top = at == Namespace::kRoot ? "" : names.path_of(at);
+    std::uint64_t open = 0;
+    names.unfinished().walk(ordinary_end + 1, {}, [&](const UnfinishedFile& other) {
+      if (is_in(top, other.path)) open += names.inode(other.inode)->size;
+      return true;
+    });
+    if (exceeds(policy->quota_bytes, names.usage(at).bytes, open + 1, replaced)) {
+      return fail(Code::quota_exceeded, "the quota of {} is {} bytes; it has {}, and {} more in unfinished uploads",
+                  names.name_of(at), policy->quota_bytes, names.usage(at).bytes, open);
+    }
   }
   return {};
 }

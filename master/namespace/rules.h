@@ -23,6 +23,10 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
 // The same check for each name of a file that grows from `before` to `after` bytes.
 Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after);
 
+// The same for one more byte of a multipart upload. The open uploads below a quota count against it here, except for the
+// size of the file that this one is going to replace. They are the unfinished files that are kept beyond `ordinary_end`.
+Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordinary_end);
+
 // The retention rule that applies to a file or directory, and the inode on which it was set; {0}: there is no rule.
 struct KeepRule {
   Retention::Rule rule;

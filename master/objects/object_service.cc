@@ -1,6 +1,7 @@
 #include "master/objects/object_service.h"
 
 #include "master/layout/tree_freeze.h"
+#include "master/mounts/mount_caller.h"
 #include "master/namespace/path.h"
 #include "master/namespace/uploads.h"
 #include "master/objects/state/object_list.h"
@@ -49,7 +50,10 @@ Task<bus::Done> ObjectService::remove(bus::RemoveFile ask, bus::Caller caller) {
   co_return bus::Done{};
 }
 
-Task<bus::ListObjects::Reply> ObjectService::list(bus::ListObjects ask, bus::Caller) {
+Task<bus::ListObjects::Reply> ObjectService::list(bus::ListObjects ask, bus::Caller caller) {
+  if (const std::string limit = limit_of(caller);
+      ask.top != limit && (ask.top == "/" || is_in(ask.top, limit)) && !limit.empty())
+    co_return list_own_directory(state_, std::move(ask), limit);
   bus::ListObjects::Reply page = co_await list_objects(state_, ask);
   for (const bus::ListObjects::Entry& entry : page.entries)
     co_await layout_.restores.check_description(entry.version.inode);

@@ -54,6 +54,8 @@ inline constexpr std::uint32_t kLevelOfRestorePoints = 8;
 inline constexpr std::uint32_t kLevelOfVersions = 8;
 // The log level in which a new chunk shares a commit with its activation, and the lease of a job with its file's size.
 inline constexpr std::uint32_t kLevelOfSharedCommits = 8;
+// The log level in which objects have tags and inherit their owner, and open uploads count against quotas.
+inline constexpr std::uint32_t kLevelOfTags = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -780,6 +780,8 @@ void each_example_message(Visit&& visit) {
   visit("server.exchange_bytes.reply", ExchangeBytes::Reply{8192, {}});
   visit("chunk.reserve", ReservePush{handle, version, 1 << 20});
   visit("chunk.reserve.reply", ReservePush::Reply{true});
+  visit("master.commit_file.tags",
+        CommitFile{.top = "/a", .key = "b", .content = CommitFile::Content::tags, .tags = "t"});
 }
 
 }  // namespace gfs::bus

@@ -12,6 +12,10 @@ namespace gfs::bus {
 inline constexpr std::string_view kOwnXattrPrefix = "gfs.";
 // Describes an object, and is opaque to the master. It is dropped when the content of the file changes.
 inline constexpr std::string_view kObjectXattr = "gfs.object";
+// The tags of an object or a bucket. They are opaque to the master, and stay when the content changes.
+inline constexpr std::string_view kTagsXattr = "gfs.tags";
+// Names the key with which gateways read a public bucket.
+inline constexpr std::string_view kPublicXattr = "gfs.public";
 // Marks a directory that is removed together with its last object.
 inline constexpr std::string_view kImplicitXattr = "gfs.implicit";
 // Marks a directory whose subdirectories are buckets. Expiry removes neither.
@@ -38,6 +42,7 @@ struct CommitFile {
     copy = 4,        // shares the chunks of `source`, which must not have been appended to
     directory = 5,   // a directory that is listed as an object
     buckets = 6,     // no object: creates `top` if necessary, and gives it kBucketsXattr
+    tags = 7,        // no new object: only replaces the tags of an existing one, or of `top` if `key` is empty
   };
   Places places() const {
     Places all{.at = {top}};
@@ -55,7 +60,9 @@ struct CommitFile {
   std::uint64_t offset = 0, size = 0;
   std::string source;
   FileVersion source_version;
-  GFS_FIELDS(top, key, description, replace, expect, content, inode, offset, size, source, source_version);
+  std::string tags;  // becomes kTagsXattr; needs log level 8, and an older master ignores it
+  std::size_t unused_fields() const { return tags.empty() ? 1 : 0; }
+  GFS_FIELDS(top, key, description, replace, expect, content, inode, offset, size, source, source_version, tags);
 };
 
 // Atomically removes an object, and the implicit directories below `top` that this leaves empty. A missing object is
@@ -80,12 +87,13 @@ struct RemoveFile {
 
 // Lists the objects below `top` in the order of their keys. The key of a directory ends with a slash. Symbolic links,
 // special files, names that begin with ".gfs-" and keys over kKeyMax are left out. A page may be short or even empty.
+// In a shallow list of its parent, a key that is limited to a directory finds only that directory.
 struct ListObjects {
   static constexpr std::string_view kind = "master.list_objects";
   static constexpr Roles senders = kAnyClient;
   static constexpr std::size_t kKeyMax = 1024;
   static constexpr std::uint32_t kPageMax = 1024;
-  Places places() const { return {.at = {top}}; }
+  Places places() const { return shallow ? Places{.along = {top}} : Places{.at = {top}}; }
   struct Entry {
     std::string key;
     FileVersion version;

@@ -42,11 +42,14 @@ Task<Object> Objects::look(std::string path, Use use) {
   object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
   object.mtime_ms = reply.record.attributes.mtime_ms;
   object.appends = reply.record.appends;
+  object.takes_tags = reply.record.takes_claims;
   object.writable = reply.writable;
   object.epoch = bus::epoch_of(reply.stamp);
   if (use) object.content = reader;
   for (const bus::ExtendedAttribute& one : reply.xattrs) {
     if (one.name == bus::kObjectXattr) object.description = one.value;
+    if (one.name == bus::kTagsXattr) object.tags = one.value;
+    if (one.name == bus::kPublicXattr) object.public_key = one.value;
   }
   co_return object;
 }

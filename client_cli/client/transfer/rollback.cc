@@ -201,11 +201,14 @@ class TreeRollback {
                                  (!present.contains(kDescription) || present.at(kDescription) != old.at(kDescription));
     if (is_other_object && wanted.is_plain_file() && totals_.failed == 0)
       co_return co_await restore_file(path_in(plan_.source, wanted.name), path_in(plan_.target, wanted.name));
+    const auto is_rolled_back = [](const std::string& key) {
+      return key.starts_with("user.") || key == bus::kTagsXattr;
+    };
     for (const auto& [key, value] : present) {
-      if (key.starts_with("user.") && !old.contains(key)) co_await target_->set_xattr(wanted.name, key, {});
+      if (is_rolled_back(key) && !old.contains(key)) co_await target_->set_xattr(wanted.name, key, {});
     }
     for (const auto& [key, value] : old) {
-      if (key.starts_with("user.") && (!present.contains(key) || present.at(key) != value))
+      if (is_rolled_back(key) && (!present.contains(key) || present.at(key) != value))
         co_await target_->set_xattr(wanted.name, key, value);
     }
   }

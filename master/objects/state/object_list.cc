@@ -110,4 +110,18 @@ Result<bus::ListObjects::Reply> list_objects(const MasterState& state, const bus
   return std::move(lister.page);
 }
 
+Result<bus::ListObjects::Reply> list_own_directory(const MasterState& state, bus::ListObjects ask,
+                                                   std::string_view own) {
+  const std::string name(own.substr(own.rfind('/') + 1)), key = name + "/";
+  if (!ask.shallow || join_path(ask.top, name) != own || ask.prefix.contains('/'))
+    return fail(Code::not_allowed, "{}: this key is only for what is in {}", ask.top, own);
+  ask.from = std::max(ask.from, key);
+  ask.limit = 1;
+  Result<bus::ListObjects::Reply> page = list_objects(state, ask);
+  if (!page) return page;
+  std::erase_if(page->entries, [&key](const bus::ListObjects::Entry& entry) { return entry.key != key; });
+  page->next.clear();
+  return page;
+}
+
 }  // namespace gfs::master

@@ -11,5 +11,8 @@ namespace gfs::master {
 // not_found: the path is missing, or is not a directory.
 Result<InodeId> find_top(const Namespace& names, std::string_view path);
 Result<bus::ListObjects::Reply> list_objects(const MasterState& state, const bus::ListObjects& ask);
+// For a key that is limited to the directory `own`, which is below `ask.top`. not_allowed: it is not directly below it.
+Result<bus::ListObjects::Reply> list_own_directory(const MasterState& state, bus::ListObjects ask,
+                                                   std::string_view own);
 
 }  // namespace gfs::master

@@ -52,16 +52,50 @@ Result<> check_room_with_parents(const Namespace& names, std::string_view path, 
   return check_quota(names, nearest.directory, {.files = 1, .directories = nearest.missing - 1, .bytes = bytes});
 }
 
+// The owner and mode of a new entry at `path`: those of the file that it replaces, or else the group of a set-group-ID
+// directory. A directory also takes the mode there, so that the group can work in it.
+bus::Attributes inherited_attributes(const StateUpdate& update, std::string_view path, FileType type) {
+  constexpr std::uint32_t kSetUserId = 04000, kSetGroupId = 02000;
+  if (update.tables.level < kLevelOfTags) return {};
+  const Namespace& names = update.names;
+  const auto given = [](std::uint32_t id) { return id == Owner::kNone ? bus::Attributes::kKeep : std::int64_t{id}; };
+  const Result<InodeId> old = names.find(path);
+  if (old && names.inode(*old)->is_regular()) {
+    const Inode& file = *names.inode(*old);
+    const Owner owner = names.inodes().owner(file);
+    const std::int64_t mode = file.mode & ~(kSetUserId | kSetGroupId);
+    return {file.has_mode ? mode : bus::Attributes::kKeep, given(owner.uid), given(owner.gid)};
+  }
+  const Result<Namespace::Place> at = names.place(path);
+  if (!at) return {};
+  const Inode& parent = *names.inode(at->parent);
+  if (!parent.has_mode || (parent.mode & kSetGroupId) == 0) return {};
+  return {.mode = type == FileType::directory ? std::int64_t{parent.mode} : bus::Attributes::kKeep,
+          .gid = given(names.inodes().owner(parent).gid)};
+}
+
+void inherit(Namespace& names, InodeId made, const bus::Attributes& attributes) {
+  if (attributes != bus::Attributes()) set_attributes(names, made, attributes);
+}
+
+// Its parent must exist.
+Result<InodeId> create_directory(StateUpdate& update, std::string_view path) {
+  Result<InodeId> made = make_directory(update.names, path, false, update.shown);
+  if (made) inherit(update.names, *made, inherited_attributes(update, path, FileType::directory));
+  return made;
+}
+
 void create_parents(StateUpdate& update, std::string_view path, bool implicit) {
   for (std::size_t end = stand_in_path(update.names, path).size(); end < path.size(); end = path.find('/', end + 1)) {
-    const Result<InodeId> made = make_directory(update.names, path.substr(0, end), false, update.shown);
+    const Result<InodeId> made = create_directory(update, path.substr(0, end));
     CHECK(made, "the path and the quota were checked");
     if (implicit) (void)change_xattr(update.names, *made, bus::kImplicitXattr, kMarkValue);
   }
 }
 
-// Creates the directory if necessary, and sets one of its attributes.
-Decision mark_directory(StateUpdate& update, std::string_view path, std::string_view name, std::string_view value) {
+// Creates the directory if necessary, and sets one of its attributes. An object also gets its tags.
+Decision mark_directory(StateUpdate& update, std::string_view path, std::string_view name, std::string_view value,
+                        std::string_view tags = {}) {
   Namespace& names = update.names;
   // An ordinary directory of this name would prevent the first snapshot.
   if (fmt::format("{}/", path).starts_with(fmt::format("/{}/", kSnapshotsName)))
@@ -70,13 +104,35 @@ Decision mark_directory(StateUpdate& update, std::string_view path, std::string_
   create_parents(update, path, name == bus::kObjectXattr);
   Result<InodeId> directory = names.find(path);
   const bool existed = directory.has_value();
-  if (!existed) directory = make_directory(names, path, false, update.shown);
+  if (!existed) directory = create_directory(update, path);
   if (!directory) return refusal(std::move(directory).error());
   if (names.inode(*directory)->type != FileType::directory)
     return refusal(Code::not_a_directory, fmt::format("{} is a file", path));
-  if (Result<> set = change_xattr(names, *directory, name, value); !set) return refusal(std::move(set).error());
+  Xattrs wanted = read_xattrs(names, *directory).value_or(Xattrs());
+  const Xattrs before = wanted;
+  wanted[std::string(name)] = value;
+  if (name == bus::kObjectXattr && update.tables.level >= kLevelOfTags) wanted.erase(std::string(bus::kTagsXattr));
+  if (!tags.empty()) wanted[std::string(bus::kTagsXattr)] = tags;
+  if (Result<> set = wanted == before ? Result<>() : write_xattrs(names, *directory, wanted); !set)
+    return refusal(std::move(set).error());
   if (existed) update.events.changed(*directory, "attributes");
   return update.finish_naming(NamedInode{*directory, {}});
+}
+
+// This is no change of the content, so it gives no job.
+Decision replace_tags(StateUpdate& update, const bus::CommitFile& ask) {
+  Result<std::string> path = ask.key.empty() ? ask.top : check_object_name(update.state, ask);
+  if (!path) return refusal(std::move(path).error());
+  Result<InodeId> found = ask.key.empty() ? find_top(update.names, *path) : update.names.find(*path);
+  if (!found) return refusal(std::move(found).error());
+  if (Result<> changeable = update.names.check_changeable(*found); !changeable)
+    return refusal(std::move(changeable).error());
+  if (find_xattr(update.names, *found, bus::kTagsXattr) != ask.tags) {
+    if (Result<> set = change_xattr(update.names, *found, bus::kTagsXattr, ask.tags); !set)
+      return refusal(Code::too_large, set.error().message);
+    update.events.changed(*found, "attributes");
+  }
+  return Decision{.info = update.state.info(*found, {})};
 }
 
 // Returns the size of the new file.
@@ -176,24 +232,33 @@ Decision apply_op(StateUpdate& update, const CommitFileOp& op) {
   using enum bus::CommitFile::Content;
   const bus::CommitFile& ask = op.request;
   if (ask.content == buckets) return mark_directory(update, ask.top, bus::kBucketsXattr, kMarkValue);
+  if (ask.content == tags) return replace_tags(update, ask);
   if (ask.description.empty() || ask.description.size() > bus::CommitFile::kDescriptionMax)
     return refusal(Code::invalid_argument,
                    fmt::format("a description has 1 to {} bytes", bus::CommitFile::kDescriptionMax));
+  if (!ask.tags.empty() &&
+      ask.description.size() + bus::kTagsXattr.size() + ask.tags.size() > bus::CommitFile::kDescriptionMax)
+    return refusal(Code::too_large, fmt::format("the metadata and the tags of an object have at most about {} bytes",
+                                                bus::CommitFile::kDescriptionMax));
   Result<std::string> path = check_object_name(update.state, ask);
   if (!path) return refusal(std::move(path).error());
   if (ask.content == directory) {
     const Result<InodeId> there = find_top(update.names, *path);
     if (!ask.replace && there && !find_xattr(update.names, *there, bus::kObjectXattr).empty())
       return refusal(Code::already_exists, fmt::format("{} exists already", *path));
-    return mark_directory(update, *path, bus::kObjectXattr, ask.description);
+    return mark_directory(update, *path, bus::kObjectXattr, ask.description, ask.tags);
   }
   Result<std::uint64_t> size = check_content(update.state, op, *path);
   if (!size) return refusal(std::move(size).error());
   if (Result<> room = check_room_with_parents(update.names, *path, *size); !room)
     return refusal(std::move(room).error());
   create_parents(update, *path, true);
+  const bus::Attributes inherited = inherited_attributes(update, *path, FileType::file);
   Decision decision = name_content(update, op, *path, *size);
-  if (decision.ok()) (void)change_xattr(update.names, decision.info.inode, bus::kObjectXattr, ask.description);
+  if (!decision.ok()) return decision;
+  inherit(update.names, decision.info.inode, inherited);
+  (void)change_xattr(update.names, decision.info.inode, bus::kObjectXattr, ask.description);
+  if (!ask.tags.empty()) (void)change_xattr(update.names, decision.info.inode, bus::kTagsXattr, ask.tags);
   return decision;
 }
 
@@ -211,6 +276,7 @@ Decision apply_op(StateUpdate& update, const RemoveFileOp& op) {
     return refusal(std::move(changeable).error());
   if (ask.target == directory) {
     (void)change_xattr(update.names, *found, bus::kObjectXattr, {});
+    if (update.tables.level >= kLevelOfTags) (void)change_xattr(update.names, *found, bus::kTagsXattr, {});
     (void)change_xattr(update.names, *found, bus::kImplicitXattr, kMarkValue);
     update.events.changed(*found, "attributes");
     prune_directories(update, ask.top, *path);

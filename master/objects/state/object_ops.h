@@ -24,6 +24,10 @@ struct CommitFileOp {
   std::uint64_t frozen = 0;
   GFS_FIELDS(request, keep, replicas, frozen);
 };
+inline std::uint32_t needed_level(const CommitFileOp& op) {
+  const bool has_tags = !op.request.tags.empty() || op.request.content == bus::CommitFile::Content::tags;
+  return has_tags ? kLevelOfTags : kLevelOfObjects;
+}
 std::optional<Decision> already_done(const MasterState& state, const CommitFileOp& op);
 Decision apply_op(StateUpdate& update, const CommitFileOp& op);
 

@@ -219,6 +219,22 @@ TEST_F(ChunksTest, AMemberThatKeepsRefusingIsDropped) {
   EXPECT_GE(world.clock.now() - begin, 3s) << "not after the first failure";
 }
 
+TEST_F(ChunksTest, TwoStalledCopiesAreNotBlamedAtOnce) {
+  add_servers(3);
+  const InodeId file = make_file("/f");
+  const bus::ChunkLayout layout = locate(file).value();
+  FakeServer& primary = server(layout.primary);
+  for (const ServerId copier : {primary.id, secondary(layout).id})
+    primary.configure_why.push_back({"server " + copier.text() + " at sim://x", "deadline: replica.read to sim://y"});
+  primary.configure_answers.assign(1, Code::replica_failed);
+  world.clock.run_for(4s);
+  const Result<bus::ChunkLayout> next = call_until_ok(bus::LocateForWrite{file, 0, layout.version}, 10s);
+  ASSERT_TRUE(next) << next.error().text();
+  EXPECT_TRUE(primary.configure_answers.empty());
+  EXPECT_EQ(next->members.size(), 3u);
+  EXPECT_EQ(next->primary, primary.id);
+}
+
 // The other members have newer data, and its disk is full.
 TEST_F(ChunksTest, APrimaryThatCannotResyncIsReplaced) {
   add_servers(4);
