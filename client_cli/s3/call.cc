@@ -20,6 +20,10 @@ Task<Object> Call::require_bucket(std::string bucket) {
   co_return found;
 }
 
+Task<Object> Call::require_subject() {
+  return target.key.empty() ? require_bucket(target.bucket) : require_object(target.bucket, target.key);
+}
+
 Task<Object> Call::find_object(std::string bucket, std::string key, client::Objects::Use use) {
   if (!check_key(key)) co_return Object();
   Object found = co_await objects.look(path_of(bucket) + "/" + without_slash(key), use);

@@ -29,6 +29,8 @@ struct Call {
   std::string object_path() const { return bucket_path() + "/" + without_slash(target.key); }
 
   Task<Object> require_bucket(std::string bucket);
+  // The call's object, or its bucket if it has no key.
+  Task<Object> require_subject();
   // The kind is `missing` for anything that is not an object.
   Task<Object> find_object(std::string bucket, std::string key, client::Objects::Use use = {});
   Task<Object> require_object(std::string bucket, std::string key, client::Objects::Use use = {});

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/runtime/scoped_timer.h"
 #include "base/runtime/wait_list.h"
+#include "client_cli/s3/forms/form_upload.h"
 #include "client_cli/s3/multipart/upload.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
@@ -19,13 +20,14 @@ namespace {
 // Longer than the wait for space, so that a full cluster still gets its own status.
 constexpr Duration kKeepAlive = 20s;
 constexpr std::size_t kSlowCallsMax = 256;
+constexpr std::size_t kErrorMessageMax = 2048;  // it may quote the request
 
 HttpResponse error_response(Shared& shared, const Error& error, const std::string& id) {
   const ErrorCode code = code_of(error);
   const bool is_ours = code.status >= 500 && code.status != kNotImplemented.status;
   ++(is_ours ? shared.counters.server_errors : shared.counters.client_errors);
   if (is_ours) log::write_limited(log::Level::warn, "s3_request_failed", {{"request", id}, {"why", error.text()}});
-  std::string message = error.message;
+  std::string message = error.message.substr(0, kErrorMessageMax);
   std::ranges::replace_if(message, [](unsigned char c) { return c < ' '; }, '?');
   return XmlWriter("Error").add("Code", code.name).add("Message", message).add("RequestId", id).response(code.status);
 }
@@ -115,21 +117,58 @@ Result<HttpResponse> answer_preflight(const Settings& settings, const Fields& he
                        {"access-control-max-age", "3600"}}};
 }
 
+// Returns the id of the key that may read the bucket for anyone, or nothing if the bucket is private or missing.
+Task<std::string> find_public_id(const Settings& settings, std::string bucket) {
+  const Result<client::AccessKeys> keys = settings.access_keys();
+  if (!keys) co_return std::string();
+  const std::shared_ptr<client::Filesystem> own = co_await settings.connect({});
+  client::Objects objects(*own);
+  const std::string path = fmt::format("{}/{}", without_slash(settings.root), bucket);
+  Result<Object> found = co_await objects.look(path).outcome();
+  if (!found && found.error().code == Code::not_allowed) co_return std::string();
+  const Object directory = co_await std::move(found);
+  co_return keys->public_id(path, directory.version.inode, directory.public_key);
+}
+
+Task<Signer> find_signer(Shared& shared, const HttpRequest& request, Target& target) {
+  const Settings& settings = shared.settings;
+  if (!settings.access_keys) co_return Signer();
+  if (!is_signed(request, target) && reduce_to_public_read(request, target)) {
+    Signer anyone{co_await find_public_id(settings, target.bucket)};
+    if (!anyone.id.empty()) co_return anyone;
+  }
+  co_return authenticate(request, target, co_await settings.access_keys(), shared.executor.wall_now());
+}
+
+// Many applications ask for this ACL with each upload. It is the truth in a public bucket.
+Task<> accept_public_acl(const Settings& settings, Fields& headers, const Target& target) {
+  if (!settings.access_keys || field(headers, "x-amz-acl") != "public-read" || target.bucket.empty()) co_return;
+  if (!(co_await find_public_id(settings, target.bucket)).empty()) headers.erase("x-amz-acl");
+}
+
 Task<HttpResponse> dispatch(Shared& shared, HttpRequest request, std::string id) {
   const Settings& settings = shared.settings;
   if (request.method == "OPTIONS") co_return answer_preflight(settings, request.headers);
   if (settings.local_hosts_only) co_await check_local_use(settings, request.headers);
   Target target = co_await parse_target(request.target, field(request.headers, "host"), settings.domain);
+  std::optional<FormUpload> form;
   Signer signer;
-  if (settings.access_keys)
-    signer = co_await authenticate(request, target, co_await settings.access_keys(), shared.executor.wall_now());
+  if (is_form_upload(request, target)) {
+    form = co_await FormUpload::open(settings, request, target, shared.executor.wall_now());
+    signer = form->signer();
+  } else {
+    signer = co_await find_signer(shared, request, target);
+  }
+  drop_placeholder_checksums(target.query);
   unfold_query(target.query, request.headers);
+  co_await accept_public_acl(settings, request.headers, target);
   const Route* route = co_await find_route(request, target);
   std::shared_ptr<client::Filesystem> filesystem = co_await settings.connect(signer.id);
   auto call = std::make_shared<Call>(
       Call{shared, std::move(request), std::move(target), std::move(signer), std::move(filesystem)});
   if (route->may_be_slow) co_return co_await run_with_keep_alive(std::move(call), route->handler, std::move(id));
-  co_return co_await run_handler(std::move(call), route->handler);
+  HttpResponse response = co_await run_handler(std::move(call), route->handler);
+  co_return form ? form->respond(std::move(response)) : std::move(response);
 }
 
 }  // namespace

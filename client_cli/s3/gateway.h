@@ -20,7 +20,7 @@ struct Settings {
   std::uint64_t part_min = 5 << 20;  // except for the last part of an upload
   // Returns the secret for signatures. If this is null, requests are not authenticated.
   std::function<Result<client::AccessKeys>()> access_keys;
-  // Returns the client that acts for an access key.
+  // Returns the client that acts for an access key, or the gateway's own client for an empty id.
   std::function<Result<std::shared_ptr<client::Filesystem>>(const std::string& id)> connect;
   std::shared_ptr<DiskWorkers> hashers;  // null: bodies are hashed on the executor's thread
 };

@@ -17,6 +17,9 @@ struct Route {
   bool may_be_slow = false;     // clients accept white space before its XML, and an error with status 200
 };
 
+// Returns whether a public bucket allows this request without a signature. If so, it drops the parameters that mean
+// nothing to S3, which web pages add to defeat caches.
+bool reduce_to_public_read(const HttpRequest& request, Target& target);
 Result<const Route*> find_route(const HttpRequest& request, const Target& target);
 
 }  // namespace gfs::s3

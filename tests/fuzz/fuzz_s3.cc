@@ -1,11 +1,14 @@
 // Fuzz target: the parsers of the S3 gateway. The input is a request: its target, lines of NAME:VALUE, an empty line and
-// the body. The body is read as aws-chunked, as XML and as the description of an object.
+// the body. The body is read as aws-chunked, as XML, as a form and as the description of an object.
 #include "base/check.h"
 #include "bus/codec/base64.h"
+#include "client_cli/s3/forms/form_decoder.h"
+#include "client_cli/s3/forms/form_policy.h"
 #include "client_cli/s3/protocol/chunk_decoder.h"
 #include "client_cli/s3/protocol/conditions.h"
 #include "client_cli/s3/protocol/description.h"
 #include "client_cli/s3/protocol/documents.h"
+#include "client_cli/s3/protocol/tags.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
 
@@ -47,6 +50,29 @@ std::optional<std::string> decode_chunks(std::string_view body, std::size_t cut,
   return std::nullopt;
 }
 
+std::optional<std::pair<Fields, std::string>> decode_form(std::string_view type, std::string_view body,
+                                                          std::size_t step) {
+  Result<FormDecoder> decoder = FormDecoder::of(type);
+  std::string file;
+  for (std::size_t at = 0; decoder && at < body.size(); at += step) {
+    if (!decoder->decode(body.substr(at, step), file)) return std::nullopt;
+  }
+  if (!decoder || !decoder->has_whole_file()) return std::nullopt;
+  return std::pair(decoder->fields(), file);
+}
+
+void check_form(const Fields& headers, std::string_view body) {
+  const std::string_view type = field(headers, "content-type");
+  const auto form = decode_form(type, body, body.size() + 1);
+  CHECK(form == decode_form(type, body, 1 + body.size() % 7), "the pieces do not matter");
+  if (form) (void)authenticate_form(form->first, client::AccessKeys(bus::Secret{}));
+  if (form) (void)check_policy(form->first, kNow);
+  (void)check_policy({{"policy", base64(body)}, {"key", "a"}}, kNow);
+  if (const Result<std::string> tags = tags_in_xml(body, kObjectTagsMax))
+    CHECK(tags_in_header(tags_as_header(*tags)).value() == *tags, "tags are the same in all their forms");
+  (void)decode_tags(body);
+}
+
 void check_body(std::string_view body) {
   CHECK(decode_chunks(body, 0, {}) == decode_chunks(body, body.size() / 2, {}), "the pieces do not matter");
   (void)decode_chunks(body, 0, SignatureChain());
@@ -79,5 +105,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_target(request);
   check_headers(request.headers);
   check_body(rest);
+  check_form(request.headers, rest);
   return 0;
 }

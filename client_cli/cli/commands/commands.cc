@@ -156,6 +156,7 @@ const std::vector<const Command*>& commands() {
                                                &kKeyRevoke,
                                                &kKeyRenew,
                                                &kS3KeyAdd,
+                                               &kS3Public,
                                                &kJoin,
                                                &kSetup,
                                                &kServerOkToStop,

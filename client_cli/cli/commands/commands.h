@@ -13,7 +13,8 @@ extern const Command kTrashLs, kTrashRestore, kTrashPurge;
 extern const Command kSnapshotCreate, kSnapshotLs, kSnapshotDiff, kSnapshotRestore, kSnapshotRm, kSnapshotUnlock,
     kSnapshotSchedule;
 extern const Command kStatus, kHealth, kWhy, kServerLs, kServerInfo, kServerDrain, kServerUndrain, kServerMaint;
-extern const Command kKeyInit, kKeyRequire, kKeyInvite, kKeyLs, kKeyRevoke, kKeyRenew, kS3KeyAdd, kJoin, kSetup;
+extern const Command kKeyInit, kKeyRequire, kKeyInvite, kKeyLs, kKeyRevoke, kKeyRenew, kS3KeyAdd, kS3Public, kJoin,
+    kSetup;
 extern const Command kServerReplace, kServerForget, kMasterLs, kMasterAdd, kMasterRemove, kMasterTransfer,
     kMasterPromote, kServerOkToStop, kRepairStatus, kRepairLs, kRepairPause, kRepairResume, kRepairLimit,
     kRebalanceStatus, kRebalanceStart, kRebalanceStop;

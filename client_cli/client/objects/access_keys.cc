@@ -15,6 +15,7 @@ namespace {
 // An id is "GFS", 13 random characters and 4 check characters. Some clients expect the lengths that AWS uses.
 constexpr std::string_view kIdPrefix = "GFS";
 constexpr std::size_t kIdRandom = 13, kIdCheck = 4, kSecretKeyBytes = 20;
+constexpr std::size_t kPublicRandom = 8, kPublicCheck = 12;
 
 std::string id_characters(const bus::Secret& source, std::size_t count) {
   constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -61,6 +62,21 @@ std::string AccessKeys::secret_key(std::string_view id) const {
 }
 
 bus::KeyPair AccessKeys::key_pair(std::string_view id) const { return bus::KeyPair::from(derive("pair", id)); }
+
+std::string AccessKeys::new_public_name(std::string_view path, InodeId bucket) const {
+  return public_name(path, bucket, id_characters(bus::Secret::random(), kPublicRandom));
+}
+
+std::string AccessKeys::public_id(std::string_view path, InodeId bucket, std::string_view name) const {
+  const bool is_valid = name.starts_with(kPublicKeyPrefix) &&
+                        name == public_name(path, bucket, name.substr(kPublicKeyPrefix.size(), kPublicRandom));
+  return is_valid ? fmt::format("{} {}", name, path) : std::string();
+}
+
+std::string AccessKeys::public_name(std::string_view path, InodeId bucket, std::string_view nonce) const {
+  return fmt::format("{}{}{}", kPublicKeyPrefix, nonce,
+                     id_characters(derive("public", fmt::format("{} {} {}", nonce, bucket.value, path)), kPublicCheck));
+}
 
 bus::Secret AccessKeys::derive(std::string_view purpose, std::string_view id) const {
   const std::string input = fmt::format("gfs s3 {} {}", purpose, id);

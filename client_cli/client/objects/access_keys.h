@@ -7,11 +7,13 @@
 #include <string>
 #include <string_view>
 
+#include "base/id.h"
 #include "bus/security/key.h"
 
 namespace gfs::client {
 
 inline constexpr std::string_view kDefaultS3Root = "/s3";
+inline constexpr std::string_view kPublicKeyPrefix = "s3-public-";
 
 class AccessKeys {
  public:
@@ -30,7 +32,14 @@ class AccessKeys {
   std::string secret_key(std::string_view id) const;
   bus::KeyPair key_pair(std::string_view id) const;
 
+  // A new name for the key with which gateways read the public bucket at `path`. Uses the system's randomness.
+  std::string new_public_name(std::string_view path, InodeId bucket) const;
+  // The id of that key, which signs no request. Empty if the name was made for another directory or with another secret, so
+  // a copy of a public bucket is private.
+  std::string public_id(std::string_view path, InodeId bucket, std::string_view name) const;
+
  private:
+  std::string public_name(std::string_view path, InodeId bucket, std::string_view nonce) const;
   bus::Secret derive(std::string_view purpose, std::string_view id) const;
   std::string with_check_characters(std::string_view start) const;
 

@@ -27,10 +27,13 @@ class Buffers {
     co_return Piece{kPiece - offset % kPiece, std::move(memory)};
   }
 
-  // For a body that is needed in one piece. overloaded: there was no room in time.
-  Task<Semaphore::Held> take_whole(Executor& executor, std::uint64_t size) {
-    if (size <= kSmallPiece) co_return Semaphore::Held();
-    auto memory = co_await with_deadline(executor, executor.now() + 10s, "", wholes_.take(size)).outcome();
+  // For a small object that is stored in one piece. Nothing: there was no room soon, so the object has to be streamed.
+  Task<std::optional<Semaphore::Held>> take_whole(Executor& executor, std::uint64_t size) {
+    return take_within(executor, wholes_, size, 1s);
+  }
+  // For an XML body. Stalled uploads cannot use up this memory. overloaded: there was no room in time.
+  Task<Semaphore::Held> take_document(Executor& executor, std::uint64_t size) {
+    std::optional<Semaphore::Held> memory = co_await take_within(executor, documents_, size, 10s);
     if (!memory) co_await fail(Code::overloaded, "the gateway's buffers are in use");
     co_return *std::move(memory);
   }
@@ -39,10 +42,18 @@ class Buffers {
 
  private:
   static constexpr std::uint64_t kPiece = 1 << 20, kSmallPiece = 64 << 10;
-  static constexpr std::uint64_t kForPieces = 20 << 20, kForWholes = 12 << 20;
+  static constexpr std::uint64_t kForPieces = 20 << 20, kForWholes = 12 << 20, kForDocuments = 12 << 20;
   static constexpr std::size_t kInFlightMax = 6;
 
-  Semaphore pieces_{kForPieces}, wholes_{kForWholes};
+  static Task<std::optional<Semaphore::Held>> take_within(Executor& executor, Semaphore& pool, std::uint64_t size,
+                                                          Duration wait) {
+    if (size <= kSmallPiece) co_return Semaphore::Held();
+    auto memory = co_await with_deadline(executor, executor.now() + wait, "", pool.take(size)).outcome();
+    if (!memory) co_return std::nullopt;
+    co_return *std::move(memory);
+  }
+
+  Semaphore pieces_{kForPieces}, wholes_{kForWholes}, documents_{kForDocuments};
 };
 
 }  // namespace gfs::s3

@@ -171,7 +171,7 @@ Task<Bytes> read_document(Call& call) {
   const std::uint64_t size =
       payload.size().value_or(call.http.headers.contains("transfer-encoding") ? kDocumentMax : 0);
   if (size <= kDocumentMax) {
-    const Semaphore::Held memory = co_await call.shared.buffers.take_whole(call.shared.executor, size);
+    const Semaphore::Held memory = co_await call.shared.buffers.take_document(call.shared.executor, size);
     Bytes text = co_await payload.read_beyond(kDocumentMax);
     if (text.size() <= kDocumentMax) {
       (void)co_await payload.verify();

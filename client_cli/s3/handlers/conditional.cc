@@ -22,6 +22,7 @@ Task<bus::FileInfo> commit_object(Call& call, Description description, SendCommi
     const Expectation expected = co_await check_conditions(call, call.target.key, call.http.headers);
     bus::CommitFile ask{call.bucket_path(), without_slash(call.target.key), description.encode(), expected.replace,
                         expected.version};
+    ask.tags = description.tags;
     Result<bus::FileInfo> made = co_await send(std::move(ask)).outcome();
     const Code code = made ? Code::ok : made.error().code;
     const bool raced = code == Code::already_exists || (code == Code::conflict && expected.version.inode.value != 0);

@@ -7,25 +7,18 @@ namespace gfs::s3 {
 
 namespace {
 
-Task<Object> require_subject(Call& call) {
-  return call.target.key.empty() ? call.require_bucket(call.target.bucket)
-                                 : call.require_object(call.target.bucket, call.target.key);
-}
-
 Result<> check_fixed_value(const Fields& query, std::string_view text) {
-  const char* name = query.contains("acl")       ? "AccessControlPolicy"
-                     : query.contains("tagging") ? "Tagging"
-                                                 : "VersioningConfiguration";
+  const char* name = query.contains("acl") ? "AccessControlPolicy" : "VersioningConfiguration";
   pugi::xml_document document;
   Result<pugi::xml_node> root = parse_xml(document, text, name);
   if (!root) return fail(std::move(root));
-  if (root->child("TagSet").child("Tag")) return reject(kNotImplemented, "tags are not supported");
   if ((root->child("Status") && text_in(root->child("Status")) != "Suspended") ||
       text_in(root->child("MfaDelete")) == "Enabled")
     return reject(kNotImplemented, "versioning is not supported: use the trash or snapshots");
   for (const pugi::xml_node grant : root->child("AccessControlList").children("Grant")) {
     if (text_in(grant.child("Grantee").child("ID")) != kOwner || text_in(grant.child("Permission")) != "FULL_CONTROL")
-      return reject(kNotImplemented, "only the ACL 'private' is supported");
+      return reject(kNotImplemented,
+                    "ACLs are not supported: use `gfs-cli s3 public`, or an access key for the bucket");
   }
   return {};
 }
@@ -33,10 +26,9 @@ Result<> check_fixed_value(const Fields& query, std::string_view text) {
 }  // namespace
 
 Task<HttpResponse> get_fixed_setting(Call& call) {
-  (void)co_await require_subject(call);
+  (void)co_await call.require_subject();
   if (call.target.query.contains("location")) co_return XmlWriter("LocationConstraint").response();
   if (call.target.query.contains("versioning")) co_return XmlWriter("VersioningConfiguration").response();
-  if (call.target.query.contains("tagging")) co_return XmlWriter("Tagging").open("TagSet").response();
   XmlWriter xml("AccessControlPolicy");
   xml.add_owner().open("AccessControlList").open("Grant");
   xml.add_owner("Grantee", R"(xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser")");
@@ -44,8 +36,7 @@ Task<HttpResponse> get_fixed_setting(Call& call) {
 }
 
 Task<HttpResponse> change_fixed_setting(Call& call) {
-  if (!(co_await require_subject(call)).writable) co_await reject(kAccessDenied, "this access key is read-only");
-  if (call.http.method == "DELETE") co_return HttpResponse{204};
+  if (!(co_await call.require_subject()).writable) co_await reject(kAccessDenied, "this access key is read-only");
   if (const Bytes text = co_await read_document(call); !text.empty())
     co_await check_fixed_value(call.target.query, text.view());
   co_return HttpResponse();

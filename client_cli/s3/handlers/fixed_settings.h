@@ -1,4 +1,4 @@
-// The location, versioning, ACLs and tags. Each has one fixed value, and only that value can be set.
+// The location, versioning and ACLs. Each has one fixed value, and only that value can be set.
 #pragma once
 
 #include "client_cli/s3/call.h"

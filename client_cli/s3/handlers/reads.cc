@@ -1,8 +1,14 @@
 #include "client_cli/s3/handlers/reads.h"
 
+#include <set>
+
+#include "bus/codec/base64.h"
 #include "client_cli/s3/data/object_reader.h"
 #include "client_cli/s3/protocol/description.h"
+#include "client_cli/s3/protocol/media_types.h"
+#include "client_cli/s3/protocol/tags.h"
 #include "client_cli/s3/protocol/text.h"
+#include "client_cli/s3/protocol/xml.h"
 
 namespace gfs::s3 {
 
@@ -37,7 +43,8 @@ Result<std::optional<Extent>> choose_extent(const Call& call, const Object& obje
 
 Result<Fields> object_headers(const Call& call, const Object& object, const Description& description) {
   Fields headers = description.headers;
-  headers.emplace("content-type", kDefaultContentType);
+  headers.emplace("content-type", guess_content_type(call.target.key));
+  if (!object.tags.empty()) headers["x-amz-tagging-count"] = std::to_string(decode_tags(object.tags).size());
   for (const std::string_view name : kContentHeaders) {
     const std::string value = call.parameter(fmt::format("response-{}", name));
     if (!is_header_value(value)) return reject(kInvalidArgument, "response-{} has an invalid character", name);
@@ -93,8 +100,59 @@ Task<HttpResponse> respond_with_object(Call& call) {
   co_return response;
 }
 
+// The checksums of parts are not stored, and neither are sizes that vary too much.
+Result<> add_parts(XmlWriter& xml, const Call& call, const Object& object, const Description& description) {
+  constexpr std::uint64_t kPageMax = 1000;
+  const auto number_in = [&call](std::string_view header, std::uint64_t otherwise) {
+    return call.header(header).empty() ? otherwise : parse_number(call.header(header));
+  };
+  const std::optional<std::uint64_t> marker = number_in("x-amz-part-number-marker", 0);
+  const std::optional<std::uint64_t> most = number_in("x-amz-max-parts", kPageMax);
+  if (!marker || !most) return reject(kInvalidArgument, "x-amz-max-parts and x-amz-part-number-marker must be numbers");
+  const std::uint64_t listed = description.runs.empty() ? 0 : description.parts;
+  const std::uint64_t after = std::min(*marker, listed), last = std::min(after + std::min(*most, kPageMax), listed);
+  xml.open("ObjectParts").add("PartsCount", description.parts).add("PartNumberMarker", *marker).add("MaxParts", *most);
+  xml.add("NextPartNumberMarker", last).add("IsTruncated", *most > 0 && last < listed);
+  for (std::uint64_t number = after + 1; number <= last; ++number) {
+    const std::uint64_t size = extent_of_part(description, object.size, number).value_or(Extent()).size;
+    xml.open("Part").add("PartNumber", number).add("Size", size).close();
+  }
+  xml.close();
+  return {};
+}
+
 }  // namespace
 
 Task<HttpResponse> get_object(Call& call) { return repeat_after_races(call, &respond_with_object); }
+
+Task<HttpResponse> get_object_attributes(Call& call) {
+  const Object object =
+      co_await call.require_object(call.target.bucket, call.target.key, client::VersionReader::Use::attributes);
+  const Description description = Description::decode(object.description).value_or(Description());
+  const std::vector<std::string_view> names = split(call.header("x-amz-object-attributes"), ',');
+  if (names.empty()) co_await reject(kInvalidRequest, "x-amz-object-attributes is missing");
+  XmlWriter xml("GetObjectAttributesResponse");
+  for (const std::string_view name : std::set(names.begin(), names.end())) {
+    if (name == "ETag") {
+      const std::string quoted = etag_of(object);
+      xml.add(name, quoted.substr(1, quoted.size() - 2));
+    } else if (name == "ObjectSize") {
+      xml.add(name, object.size);
+    } else if (name == "StorageClass") {
+      xml.add(name, "STANDARD");
+    } else if (name == "Checksum") {
+      if (description.algorithm == Algorithm::none) continue;
+      xml.open(name).add("Checksum" + algorithm_name(description.algorithm), base64(description.checksum));
+      xml.add("ChecksumType", description.checksum_type()).close();
+    } else if (name != "ObjectParts") {
+      co_await reject(kInvalidArgument, "there is no attribute {}", name);
+    } else if (description.parts > 0) {
+      co_await add_parts(xml, call, object, description);
+    }
+  }
+  HttpResponse response = xml.response();
+  response.headers["last-modified"] = http_date(object.mtime_ms);
+  co_return response;
+}
 
 }  // namespace gfs::s3

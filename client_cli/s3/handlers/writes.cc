@@ -4,6 +4,7 @@
 #include "client_cli/client/io/pack_writer.h"
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/handlers/conditional.h"
+#include "client_cli/s3/handlers/tagging.h"
 #include "client_cli/s3/protocol/documents.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
@@ -20,38 +21,40 @@ struct StoredObject {
   WallMs mtime = 0;
 };
 
-Task<StoredObject> verify_and_commit(Call& call, Payload& payload, Fields headers, SendCommit send) {
+Task<StoredObject> verify_and_commit(Call& call, Payload& payload, Description wanted, SendCommit send) {
   Result<Description> verified = payload.verify();
   if (!verified && MUTANT("finish_before_checksum")) (void)co_await commit_object(call, {}, send);
   Description description = co_await std::move(verified);
-  description.headers = std::move(headers);
+  description.headers = std::move(wanted.headers);
+  description.tags = std::move(wanted.tags);
   const bus::FileInfo made = co_await commit_object(call, description, std::move(send));
   co_return StoredObject{std::move(description), made.mtime_ms};
 }
 
-Task<StoredObject> fill_and_commit(Call& call, Payload& payload, Fields headers, std::shared_ptr<client::File> file,
+Task<StoredObject> fill_and_commit(Call& call, Payload& payload, Description wanted, std::shared_ptr<client::File> file,
                                    Bytes start) {
   co_await file->write(0, start);
   co_await payload.write_to(*file, start.size());
   const SendCommit send = [&](bus::CommitFile ask) { return call.objects.commit(std::move(ask), file); };
-  co_return co_await verify_and_commit(call, payload, std::move(headers), send);
+  co_return co_await verify_and_commit(call, payload, std::move(wanted), send);
 }
 
-Task<StoredObject> store_object(Call& call, Payload& payload, Fields headers) {
+Task<StoredObject> store_object(Call& call, Payload& payload, Description wanted) {
   const bool is_directory = call.target.key.ends_with('/');
-  const std::uint64_t expected = payload.size().value_or(kSmallObject);
+  const std::uint64_t expected = is_directory ? 0 : payload.size().value_or(kSmallObject);
   Bytes start;
   const bool is_packed = expected <= client::PackWriter::kFileMax && call.shared.buffers.has_spare_wholes();
-  const std::uint64_t limit = is_packed ? std::max(expected, kSmallObject) : kSmallObject;
-  if (expected <= limit) {
-    const Semaphore::Held memory = co_await call.shared.buffers.take_whole(call.shared.executor, expected);
-    start = co_await payload.read_beyond(limit);
+  std::optional<Semaphore::Held> memory;
+  if (is_packed || expected <= kSmallObject)
+    memory = co_await call.shared.buffers.take_whole(call.shared.executor, expected);
+  if (memory) {
+    start = co_await payload.read_beyond(expected);
     const SendCommit send = [&](bus::CommitFile ask) {
       if (is_directory) ask.content = bus::CommitFile::Content::directory;
       return call.objects.commit(std::move(ask), start);
     };
-    if (start.size() <= (is_directory ? 0 : limit))
-      co_return co_await verify_and_commit(call, payload, std::move(headers), send);
+    if (start.size() <= expected) co_return co_await verify_and_commit(call, payload, std::move(wanted), send);
+    memory.reset();
   }
   if (is_directory)
     co_await reject(kInvalidArgument, "a key that ends with a slash is a directory, and cannot have content");
@@ -60,7 +63,7 @@ Task<StoredObject> store_object(Call& call, Payload& payload, Fields headers) {
   (void)co_await check_conditions(call, call.target.key, call.http.headers);
   const std::shared_ptr<client::File> file = co_await call.objects.begin(call.object_path(), 1h);
   Result<StoredObject> stored =
-      co_await fill_and_commit(call, payload, std::move(headers), file, std::move(start)).outcome();
+      co_await fill_and_commit(call, payload, std::move(wanted), file, std::move(start)).outcome();
   if (!stored) (void)co_await call.objects.drop(file->info().inode).outcome();
   co_return std::move(stored);
 }
@@ -69,20 +72,25 @@ Task<HttpResponse> copy_once(Call& call) {
   const std::string_view directive = call.header("x-amz-metadata-directive");
   if (!directive.empty() && directive != "COPY" && directive != "REPLACE")
     co_await reject(kInvalidArgument, "x-amz-metadata-directive must be COPY or REPLACE");
+  const std::string_view tagging = call.header("x-amz-tagging-directive");
+  if (!tagging.empty() && tagging != "COPY" && tagging != "REPLACE")
+    co_await reject(kInvalidArgument, "x-amz-tagging-directive must be COPY or REPLACE");
   (void)co_await call.require_bucket(call.target.bucket);
   const Object source = co_await find_copy_source(call);
   const std::optional<Description> known = Description::decode(source.description);
   Description description = known.value_or(Description());
   const Algorithm algorithm = co_await algorithm_in(call, "x-amz-checksum-algorithm", description.algorithm);
+  description.tags = source.takes_tags ? source.tags : "";
+  if (tagging == "REPLACE") description.tags = co_await requested_tags(call);
   if (directive == "REPLACE") {
-    description.headers = co_await stored_headers(call.http.headers);
-  } else if (source.key == call.object_path() && algorithm == description.algorithm) {
+    description.headers = co_await stored_headers(call.http.headers, call.target.key);
+  } else if (source.key == call.object_path() && algorithm == description.algorithm && tagging != "REPLACE") {
     co_await reject(kInvalidRequest, "an object can be copied to itself only to replace its metadata");
   }
   // The data has to pass through the gateway if its digests are not known.
   if (!known || algorithm != known->algorithm || source.appends || source.size == 0 || call.target.key.ends_with('/')) {
     Payload payload = co_await Payload::of_copy(call, source, {0, source.size}, algorithm);
-    const StoredObject stored = co_await store_object(call, payload, description.headers);
+    const StoredObject stored = co_await store_object(call, payload, description);
     co_return copied_response("CopyObjectResult", stored.description, stored.mtime);
   }
   const SendCommit send = [&](bus::CommitFile ask) {
@@ -100,9 +108,11 @@ Task<HttpResponse> copy_once(Call& call) {
 
 Task<HttpResponse> put_object(Call& call) {
   co_await check_key(call.target.key);
-  Fields headers = co_await stored_headers(call.http.headers);
+  Description wanted;
+  wanted.headers = co_await stored_headers(call.http.headers, call.target.key);
+  wanted.tags = co_await requested_tags(call);
   Payload payload = co_await Payload::of_request(call);
-  co_return stored_response((co_await store_object(call, payload, std::move(headers))).description);
+  co_return stored_response((co_await store_object(call, payload, std::move(wanted))).description);
 }
 
 Task<HttpResponse> copy_object(Call& call) {
@@ -125,6 +135,11 @@ Task<HttpResponse> delete_objects(Call& call) {
       batch.push_back(remove_object(call, asked.keys[i].first, asked.keys[i].second));
     for (const Result<>& removed : co_await all_of(std::move(batch))) {
       const std::string& key = asked.keys[next++].first;
+      if (key.size() > bus::ListObjects::kKeyMax) {
+        xml.open("Error").add("Key", key.substr(0, bus::ListObjects::kKeyMax)).add("Code", kKeyTooLongError.name);
+        xml.add("Message", check_key(key).error().message).close();
+        continue;
+      }
       if (removed && !asked.quiet) xml.open("Deleted").add("Key", key).close();
       if (removed) continue;
       // Each further batch would wait for the cluster as well.

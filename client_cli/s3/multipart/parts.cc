@@ -4,6 +4,7 @@
 
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/handlers/lists.h"
+#include "client_cli/s3/handlers/tagging.h"
 #include "client_cli/s3/handlers/writes.h"
 #include "client_cli/s3/multipart/upload.h"
 #include "client_cli/s3/protocol/text.h"
@@ -14,6 +15,7 @@ namespace gfs::s3 {
 namespace {
 
 constexpr Duration kEndCheckMax = 3s;
+constexpr std::size_t kAddedByCompletionMax = 600;  // to a description: the digests and the sizes of the parts
 
 Task<Description> write_part(Payload& payload, client::File& file, std::uint64_t offset) {
   co_await payload.write_to(file, offset);
@@ -62,7 +64,8 @@ Task<HttpResponse> create_upload(Call& call) {
   if (call.target.key.ends_with('/'))
     co_await reject(kInvalidArgument, "a key that ends with a slash is a directory, and cannot have parts");
   Description wanted;
-  wanted.headers = co_await stored_headers(call.http.headers);
+  wanted.headers = co_await stored_headers(call.http.headers, call.target.key);
+  wanted.tags = co_await requested_tags(call);
   wanted.algorithm = co_await algorithm_in(call, "x-amz-checksum-algorithm", Algorithm::none);
   const std::string_view type = call.header("x-amz-checksum-type");
   const bool has_checksum = wanted.algorithm != Algorithm::none;
@@ -70,6 +73,9 @@ Task<HttpResponse> create_upload(Call& call) {
       has_checksum && wanted.algorithm != Algorithm::crc64nvme && (type != "FULL_OBJECT" || !is_crc(wanted.algorithm));
   if (!type.empty() && (!has_checksum || type != wanted.checksum_type()))
     co_await reject(kInvalidRequest, "x-amz-checksum-type does not fit x-amz-checksum-algorithm");
+  if (wanted.encode().size() + wanted.tags.size() + kAddedByCompletionMax > bus::CommitFile::kDescriptionMax)
+    co_await reject(kMetadataTooLarge, "the metadata and the tags of a multipart upload have at most about {} bytes",
+                    bus::CommitFile::kDescriptionMax - kAddedByCompletionMax);
   const Upload upload = co_await Upload::create(call, wanted);
   XmlWriter xml("InitiateMultipartUploadResult");
   HttpResponse response =

@@ -64,6 +64,7 @@ Task<Upload> Upload::create(Call& call, Description wanted) {
                 record);
   bus::CommitFile ask{call.bucket_path(), fmt::format("{}/{}", kUploadsName, upload.id), record};
   ask.content = bus::CommitFile::Content::directory;
+  ask.tags = wanted.tags;
   Result<bus::FileInfo> made = co_await call.objects.commit(std::move(ask)).outcome();
   Result<> opened = made ? Result<>() : fail(made.error());
   if (made) opened = co_await upload.write_record("open", varints({made->inode.value, 0}), false).outcome();
@@ -79,6 +80,7 @@ Task<Upload> Upload::open(Call& call) {
   if (is_visible_name(name)) found = co_await call.objects.look(Upload(call, bucket, name, {}).directory());
   Upload upload(call, bucket, name, found.description);
   upload.inode_ = found.version.inode;
+  upload.description.tags = found.tags;
   upload.restored_ = found.epoch != upload.epoch_;
   if (upload.key == call.target.key) co_return upload;
   co_return no_such_upload();
@@ -112,6 +114,12 @@ Result<> Upload::check_alive() const {
 Task<std::optional<std::uint64_t>> Upload::claim_slot(std::uint64_t number, std::uint64_t size) {
   const std::uint64_t slot = co_await agree_on_slot_size(number, size);
   if (slot == 0 || size > slot || slot > kObjectMax / number) co_return std::nullopt;
+  // After a short part, completion copies anyway, and the holes between further slots would count against a quota.
+  if (size < slot) {
+    const std::optional<Part> before =
+        decode_part(co_await call_->objects.look(fmt::format("{}/part-{}", directory(), number - 1)));
+    if (before && before->extent.size < slot) co_return std::nullopt;
+  }
   Result<> claimed =
       co_await write_record(fmt::format("slot-{}", number), "1", MUTANT("retry_overwrites_part")).outcome();
   if (!claimed && claimed.error().code == Code::already_exists) co_return std::nullopt;

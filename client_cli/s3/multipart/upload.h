@@ -3,7 +3,7 @@
 // Parts are written in place into one unfinished file, each in the slot of its number. The records are the descriptions
 // of entries below BUCKET/.gfs-uploads, so the master's log orders their changes:
 //
-//   ID/         the key, the metadata and the unfinished file
+//   ID/         the key, the metadata, the tags and the unfinished file
 //   ID/open     the size of a slot. Completion removes this record before it reads the others
 //   ID/slot-N   an attempt has claimed slot N. It may write there if it finds `open` afterwards
 //   ID/part-N   where the latest acknowledged part N is: in its slot, or in an unfinished file of its own
@@ -58,7 +58,7 @@ class Upload {
   std::string id, key;
   WallMs begun = 0;
   InodeId file;
-  Description description;  // the headers, and the kind of checksum
+  Description description;  // the headers, the tags and the kind of checksum
 
  private:
   Upload(Call& call, const Object& bucket, std::string name, std::string_view record);

@@ -7,6 +7,7 @@
 #include "base/encoding/little_endian.h"
 #include "bus/codec/base64.h"
 #include "client_cli/s3/protocol/errors.h"
+#include "client_cli/s3/protocol/media_types.h"
 #include "client_cli/s3/protocol/text.h"
 
 namespace gfs::s3 {
@@ -98,7 +99,7 @@ std::string etag_of(const bus::ListObjects::Entry& entry) {
   return Description{.md5 = digest(Algorithm::md5, state), .parts = 1}.etag();
 }
 
-Result<Fields> stored_headers(const Fields& request) {
+Result<Fields> stored_headers(const Fields& request, std::string_view key) {
   Fields stored;
   std::size_t metadata = 0;
   for (const auto& [name, value] : request) {
@@ -111,7 +112,8 @@ Result<Fields> stored_headers(const Fields& request) {
   if (std::erase(encodings, "aws-chunked") > 0)
     stored["content-encoding"] = fmt::format("{}", fmt::join(encodings, ", "));
   if (encodings.empty()) stored.erase("content-encoding");
-  if (field(stored, "content-type") == kDefaultContentType) stored.erase("content-type");
+  if (field(stored, "content-type") == kDefaultContentType && guess_content_type(key) == kDefaultContentType)
+    stored.erase("content-type");
   if (metadata > kMetadataMax || Description{.headers = stored}.encode().size() > kHeaderBytesMax)
     return reject(kMetadataTooLarge, "user metadata has at most {} bytes, and all stored headers about {}",
                   kMetadataMax, kHeaderBytesMax);

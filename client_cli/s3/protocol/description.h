@@ -13,7 +13,6 @@
 
 namespace gfs::s3 {
 
-inline constexpr std::string_view kDefaultContentType = "application/octet-stream";
 // These headers are stored with an object, and the parameters response-NAME override them.
 inline constexpr auto kContentHeaders = std::to_array<std::string_view>(
     {"cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires"});
@@ -33,6 +32,7 @@ struct Description {
   std::uint64_t upload = 0;  // a hash of the upload's id, to recognize a repeated completion
   std::vector<Run> runs;     // empty if there would be too many
   Fields headers;
+  std::string tags;  // in their stored form (tags.h); they have an attribute of their own
 
   std::string encode() const;
   static std::optional<Description> decode(std::string_view text);
@@ -46,7 +46,7 @@ struct Description {
 // A file without a description gets an ETag that changes with the file, and that no client takes for an MD5.
 std::string etag_of(const bus::ListObjects::Entry& entry);
 // Selects and checks the content headers and user metadata of a request.
-Result<Fields> stored_headers(const Fields& request);
+Result<Fields> stored_headers(const Fields& request, std::string_view key = {});
 bool is_header_value(std::string_view text);
 
 }  // namespace gfs::s3

@@ -23,16 +23,23 @@ Result<Target> parse_target(std::string_view text, std::string_view host, std::s
   target.key = target.by_host ? rest : split_once(rest, '/').second;
   if ((target.by_host || !rest.empty()) && !is_visible_name(target.bucket))
     return reject(kInvalidBucketName, "no bucket can have this name");
+  Result<Fields> parameters = parse_query(query);
+  if (!parameters) return fail(std::move(parameters));
+  target.query = *std::move(parameters);
+  return target;
+}
+
+Result<Fields> parse_query(std::string_view query) {
+  Fields parameters;
   for (const std::string_view sent : split(query, '&')) {
     std::string parameter(sent);
     std::ranges::replace(parameter, '+', ' ');
     const auto key = percent_decode(split_once(parameter, '=').first),
                value = percent_decode(split_once(parameter, '=').second);
     if (!key || !value || !is_utf8(*value)) return reject(kInvalidURI, "the query is not percent-encoded UTF-8");
-    if (!target.query.emplace(*key, *value).second)
-      return reject(kInvalidArgument, "the parameter {} is repeated", *key);
+    if (!parameters.emplace(*key, *value).second) return reject(kInvalidArgument, "the parameter {} is repeated", *key);
   }
-  return target;
+  return parameters;
 }
 
 std::string host_name(std::string_view host) {

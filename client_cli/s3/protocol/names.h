@@ -14,6 +14,7 @@ struct Target {
 
 // A `host` below `domain` names the bucket.
 Result<Target> parse_target(std::string_view text, std::string_view host = {}, std::string_view domain = {});
+Result<Fields> parse_query(std::string_view query);
 // The name in a Host header, without the port and brackets.
 std::string host_name(std::string_view host);
 

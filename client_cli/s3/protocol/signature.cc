@@ -88,8 +88,8 @@ Result<std::string> canonical_rest(const HttpRequest& request, const Target& tar
   return fmt::format("{}\n\n{}\n{}", text, claim.signed_headers, claim.payload);
 }
 
-Result<Signer> check_version4(const HttpRequest& request, const Target& target, const client::AccessKeys& keys,
-                              const Claim& claim) {
+// Returns the claimed signer, with the key for its signatures.
+Result<Signer> derive_signer(const client::AccessKeys& keys, const Claim& claim) {
   const auto [id, scope] = split_once(claim.credential, '/');
   if (std::ranges::count(scope, '/') != 3 || !scope.ends_with("/s3/aws4_request") ||
       !scope.starts_with(claim.date.substr(0, 8)))
@@ -97,17 +97,24 @@ Result<Signer> check_version4(const HttpRequest& request, const Target& target, 
                   "the credential must be KEY/DATE/REGION/s3/aws4_request, with the request's date");
   Result<std::string> secret = secret_of(keys, id);
   if (!secret) return fail(std::move(secret));
-  Result<std::string> rest = canonical_rest(request, target, claim);
-  if (!rest) return fail(std::move(rest));
   SignatureChain chain{"AWS4" + *secret, std::string(claim.date), std::string(scope)};
   for (std::string_view left = scope; !left.empty(); left = split_once(left, '/').second)
     chain.key = hmac(Algorithm::sha256, chain.key, split_once(left, '/').first);
+  return Signer{std::string(id), std::move(chain)};
+}
+
+Result<Signer> check_version4(const HttpRequest& request, const Target& target, const client::AccessKeys& keys,
+                              const Claim& claim) {
+  Result<Signer> signer = derive_signer(keys, claim);
+  if (!signer) return signer;
+  Result<std::string> rest = canonical_rest(request, target, claim);
+  if (!rest) return fail(std::move(rest));
   // Some clients sign the path as they send it, even if that is not the canonical encoding.
   Result<> matches;
   for (const std::string& path : {percent_encode(target.path, "/"), target.sent_path}) {
-    matches =
-        advance_chain(chain, "", sha256_hex(fmt::format("{}\n{}\n{}", request.method, path, *rest)), claim.signature);
-    if (matches) return Signer{std::string(id), std::move(chain)};
+    matches = advance_chain(*signer->chain, "", sha256_hex(fmt::format("{}\n{}\n{}", request.method, path, *rest)),
+                            claim.signature);
+    if (matches) return signer;
   }
   return fail(std::move(matches));
 }
@@ -180,6 +187,44 @@ Result<Signer> authenticate(const HttpRequest& request, const Target& target, co
   if (!claim) return fail(std::move(claim));
   if (Result<> timely = check_time(*claim, target, in_url, now); !timely) return fail(std::move(timely));
   return check_version4(request, target, keys, *claim);
+}
+
+bool is_signed(const HttpRequest& request, const Target& target) {
+  return !field(request.headers, "authorization").empty() || target.query.contains("X-Amz-Algorithm") ||
+         target.query.contains("AWSAccessKeyId");
+}
+
+Result<Signer> authenticate_form(const Fields& fields, const client::AccessKeys& keys) {
+  const std::string_view policy = field(fields, "policy");
+  if (policy.empty()) return reject(kAccessDenied, "the form has no signed policy");
+  const bool is_version4 = fields.contains("x-amz-algorithm");
+  const std::string_view sent = field(fields, is_version4 ? "x-amz-signature" : "signature");
+  if (sent.empty()) return reject(kInvalidArgument, "the form has no signature");
+  if (!is_version4) {
+    const std::string id(field(fields, "awsaccesskeyid"));
+    Result<std::string> secret = secret_of(keys, id);
+    if (!secret) return fail(std::move(secret));
+    if (Result<> same = compare_signatures(base64(hmac(Algorithm::sha1, *secret, policy)), sent); !same)
+      return fail(std::move(same));
+    return Signer{id};
+  }
+  if (field(fields, "x-amz-algorithm") != kScheme)
+    return reject(kNotImplemented, "x-amz-algorithm must be {}", kScheme);
+  Result<Signer> signer =
+      derive_signer(keys, {.credential = field(fields, "x-amz-credential"), .date = field(fields, "x-amz-date")});
+  if (!signer) return signer;
+  if (Result<> same = compare_signatures(to_hex(hmac(Algorithm::sha256, signer->chain->key, policy)), sent); !same)
+    return fail(std::move(same));
+  return Signer{signer->id};
+}
+
+void drop_placeholder_checksums(Fields& query) {
+  std::erase_if(query, [](const auto& parameter) {
+    return std::ranges::any_of(kChecksumAlgorithms, [&parameter](Algorithm algorithm) {
+      return lowercase(parameter.first) == checksum_header(algorithm) &&
+             parameter.second == base64(digest(algorithm, ""));
+    });
+  });
 }
 
 void unfold_query(Fields& query, Fields& headers) {

@@ -23,6 +23,12 @@ struct Signer {
 Result<Signer> authenticate(const HttpRequest& request, const Target& target, const client::AccessKeys& keys,
                             WallMs now);
 
+bool is_signed(const HttpRequest& request, const Target& target);
+// Checks the signature of the field "policy", in version 4 or 2.
+Result<Signer> authenticate_form(const Fields& fields, const client::AccessKeys& keys);
+
+// An SDK that presigns a URL without a body adds the checksum of the empty body, whatever is uploaded later.
+void drop_placeholder_checksums(Fields& query);
 // Removes the parameters of a URL's signature from the query, and moves those that stand for headers into `headers`.
 void unfold_query(Fields& query, Fields& headers);
 

@@ -25,7 +25,7 @@ bool has_nul(std::string_view text) {
 }  // namespace
 
 XmlWriter::XmlWriter(std::string_view root) {
-  open(root, root == "Error" ? "" : R"(xmlns="http://s3.amazonaws.com/doc/2006-03-01/")");
+  open(root, root == "Error" || root == "PostResponse" ? "" : R"(xmlns="http://s3.amazonaws.com/doc/2006-03-01/")");
 }
 
 XmlWriter& XmlWriter::open(std::string_view name, std::string_view attributes) {

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "client_cli/s3/protocol/errors.h"
 #include "client_cli/s3/protocol/text.h"
+#include "client_cli/s3/server/connections.h"
 
 namespace gfs::s3 {
 
@@ -86,6 +87,8 @@ Task<Bytes> Exchange::read_body(std::size_t size) {
 MHD_Result Exchange::take_body(const char* data, std::size_t& size) {
   while (size > 0 && reader_) {
     const std::size_t count = std::min(size, wanted_ - received_.size());
+    if (received_.size() / Connections::kProgressStep != (received_.size() + count) / Connections::kProgressStep)
+      host_.note_progress(connection_);
     received_.reserve(wanted_);
     received_.append(data, count);
     data += count;
@@ -150,6 +153,7 @@ MHD_Result Exchange::suspend() {
 void Exchange::resume() {
   if (!std::exchange(suspended_, false)) return;
   MHD_resume_connection(connection_);
+  host_.note_progress(connection_);
   host_.wake();
 }
 

@@ -16,6 +16,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   struct Host {
     std::function<Task<HttpResponse>(HttpRequest)> handle;
     std::function<void()> wake;  // lets libmicrohttpd run soon
+    std::function<void(MHD_Connection*)> note_progress;
     TaskGroup tasks;
   };
 

@@ -7,9 +7,12 @@
 
 #include "base/log.h"
 #include "base/runtime/daemon.h"
+#include "base/runtime/hangup.h"
 #include "base/runtime/memory.h"
 #include "base/runtime/program.h"
+#include "base/runtime/service_manager.h"
 #include "bus/monitoring/certificate.h"
+#include "bus/names/resolve_listen.h"
 #include "bus/zmq/zmq_context.h"
 #include "client_cli/embedded/shared_cluster.h"
 #include "client_cli/s3/protocol/errors.h"
@@ -49,7 +52,9 @@ std::string machine_name() {
   return name.data();
 }
 
-Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Objects objects, std::string address) {
+// Leaves the result of the latest report in `reported`.
+Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Objects objects, std::string address,
+                        Result<>& reported) {
   for (bool has_root = false;; co_await executor.sleep(std::chrono::milliseconds(bus::ReportGateway::kEveryMs))) {
     bus::ReportGateway report = gateway.report();
     report.address = address;
@@ -59,8 +64,8 @@ Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Obje
       has_root = prepared || prepared.error().code == Code::not_allowed || prepared.error().code == Code::refused;
       if (!has_root) log::write_limited(log::Level::warn, "s3_root_unusable", {{"why", prepared.error().text()}});
     }
-    const Result<> sent = co_await objects.report(std::move(report)).outcome();
-    if (!sent) log::write_limited(log::Level::warn, "s3_report_failed", {{"why", sent.error().text()}});
+    reported = co_await objects.report(std::move(report)).outcome();
+    if (!reported) log::write_limited(log::Level::warn, "s3_report_failed", {{"why", reported.error().text()}});
   }
 }
 
@@ -80,10 +85,27 @@ Task<> finish_requests(Executor& executor, const Listener& listener) {
     co_await executor.sleep(20ms);
 }
 
+// The present certificate stays if the file cannot be used. A missing file is not replaced by a self-signed one.
+void reload_certificate(const Options& options, Listener& listener) {
+  if (options.certificate.empty()) return;
+  Result<std::string> text = fail(Code::not_found, "{} does not exist", options.certificate);
+  if (::access(options.certificate.c_str(), F_OK) == 0)
+    text = bus::certificate_in(options.certificate, options.listen.host);
+  const Result<> used = text ? listener.use_certificate(*std::move(text)) : fail(std::move(text));
+  if (!used) return log::error("certificate_not_reloaded", {{"why", used.error().message}});
+  log::info("certificate_reloaded", {{"file", options.certificate}});
+}
+
+std::string with_port(const std::string& host, int port) {
+  return fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, port);
+}
+
 Result<> serve(Options options) {
   SecretFile secret(options.secret);
   if (Result<> usable = secret.check(); !usable) return usable;
   const auto& [host, port] = options.listen;
+  // By hand, a missing address is more likely a mistake.
+  if (is_supervised()) bus::wait_for_addresses({with_port(host, port)});
   Result<std::string> certificate =
       options.certificate.empty() ? std::string() : bus::certificate_in(options.certificate, host);
   if (!certificate) return fail(std::move(certificate));
@@ -103,23 +125,33 @@ Result<> serve(Options options) {
   options.gateway.hashers = *hashers;
   if (!options.secret.empty()) options.gateway.access_keys = [&secret] { return secret.keys(); };
   options.gateway.connect = [&](const std::string& id) {
+    if (id.empty()) return Result<std::shared_ptr<client::Filesystem>>(clients.own());
     return clients.connect(id, [&] { return secret.keys()->key_pair(id); });
   };
   Gateway gateway(loop, random, options.gateway);
   Listener listener(loop, [&gateway](HttpRequest request) { return gateway.handle(std::move(request)); });
   const Result<int> bound = listener.listen(host, port, *certificate);
   if (bound) {
-    fmt::print("{}://{}:{}\n", certificate->empty() ? "http" : "https", host.contains(':') ? "[" + host + "]" : host,
-               *bound);
+    const HangupListener hangups([&] { loop.post_from_any_thread([&] { reload_certificate(options, listener); }); });
+    fmt::print("{}://{}\n", certificate->empty() ? "http" : "https", with_port(host, *bound));
     std::fflush(stdout);
     if (options.secret.empty())
       fmt::print(stderr, "{}: there is no secret file, so any credentials are accepted\n", kProgram);
+    Result<> reported = fail(Code::unavailable, "no master has answered yet");
+    const auto serving = [&]() -> Result<> {
+      if (options.secret.empty() || secret.keys()) return reported;
+      return fail(Code::not_found, "{} is missing or unusable", options.secret);
+    };
+    (void)serving();  // logs a missing secret file
+    ServiceReporter reporter(loop, ServiceReporter::Ready::when_serving);
+    reporter.follow(serving);
     notify_service_manager("READY=1");
     TaskGroup chores;
-    chores.spawn(
-        report_regularly(loop, gateway, client::Objects(*clients.own()), fmt::format("{}:{}", machine_name(), *bound)));
+    chores.spawn(report_regularly(loop, gateway, client::Objects(*clients.own()),
+                                  fmt::format("{}:{}", machine_name(), *bound), reported));
     chores.spawn(shrink_when_idle(loop, gateway, listener, clients));
     loop.run();
+    reporter.stop();
     (void)loop.run(finish_requests(loop, listener));
   }
   (*hashers)->stop();
@@ -127,6 +159,7 @@ Result<> serve(Options options) {
 }
 
 int s3_main(int count, char** arguments) {
+  reopen_log_on_hangup();
   bus::tune_memory();
   bus::raise_descriptor_limit();
   log::set_level(log::Level::warn);

@@ -1,11 +1,13 @@
 """Current S3 clients work with their default settings, over HTTP and HTTPS. scripts/campaign runs this test.
 
-GFS_S3_CLIENTS is the directory that has aws, rclone, restic, s3cmd, and a python with boto3. The test runs in its own
-network namespace, where the clients can reach only the gateway.
+GFS_S3_CLIENTS is the directory that has aws, mc, rclone, restic, s3cmd, and a python with boto3. Its parent has the
+AWS SDK for JavaScript in node_modules. The test runs in its own network namespace, where the clients can reach only the
+gateway.
 """
 
 import os
 import random
+import shutil
 import subprocess
 import sys
 import unittest
@@ -32,6 +34,25 @@ for key in keys:
     assert urllib.request.urlopen(link).read() == data
 boto3.resource("s3", endpoint_url=url).Bucket(bucket).objects.delete()
 """
+JAVASCRIPT = """
+const assert = require("node:assert");
+const sdk = require("@aws-sdk/client-s3");
+const {createPresignedPost} = require("@aws-sdk/s3-presigned-post");
+const {getSignedUrl} = require("@aws-sdk/s3-request-presigner");
+const client = new sdk.S3Client({endpoint: process.argv[1], region: "us-east-1"});
+const at = (Key) => ({Bucket: process.argv[2], Key});
+const text = async (key) => (await client.send(new sdk.GetObjectCommand(at(key)))).Body.transformToString();
+(async () => {
+  await client.send(new sdk.PutObjectCommand({...at("put"), Body: "put", Tagging: "a=b"}));
+  const url = await getSignedUrl(client, new sdk.PutObjectCommand(at("url")));
+  assert.equal((await fetch(url, {method: "PUT", body: "url"})).status, 200);
+  const post = await createPresignedPost(client, at("form")), body = new FormData();
+  for (const [name, value] of Object.entries(post.fields)) body.append(name, value);
+  body.append("file", new Blob(["form"]));
+  assert.equal((await fetch(post.url, {method: "POST", body})).status, 204);
+  for (const key of ["put", "url", "form"]) assert.equal(await text(key), key);
+})();
+"""
 
 
 class Http(BucketCase):
@@ -44,7 +65,8 @@ class Http(BucketCase):
                             "LANG": "C.UTF-8", "AWS_EC2_METADATA_DISABLED": "true",
                             "AWS_ACCESS_KEY_ID": self.credentials[0], "AWS_SECRET_ACCESS_KEY": self.credentials[1]}
         if self.https:
-            self.environment |= dict.fromkeys(("SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"), self.gateway.certificate)
+            self.environment |= dict.fromkeys(("SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"),
+                                              self.gateway.certificate)
         for name, size in FILES.items():
             (self.work / "tree" / name).parent.mkdir(parents=True, exist_ok=True)
             (self.work / "tree" / name).write_bytes(random.randbytes(size))
@@ -105,6 +127,18 @@ class Http(BucketCase):
         restic("check", "--read-data")
         restic("restore", "latest", "--target", "back")
         self.assert_tree_is_in("back/tree")
+
+    def test_mc(self):
+        mc = self.tool("mc")
+        mc("alias", "set", "gfs", self.gateway.url, *self.credentials)
+        mc("mirror", "-a", "tree", f"gfs/{self.bucket}")
+        mc("tag", "set", f"gfs/{self.bucket}/small", "a=b")
+        mc("mirror", "-a", f"gfs/{self.bucket}", "back")
+        self.assert_tree_is_in("back")
+
+    def test_javascript(self):
+        self.environment["NODE_PATH"] = str(Path(os.environ["GFS_S3_CLIENTS"]).resolve().parent / "node_modules")
+        self.tool(shutil.which("node"))("-e", JAVASCRIPT, self.gateway.url, self.bucket)
 
     def test_s3cmd(self):
         s3cmd = self.tool("s3cmd", f"--host={self.gateway.host}", f"--host-bucket={self.gateway.host}",

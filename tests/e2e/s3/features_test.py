@@ -49,6 +49,24 @@ class Mounted(BucketCase):
                     self.assertEqual(len(set(etags)), 3, etags)
                     self.assertRegex(etags[-1], '-1"$')
 
+    def test_uploads_inherit_the_group_and_replacements_the_owner(self):
+        def shown(key):
+            status = self.seen(key).stat()
+            return status.st_mode & 0o7777, status.st_uid, status.st_gid
+
+        if os.geteuid() != 0:
+            self.skipTest("only root can give files away")
+        os.chown(self.seen(""), -1, 44)
+        self.seen("").chmod(0o2770)
+        self.put("a/b")
+        self.assertEqual((shown("a")[::2], shown("a/b")[2]), ((0o2770, 44), 44))
+        os.chown(self.seen("a/b"), 55, 66)
+        self.seen("a/b").chmod(0o6750)
+        for size in (0, 100, 2 * MIB):
+            self.put("a/b", bytes(size))
+            wait_for("the new content", lambda: len(self.seen("a/b").read_bytes()) == size, 10)
+            self.assertEqual(shown("a/b"), (0o750, 55, 66))
+
     def test_other_changes_keep_the_etag_and_own_attributes_are_hidden(self):
         etag, path = self.put("a/b"), self.seen("a/b")
         self.assertEqual([os.listxattr(one) for one in (path, path.parent, self.mount.path)], [[]] * 3)

@@ -121,7 +121,7 @@ class Requests(BucketCase):
         self.assert_nothing_is_left()
 
     def test_missing_features_are_not_ignored(self):
-        for name, value in {"acl": "public-read", "server-side-encryption": "AES256", "tagging": "a=b",
+        for name, value in {"acl": "public-read", "server-side-encryption": "AES256",
                             "server-side-encryption-customer-algorithm": "AES256", "object-lock-mode": "COMPLIANCE",
                             "grant-read": "id=other", "website-redirect-location": "/other"}.items():
             for method, target in (("PUT", "key"), ("POST", "key?uploads")):
@@ -136,8 +136,6 @@ class Requests(BucketCase):
                 self.assertEqual(self.request(*line.split()).error, (501, "NotImplemented"))
         with self.refused(501):
             self.s3.put_bucket_versioning(Bucket=self.bucket, VersioningConfiguration={"Status": "Enabled"})
-        with self.refused(501):
-            self.s3.put_object_tagging(**self.at("key"), Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
         self.assertEqual(self.get("key"), b"data")
 
 

@@ -1,0 +1,54 @@
+#include "client_cli/s3/handlers/tagging.h"
+
+#include "client_cli/s3/data/payload.h"
+#include "client_cli/s3/protocol/tags.h"
+#include "client_cli/s3/protocol/xml.h"
+
+namespace gfs::s3 {
+
+namespace {
+
+// An older master would ignore them.
+Result<> check_takes_tags(const Object& object) {
+  return object.takes_tags ? Result<>() : reject(kNotImplemented, "tags need `gfs-cli upgrade finalize`");
+}
+
+}  // namespace
+
+Task<HttpResponse> get_tags(Call& call) {
+  const Object subject = co_await call.require_subject();
+  XmlWriter xml("Tagging");
+  xml.open("TagSet");
+  for (const auto& [key, value] : decode_tags(subject.tags))
+    xml.open("Tag").add("Key", key).add("Value", value).close();
+  co_return xml.response();
+}
+
+Task<HttpResponse> change_tags(Call& call) {
+  const bool removes = call.http.method == "DELETE";
+  bus::CommitFile ask{.top = call.bucket_path(), .key = without_slash(call.target.key)};
+  ask.content = bus::CommitFile::Content::tags;
+  if (!removes) {
+    const Bytes text = co_await read_document(call);
+    ask.tags = co_await tags_in_xml(text.view(), ask.key.empty() ? kBucketTagsMax : kObjectTagsMax);
+  }
+  for (int round = 1;; ++round) {
+    const Object subject = co_await call.require_subject();
+    if (!subject.writable) co_await reject(kAccessDenied, "this access key is read-only");
+    if (subject.tags == ask.tags) break;
+    co_await check_takes_tags(subject);
+    ask.expect = subject.version;
+    Result<bus::FileInfo> changed = co_await call.objects.commit(ask).outcome();
+    if (changed) break;
+    if (changed.error().code != Code::conflict || round == kRacesMax) co_await fail(std::move(changed));
+  }
+  co_return HttpResponse{removes ? 204u : 200u};
+}
+
+Task<std::string> requested_tags(Call& call) {
+  std::string tags = co_await tags_in_header(call.header("x-amz-tagging"));
+  if (!tags.empty()) co_await check_takes_tags(co_await call.require_bucket(call.target.bucket));
+  co_return tags;
+}
+
+}  // namespace gfs::s3

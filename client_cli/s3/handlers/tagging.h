@@ -1,0 +1,14 @@
+// The requests that read, replace and delete the tags of an object or a bucket.
+#pragma once
+
+#include "client_cli/s3/call.h"
+
+namespace gfs::s3 {
+
+Task<HttpResponse> get_tags(Call& call);
+Task<HttpResponse> change_tags(Call& call);
+
+// The tags that a request gives to its new object, in their stored form.
+Task<std::string> requested_tags(Call& call);
+
+}  // namespace gfs::s3
