@@ -1,9 +1,8 @@
 #include "chunkserver/disks/new_directory.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-
 #include <boost/filesystem.hpp>
+
+#include "base/disk/mount_table.h"
 
 namespace gfs::chunkserver {
 
@@ -12,15 +11,8 @@ namespace {
 namespace fs = boost::filesystem;
 
 bool is_mount_point(const std::string& path) {
-  struct statx here{};
-  if (statx(AT_FDCWD, path.c_str(), 0, STATX_BASIC_STATS, &here) != 0) return false;
-  if ((here.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0)
-    return (here.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
-  // Linux before 5.8. The root has itself as parent.
-  struct statx above{};
-  if (statx(AT_FDCWD, (path + "/..").c_str(), 0, STATX_BASIC_STATS, &above) != 0) return false;
-  return here.stx_dev_major != above.stx_dev_major || here.stx_dev_minor != above.stx_dev_minor ||
-         here.stx_ino == above.stx_ino;
+  boost::system::error_code unknown;
+  return has_mount_on(read_mount_table(), fs::canonical(path, unknown).string());
 }
 
 }  // namespace

@@ -13,24 +13,12 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
-#include <sstream>
 
 namespace gfs::mount::fuse {
 
 namespace {
 
 constexpr unsigned kProbeSeconds = 3;
-
-// As mountinfo writes a path.
-std::string escaped_path(const std::string& path) {
-  std::string text;
-  for (const char c : path) {
-    const bool special = std::string_view(" \t\n\\").contains(c);
-    text += special ? fmt::format("\\{:03o}", static_cast<int>(c)) : std::string(1, c);
-  }
-  return text;
-}
 
 int status_of_child(pid_t child) {
   int status = 0;
@@ -70,19 +58,10 @@ std::unexpected<Error> unusable(const std::string& path, int number) {
 
 }  // namespace
 
-std::optional<MountedHere> mounted_on(const std::string& path) {
-  const std::string wanted = escaped_path(path);
-  std::optional<MountedHere> topmost;
-  std::ifstream table("/proc/self/mountinfo");
-  for (std::string line; std::getline(table, line);) {
-    std::istringstream fields(line);
-    MountedHere one;
-    std::string other, place;
-    fields >> other >> other >> one.device >> other >> place;
-    if (place != wanted) continue;
-    while (fields >> other && other != "-") continue;
-    fields >> one.type;
-    topmost = std::move(one);
+std::optional<MountEntry> mounted_on(const std::string& path) {
+  std::optional<MountEntry> topmost;
+  for (MountEntry& mount : read_mount_table()) {
+    if (mount.point == path) topmost = std::move(mount);
   }
   return topmost;
 }
@@ -93,7 +72,7 @@ Result<std::string> prepare_mountpoint(std::string path) {
   std::array<char, PATH_MAX> canonical{};
   if (::realpath(path.c_str(), canonical.data()) == nullptr) return unusable(path, errno);
   path = canonical.data();
-  while (mounted_on(path).value_or(MountedHere{}).type == "fuse.gfs") {
+  while (mounted_on(path).value_or(MountEntry{}).type == "fuse.gfs") {
     Result<> cleared = check_dead(path);
     if (cleared) cleared = detach_mount(path);
     if (!cleared) return fail(std::move(cleared));

@@ -4,17 +4,13 @@
 #include <optional>
 #include <string>
 
+#include "base/disk/mount_table.h"
 #include "base/result.h"
 
 namespace gfs::mount::fuse {
 
-struct MountedHere {
-  std::string device;  // MAJOR:MINOR
-  std::string type;
-};
-
 // The topmost mount on a canonical path. It sends no request to any file system.
-std::optional<MountedHere> mounted_on(const std::string& path);
+std::optional<MountEntry> mounted_on(const std::string& path);
 
 // Returns the canonical path of a directory to mount on, and detaches a gfs mount there whose process has died. It forks,
 // so it must be called before any thread starts.

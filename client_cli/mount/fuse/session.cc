@@ -18,7 +18,7 @@ namespace {
 // Then the loop attends to its sockets.
 constexpr int kRequestsPerTurn = 32;
 
-std::string device_on(const std::string& mountpoint) { return mounted_on(mountpoint).value_or(MountedHere{}).device; }
+std::string device_on(const std::string& mountpoint) { return mounted_on(mountpoint).value_or(MountEntry{}).device; }
 
 // A file system can only lower the kernel's default of 128 KiB. Root can raise it; for other users this has no effect.
 void raise_readahead(const std::string& device) {
