@@ -8,11 +8,12 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
-#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <string>
 #include <vector>
+
+#include "base/runtime/control_group.h"
 
 namespace gfs {
 
@@ -78,17 +79,8 @@ void release_zeros_of(Mapping mapping) {
 }  // namespace
 
 std::uint64_t memory_limit() {
-  auto least = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
-  std::ifstream groups("/proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    if (!line.starts_with("0::")) continue;
-    std::filesystem::path folder = "/sys/fs/cgroup";
-    for (const std::filesystem::path& part : std::filesystem::path("." + line.substr(3))) {
-      folder /= part;
-      if (std::uint64_t limit = 0; std::ifstream(folder / "memory.max") >> limit) least = std::min(least, limit);
-    }
-  }
-  return least;
+  const auto machine = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  return std::min(machine, control_group_memory_limit());
 }
 
 void release_free_memory() {
