@@ -35,6 +35,7 @@
 #include "bus/names/own_hosts.h"
 #include "bus/security/keyring.h"
 #include "bus/security/refusals.h"
+#include "bus/zmq/embedded_sockets.h"
 #include "bus/zmq/keys/socket_files.h"
 #include "bus/zmq/keys/zap_door.h"
 #include "bus/zmq/unused_links.h"
@@ -108,6 +109,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
     bool joins = false;  // it takes joined frames
   };
 
+  Address locate(const Address& peer) override { return embedded_sockets_.locate(peer); }
   void on_link_up(ZmqLink& link) override;
   void on_link_message(ZmqLink& link, const Parts& parts) override;
   void on_link_down(ZmqLink& link, const LinkLoss& loss) override;
@@ -172,6 +174,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   BusCounters counters_;
   HostCache hosts_;
   OwnHosts own_hosts_;
+  EmbeddedSockets embedded_sockets_;
   ZmqPoller poller_;
   std::shared_ptr<ZmqReceiver> router_;
   std::shared_ptr<ZmqReceiver> pull_;

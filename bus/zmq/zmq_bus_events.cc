@@ -131,7 +131,7 @@ Result<> ZmqBus::connect_subscription(const Address& publisher, Subscription& su
 // Returns the resolved address. If the lookup is still running, returns an empty address, and follow_host() runs later.
 Address ZmqBus::number_of(const Address& publisher) {
   const std::string host = host_name(publisher);
-  if (host.empty()) return publisher;
+  if (host.empty()) return locate(publisher);
   const HostNumbers numbers = hosts_.known(host);
   if (!numbers.empty()) return with_host(publisher, numbers.front());
   hosts_.find(host, [](const Result<HostNumbers>&) {});

@@ -76,6 +76,7 @@ ZmqLink::ZmqLink(ZmqPoller& poller, HostCache& hosts, Owner& owner, Kind kind, A
       owner_(owner),
       kind_(kind),
       address_(std::move(address)),
+      located_(owner.locate(address_)),
       limits_(limits),
       local_(std::move(local)),
       keys_(keys),
@@ -83,7 +84,7 @@ ZmqLink::ZmqLink(ZmqPoller& poller, HostCache& hosts, Owner& owner, Kind kind, A
       last_used_(poller.loop().now()),
       number_(++last_number),
       lent_(std::make_shared<LentBytes>(poller.loop())),
-      dialler_(poller.loop(), hosts, *this, is_local() ? local_.address : address_),
+      dialler_(poller.loop(), hosts, *this, is_local() ? local_.address : located_),
       socket_(poller.loop()),
       monitor_(poller.loop()) {}
 
@@ -111,9 +112,9 @@ bool ZmqLink::confirm() {
 
 Result<> ZmqLink::dial() {
   const bool shortcut = keys_ == nullptr && address_.starts_with("ipc://") &&
-                        InprocRegistry::instance().is_bound(inproc_shortcut(address_));
+                        InprocRegistry::instance().is_bound(inproc_shortcut(located_));
   if (shortcut || address_.starts_with("inproc://")) {
-    dialled_ = shortcut ? inproc_shortcut(address_) : address_;
+    dialled_ = shortcut ? inproc_shortcut(located_) : address_;
     state_ = State::dialling;
     return dial_inproc();
   }

@@ -39,6 +39,8 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
 
   class Owner {
    public:
+    // Returns the address at which this process reaches a peer.
+    virtual Address locate(const Address& peer) = 0;
     virtual void on_link_up(ZmqLink& link) = 0;
     virtual void on_link_message(ZmqLink& link, const Parts& parts) = 0;
     // Once. The link is closed; the owner drops it.
@@ -120,6 +122,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
   Owner& owner_;
   const Kind kind_;
   const Address address_;
+  const Address located_;  // the same for this process
   const BusLimits limits_;
   const LocalSocket local_;
 

@@ -12,6 +12,7 @@
 #include "base/runtime/task_group.h"
 #include "base/units.h"
 #include "bus/embedded_address.h"
+#include "bus/zmq/embedded_sockets.h"
 #include "bus/zmq/zmq_bus.h"
 #include "chunkserver/chunkserver.h"
 #include "client_cli/embedded/node_thread.h"
@@ -115,7 +116,7 @@ std::string address(int instance, const std::string& node, const char* conversat
 
 }  // namespace
 
-bus::Address master_socket(const std::string& sockets) { return "ipc://" + sockets + "/master"; }
+bus::Address master_socket(const std::string& sockets) { return "ipc://" + sockets + "/" + bus::kEmbeddedMaster; }
 
 struct Cluster::Parts {
   bus::Address master_address;

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "base/log.h"
+#include "bus/zmq/embedded_sockets.h"
 #include "client_cli/embedded/socket_directory.h"
 
 namespace gfs::embedded {
@@ -35,7 +36,7 @@ class SharedCluster::Participant {
   static Result<std::unique_ptr<Participant>> prepare(const std::string& directory) {
     Result<SocketDirectory> sockets = SocketDirectory::open(directory);
     if (!sockets) return fail(std::move(sockets));
-    auto host = sockets->open_lock("host.lock"), guests = sockets->open_lock("guests.lock");
+    auto host = sockets->open_lock(bus::kEmbeddedHostLock), guests = sockets->open_lock("guests.lock");
     if (!host || !guests) return fail(std::move(host ? guests : host));
     std::error_code unknown;
     auto self = std::make_unique<Participant>();

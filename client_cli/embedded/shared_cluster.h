@@ -1,7 +1,7 @@
 // SharedCluster: an embedded cluster that several programs use concurrently.
 //
 // One of them, the host, runs the servers. The others are guests, and connect to its sockets. When the host exits or is
-// killed, a guest starts the servers at the same addresses, which clients see as a restart. They coordinate through
+// killed, a guest starts the servers on the same sockets, which clients see as a restart. They coordinate through
 // three files in the SocketDirectory:
 //
 //   host.lock     is locked by the host, from before its servers start until they have stopped

@@ -72,9 +72,11 @@ Result<int> run_status(Session& session, const Arguments&) {
   print_fields(out, fields);
   if (Result<> flushed = out.flush(); !flushed) return fail(std::move(flushed));
   if (explained && !diagnosis.advice.empty()) out.note(escape_for_terminal(diagnosis.advice));
-  if (!session.options().local.empty() && s.address.starts_with("ipc://"))
+  // A host in a container advertises a path of its own.
+  const std::string socket = session.master().starts_with("ipc://") ? session.master() : s.address;
+  if (!session.options().local.empty() && socket.starts_with("ipc://"))
     out.hint(fmt::format("While a shell or a mount has this cluster open, libraries can use GFS_MASTER={}",
-                         escape_for_terminal(s.address)));
+                         escape_for_terminal(socket)));
   if (s.may_go_back)
     out.note("the previous version can still read this data; run `upgrade finalize` to complete the upgrade");
   for (const std::string& code : s.codes) {
