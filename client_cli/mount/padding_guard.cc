@@ -111,7 +111,9 @@ Task<> PaddingGuard::prepare_open(Node* node, std::uint64_t size, ThreadId threa
   const Instant until = begin_quiet(node->id).held_until;
   if (queued_.contains(node->id)) co_await pages_dropped();
   Quiet* quiet = held(node->id);
-  if (quiet != nullptr && quiet->held_until == until && !queued_.contains(node->id)) quiet->opener = thread;
+  // A request with the id 0 may be another thread's, which has begun before the open.
+  if (thread != 0 && quiet != nullptr && quiet->held_until == until && !queued_.contains(node->id))
+    quiet->opener = thread;
 }
 
 void PaddingGuard::note_closed(NodeId node) {

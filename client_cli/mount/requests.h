@@ -13,7 +13,7 @@
 namespace gfs::mount {
 
 using HandleId = std::uint64_t;  // of an open file or directory; never 0
-using ThreadId = std::int32_t;   // of the caller
+using ThreadId = std::int32_t;   // of the caller; 0 for all threads outside the mount's PID namespace
 
 // What stat() shows.
 struct Status {

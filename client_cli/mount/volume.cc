@@ -159,6 +159,8 @@ Task<std::string> Volume::connected() {
 
 std::string Volume::trouble() const { return parts_->connection.trouble(); }
 
+bool Volume::is_cut_off() const { return !trouble().empty() || parts_->connection.context.master.silent(); }
+
 Task<> Volume::close() {
   const Result<> committed = co_await parts_->files.commit_all().outcome();
   co_await parts_->session.close();
@@ -192,6 +194,7 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
     co_await fail(Code::not_found, "no such name");
   }
   Node& found = parts.nodes.add(entry, reply.record, reply.stamp);
+  parts.expect_retry(entry, found.id);
   co_return Entry{parts.show(found), overtaken ? Duration::zero() : kCacheTime};
 }
 

@@ -43,6 +43,8 @@ class Volume {
   Task<std::string> connected();
   // Why the latest attempt to reach the cluster failed; empty if it did not.
   std::string trouble() const;
+  // Whether calls are waiting for the cluster to come back, instead of making progress.
+  bool is_cut_off() const;
   // Sends everything that is still unsent, and ends the session. No call may follow.
   Task<> close();
   // The caller counts `requests` and `errors`.

@@ -49,8 +49,12 @@ Task<> commit_and_unlock(std::shared_ptr<OpenFiles::Shared> shared, HandleId han
 
 // The kernel repeats the call only once, right after a lookup. That one must succeed even if the name has moved again.
 // A node without names may have lost its last one after the kernel had used it for this call.
-Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread) {
-  const auto retry = retries.extract(thread);
+Result<> Volume::Parts::check_names(NodeId node, const std::vector<DirectoryEntry>& names, std::uint32_t moved,
+                                    ThreadId thread) {
+  const auto [first, last] = retries.equal_range(thread);
+  const auto own =
+      std::find_if(first, last, [node](const auto& one) { return one.first != 0 || one.second.nodes.contains(node); });
+  const auto retry = own == last ? decltype(retries)::node_type() : retries.extract(own);
   const DirectoryEntry unknown;
   const DirectoryEntry* stale = names.empty() && !MUTANT("mount_opens_replaced_file") ? &unknown : nullptr;
   for (std::size_t i = 0; i < names.size(); ++i) {
@@ -62,8 +66,16 @@ Result<> Volume::Parts::check_names(const std::vector<DirectoryEntry>& names, st
   if (stale == nullptr || (retry && (names.empty() || connection.now() < retry.mapped().until))) return {};
   PROBE("a name had moved when a mount opened it");
   std::erase_if(retries, [this](const auto& one) { return one.second.until <= connection.now(); });
-  retries[thread] = {*stale, connection.now() + kRetryTime};
+  Retry& expected = retries.emplace(thread, Retry{*stale, connection.now() + kRetryTime})->second;
+  if (names.empty()) expected.nodes.insert(node);  // a path through /proc leads to the same node again
   return fail(Code::stale_version, "the name refers to another file by now");
+}
+
+void Volume::Parts::expect_retry(const DirectoryEntry& name, NodeId node) {
+  for (auto [one, last] = retries.equal_range(0); one != last; ++one) {
+    Retry& retry = one->second;
+    if (connection.now() < retry.until && (retry.name == name || retry.name.name.empty())) retry.nodes.insert(node);
+  }
 }
 
 Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
@@ -85,7 +97,7 @@ Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
     Result<bus::MountLook::Reply> reply =
         co_await parts.connection.ask(bus::MountLook{.inode = found->record.inode, .names = names}).outcome();
     if (!reply) co_await fail(as_stale(std::move(reply).error()));
-    co_await parts.check_names(names, reply->moved, thread);
+    co_await parts.check_names(node, names, reply->moved, thread);
   }
   for (const DirectoryEntry& name : names) co_await parts.files.check_not_fenced(name);
   if (change.size) co_await parts.files.check_not_abandoned(*found);
@@ -111,14 +123,14 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   if (writes) co_await parts.check_writable();
   Node* found = co_await parts.node(node);
   const std::vector<DirectoryEntry> names = NodeTable::names_of(*found);
-  if (names.empty()) co_await parts.check_names(names, 0, thread);  // this needs no answer from the master
+  if (names.empty()) co_await parts.check_names(node, names, 0, thread);  // this needs no answer from the master
   bus::MountLook ask{.inode = found->record.inode, .names = names};
   ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
   if (found->pages) ask.known_ctime_ns = found->pages->ctime_ns;
   const ContentVersion shown = ContentVersion::of(found->record);
   Result<bus::MountLook::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
-  if (!names.empty()) co_await parts.check_names(names, reply->moved, thread);
+  if (!names.empty()) co_await parts.check_names(node, names, reply->moved, thread);
   if (writes && reply->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
   if (writes) {
     if (!parts.session.is_open()) co_await parts.session.open();
@@ -147,7 +159,8 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
     };
     std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
     Result<> claimed = co_await shared.file.claim().open().outcome();
-    if (!claimed && claimed.error().code == Code::stale_version) co_await parts.check_names(names, UINT32_MAX, thread);
+    if (!claimed && claimed.error().code == Code::stale_version)
+      co_await parts.check_names(node, names, UINT32_MAX, thread);
     co_await std::move(claimed);
     std::ignore = unless_opened.release();
   }
@@ -174,7 +187,7 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   const std::vector<DirectoryEntry> names = ask.names = NodeTable::names_of(*found);
   Result<bus::MountList::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
   if (node != kRootNode && (reply || reply.error().code == Code::not_found))
-    co_await parts.check_names(names, reply ? reply->moved : UINT32_MAX, thread);
+    co_await parts.check_names(node, names, reply ? reply->moved : UINT32_MAX, thread);
   if (!reply) co_await fail(std::move(reply));
   if (reply->record.ctime_ns != found->record.ctime_ns) parts.kernel.invalidate_attributes(node);
   parts.nodes.update(reply->record, reply->stamp);

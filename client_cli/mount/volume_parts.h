@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include "client_cli/mount/invalidator.h"
 #include "client_cli/mount/listing.h"
@@ -37,7 +38,9 @@ struct Volume::Parts final : Session::Observer {
   // Marks the file that loses this name as temporary, if this mount has just created it.
   void describe_victim(const DirectoryEntry& name, MountStep& step);
   // Fails with stale_version if a name by which the kernel may have found the node has moved.
-  Result<> check_names(const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread);
+  Result<> check_names(NodeId node, const std::vector<DirectoryEntry>& names, std::uint32_t moved, ThreadId thread);
+  // A lookup has found this node, so a call that check_names() has failed may be repeated with it.
+  void expect_retry(const DirectoryEntry& name, NodeId node);
   // Refreshes the root's record and the space in the background, and waits for that for a moment at most.
   Task<> glance_at_root();
   Task<> refresh_root();
@@ -63,8 +66,9 @@ struct Volume::Parts final : Session::Observer {
   struct Retry {
     DirectoryEntry name;
     Instant until;
+    std::set<NodeId> nodes = {};  // many threads share the id 0, so these identify the repeated call
   };
-  std::map<ThreadId, Retry> retries;
+  std::multimap<ThreadId, Retry> retries;
   bus::MountLook::Space space;
   std::optional<Instant> root_asked;  // refresh_root() has been running since then
   WaitList<> root_refreshed;

@@ -25,7 +25,7 @@ from pathlib import Path
 
 import harness
 from harness import SLOW, Cluster, free_address, program, wait_for
-from mounts import Mount, mount_options, unmount, why_not
+from mounts import Mount, is_blocked, mount_options, unmount, why_not
 
 MIB = 1 << 20
 cluster = None
@@ -49,11 +49,6 @@ def kill_mounts():
     for mount in mounts:
         if mount.running():
             mount.kill()
-
-
-def is_blocked(process):
-    """Whether the process waits for the reply to a FUSE request."""
-    return Path(f"/proc/{process.pid}/wchan").read_text() in ("request_wait_answer", "__fuse_simple_request")
 
 
 def read_unless_stale(descriptor, size, offset):

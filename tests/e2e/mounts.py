@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from harness import SLOW, Daemon, program
 
@@ -40,6 +41,11 @@ def mount_options(path):
     with open("/proc/self/mounts") as table:
         rows = [line.split() for line in table]
     return next((row[3].split(",") for row in rows if row[1:3] == [path.replace(" ", "\\040"), "fuse.gfs"]), None)
+
+
+def is_blocked(process):
+    """Whether the process waits for the reply to a FUSE request."""
+    return Path(f"/proc/{process.pid}/wchan").read_text() in ("request_wait_answer", "__fuse_simple_request")
 
 
 def unmount(path, lazy=False):

@@ -36,7 +36,7 @@ void AppendStream::add(std::string bytes, std::optional<ThreadId> split_by) {
 }
 
 void AppendStream::end_write(std::optional<ThreadId> thread) {
-  if (!split_by_ || (thread && thread != split_by_)) return;
+  if (!split_by_ || (thread && (thread != split_by_ || *thread == 0))) return;  // many threads share the id 0
   split_by_.reset();
   pump();
 }

@@ -1,6 +1,7 @@
 #include "client_cli/mount/fuse/caller.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdlib>
@@ -9,6 +10,8 @@
 #include <sstream>
 #include <string>
 #include <vector>
+
+#include "base/runtime/own_proc.h"
 
 namespace gfs::mount::fuse {
 
@@ -48,6 +51,11 @@ bool exits_by_signal(pid_t thread) {
 
 }  // namespace
 
-bool is_dying(pid_t thread) { return thread > 0 && (has_fatal_signal(thread) || exits_by_signal(thread)); }
+CallerState state_of_caller(pid_t thread) {
+  static const bool ids_match = has_own_proc();
+  if (thread <= 0 || !ids_match || ::access(fmt::format("/proc/{}/status", thread).c_str(), R_OK) != 0)
+    return CallerState::hidden;
+  return has_fatal_signal(thread) || exits_by_signal(thread) ? CallerState::dying : CallerState::waiting;
+}
 
 }  // namespace gfs::mount::fuse

@@ -3,9 +3,16 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
+
 namespace gfs::mount::fuse {
 
-// Whether a signal is ending the thread. It cannot end before its request is answered. False if that is not known.
-bool is_dying(pid_t thread);
+enum class CallerState : std::uint8_t {
+  waiting,
+  dying,   // a signal is ending the thread, but it cannot end before its request is answered
+  hidden,  // it is outside the mount's PID namespace, or /proc does not show it
+};
+
+CallerState state_of_caller(pid_t thread);
 
 }  // namespace gfs::mount::fuse

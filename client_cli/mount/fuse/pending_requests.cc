@@ -13,6 +13,7 @@ namespace gfs::mount::fuse {
 namespace {
 
 constexpr Duration kTick = 1s;
+constexpr Duration kHiddenCallerWait = 10s;  // longer than a failover
 
 }  // namespace
 
@@ -88,8 +89,16 @@ void PendingRequests::tick() {
   std::vector<std::pair<std::uint64_t, int>> ended;  // cancelling one call may complete others
   for (const auto& [id, waiting] : waiting_) {
     if (now - waiting.since < kTick) break;
-    if (is_dying(fuse_req_ctx(waiting.request.handle)->pid)) {
+    const CallerState caller = state_of_caller(fuse_req_ctx(waiting.request.handle)->pid);
+    if (caller == CallerState::dying) {
       ended.emplace_back(id, EINTR);
+    } else if (caller == CallerState::hidden && now - waiting.since >= kHiddenCallerWait && volume_.is_cut_off() &&
+               fuse_req_interrupted(waiting.request.handle) != 0) {
+      // Not EINTR: a caller that survives would repeat a change that may have happened, or ignore a failed close().
+      log_failure(waiting.request, EIO,
+                  "the cluster is unreachable, and a signal has reached a program that this mount cannot see; run the "
+                  "mount in the PID namespace of its programs");
+      ended.emplace_back(id, EIO);
     } else if (timeout_ && now - waiting.since >= *timeout_ && !waiting.request.waits_for_lock) {
       const std::string trouble = volume_.trouble();
       log_failure(

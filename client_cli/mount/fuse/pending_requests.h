@@ -4,6 +4,9 @@
 // file. The exceptions are a wait for a lock, a caller that is dying, and the mount's timeout. One ticker checks for the
 // last two, so a request needs no timer.
 //
+// The kernel reports only that a signal has come, and /proc shows whether it is fatal. If the caller is hidden there, any
+// signal therefore ends a long wait for an unreachable cluster.
+//
 // Lives on the loop's thread.
 #pragma once
 

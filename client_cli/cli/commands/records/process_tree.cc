@@ -16,6 +16,7 @@
 #include <string>
 #include <thread>
 
+#include "base/runtime/own_proc.h"
 #include "client_cli/cli/output/interrupt.h"
 
 namespace gfs::cli {
@@ -34,6 +35,7 @@ struct Process {
 // Zombies are left out.
 std::map<pid_t, Process> running_processes() {
   std::map<pid_t, Process> all;
+  if (!has_own_proc()) return all;
   std::error_code failed;
   for (std::filesystem::directory_iterator entry("/proc", failed), end; !failed && entry != end;
        entry.increment(failed)) {
