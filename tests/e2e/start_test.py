@@ -2,42 +2,14 @@
 it receives the notifications, and the daemon's log file stands in for the journal. tests/package has the real one.
 """
 
-import contextlib
 import os
 import signal
-import socket
 import subprocess
-from unittest import mock
 
-from harness import ClusterTest, Daemon, main, wait_for
+from harness import ClusterTest, Daemon, main
+from service_manager import Manager
 
 HAS_NAMESPACES = subprocess.run(["unshare", "-n", "true"], capture_output=True, check=False).returncode == 0
-
-
-class Manager:
-    def __init__(self, daemon: Daemon) -> None:
-        self.lines: list[str] = []
-        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        name = f"gfs-test-{os.getpid()}-{daemon.name}"
-        self.socket.bind("\0" + name)
-        self.socket.setblocking(False)
-        log = os.stat(daemon.log_path)
-        with mock.patch.dict(os.environ, NOTIFY_SOCKET="@" + name, WATCHDOG_USEC="2000000",
-                             JOURNAL_STREAM=f"{log.st_dev}:{log.st_ino}"):
-            daemon.start()
-
-    def expect(self, start: str) -> None:
-        """Waits for a line that begins like this, and forgets the lines up to it."""
-        def arrived() -> bool:
-            with contextlib.suppress(BlockingIOError):
-                while True:
-                    self.lines += self.socket.recv(4096).decode().splitlines()
-            while self.lines:
-                if self.lines.pop(0).startswith(start):
-                    return True
-            return False
-
-        wait_for(start, arrived, 60)
 
 
 class Start(ClusterTest):

@@ -123,6 +123,11 @@ class Package(unittest.TestCase):
             machine.run("chown", "gfs", forgotten)
         machine.run("systemctl", "stop", MIRROR)
         self.assertIn("cannot start", machine.run("gfs-cli", "mirror", "ls"))
+        machine.run("sh", "-c", "touch /etc/fstab && echo 'LABEL=absent /srv ext4 noauto 0 0' >>/etc/fstab")
+        machine.run("systemctl", "start", MIRROR)
+        machine.wait_for("the guard", lambda: "not mounted" in machine.unit_property(MIRROR, "StatusText"))
+        machine.run("systemctl", "stop", MIRROR)
+        machine.run("sed", "-i", "/^LABEL=absent/d", "/etc/fstab")
         machine.run("sh", "-c", "mkdir -m 2775 /tmp/shared && gfs-cli put -r /tmp/shared /cameras/shared")
         machine.run("sh", "-c", "journalctl --rotate && journalctl --vacuum-time=1ms")
         machine.run("systemctl", "enable", "--now", MIRROR)
@@ -137,11 +142,13 @@ class Package(unittest.TestCase):
         machine.run("gfs-cli", "mkdir", "/inbox")
         token = machine.run("gfs-cli", "key", "invite", "--name", "worker", "--path", "/inbox").strip()
         machine.run("gfs-cli", "--key", "/etc/gfs/worker/client.key", "join", token)
-        machine.run("chown", "gfs-worker", "/etc/gfs/worker/client.key")
         machine.run("cp", "/usr/share/gfs/worker.conf", "/etc/gfs/worker/pictures.conf")
         machine.failure(f"systemctl start {WORKER}")  # it has no command
         machine.run("systemctl", "stop", WORKER)
         machine.run("sed", "-i", "-E", "s/^#(COMMAND|OPTIONS)/\\1/", "/etc/gfs/worker/pictures.conf")
+        machine.failure(f"systemctl start {WORKER}")  # it cannot read its key
+        machine.run("systemctl", "stop", WORKER)
+        machine.run("chown", "gfs-worker", "/etc/gfs/worker/client.key")
         program = machine.root / "usr/local/bin/thumbnail"
         program.write_text('#!/bin/sh -e\necho "$1" >>begun\nsleep 3\ncat >content\n', encoding="ascii")
         program.chmod(0o755)

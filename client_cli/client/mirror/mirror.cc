@@ -26,6 +26,7 @@ Task<> Mirror::run() {
   for (int restarts = 0;; ++restarts) {
     const Instant started = executor.now();
     Result<> ended = co_await attempt().outcome();
+    state_ = ended;
     const Code code = ended ? Code::ok : ended.error().code;
     if (options_.once ? !needs_new_run(code) || restarts == kRestartsOfOnce : !ended && !may_pass(code))
       co_return co_await std::move(ended);
@@ -46,6 +47,7 @@ Task<> Mirror::attempt() {
       (void)co_await report_failed_start(options_, source_, error.message, may_pass(error.code)).outcome();
     co_await fail(std::move(start));
   }
+  state_ = {};
   options_.started();
   if (options_.once || options_.every > Duration::zero()) {
     Result<> copied = co_await copy_once(pairing, *start).outcome();

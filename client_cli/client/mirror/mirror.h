@@ -28,6 +28,8 @@ class Mirror {
   Task<> run();
 
   const Totals& totals() const { return totals_; }
+  // Fails with the reason while the mirror waits to start, or to start again.
+  const Result<>& state() const { return state_; }
 
  private:
   Task<> attempt();
@@ -39,6 +41,7 @@ class Mirror {
   Random& random_;
   const Options options_;
   Totals totals_;
+  Result<> state_ = fail(Code::unavailable, "the source and the target are being checked");
 };
 
 }  // namespace gfs::mirror

@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/runtime/daemon.h"
 #include "base/runtime/event_loop.h"
-#include "base/runtime/scoped_timer.h"
 #include "base/runtime/service_manager.h"
 #include "base/units.h"
 #include "bus/address.h"
 #include "bus/zmq/zmq_bus.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/service.h"
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/mirror/disk/mirror_disk.h"
 #include "client_cli/client/mirror/fetch/fetch_back.h"
@@ -27,7 +26,7 @@ namespace {
 constexpr std::size_t kMirrorNameMax = 200;
 constexpr std::uint64_t kMirrorRateMin = 1024;
 constexpr std::uint64_t kMirrorWindow = 2 << 20;  // of each log; an outage repeats this much
-constexpr Duration kMirrorDue = 15min, kMirrorStart = 10s;
+constexpr Duration kMirrorDue = 15min;
 constexpr std::size_t kMirrorQueued = 4096;  // operations that wait for the disk
 
 struct MirrorJob {
@@ -52,7 +51,7 @@ struct TargetClient {
   std::optional<Filesystem> filesystem;
 };
 
-Task<> run_mirror(MirrorJob& job, Filesystem& source) {
+Task<> run_mirror(MirrorJob& job, Service& service, Filesystem& source) {
   Random random(Random::seed_from_machine());
   std::optional<TargetClient> client;
   std::unique_ptr<mirror::Target> target;
@@ -64,9 +63,13 @@ Task<> run_mirror(MirrorJob& job, Filesystem& source) {
     target =
         transfer::disk_target(source.executor(), std::make_shared<mirror::MirrorDisk>(job.path), std::move(worker));
   }
-  // A cluster that does not respond must not hold up the boot.
-  const ScopedTimer waited(source.executor(), source.executor().now() + kMirrorStart, job.options.started);
+  job.options.started = [&service] { service.ready(); };
   mirror::Mirror mirror(source, *target, random, job.options);
+  const Service::Condition condition(service, [&]() -> Result<> {
+    if (client && client->filesystem->master_silent())
+      return fail(Code::unavailable, "no master of the target cluster answers");
+    return job.fetch ? Result<>() : mirror.state();
+  });
   Task<> work = job.fetch ? mirror::fetch_back(job.options, source, *target, job.totals) : mirror.run();
   Result<> ended = co_await std::move(work).outcome();
   if (!job.fetch) job.totals = mirror.totals();
@@ -174,9 +177,6 @@ Result<int> start_mirror(Session& session, const Arguments& arguments) {
   if (Result<> parsed = parse_mirror_options(arguments, job); !parsed) return fail(std::move(parsed));
   if (session.options().stale_ok) return fail(Code::invalid_argument, "a mirror cannot use --stale-ok");
 
-  job.options.started = [ready = std::make_shared<bool>()] {
-    if (!std::exchange(*ready, true)) notify_service_manager("READY=1");
-  };
   if (job.unusable_key) {
     // Outside a service, this is more likely a mistyped name.
     if (is_supervised()) {
@@ -188,7 +188,8 @@ Result<int> start_mirror(Session& session, const Arguments& arguments) {
   }
 
   const TerminationCaught caught;
-  Result<> ran = session.run<void>([&job](Filesystem& filesystem) { return run_mirror(job, filesystem); });
+  Service service(session);
+  Result<> ran = session.run<void>([&](Filesystem& filesystem) { return run_mirror(job, service, filesystem); });
   if (!ran && ran.error().code == Code::cancelled) {
     if (job.fetch) return kInterrupted;
     (void)session.run_to_end<void>([&job](Filesystem& filesystem) {

@@ -5,6 +5,7 @@
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/service.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/group_consumer.h"
 #include "client_cli/client/transfer/paths.h"
@@ -28,6 +29,11 @@ Task<std::vector<Record>> next(Consuming& consuming, std::uint64_t most, Filesys
   if (!consuming.consumer)
     consuming.consumer = std::make_unique<GroupConsumer>(filesystem, consuming.path, consuming.settings);
   co_return co_await consuming.consumer->next(most);
+}
+
+Task<> report_ready(Service& service) {
+  service.ready();
+  co_return;
 }
 
 Task<> acknowledge(Consuming& consuming) { co_await consuming.consumer->acknowledge(); }
@@ -107,8 +113,10 @@ Task<FileInfo> find_queue(Filesystem& filesystem, std::string path) {
 // Whether the options or the path ask for the files of a directory.
 Result<bool> takes_files(Session& session, const std::string& path, const client::GroupSettings& settings) {
   if (settings.needs_directory()) return true;
-  const Result<FileInfo> info =
-      session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
+  Result<FileInfo> info;
+  do {
+    info = session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
+  } while (!info && is_supervised() && awaits_master(info.error()));  // a service may start before its cluster
   if (!info) return fail(Error(info.error()));
   return info->type == bus::FileType::directory;
 }
@@ -151,6 +159,7 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (Result<> valid = client::check_dead_letter(*path, consuming.settings, jobs->retries.dead_letter); !valid)
     return fail(std::move(valid));
   consuming.settings.warn = [&session](const std::string& text) { session.warn(text); };
+  Service service(session);
   Result<bool> by_jobs = arguments.has("exec") && !jobs->with_content ? Result<bool>(true)
                                                                       : takes_files(session, *path, consuming.settings);
   if (!by_jobs) return fail(std::move(by_jobs));
@@ -164,8 +173,9 @@ Result<int> run(Session& session, const Arguments& arguments) {
     jobs->count = *count;
     if (jobs->retries.max_tries == 1)
       jobs->group.records = 1;  // what a dying consumer had not begun would count as tried
-    done = JobWorkers(session, std::move(*jobs)).run();
+    done = JobWorkers(session, service, std::move(*jobs)).run();
   } else {
+    (void)session.run_to_end<void>([&service](Filesystem&) { return report_ready(service); });
     done = consume(consuming, *count, arguments.has("length-prefixed"));
   }
   if (consuming.consumer)

@@ -40,11 +40,27 @@ Task<> leave(std::unique_ptr<client::JobFeed>& feed, Executor& executor) {
 
 }  // namespace
 
+bool awaits_master(const Error& error) {
+  return error.code != Code::cancelled && client::master_may_recover(error.code);
+}
+
 void JobWorkers::on_client(std::function<void()> call) {
   (void)session_.run_to_end<void>([call = std::move(call)](Filesystem&) -> Task<> {
     call();
     co_return;
   });
+}
+
+template <class T>
+Result<T> JobWorkers::wait_for_master(std::function<Task<T>(Filesystem&)> call) {
+  while (true) {
+    Result<T> result = session_.run<T>(call);
+    const bool waits = !result && awaits_master(result.error());
+    if (waits && !master_unavailable_.exchange(true))
+      session_.warn("the master does not answer; the records wait: " + result.error().message);
+    if (result && master_unavailable_.exchange(false)) session_.warn("the master answers again");
+    if (!waits) return result;
+  }
 }
 
 Result<> JobWorkers::run() {
@@ -55,6 +71,23 @@ Result<> JobWorkers::run() {
     co_return;
   };
   (void)session_.run_to_end<void>(open);
+  if (Result<> opened = wait_for_master<void>([this](Filesystem&) { return open_queue(); })) {
+    run_workers();
+  } else {
+    stop(std::move(opened).error());
+  }
+  (void)session_.run_to_end<void>([this](Filesystem&) { return leave(feed_, session_.executor()); });
+  if (interrupted()) return fail(Code::cancelled, "interrupted");
+  if (error_) return fail(std::move(*error_));
+  return {};
+}
+
+Task<> JobWorkers::open_queue() {
+  co_await feed_->begin();
+  service_.ready();
+}
+
+void JobWorkers::run_workers() {
   // Start the workers with all signals blocked, so that signals are delivered to this thread.
   sigset_t signals, before;
   sigfillset(&signals);
@@ -69,15 +102,11 @@ Result<> JobWorkers::run() {
   lock.unlock();
   if (interrupted()) on_client([this] { feed_->stop(); });
   for (std::thread& one : workers) one.join();
-  (void)session_.run_to_end<void>([this](Filesystem&) { return leave(feed_, session_.executor()); });
-  if (interrupted()) return fail(Code::cancelled, "interrupted");
-  if (error_) return fail(std::move(*error_));
-  return {};
 }
 
 void JobWorkers::work() {
   while (claim()) {
-    Result<Job> job = next();
+    Result<Job> job = wait_for_master<Job>([this](Filesystem&) { return next_of(*feed_); });
     if (!job) {
       stop(std::move(job).error());
       break;
@@ -93,17 +122,6 @@ void JobWorkers::work() {
   const std::lock_guard lock(mutex_);
   --working_;
   changed_.notify_all();
-}
-
-Result<Job> JobWorkers::next() {
-  while (true) {
-    Result<Job> job = session_.run<Job>([this](Filesystem&) { return next_of(*feed_); });
-    const bool waits = !job && job.error().code != Code::cancelled && client::master_may_recover(job.error().code);
-    if (waits && !master_unavailable_.exchange(true))
-      session_.warn("the master does not answer; the records wait: " + job.error().message);
-    if (job && master_unavailable_.exchange(false)) session_.warn("the master answers again");
-    if (!waits) return job;
-  }
 }
 
 void JobWorkers::attempt(Job& job) {

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "client_cli/cli/session/service.h"
 #include "client_cli/cli/session/session.h"
 #include "client_cli/client/job_feed.h"
 #include "client_cli/client/retry_rules.h"
@@ -31,17 +32,25 @@ struct JobOptions {
   bool with_content = false;             // the command reads the job's file
 };
 
+// Whether a worker waits after this error, instead of exiting.
+bool awaits_master(const Error& error);
+
 class JobWorkers {
  public:
-  JobWorkers(Session& session, JobOptions options) : session_(session), options_(std::move(options)) {}
+  JobWorkers(Session& session, Service& service, JobOptions options)
+      : session_(session), service_(service), options_(std::move(options)) {}
 
   // Runs until `count` records are done, an error occurs, or it is interrupted (cancelled). It then waits for the
   // running commands, and immediately releases all other records to other consumers.
   Result<> run();
 
  private:
+  Task<> open_queue();
+  void run_workers();
   void work();
-  Result<client::Job> next();
+  // Repeats the call for as long as the master is unavailable.
+  template <class T>
+  Result<T> wait_for_master(std::function<Task<T>(Filesystem&)> call);
   void attempt(client::Job& job);
   // Copies the job's file to an unnamed local one, so that the command starts only with a whole version.
   using Spool = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
@@ -59,6 +68,7 @@ class JobWorkers {
 
   // Set once.
   Session& session_;
+  Service& service_;
   const JobOptions options_;
 
   // State. The feed lives on the client's thread.

@@ -54,7 +54,7 @@ std::vector<std::string> variables(const Environment& extra) {
   return all;
 }
 
-Result<pid_t> spawn_shell(const std::string& command, Streams streams, const Environment& extra, bool own_group) {
+Result<pid_t> spawn_shell(const std::string& command, Streams streams, std::vector<std::string> texts, bool own_group) {
   posix_spawn_file_actions_t files;
   posix_spawnattr_t attributes;
   posix_spawn_file_actions_init(&files);
@@ -76,7 +76,6 @@ Result<pid_t> spawn_shell(const std::string& command, Streams streams, const Env
   posix_spawnattr_setflags(&attributes, own_group ? kSignals | POSIX_SPAWN_SETPGROUP : kSignals);
   std::string shell = "sh", option = "-c", text = command;
   char* const words[] = {shell.data(), option.data(), text.data(), nullptr};
-  std::vector<std::string> texts = variables(extra);
   std::vector<char*> environment;
   for (std::string& one : texts) environment.push_back(one.data());
   environment.push_back(nullptr);
@@ -94,7 +93,7 @@ Result<pid_t> spawn_shell(const std::string& command, Streams streams, const Env
 }  // namespace
 
 Result<pid_t> start_shell(const std::string& command, Streams streams, const Environment& extra) {
-  return spawn_shell(command, streams, extra, false);
+  return spawn_shell(command, streams, variables(extra), false);
 }
 
 Result<int> run_shell_job(const std::string& command, std::string_view input, Streams streams, const Environment& extra,
@@ -107,7 +106,10 @@ Result<int> run_shell_job(const std::string& command, std::string_view input, St
 
 Result<int> run_shell_job(const std::string& command, Streams streams, const Environment& extra,
                           std::optional<Duration> timeout) {
-  Result<pid_t> process = spawn_shell(command, streams, extra, timeout.has_value());
+  std::vector<std::string> texts = variables(extra);
+  // A job does not report to the manager of the service that runs it.
+  std::erase_if(texts, [](const std::string& text) { return text.starts_with("NOTIFY_SOCKET="); });
+  Result<pid_t> process = spawn_shell(command, streams, std::move(texts), timeout.has_value());
   if (!process) return fail(std::move(process));
   const bool late = timeout && !exits_within(*process, *timeout);
   if (late) kill_process_tree(*process);

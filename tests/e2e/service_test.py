@@ -1,0 +1,73 @@
+"""Mirrors and workers report to a service manager as the servers do. tests/package has the real one."""
+
+import signal
+from pathlib import Path
+
+from harness import ClusterTest, Daemon, main, program, wait_for
+from service_manager import Manager
+
+
+class Services(ClusterTest):
+    masters = chunkservers = 1
+
+    def setUp(self):
+        super().setUp()
+        self.cluster.cli("mkdir", "/in")
+
+    def daemon(self, name, *words, key=None):
+        daemon = Daemon(name, ["setsid", program("gfs-cli"), "--timeout", "3s", "--key", key or self.cluster.key,
+                               *words], self.work)
+        Path(daemon.log_path).touch()
+        self.addCleanup(daemon.kill)
+        return daemon
+
+    def service(self, name, *words, key=None):
+        daemon = self.daemon(name, *words, key=key)
+        manager = Manager(daemon)
+        self.addCleanup(manager.socket.close)
+        return daemon, manager
+
+    def test_a_bad_key_or_path_fails_the_start(self):
+        revoked, reader = self.cluster.new_key("client", "revoked"), self.cluster.new_key("reader", "reader")
+        self.cluster.cli("key", "revoke", "revoked")
+        wait_for("the revocation", lambda: self.cluster.cli("ls", "/", key=revoked, check=False).returncode == 5)
+        for name, key, path, status in (("missing", "/none.key", "/in", 3), ("revoked", revoked, "/in", 5),
+                                        ("reader", reader, "/in", 5), ("mistyped", None, "/inn", 3)):
+            worker, manager = self.service(name, "consume", path, "--exec", "true", key=key)
+            self.assertEqual(worker.wait_exit(), status, worker.log())
+            self.assertNotIn("READY=1", manager.received(), name)
+
+    def test_services_wait_for_their_cluster_and_survive_a_hangup(self):
+        self.cluster.master.kill()
+        result = Path(self.work, "result")
+        command = f'echo "$(cat) ${{NOTIFY_SOCKET-unset}}" >{result}.new; mv {result}.new {result}'
+        services = [self.service("worker", "consume", "/in", "--stdin", "--exec", command),
+                    self.service("mirror", "mirror", "/in", f"{self.work}/copy", "--to", "local")]
+        for _, manager in services:
+            manager.expect("READY=1")  # the boot goes on
+            manager.expect("STATUS=Waiting: no master")
+        self.cluster.master.start().wait_ready()
+        for daemon, manager in services:
+            manager.expect("STATUS=Serving")
+            log = Path(daemon.log_path)
+            log.unlink()
+            daemon.process.send_signal(signal.SIGHUP)
+            wait_for("a new log", log.exists)
+        self.cluster.cli("put", "-", "/in/file", stdin=b"content")
+        wait_for("the job and the copy", lambda: result.exists() and Path(self.work, "copy/file").exists())
+        self.assertEqual(result.read_text(), "content unset\n")
+        for daemon, manager in services:
+            manager.expect("WATCHDOG=1")
+            daemon.process.terminate()
+            manager.expect("STOPPING=1")
+            self.assertEqual(daemon.wait_exit(), 130)
+
+    def test_a_hangup_ends_a_worker_that_is_no_service(self):
+        self.cluster.cli("put", "-", "/in/file")
+        worker = self.daemon("worker", "consume", "/in").start()
+        worker.wait_logged("/in/file")
+        self.assertEqual(worker.kill(signal.SIGHUP), 130)
+
+
+if __name__ == "__main__":
+    main()
