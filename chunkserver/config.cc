@@ -32,6 +32,7 @@ std::string name_of_machine() {
   if (gethostname(host.data(), host.size() - 1) != 0) return {};
   std::string name(host.data());
   name.resize(std::min(name.find('.'), name.size()));
+  if (std::isdigit(static_cast<unsigned char>(host[0])) != 0) name = ("host-" + name).substr(0, bus::kServerNameMax);
   return is_server_name(name) ? name : std::string();
 }
 

@@ -45,6 +45,12 @@ class Paths(ClusterTest):
                 self.assertEqual(done.stdout, b"")
         self.assertEqual(self.cluster.cli("cat", "/file").stdout, b"x")
 
+    def test_the_size_of_a_kernel_file_is_not_believed(self):
+        for path in ("/proc/version", "/sys/devices/system/cpu/online"):
+            self.cluster.cli("put", "-f", path, "/kernel")
+            with open(path, "rb") as file:
+                self.assertEqual(self.cluster.cli("cat", "/kernel").stdout, file.read())
+
     def test_daemons_survive_garbage_on_every_port(self):
         daemons = (self.cluster.leader(), self.cluster.chunkservers[0])
         for port in (daemon.port + distance for daemon in daemons for distance in range(4)):

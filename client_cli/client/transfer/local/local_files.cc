@@ -1,7 +1,9 @@
 #include "client_cli/client/transfer/local/local_files.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -50,6 +52,12 @@ class FileSyncer {
   const bool one_by_one_;
   std::set<dev_t> file_systems_;  // already synced as a whole
 };
+
+// The files of /proc claim to be empty, and those of /sys to have one page.
+bool has_nominal_size(int descriptor, const struct stat& file) {
+  struct statfs where{};
+  return file.st_size == 0 || (::fstatfs(descriptor, &where) == 0 && where.f_type == SYSFS_MAGIC);
+}
 
 // Creates an unnamed file in this directory. Returns -1 if that is not possible.
 int open_nameless(const std::string& directory, mode_t mode) {
@@ -260,7 +268,7 @@ bool LocalSource::changed() const {
   struct stat now{};
   if (::fstat(descriptor_, &now) != 0) return true;
   const bool same_time = now.st_mtim.tv_sec == opened_.st_mtim.tv_sec && now.st_mtim.tv_nsec == opened_.st_mtim.tv_nsec;
-  const bool whole = now.st_size == 0 || have_ == static_cast<std::uint64_t>(now.st_size);  // 0: as in /proc
+  const bool whole = have_ == static_cast<std::uint64_t>(now.st_size) || has_nominal_size(descriptor_, now);
   return !same_time || now.st_size != opened_.st_size || !whole;
 }
 
