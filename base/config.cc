@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <set>
 
 #define TOML_EXCEPTIONS 0
+#define TOML_MAX_NESTED_VALUES 8      // see kLineDotsMax
 #if __has_include(<toml++/toml.hpp>)  // version 3.4 renamed the headers
 #include <toml++/impl/preprocessor.hpp>
 #else
@@ -42,6 +44,20 @@ namespace {
 
 // A settings file has a page or two. A larger file is refused.
 constexpr std::size_t kFileMax = std::size_t{1} << 20;
+// Each part of a dotted key is a nested table, and the library follows those by recursion, without a limit. A key
+// cannot span lines, so this bounds the depth without a second parser. It leaves room for a list of 80 IPv4 addresses.
+constexpr std::ptrdiff_t kLineDotsMax = 250;
+constexpr std::size_t kKeyShownMax = 100;
+
+Result<> check_depth(std::string_view text, const std::string& name) {
+  std::size_t number = 0;
+  for (const auto line : std::views::split(text, '\n')) {
+    ++number;
+    if (std::ranges::count(line, '.') > kLineDotsMax)
+      return fail(Code::malformed, "{}:{}: a line may have at most {} dots", name, number, kLineDotsMax);
+  }
+  return {};
+}
 
 std::string_view kind_of(const toml::node& node) {
   switch (node.type()) {
@@ -82,7 +98,8 @@ struct Config::Parts {
   void complain(const toml::node& node, std::string_view key, std::string_view why) {
     std::uint32_t line = node.source().begin.line;
     if (first_error && first_error_line <= line) return;
-    first_error = Error{Code::invalid_argument, fmt::format("{}:{}: {}: {}", name, line, key, why), {}};
+    first_error =
+        Error{Code::invalid_argument, fmt::format("{}:{}: {}: {}", name, line, key.substr(0, kKeyShownMax), why), {}};
     first_error_line = line;
   }
 
@@ -141,6 +158,7 @@ Result<Config> Config::parse(std::string_view text, std::string name) {
     return fail(Code::malformed, "{} is encoded as UTF-16; save it as UTF-8", name);
   std::string lines(text);
   if (!text.contains('\n')) std::ranges::replace(lines, '\r', '\n');
+  if (Result<> shallow = check_depth(lines, name); !shallow) return fail(std::move(shallow));
   toml::parse_result parsed = toml::parse(lines, name);
   if (!parsed) {
     const toml::parse_error& error = parsed.error();

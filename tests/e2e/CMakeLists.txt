@@ -14,7 +14,7 @@ function(gfs_e2e name script)
 endfunction()
 
 foreach(name append_chaos bad_input cluster collection disks events gossip kill_chunkserver kill_master masters
-        mirror names old_directory
+        mirror names old_directory oversized_input sandbox service
         shadow slow_link start stopped_primary trash)
   gfs_e2e(${name} ${name})
 endforeach()
