@@ -14,12 +14,10 @@ namespace gfs {
 
 namespace {
 
-namespace fs = std::filesystem;
-
 bool lists_memory(const std::string& list) { return ("," + list + ",").contains(",memory,"); }
 
 // Returns the process's group in the hierarchy that the mount shows, unless that has no memory limits.
-std::optional<fs::path> group_in(const MountEntry& mount, const std::string& process) {
+std::optional<std::filesystem::path> group_in(const MountEntry& mount, const std::string& process) {
   const bool is_unified = mount.type == "cgroup2";
   if (!is_unified && !(mount.type == "cgroup" && lists_memory(mount.options))) return std::nullopt;
   std::ifstream lines(process + "/cgroup");
@@ -30,7 +28,7 @@ std::optional<fs::path> group_in(const MountEntry& mount, const std::string& pro
   return std::nullopt;
 }
 
-bool has_this_process(const fs::path& group) {
+bool has_this_process(const std::filesystem::path& group) {
   std::ifstream members(group / "cgroup.procs");
   for (pid_t member = 0; members >> member;) {
     if (member == ::getpid()) return true;
@@ -39,30 +37,31 @@ bool has_this_process(const fs::path& group) {
 }
 
 // Finds this process's group, of whose path below `top` the first `unknown` names are not known.
-std::optional<fs::path> search_group(const fs::path& top, std::size_t unknown, const fs::path& rest) {
+std::optional<std::filesystem::path> search_group(const std::filesystem::path& top, std::size_t unknown,
+                                                  const std::filesystem::path& rest) {
   if (unknown == 0) return has_this_process(top / rest) ? std::optional(top / rest) : std::nullopt;
   std::error_code error, gone;
-  for (fs::directory_iterator at(top, error), end; !error && at != end; at.increment(error)) {
+  for (std::filesystem::directory_iterator at(top, error), end; !error && at != end; at.increment(error)) {
     if (!at->is_directory(gone)) continue;
-    if (std::optional<fs::path> found = search_group(at->path(), unknown - 1, rest)) return found;
+    if (std::optional<std::filesystem::path> found = search_group(at->path(), unknown - 1, rest)) return found;
   }
   return std::nullopt;
 }
 
 // Both the group and the mount's root are relative to the cgroup namespace. A mount from outside it has a root such as
 // "/../..", and a container without a namespace gets a mount of only its own group.
-std::optional<fs::path> directory_of_group(const MountEntry& mount, const fs::path& group) {
-  const fs::path root = mount.root;
+std::optional<std::filesystem::path> directory_of_group(const MountEntry& mount, const std::filesystem::path& group) {
+  const std::filesystem::path root = mount.root;
   const auto [root_rest, group_rest] = std::ranges::mismatch(root, group);
-  fs::path below;
+  std::filesystem::path below;
   for (auto name = group_rest; name != group.end(); ++name) below /= *name;
-  const auto is_up = [](const fs::path& name) { return name == ".."; };
+  const auto is_up = [](const std::filesystem::path& name) { return name == ".."; };
   if (std::ranges::any_of(below, is_up) || !std::all_of(root_rest, root.end(), is_up)) return std::nullopt;
   const auto unknown = static_cast<std::size_t>(std::distance(root_rest, root.end()));
   return unknown == 0 ? mount.point / below : search_group(mount.point, unknown, below);
 }
 
-std::uint64_t limit_of_group(const fs::path& group) {
+std::uint64_t limit_of_group(const std::filesystem::path& group) {
   std::uint64_t least = UINT64_MAX;
   for (const char* name : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
     if (std::uint64_t limit = 0; std::ifstream(group / name) >> limit) least = std::min(least, limit);
@@ -71,7 +70,7 @@ std::uint64_t limit_of_group(const fs::path& group) {
 }
 
 // Version 1 reports the lowest limit of all ancestors, including those that are not mounted.
-std::uint64_t inherited_limit(const fs::path& group) {
+std::uint64_t inherited_limit(const std::filesystem::path& group) {
   std::ifstream statistics(group / "memory.stat");
   std::string name;
   for (std::uint64_t value = 0; statistics >> name >> value;) {
@@ -85,13 +84,13 @@ std::uint64_t inherited_limit(const fs::path& group) {
 std::uint64_t control_group_memory_limit(const std::string& process) {
   std::uint64_t least = UINT64_MAX;
   for (const MountEntry& mount : read_mount_table(process + "/mountinfo")) {
-    const std::optional<fs::path> group = group_in(mount, process);
-    const std::optional<fs::path> own = group ? directory_of_group(mount, *group) : std::nullopt;
+    const std::optional<std::filesystem::path> group = group_in(mount, process);
+    const std::optional<std::filesystem::path> own = group ? directory_of_group(mount, *group) : std::nullopt;
     if (!own) continue;
     if (mount.type == "cgroup") least = std::min(least, inherited_limit(*own));
-    fs::path ancestor = mount.point;
+    std::filesystem::path ancestor = mount.point;
     least = std::min(least, limit_of_group(ancestor));
-    for (const fs::path& name : own->lexically_relative(mount.point))
+    for (const std::filesystem::path& name : own->lexically_relative(mount.point))
       least = std::min(least, limit_of_group(ancestor /= name));
   }
   return least;
