@@ -120,13 +120,15 @@ class HiddenCallers(ClusterTest):
         self.assertEqual(Path(f"/proc/self/fd/{reference}").read_bytes(), content[:500])
 
     def test_a_signal_ends_a_wait_for_the_cluster(self):
+        for name in "abc":  # in one directory, the callers would wait for each other
+            os.mkdir(f"{self.mount.path}/{name}")
         master = self.cluster.master.process
         master.send_signal(signal.SIGSTOP)
         self.addCleanup(master.send_signal, signal.SIGCONT)
         script = ("import os, signal, sys; signal.signal(signal.SIGUSR1, lambda *_: None)\n"
-                  "try: os.mkdir(sys.argv[1])\nexcept OSError as error: sys.exit(error.errno)")
+                  "try: os.stat(sys.argv[1])\nexcept OSError as error: sys.exit(error.errno)")
         patient, victim, survivor = callers = [
-            subprocess.Popen([sys.executable, "-c", script, f"{self.mount.path}/{name}"]) for name in "abc"]
+            subprocess.Popen([sys.executable, "-c", script, f"{self.mount.path}/{name}/missing"]) for name in "abc"]
         for caller in callers:
             self.addCleanup(caller.kill)
             wait_for("the call to wait", lambda: mounts.is_blocked(caller))
@@ -135,7 +137,7 @@ class HiddenCallers(ClusterTest):
         self.assertEqual((victim.wait(60), survivor.wait(60)), (-signal.SIGKILL, errno.EIO))
         self.assertIn("PID namespace", self.mount.log())
         master.send_signal(signal.SIGCONT)
-        self.assertEqual(patient.wait(60), 0)
+        self.assertEqual(patient.wait(60), errno.ENOENT)
 
 
 def setUpModule():
