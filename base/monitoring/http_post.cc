@@ -2,8 +2,10 @@
 
 #include <curl/curl.h>
 #include <dlfcn.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 
 namespace gfs {
@@ -12,6 +14,15 @@ namespace {
 
 constexpr const char* kCurlFile = "libcurl.so.4";
 constexpr std::size_t kReplyKept = 4096;
+
+// The libcurl of the tarball knows only Debian's location. The tarball's own list comes last.
+constexpr std::array kAuthorityFiles{
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora and RHEL
+    "/etc/pki/tls/certs/ca-bundle.crt",                   // their older releases
+    "/etc/ssl/ca-bundle.pem",                             // SUSE
+    "/etc/ssl/cert.pem",                                  // Alpine and others
+    "/opt/gfs/share/ca-certificates.crt",
+};
 
 struct Curl {
   template <class Function>
@@ -31,6 +42,15 @@ struct Curl {
 const Curl& loaded_curl() {
   static const Curl curl;
   return curl;
+}
+
+// Returns nullptr if libcurl's default is to be used. A file that exists but cannot be read is not skipped.
+const char* find_authorities(const Curl& curl, CURL* request) {
+  const auto exists = [](const char* path) { return ::access(path, F_OK) == 0; };
+  const char* usual = nullptr;
+  if (curl.get(request, CURLINFO_CAINFO, &usual) != CURLE_OK || usual == nullptr || exists(usual)) return nullptr;
+  const auto* const found = std::ranges::find_if(kAuthorityFiles, exists);
+  return found == kAuthorityFiles.end() ? nullptr : *found;
 }
 
 std::size_t keep_reply(char* data, std::size_t size, std::size_t count, void* reply) {
@@ -69,6 +89,10 @@ Result<HttpReply> http_post(HttpPost post, const std::atomic<bool>& stop) {
   HttpReply reply;
   const auto set = [&](CURLoption option, auto value) { curl.set(request.get(), option, value); };
   set(CURLOPT_URL, post.address.c_str());
+  if (const char* authorities = find_authorities(curl, request.get())) {
+    set(CURLOPT_CAINFO, authorities);
+    set(CURLOPT_PROXY_CAINFO, authorities);
+  }
   set(CURLOPT_USERAGENT, "gfs/" GFS_VERSION);
   set(CURLOPT_HTTPHEADER, headers.data());
   set(CURLOPT_POSTFIELDS, post.body.c_str());

@@ -32,7 +32,10 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
 // The child gets its own process group, and inherits neither the descriptors nor the signal settings of this process.
 Result<pid_t> start_child(ChildProcess& child, const Descriptor& input, const Descriptor& output) {
   for (char** one = environ; *one != nullptr; ++one) {
-    if (!std::string_view(*one).starts_with("NOTIFY_SOCKET=")) child.variables.emplace_back(*one);
+    const std::string_view variable = *one;
+    // The units load this allocator for the daemon. With the tarball, the host's programs cannot find it.
+    if (variable == "LD_PRELOAD=libtcmalloc_minimal.so.4" || variable.starts_with("NOTIFY_SOCKET=")) continue;
+    child.variables.emplace_back(variable);
   }
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);

@@ -1,7 +1,5 @@
 #include "client_cli/cli/commands/setup/machine_settings.h"
 
-#include <unistd.h>
-
 #include <filesystem>
 
 #include "base/config.h"
@@ -48,15 +46,6 @@ Result<> change_settings(const std::string& path, const SettingChanges& changes)
   Result<> written = target->write(*text);
   if (written) written = target->end();
   return written ? target->appear() : written;
-}
-
-Result<> check_machine(std::string_view command, std::string_view otherwise) {
-  if (::access(kMasterFile, F_OK) != 0) {
-    return fail(Code::not_found, "{} does not exist: `{}` is for machines with the Debian package gfs{}", kMasterFile,
-                command, otherwise);
-  }
-  if (::geteuid() != 0) return fail(Code::not_allowed, "{0} changes this machine: run `sudo gfs-cli {0}`", command);
-  return {};
 }
 
 }  // namespace gfs::cli

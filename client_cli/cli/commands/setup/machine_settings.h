@@ -1,4 +1,4 @@
-// The settings files of the Debian package, as `setup` and `restore` read and write them.
+// The settings files of the Debian package and the tarball, as `setup` and `restore` read and write them.
 #pragma once
 
 #include <string>
@@ -28,9 +28,5 @@ Result<std::string> chunkserver_directory();
 // Replaces the file atomically. Comments and all other settings stay.
 using SettingChanges = std::vector<std::pair<std::string_view, std::string>>;
 Result<> change_settings(const std::string& path, const SettingChanges& changes);
-
-// Fails unless the package is installed and the caller is root. `otherwise` ends the sentence for a machine without the
-// package.
-Result<> check_machine(std::string_view command, std::string_view otherwise = {});
 
 }  // namespace gfs::cli

@@ -1,4 +1,4 @@
-// restore: makes a machine with the Debian package the master, from a backup.
+// restore: makes a machine with the Debian package or the tarball the master, from a backup.
 #include "master/backup/restore.h"
 
 #include <unistd.h>
@@ -78,7 +78,7 @@ Result<int> restore_master(Session& session, const Arguments& arguments) {
   warn_of_backups_set_aside(session, arguments[0]);
   const auto keys = keys_in(arguments[0]);
   if (!keys) return fail(Error(keys.error()));
-  if (Result<> may = check_machine("restore", "; elsewhere: gfs-master --restore FILE"); !may)
+  if (Result<> may = prepare_machine(session, "restore", "; elsewhere: gfs-master --restore FILE"); !may)
     return fail(std::move(may));
   Result<MasterSettings> master = master_settings();
   if (!master) return fail(std::move(master));
@@ -110,7 +110,7 @@ const Command kRestore{
     .help =
         "Use this when the master is permanently lost. It works like `setup master`, but\n"
         "takes the namespace and keys from the backup, and creates a new admin key. It\n"
-        "requires the Debian package; without the package, run\n"
+        "requires the Debian package or the tarball, and systemd; otherwise run\n"
         "`gfs-master --restore FILE`. To recover deleted files, use `trash restore`\n"
         "instead. FILE may be the directory of a continuous backup.\n"
         "Example: restore /mnt/usb/gfs.backup",

@@ -19,6 +19,7 @@ namespace gfs::cli {
 namespace {
 
 constexpr const char* kFirstStartUnit = "gfs-first-start";
+constexpr const char* kTarball = "/opt/gfs";
 constexpr std::size_t kOutputMax = 64 << 10;
 constexpr Duration kPollPeriod = 250ms;
 constexpr int kPollsMax = 2400;      // ten minutes: a new master may have to fetch a large checkpoint
@@ -27,6 +28,11 @@ constexpr int kPollsBeforeNote = 8;  // shorter waits are normal
 // `set -C` keeps an existing key.
 constexpr const char* kGiveKey =
     "runuser -l \"${{SUDO_USER:-root}}\" -c 'umask 077; mkdir -p .config/gfs; set -C; cat >.config/gfs/key' <{} 2>&1";
+
+bool runs_from_tarball() {
+  std::error_code unknown;
+  return std::filesystem::equivalent("/proc/self/exe", fmt::format("{}/bin/gfs-cli", kTarball), unknown);
+}
 
 Result<> run_into(Session& session, const std::string& command, int output) {
   const Streams& streams = session.out().streams();
@@ -76,6 +82,27 @@ std::string quoted_for_sh(std::string_view word) {
   return quoted + "'";
 }
 
+Result<> prepare_machine(Session& session, std::string_view command, std::string_view otherwise) {
+  const bool from_tarball = runs_from_tarball();
+  if (!from_tarball && ::access(kMasterFile, F_OK) != 0) {
+    return fail(Code::not_found,
+                "{} does not exist: `{}` is for machines with the Debian package gfs, or with the tarball in {}{}",
+                kMasterFile, command, kTarball, otherwise);
+  }
+  if (::geteuid() != 0) {
+    return fail(Code::not_allowed, "{0} changes this machine: run `sudo {1} {0}`", command,
+                installed_program("gfs-cli"));
+  }
+  if (!from_tarball) return {};
+  Result<> installed = run_command(session, fmt::format("{}/install", kTarball));
+  if (!installed && !interrupted()) installed.error().code = Code::refused;  // a retry would not help
+  return installed;
+}
+
+std::string installed_program(std::string_view name) {
+  return runs_from_tarball() ? fmt::format("{}/bin/{}", kTarball, name) : std::string(name);
+}
+
 Result<> run_command(Session& session, const std::string& command) {
   session.out().note(command);
   return run_into(session, command, session.out().streams().error);
@@ -112,11 +139,11 @@ Result<> start_service(Session& session, const std::string& service, Until until
 Result<> run_first_start(Session& session, const MasterSettings& master, const std::string& flags) {
   // A service that is waiting for this directory would compete for it.
   if (!has_daemon_data(master.data)) (void)output_of(session, "systemctl stop gfs-master");
-  Result<> done =
-      run_command(session, fmt::format("systemd-run --quiet --collect --unit={} --uid=gfs -p Type=notify -p UMask=0077 "
-                                       "-p TimeoutStartSec=infinity -p RuntimeMaxSec=60 -p 'ExecStopPost=-rm -f {}' "
-                                       "gfs-master --config {} {}",
-                                       kFirstStartUnit, kBackupCopy, kMasterFile, flags));
+  Result<> done = run_command(
+      session, fmt::format("systemd-run --quiet --collect --unit={} --uid=gfs -p Type=notify -p UMask=0077 "
+                           "-p TimeoutStartSec=infinity -p RuntimeMaxSec=60 -p 'ExecStopPost=-rm -f {}' "
+                           "{} --config {} {}",
+                           kFirstStartUnit, kBackupCopy, installed_program("gfs-master"), kMasterFile, flags));
   if (!done) return with_log_on_failure(session, kFirstStartUnit, std::move(done));
   stop_first_start(session);
   return {};

@@ -1,4 +1,4 @@
-// Starts the services of the Debian package through systemd, and acts as their user. The caller is root.
+// Starts the services of the Debian package or the tarball through systemd, and acts as their user. The caller is root.
 #pragma once
 
 #include <functional>
@@ -13,6 +13,13 @@ namespace gfs::cli {
 inline constexpr const char* kBackupCopy = "/var/lib/gfs/restoring.backup";  // where the user gfs can read it
 
 std::string quoted_for_sh(std::string_view word);
+
+// Fails unless the caller is root and gfs is installed. A program of the tarball installs it. `otherwise` ends the
+// sentence for a machine that has neither.
+Result<> prepare_machine(Session& session, std::string_view command, std::string_view otherwise = {});
+
+// Returns the word that starts an installed program, such as "gfs-master". The tarball may not be in the PATH.
+std::string installed_program(std::string_view name);
 
 // Shows the command and runs it. Its output goes to stderr.
 Result<> run_command(Session& session, const std::string& command);

@@ -1,5 +1,6 @@
-// setup: makes a machine with the Debian package the first of a cluster, or a further one. It writes the settings in
-// /etc/gfs and lets systemd start the services. Each step can be repeated, so an interrupted setup is simply run again.
+// setup: makes a machine with the Debian package or the tarball the first of a cluster, or a further one. It writes the
+// settings in /etc/gfs and lets systemd start the services. Each step can be repeated, so an interrupted setup is
+// simply run again.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -104,8 +105,8 @@ Result<> invite_own_chunkserver(Session& session, const MasterSettings& master, 
                 admin, name);
   }
   Result<std::string> token =
-      output_of(session, fmt::format("runuser -u gfs -- env -i gfs-cli --quiet --key {} machine invite -- {}",
-                                     quoted_for_sh(admin), quoted_for_sh(name)));
+      output_of(session, fmt::format("runuser -u gfs -- env -i {} --quiet --key {} machine invite -- {}",
+                                     installed_program("gfs-cli"), quoted_for_sh(admin), quoted_for_sh(name)));
   if (!token) return fail(std::move(token));
   Result<ServiceKeys> keys = use_token(session, token->substr(0, token->find('\n')), master);
   if (!keys) return fail(std::move(keys));
@@ -214,7 +215,7 @@ Result<int> join_with_token(Session& session, const Arguments& arguments, const 
 }
 
 Result<int> setup(Session& session, const Arguments& arguments) {
-  if (Result<> may = check_machine("setup"); !may) return fail(std::move(may));
+  if (Result<> may = prepare_machine(session, "setup"); !may) return fail(std::move(may));
   const std::string what = arguments.count() > 0 ? arguments[0] : "";
   if (what == "master" && arguments.count() == 1) return create_cluster(session, arguments);
   if (what == "join" && arguments.count() >= 2) {
@@ -245,7 +246,7 @@ const Command kSetup{
         "Both write the settings to /etc/gfs, start the services, enable them at boot,\n"
         "and wait until they serve. After an interruption, run the same command again.\n"
         "Without arguments, the command prompts for what it needs. It requires the Debian\n"
-        "package.\n"
+        "package, or the tarball in /opt/gfs on a system with systemd.\n"
         "Example: setup join gfs1.c2VjcmV0...",
     .options = {{0, "chunkserver", "", "with master: also store chunks on this machine"},
                 {0, "listen", "ADDR", "address of the master or, without one, the chunkserver"},
