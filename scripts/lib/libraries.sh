@@ -34,9 +34,15 @@ copy_license() {
 
 # add_package_license PACKAGE FILE: also records how to get the source of FILE.
 add_package_license() {
+  local changelog=$root/usr/share/doc/$1/changelog.Debian.gz source
   copy_license "$1"
-  dpkg-query --show --showformat="\${Architecture} $2: apt-get source \${source:Package}=\${source:Version}\n" "$1" |
-    sed -nE "s/^(all|$(dpkg --print-architecture)) //p" >>"$licenses/SOURCES"
+  if [ "$root" != / ] && [ -e "$changelog" ]; then  # that root has no package database, and may have other versions
+    source=$(zcat "$changelog" | sed -n '1s/ (\([^)]*\)).*/=\1/p')
+  else
+    source=$(dpkg-query --show --showformat='${Architecture} ${source:Package}=${source:Version}\n' "$1" |
+      sed -nE "s/^(all|$(dpkg --print-architecture)) //p")
+  fi
+  echo "$2: apt-get source $source" >>"$licenses/SOURCES"
 }
 
 # add_library_licenses SONAME...: the same for the packages of these libraries.
