@@ -56,7 +56,8 @@ class OnlyBusyBox(unittest.TestCase):
         for name in ("bin", "proc", "mnt"):
             (self.root / name).mkdir(parents=True)
         shutil.copy("/bin/busybox", self.root / "bin")
-        (self.root / "bin/sh").symlink_to("busybox")
+        for name in ("sh", "env"):
+            (self.root / "bin" / name).symlink_to("busybox")
         subprocess.run(["busybox", "tar", "-xzf", built("tar.gz"), "-C", self.root], check=True)
         self.switch = self.enterContext(Switch())
 
