@@ -1,7 +1,6 @@
 #include "master/objects/object_service.h"
 
 #include "master/layout/tree_freeze.h"
-#include "master/mounts/mount_caller.h"
 #include "master/namespace/path.h"
 #include "master/namespace/uploads.h"
 #include "master/objects/state/object_list.h"
@@ -51,7 +50,7 @@ Task<bus::Done> ObjectService::remove(bus::RemoveFile ask, bus::Caller caller) {
 }
 
 Task<bus::ListObjects::Reply> ObjectService::list(bus::ListObjects ask, bus::Caller caller) {
-  if (const std::string limit = limit_of(caller);
+  if (const std::string limit = caller.sender ? caller.sender->path : std::string();
       ask.top != limit && (ask.top == "/" || is_in(ask.top, limit)) && !limit.empty())
     co_return list_own_directory(state_, std::move(ask), limit);
   bus::ListObjects::Reply page = co_await list_objects(state_, ask);

@@ -41,7 +41,7 @@ PARTS = {
     "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < .|whole"
     " < objects operations transfer < mirror",
     "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < . < fuse",
-    "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < handlers|multipart < . < server",
+    "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < forms handlers|multipart < . < server",
     "client_cli/cli": "output < demo < session < transfer commands/commands.h < commands < .",
 }
 
