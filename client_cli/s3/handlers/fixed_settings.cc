@@ -1,5 +1,7 @@
 #include "client_cli/s3/handlers/fixed_settings.h"
 
+#include <algorithm>
+
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/protocol/xml.h"
 
@@ -15,11 +17,14 @@ Result<> check_fixed_value(const Fields& query, std::string_view text) {
   if ((root->child("Status") && text_in(root->child("Status")) != "Suspended") ||
       text_in(root->child("MfaDelete")) == "Enabled")
     return reject(kNotImplemented, "versioning is not supported: use the trash or snapshots");
-  for (const pugi::xml_node grant : root->child("AccessControlList").children("Grant")) {
-    if (text_in(grant.child("Grantee").child("ID")) != kOwner || text_in(grant.child("Permission")) != "FULL_CONTROL")
-      return reject(kNotImplemented,
-                    "ACLs are not supported: use `gfs-cli s3 public`, or an access key for the bucket");
-  }
+  const auto grants = root->child("AccessControlList").children("Grant");
+  const auto is_owners = [](const pugi::xml_node& grant) {
+    return text_in(grant.child("Grantee").child("ID")) == kOwner &&
+           text_in(grant.child("Permission")) == "FULL_CONTROL";
+  };
+  const bool revokes_all = query.contains("acl") && grants.begin() == grants.end();
+  if (revokes_all || !std::all_of(grants.begin(), grants.end(), is_owners))
+    return reject(kNotImplemented, "ACLs are not supported: use `gfs-cli s3 public`, or an access key for the bucket");
   return {};
 }
 

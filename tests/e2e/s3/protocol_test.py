@@ -130,6 +130,8 @@ class Requests(BucketCase):
                     self.assertEqual(reply.error, (501, "NotImplemented"))
         self.assert_nothing_is_left()
         self.put("key", ACL="private", StorageClass="STANDARD")
+        revoked = self.request("PUT", "?acl", b"<AccessControlPolicy><AccessControlList/></AccessControlPolicy>")
+        self.assertEqual(revoked.error, (501, "NotImplemented"))
         for line in ("PUT ?lifecycle", "PUT ?policy", "PUT ?encryption", "PUT key?retention", "PUT key?legal-hold",
                      "POST key?restore", "GET key?torrent", "DELETE key?versionId=3", "PUT key?renameObject"):
             with self.subTest(line):
