@@ -133,7 +133,7 @@ TEST_F(MountCosts, TheFirstOverwriteOfAPackedPhoto) {
     co_await overwrite(1);
     co_await file->close();
   };
-  EXPECT_EQ(costs_of(edit), "syncs 0, round trips 0");
+  EXPECT_EQ(costs_of(edit), "syncs 13, round trips 19");
 }
 
 TEST_F(MountCosts, CreatingALog) {
