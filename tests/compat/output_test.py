@@ -38,7 +38,7 @@ scrub status | scrub start | scrub pause | scrub resume
 gc status | gc ls SERVER | gc allow SERVER --up-to 1 | gc purge SERVER --older-than 1h
 bench meta --count 1 | bench write --count 1 --size 1KiB | bench read --count 1 --size 1KiB | bench append --count 1
 checkpoint now | log stat | log dump | master ls | machine ls | backup -f FILE | s3 key add one --secret SECRET
-mkdir /s3/open | s3 public open on --secret SECRET
+mkdir -p /s3/open | s3 public open on --secret SECRET
 lease revoke HANDLE | server maint SERVER | server replace SERVER OTHER | server undrain SERVER | server drain SERVER
 """
 # They print bytes or text, or belong to the shell; gc restore, log repair and server forget need something broken, and
