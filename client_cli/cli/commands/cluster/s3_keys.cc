@@ -146,7 +146,7 @@ Result<std::string> ensure_public_key(Session& session, const Arguments& argumen
   if (!keys->public_id(bucket.key, inode, bucket.public_key).empty() &&
       (!has_keys || registered.contains(bucket.public_key)))
     return bucket.public_key;
-  const std::string name = keys->new_public_name(bucket.key, inode);
+  std::string name = keys->new_public_name(bucket.key, inode);
   if (registered.contains(bucket.public_key))
     session.warn(fmt::format("this replaces the bucket's public key; every gateway needs the secret file {}", *file));
   if (!has_keys) return name;
