@@ -135,6 +135,8 @@ RESTRICTED = [
     Row("key ls", "{n}"),
     Row("key revoke {n}"),
     Row("s3 key add s3-{n} --bucket {n} --secret {local}/s3.secret", r"AWS_SECRET_ACCESS_KEY=\S+"),
+    Row("s3 public {n} on --secret {local}/s3.secret"),
+    Row("s3 public {n} off"),
     Row("upgrade finalize", statuses=(UNAVAILABLE,), timeout=1),  # it needs a reply from every master
     Row("repair status"),
     Row("repair ls"),
