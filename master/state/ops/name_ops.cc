@@ -83,7 +83,10 @@ Decision apply_op(StateUpdate& update, const RenameOp& op) {
       rename_entry(update.names, op.source, op.target,
                    {op.replace, update.trash_period(op.target, skips_trash ? 0 : op.keep)}, update.shown));
   if (decision.ok() && op.incomplete) {
+    // The content is a copy, which keeps the write order that it was given.
+    const WallMs order = update.names.inode(decision.info.inode)->order;
     update.begin_writing(decision.info.inode);
+    if (order != 0) update.names.inodes().change(decision.info.inode)->order = order;
   } else if (decision.ok() && moves && op.replace && decision.info.type == FileType::file) {
     update.events.completed_as(op.target, decision.info.inode);
     // A mirror syncs its hidden copy and renames it, without closing it first.
