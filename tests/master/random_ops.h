@@ -262,7 +262,7 @@ class RandomOps {
         const std::vector<ServerId> members = servers(3);
         AllocateChunkOp op{file(state), static_cast<std::uint32_t>(random_.below(6)),
                            ChunkHandle{state.last_handle().value + 1}, members, members[0]};
-        if (!state.has_level(kLevelOfSharedCommits)) return op;
+        if (released_ || !state.has_level(kLevelOfSharedCommits)) return op;
         op.unordered = true;
         op.active = random_.chance(0.3);
         op.handle.value += random_.below(kHandlesAhead);
@@ -351,7 +351,7 @@ class RandomOps {
                            time_ + 3000};
         const ConsumerGroup* group = state.groups().find(take.inode, take.group);
         if (group != nullptr && random_.chance(0.9)) take.generation = group->generation;
-        if (state.has_level(kLevelOfSharedCommits) && random_.chance(0.2))
+        if (!released_ && state.has_level(kLevelOfSharedCommits) && random_.chance(0.2))
           take.stamp_limit = bus::stamp_of(state.epoch(), state.index()) + 1;
         for (std::uint64_t at = random_.below(3); random_.chance(0.5); ++at)
           take.settled.push_back({{at, at + 1},
