@@ -153,6 +153,9 @@ TEST_F(MasterPacksTest, FullDisksCompactSoonerAndGiveUpTheBackupLast) {
   EXPECT_NE(read("/a")->layout[0].handle, handle);
   EXPECT_TRUE(call(bus::FindChunk{handle})) << "writers still have room";
   servers[1]->free = servers[0]->free;
+  world.clock.run_for(1min);
+  EXPECT_TRUE(call(bus::FindChunk{handle})) << "the cluster is not nearly full yet";
+  servers[0]->free = servers[1]->free = std::uint64_t{40} << 30;
   EXPECT_TRUE(wait([&] { return !call(bus::FindChunk{handle}); }, 1min));
 }
 
