@@ -60,7 +60,7 @@ TEST_F(CliHelp, ACommandMayHaveThreeWords) {
   EXPECT_EQ(find_command({"s3", "key", "add", "backup"}).words, 3u);
   EXPECT_THAT(gfs({"s3"}).err, testing::HasSubstr("choose one of: s3 key add"));
   EXPECT_THAT(gfs({"s3", "key", "new", "backup"}).err, testing::HasSubstr("\"s3 key new\"; choose one of: s3 key add"));
-  EXPECT_EQ(complete("s3 ", {}).insert, "key ");
+  EXPECT_EQ(complete("s3 k", {}).insert, "ey ");
   EXPECT_EQ(complete("s3 key ", {}).insert, "add ");
   EXPECT_EQ(complete("s3 key add --b", {}).insert, "ucket ");
   EXPECT_EQ(complete("help s3 key a", {}).insert, "dd ");
