@@ -54,9 +54,10 @@ class Growth(unittest.TestCase):
             cluster.chunkservers.append(server.start(cluster.join_options("chunkserver", server.name)))
         cluster.wait_whole()
         cluster.cli("rebalance", "start")
-        began = uneven = time.monotonic()
+        began = time.monotonic()
         wait_for("the first moves", lambda: self.balance()["moves"])
         cluster.restart_leader()
+        uneven = time.monotonic()
         while time.monotonic() < uneven + 10:
             self.assertLess(time.monotonic(), began + 300, self.balance())
             self.store(1)
