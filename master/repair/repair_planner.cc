@@ -188,21 +188,25 @@ std::vector<RepairPlanner::Order> RepairPlanner::plan(Instant now, WallMs wall, 
 
   if (wrapped_ && at_ >= hurried_from_) hurries_ = false;
 
-  using Rank = std::tuple<std::size_t, bool, Instant, ChunkHandle>;
+  using Rank = std::tuple<bool, std::size_t, bool, Instant, ChunkHandle>;
   std::vector<Rank> waiting;
   for (auto& [handle, pending] : pending_) {
-    if (pending.under_way || now < pending.since + settings_.heal_after || now < pending.not_before) continue;
+    if (pending.under_way || now < pending.since + settings_.heal_after) continue;
+    // A chunk that waits for a busy server may take the room that others leave, once a copy has ended.
+    const bool early = now < pending.not_before;
+    if (early && (pending.postponed == 0 || pending.copies_before == copies_done_)) continue;
     std::optional<RepairClock::Wait> waits;
     if (pending.need.action == Action::copy) waits = wait(handle, pending.need);
     if (waits && !pending.deferred && deferred_) deferred_(handle, *waits);
     pending.deferred = waits.has_value();
     if (waits) continue;
-    waiting.emplace_back(pending.need.sound, pending.removed, pending.since, handle);
+    waiting.emplace_back(early, pending.need.sound, pending.removed, early ? pending.not_before : pending.since,
+                         handle);
   }
   std::sort(waiting.begin(), waiting.end());
   std::vector<Order> orders;
   const std::size_t most = CopyLimits::at_once(servers_.count_up(now));
-  for (const auto& [sound, removed, since, handle] : waiting) {
+  for (const auto& [early, sound, removed, since, handle] : waiting) {
     auto pending = pending_.find(handle);
     // A chunk whose copy is done and is joining does not delay the next copy.
     const bool copies = room && pending->second.need.action == Action::copy;
@@ -235,9 +239,11 @@ void RepairPlanner::done(ChunkHandle handle, Outcome outcome, Instant now) {
   if (outcome == Outcome::postponed) {
     // The pause grows, so that later chunks get their turn: other servers may be free for them.
     pending.not_before = now + kNextStep * (1 << std::min(pending.postponed++, kPostponedMax));
+    pending.copies_before = copies_done_;
     return;
   }
   pending.postponed = 0;
+  if (outcome == Outcome::carried_out && pending.ordered.action == Action::copy) ++copies_done_;
   // The order may have succeeded without an effect.
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   std::optional<Need> need;

@@ -89,7 +89,8 @@ class RepairPlanner {
     bool removed = false;  // its file is in the trash
     Instant since{}, not_before{};
     std::uint32_t tries = 0;
-    std::uint32_t postponed = 0;  // times in a row
+    std::uint32_t postponed = 0;      // times in a row
+    std::uint64_t copies_before = 0;  // that had been done when it was last postponed
     bool under_way = false;
     bool deferred = false;  // it waits, and that was reported
     bool degraded = false;  // it lacks sound members, and that was reported
@@ -139,6 +140,7 @@ class RepairPlanner {
   std::size_t no_room_ = SIZE_MAX;         // for chunks with this many sound members, in this turn
   std::map<ChunkHandle, Pending> pending_;
   std::size_t under_way_ = 0;
+  std::uint64_t copies_done_ = 0;
 };
 
 }  // namespace gfs::master

@@ -228,6 +228,20 @@ TEST_F(RepairPlannerTest, CopiesBeginWhereThereIsRoom) {
   }
 }
 
+TEST_F(RepairPlannerTest, APostponedCopyIsTriedAsSoonAsAnotherHasEnded) {
+  for (int number : {1, 2, 3}) open(number);
+  const ChunkHandle running = chunk({1, 2}), postponed = chunk({1, 2});
+  plan();
+  now += 1s;
+  ASSERT_EQ(plan().size(), 2u);
+  planner.done(postponed, RepairPlanner::Outcome::postponed, now);
+  EXPECT_TRUE(plan().empty());
+  planner.done(running, RepairPlanner::Outcome::carried_out, now);
+  EXPECT_EQ(plan(), std::vector{postponed});
+  planner.done(postponed, RepairPlanner::Outcome::postponed, now);
+  EXPECT_TRUE(plan().empty()) << "no other copy has ended since";
+}
+
 TEST_F(RepairPlannerTest, AFailedRepairIsRetriedLessAndLessOften) {
   for (int number : {1, 2, 3}) open(number);
   ChunkHandle handle = chunk({1, 2});
