@@ -1,6 +1,7 @@
 #include "master/alerts/outage_filter.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gfs::master {
 
@@ -10,6 +11,10 @@ namespace {
 constexpr Duration kStartGrace = 1min, kCatchUpGrace = 10min;
 // Two daemons whose last messages are this close may have failed together.
 constexpr Duration kSameFailure = 2s;
+
+Duration grace_of(const AlertSubject& subject) {
+  return subject.code == "GFS_CHUNKS_UNDER_REPLICATED" ? kCatchUpGrace : kStartGrace;
+}
 
 // The alerts that report the daemons that are down, or are about to.
 class OutageCauses {
@@ -67,21 +72,27 @@ class OutageCauses {
 
 std::set<AlertSubject> OutageFilter::held_back(const HealthFacts& facts, const AlertPlanner::Health& health,
                                                const AlertPlanner& planner, Instant now) {
+  const auto any_reported = [&planner](const std::vector<AlertSubject>& causes) {
+    return std::ranges::any_of(causes, [&](const AlertSubject& one) { return planner.is_reported(one); });
+  };
+  // The cause may have been reported and have ended since the last call.
+  for (auto& [subject, hold] : holds_) {
+    if (any_reported(std::exchange(hold.causes, {}))) hold.until = std::max(hold.until, now + grace_of(subject));
+  }
   const OutageCauses outages(facts, health);
   for (const AlertSubject& subject : health.holding) {
-    const std::vector<AlertSubject> causes = outages.of(subject);
+    std::vector<AlertSubject> causes = outages.of(subject);
     if (causes.empty()) continue;
-    const bool reported =
-        std::ranges::any_of(causes, [&](const AlertSubject& one) { return planner.is_reported(one); });
+    const bool reported = any_reported(causes);
     // A master that fails after the message about its chunkserver is a new failure.
-    if (reported && !subject.machine.empty() && !held_until_.contains(subject)) continue;
-    const Duration grace = subject.code == "GFS_CHUNKS_UNDER_REPLICATED" ? kCatchUpGrace : kStartGrace;
-    Instant& until = held_until_[subject];
-    until = std::max(until, reported ? now + grace : now);
+    if (reported && !subject.machine.empty() && !holds_.contains(subject)) continue;
+    Hold& hold = holds_[subject];
+    hold.until = std::max(hold.until, reported ? now + grace_of(subject) : now);
+    hold.causes = std::move(causes);
   }
-  std::erase_if(held_until_, [now](const auto& one) { return one.second < now; });
+  std::erase_if(holds_, [now](const auto& one) { return one.second.until < now; });
   std::set<AlertSubject> held;
-  for (const auto& [subject, until] : held_until_) {
+  for (const auto& [subject, hold] : holds_) {
     if (health.holding.contains(subject)) held.insert(subject);
   }
   return held;

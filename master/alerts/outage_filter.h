@@ -18,7 +18,12 @@ class OutageFilter {
                                    const AlertPlanner& planner, Instant now);
 
  private:
-  std::map<AlertSubject, Instant> held_until_;
+  struct Hold {
+    Instant until{};
+    std::vector<AlertSubject> causes;  // at the last call
+  };
+
+  std::map<AlertSubject, Hold> holds_;
 };
 
 }  // namespace gfs::master

@@ -66,6 +66,14 @@ TEST_F(ChatOutage, ADeadMachineIsOneMessage) {
   EXPECT_EQ(sent_within(20min), "");
 }
 
+TEST_F(ChatOutage, AMachineThatReturnsRightAfterTheMessageGetsNoSecondOne) {
+  facts.masters[0].answers = false;
+  facts.servers[0].state = "lost";
+  ASSERT_EQ(sent_within(11s), "+GFS_SERVERS_LOST");
+  facts.servers[0].state = "up";
+  EXPECT_EQ(sent_within(30s), "-GFS_SERVERS_LOST");
+}
+
 TEST_F(ChatOutage, CodesThatOutlastTheOutageAreSent) {
   cut_power();
   facts.servers[0].state = "up";
