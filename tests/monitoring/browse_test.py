@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 from urllib.parse import quote, unquote
 
-from watching import get, harness, kill_leading_machine, start_cluster, start_machines
+from watching import get, harness, kill_leading_machine, start_cluster, start_machines, view
 
 os.environ["GFS_LIBRARY"] = f"{harness.BIN}/../lib/libgfs.so.0"
 sys.path.append(f"{harness.SOURCE}/client_cli/python")
@@ -24,7 +24,7 @@ def browse(path: str, start: str = "") -> str:
 
 class Browse(unittest.TestCase):
     def read(self, master: harness.Daemon, url: str, token: str = "") -> dict:
-        status, body = get(master.address, url, token)
+        status, body = view(master.address, url, token)
         self.assertEqual(status, 200, body)
         return json.loads(body)
 
@@ -59,7 +59,6 @@ class Browse(unittest.TestCase):
             check(master)
         kill_leading_machine(cluster)
         for master in filter(harness.Daemon.running, cluster.masters):
-            harness.wait_for("a leader", lambda: get(master.address, "/browse", token)[0] == 200)
             check(master)
 
     def test_a_token_sees_only_what_its_key_may(self) -> None:
@@ -80,7 +79,7 @@ class Browse(unittest.TestCase):
                     (limited, browse("/missing"), 403), (limited, browse("/.snapshots"), 403),
                     (limited, browse("/yard/../yard-secret"), 400), (limited, browse("/yard/link/plans"), 404),
                     (limited, browse("/yard/link"), 200), (limited, "/history", 403)):
-                self.assertEqual(get(master.address, url, token)[0], status, url)
+                self.assertEqual(view(master.address, url, token)[0], status, url)
             self.assertEqual([one["name"] for one in self.read(master, "/browse", limited)["entries"]],
                              ["gate", "link"])
             for url in ("/overview", "/activity"):
@@ -100,7 +99,7 @@ class Browse(unittest.TestCase):
         cluster.cli("join", limited, key=f"{cluster.root}/limited.key")
         harness.wait_for("the token to expire", lambda: get(cluster.master.address, "/browse", brief)[0] == 403)
         cluster.cli("key", "revoke", "reader")
-        self.assertEqual({get(master.address, url, token)[0] for master in cluster.masters
+        self.assertEqual({view(master.address, url, token)[0] for master in cluster.masters
                           for token in (reader, limited) for url in ("/browse", "/activity", "/overview")}, {403})
 
     def test_mounts_and_the_backlog_of_groups_are_listed(self) -> None:

@@ -13,7 +13,7 @@ import unittest
 import uuid
 from pathlib import Path
 
-from watching import add_master, address_of, get, harness, metric, start_cluster, url_of, value
+from watching import add_master, address_of, get, harness, metric, start_cluster, url_of, value, view
 
 SERIES_MAX = {"master": 3700, "chunkserver": 1500}
 
@@ -98,7 +98,7 @@ class Figures(unittest.TestCase):
         self.assertEqual(json.loads(get(address_of(shadow), "/status")[1])["role"], "shadow")
         harness.wait_for("the shadow's log", lambda: metric(shadow, "gfs_shadow_index"))
         self.assertIn("<title>gfs</title>", get(address_of(follower), "/")[1])
-        overview = json.loads(get(address_of(follower), "/overview")[1])
+        overview = json.loads(view(address_of(follower), "/overview")[1])
         self.assertEqual((len(overview["masters"]), len(overview["servers"])), (2, 1))
         self.assertIn("GFS_FEW_SERVERS", [one["code"] for one in overview["health"]])
 

@@ -41,6 +41,11 @@ def get(address: str, path: str, token: str = "") -> tuple[int, str]:
         return error.code, error.read().decode()
 
 
+def view(address: str, path: str, token: str = "") -> tuple[int, str]:
+    """Like get(), for what only a leader can answer. Waits out an election, which a busy machine can cause."""
+    return harness.wait_for(f"a leader's {path}", lambda: (answer := get(address, path, token))[0] != 503 and answer)
+
+
 def value(metrics: str, series: str) -> float:
     found = re.search(rf"^{re.escape(series)} (\S+)$", metrics, re.MULTILINE)
     assert found is not None, f"{series} is not there"

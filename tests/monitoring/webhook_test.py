@@ -7,8 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from watching import (Receiver, add_master, address_of, get, harness, kill_leading_machine, metric, start_cluster,
-                      start_machines)
+from watching import (Receiver, add_master, address_of, harness, kill_leading_machine, metric, start_cluster,
+                      start_machines, view)
 
 QUICK = 'heartbeat = "200ms"\nsuspect_after = "1s"\nlost_after = "2s"\nalert_after = "2s"\n'
 
@@ -36,7 +36,7 @@ class Webhook(unittest.TestCase):
         cluster.master.kill()
         cluster.address = ",".join(map(address_of, others))
         harness.wait_for("the next leader's alert", lambda: states(hook, "GFS_MASTERS_AWAY"))
-        events = [one["kind"] for one in json.loads(get(address_of(others[0]), "/overview")[1])["events"]]
+        events = [one["kind"] for one in json.loads(view(address_of(others[0]), "/overview")[1])["events"]]
         self.assertLess(events.index("master.leads"), events.index("server.lost"), "the history outlasts the leader")
         cluster.chunkservers[0].start(["--master", cluster.address]).wait_ready()
         harness.wait_for("its end", lambda: "resolved" in states(hook, "GFS_SERVERS_LOST"))
