@@ -1,12 +1,10 @@
 #include "chunkserver/config.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <cctype>
 
 #include "base/home.h"
+#include "base/host_name.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
@@ -28,11 +26,7 @@ bool is_server_name(const std::string& name) {
 }
 
 std::string name_of_machine() {
-  std::array<char, bus::kServerNameMax + 1> host{};
-  if (gethostname(host.data(), host.size() - 1) != 0) return {};
-  std::string name(host.data());
-  name.resize(std::min(name.find('.'), name.size()));
-  if (std::isdigit(static_cast<unsigned char>(host[0])) != 0) name = ("host-" + name).substr(0, bus::kServerNameMax);
+  const std::string name = machine_name_of(own_host_name()).substr(0, bus::kServerNameMax);
   return is_server_name(name) ? name : std::string();
 }
 

@@ -62,7 +62,7 @@ class Package(unittest.TestCase):
             self.data_outlives_the_package(machine)
 
     def test_it_stores_a_file_on_debian_13(self) -> None:
-        with Switch() as switch, Machine(release=13) as machine:
+        with Switch() as switch, Machine(name="4tb-box", release=13) as machine:
             machine.install(packages())
             machine.boot()
             machine.connect("10.77.0.1/24", switch)

@@ -3,13 +3,13 @@
 #include <malloc.h>
 #include <unistd.h>
 
-#include <array>
 #include <climits>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
 
 #include "base/home.h"
+#include "base/host_name.h"
 #include "base/log.h"
 #include "base/runtime/daemon.h"
 #include "base/runtime/memory.h"
@@ -48,12 +48,6 @@ void warn_read_only(std::string_view reason) {
 std::string variable(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;
-}
-
-std::string host_name() {
-  std::array<char, HOST_NAME_MAX + 1> name{};
-  ::gethostname(name.data(), name.size() - 1);
-  return name.data();
 }
 
 // The embedded servers must never use the mount that they serve.
@@ -191,7 +185,7 @@ int start_mount(Options options) {
   if (!mountpoint) return refuse_mount(options, mountpoint.error());
   options.mountpoint = *mountpoint;
   Settings settings{.path = options.path,
-                    .host = host_name(),
+                    .host = own_host_name(),
                     .mountpoint = options.mountpoint,
                     .owner = {.uid = ::getuid(), .gid = ::getgid()}};
   const Result<> chosen = options.local.empty() ? choose_cluster(options, settings.client) : resolve_local(options);

@@ -2,9 +2,9 @@
 #include <malloc.h>
 #include <unistd.h>
 
-#include <array>
 #include <climits>
 
+#include "base/host_name.h"
 #include "base/log.h"
 #include "base/runtime/daemon.h"
 #include "base/runtime/hangup.h"
@@ -45,12 +45,6 @@ class SecretFile {
   const std::string path_;
   Result<client::AccessKeys> keys_;
 };
-
-std::string machine_name() {
-  std::array<char, HOST_NAME_MAX + 1> name{};
-  ::gethostname(name.data(), name.size() - 1);
-  return name.data();
-}
 
 // Leaves the result of the latest report in `reported`.
 Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Objects objects, std::string address,
@@ -148,7 +142,7 @@ Result<> serve(Options options) {
     notify_service_manager("READY=1");
     TaskGroup chores;
     chores.spawn(report_regularly(loop, gateway, client::Objects(*clients.own()),
-                                  fmt::format("{}:{}", machine_name(), *bound), reported));
+                                  fmt::format("{}:{}", own_host_name(), *bound), reported));
     chores.spawn(shrink_when_idle(loop, gateway, listener, clients));
     loop.run();
     reporter.stop();

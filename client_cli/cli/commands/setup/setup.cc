@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/config.h"
+#include "base/host_name.h"
 #include "bus/listen_address.h"
 #include "bus/zmq/keys/node_key.h"
 #include "client_cli/cli/commands/commands.h"
@@ -22,12 +23,6 @@ namespace {
 
 constexpr const char* kChunkserverOnNetwork = "tcp://0.0.0.0:7510";
 constexpr const char* kChunkserverOnLoopback = "tcp://127.0.0.1:7510";
-
-std::string own_host_name() {
-  char host[256] = "";
-  ::gethostname(host, sizeof host - 1);
-  return host;
-}
 
 bool file_exists(const std::string& path) {
   std::error_code unknown;
@@ -114,7 +109,7 @@ Result<> invite_own_chunkserver(Session& session, const MasterSettings& master, 
 }
 
 Result<> add_own_chunkserver(Session& session, const Arguments& arguments, const MasterSettings& master) {
-  const std::string host = own_host_name(), name = host.substr(0, host.find('.'));
+  const std::string name = machine_name_of(own_host_name());
   const std::string rack = arguments.value("rack", name);
   if (!file_exists(bus::node_key_path(master.data))) {
     const char* listen = bus::only_local(master.listen) ? kChunkserverOnLoopback : kChunkserverOnNetwork;
