@@ -64,6 +64,7 @@ set(GFS_TEST_FLAGS -O0 -U_FORTIFY_SOURCE)
 if(GFS_SANITIZE)
   target_compile_options(gfs_flags INTERFACE -fsanitize=${GFS_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(gfs_flags INTERFACE -fsanitize=${GFS_SANITIZE})
+  gfs_own_options(-fsanitize-ignorelist=${PROJECT_SOURCE_DIR}/cmake/unsanitized.txt)
 endif()
 
 find_program(CCACHE ccache)
