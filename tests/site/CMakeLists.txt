@@ -7,3 +7,4 @@ set_tests_properties(site PROPERTIES TIMEOUT 1200)  # the test has a lower limit
 gfs_process_test(site_rules rules_test.py)
 set_tests_properties(site_rules PROPERTIES TIMEOUT 600)
 gfs_process_test(site_differential differential_test.py --seed 1 --operations 400 --lanes 4)
+gfs_process_test(site_steady_state steady_state_test.py)
