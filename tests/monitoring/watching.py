@@ -43,7 +43,8 @@ def get(address: str, path: str, token: str = "") -> tuple[int, str]:
 
 def view(address: str, path: str, token: str = "") -> tuple[int, str]:
     """Like get(), for what only a leader can answer. Waits out an election, which a busy machine can cause."""
-    return harness.wait_for(f"a leader's {path}", lambda: (answer := get(address, path, token))[0] != 503 and answer)
+    status, body = harness.wait_for(f"a leader's {path}", lambda: (one := get(address, path, token))[0] != 503 and one)
+    return status, body
 
 
 def value(metrics: str, series: str) -> float:
