@@ -20,6 +20,15 @@ Task<> put_whole(Filesystem& filesystem, std::string path, std::string content) 
   (void)co_await filesystem.finish_file(file, std::move(path), {});
 }
 
+Task<std::string> read_version(const client::Job& job) {
+  std::string content;
+  co_await job.read_content([&content](const Bytes& piece) {
+    content += piece.view();
+    return Result<>();
+  });
+  co_return content;
+}
+
 }  // namespace
 
 Task<> FileJobs::start(TaskGroup& tasks) {
@@ -111,7 +120,10 @@ Task<> FileJobs::work(Filesystem& filesystem) {
   client::JobFeed feed(filesystem, kInbox, {.group = "workers", .lease = 20s});
   while (true) {
     client::Job job = co_await feed.next();
-    const std::string content = co_await read_rest(co_await filesystem.open(job.path, Filesystem::Open::read));
+    const std::size_t restores = lost_.size();
+    std::string content = co_await read_rest(co_await filesystem.open(job.path, Filesystem::Open::read));
+    // The path may now have an earlier state of the file. Only the job's own version is certain to be whole.
+    if (lost_.size() != restores) content = co_await read_version(job);
     stage_.site.note(fmt::format("attempt {} of job {} reads '{}'", job.tries(), job.id(), content));
     client::RecordWriter writer(co_await filesystem.open_appender(kFileResults, {.client = job.id()}));
     if (!(co_await writer.append(content).outcome())) {
