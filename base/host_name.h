@@ -14,7 +14,7 @@ namespace gfs {
 // Returns an empty string if the host has no name.
 inline std::string own_host_name() {
   std::array<char, HOST_NAME_MAX + 1> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+  return ::gethostname(name.data(), name.size()) == 0 ? name.data() : "";
 }
 
 // Drops the domain. A machine's name must not begin with a digit, as a container's host name often does.

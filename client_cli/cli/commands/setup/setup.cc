@@ -109,8 +109,8 @@ Result<> invite_own_chunkserver(Session& session, const MasterSettings& master, 
 }
 
 Result<> add_own_chunkserver(Session& session, const Arguments& arguments, const MasterSettings& master) {
-  const std::string name = machine_name_of(own_host_name());
-  const std::string rack = arguments.value("rack", name);
+  const std::string host = own_host_name(), name = machine_name_of(host);
+  const std::string rack = arguments.value("rack", host.substr(0, host.find('.')));
   if (!file_exists(bus::node_key_path(master.data))) {
     const char* listen = bus::only_local(master.listen) ? kChunkserverOnLoopback : kChunkserverOnNetwork;
     return start_chunkserver(session, {{"master", master.listen}, {"rack", rack}, {"listen", listen}});
