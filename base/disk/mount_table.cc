@@ -25,13 +25,24 @@ std::string without_octal_escapes(std::string_view text) {
   return plain;
 }
 
-// The options tell a Btrfs subvolume from the directory of the same name.
 bool is_bound_onto_itself(const MountTable& table, const MountEntry& mount) {
   const auto below = std::ranges::find(table, mount.parent, &MountEntry::id);
   if (below == table.end() || below->id == mount.id) return false;
   using std::filesystem::path;
-  return below->device == mount.device && below->options == mount.options &&
+  return below->device == mount.device &&
          path(mount.root).lexically_relative(below->root) == path(mount.point).lexically_relative(below->point);
+}
+
+bool is_subvolume_of(const MountEntry& mount, const std::string& fstab_options) {
+  std::istringstream options(fstab_options);
+  for (std::string option; std::getline(options, option, ',');) {
+    if (option.starts_with("subvol=") && !option.starts_with("subvol=/")) option.insert(option.find('=') + 1, "/");
+    if (option.ends_with('/')) option.pop_back();
+    if (option.starts_with("subvolid=") ? (mount.options + ",").contains(option + ",subvol=" + mount.root + ",")
+                                        : option == "subvol=" + mount.root)
+      return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -53,9 +64,10 @@ MountTable read_mount_table(const std::string& file) {
   return table;
 }
 
-bool has_mount_on(const MountTable& table, const std::string& path) {
-  return std::ranges::any_of(
-      table, [&](const MountEntry& mount) { return mount.point == path && !is_bound_onto_itself(table, mount); });
+bool has_mount_on(const MountTable& table, const std::string& path, const std::string& fstab_options) {
+  return std::ranges::any_of(table, [&](const MountEntry& mount) {
+    return mount.point == path && (!is_bound_onto_itself(table, mount) || is_subvolume_of(mount, fstab_options));
+  });
 }
 
 }  // namespace gfs

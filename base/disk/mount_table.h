@@ -21,7 +21,8 @@ using MountTable = std::vector<MountEntry>;
 MountTable read_mount_table(const std::string& file = "/proc/self/mountinfo");
 
 // Whether a file system, or another directory, is mounted on this canonical path. A directory that is only bound onto
-// itself, as by systemd's ReadWritePaths=, does not count: it is still stored on the disk below.
-bool has_mount_on(const MountTable& table, const std::string& path);
+// itself, as by systemd's ReadWritePaths=, does not count: it is still stored on the disk below. A Btrfs subvolume that is
+// mounted on its own path looks the same, so it counts only if the options of the path's line in /etc/fstab name it.
+bool has_mount_on(const MountTable& table, const std::string& path, const std::string& fstab_options = {});
 
 }  // namespace gfs

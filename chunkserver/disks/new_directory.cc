@@ -2,18 +2,13 @@
 
 #include <boost/filesystem.hpp>
 
-#include "base/disk/mount_table.h"
+#include "base/disk/mount_points.h"
 
 namespace gfs::chunkserver {
 
 namespace {
 
 namespace fs = boost::filesystem;
-
-bool is_mount_point(const std::string& path) {
-  boost::system::error_code unknown;
-  return has_mount_on(read_mount_table(), fs::canonical(path, unknown).string());
-}
 
 }  // namespace
 
