@@ -62,6 +62,17 @@ class Guards(ClusterTest):
             self.assertEqual(("is not mounted" in done.stderr, done.returncode != 0), (refused, refused), done.stderr)
         self.assertEqual(os.listdir(disk), [])
 
+    def test_a_mirror_notices_that_a_bound_directory_lacks_its_disk(self):
+        source, view, fstab = (Path(self.work, name) for name in ("disk/gfs", "view", "fstab"))
+        source.mkdir(parents=True)
+        view.mkdir()
+        fstab.write_text(f"LABEL=usb {source.parent} ext4 nofail 0 0\n{source} {view} none bind 0 0\n")
+        mirror = self.cluster.command("mirror", "/", f"{view}/copy", "--to", "local", "--once")
+        done = subprocess.run(sandboxed(f"{bind(fstab, '/etc/fstab')}; {bind(source, view)}", *mirror),
+                              capture_output=True, text=True, timeout=60 * SLOW)
+        self.assertIn("disk is in /etc/fstab, but is not mounted", done.stderr)
+        self.assertEqual(os.listdir(source), [])
+
     def test_a_chunkserver_notices_a_missing_disk_behind_a_bind_mount(self):
         server = self.cluster.chunkservers[0]
         server.kill()
@@ -118,6 +129,18 @@ class HiddenCallers(ClusterTest):
         self.addCleanup(os.close, reference)
         file.unlink()
         self.assertEqual(Path(f"/proc/self/fd/{reference}").read_bytes(), content[:500])
+
+    def test_a_direct_reader_can_be_killed(self):
+        self.cluster.cli("put", "-", "/file", stdin=os.urandom(3 << 20))
+        file = os.open(f"{self.mount.path}/file", os.O_RDONLY | os.O_DIRECT)
+        self.addCleanup(os.close, file)
+        self.cluster.chunkservers[0].kill()
+        self.addCleanup(self.cluster.chunkservers[0].start)
+        reader = subprocess.Popen(["dd", "bs=64k", "of=/dev/null"], stdin=file)
+        self.addCleanup(reader.kill)
+        wait_for("the read to wait", lambda: mounts.is_blocked(reader))
+        reader.kill()
+        self.assertEqual(reader.wait(90), -signal.SIGKILL)
 
     def test_a_signal_ends_a_wait_for_the_cluster(self):
         for name in "abc":  # in one directory, the callers would wait for each other

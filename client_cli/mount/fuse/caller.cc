@@ -1,6 +1,7 @@
 #include "client_cli/mount/fuse/caller.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -56,6 +57,12 @@ CallerState state_of_caller(pid_t thread) {
   if (thread <= 0 || !ids_match || ::access(fmt::format("/proc/{}/status", thread).c_str(), R_OK) != 0)
     return CallerState::hidden;
   return has_fatal_signal(thread) || exits_by_signal(thread) ? CallerState::dying : CallerState::waiting;
+}
+
+bool may_have_hidden_callers() {
+  constexpr ino_t kHostNamespace = 0xEFFFFFFC;  // the kernel's PROC_PID_INIT_INO
+  struct stat own{};
+  return ::stat("/proc/self/ns/pid", &own) != 0 || own.st_ino != kHostNamespace;
 }
 
 }  // namespace gfs::mount::fuse

@@ -14,5 +14,7 @@ enum class CallerState : std::uint8_t {
 };
 
 CallerState state_of_caller(pid_t thread);
+// False if this process is in the PID namespace of the host.
+bool may_have_hidden_callers();
 
 }  // namespace gfs::mount::fuse

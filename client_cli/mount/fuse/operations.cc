@@ -11,6 +11,7 @@
 #include <memory>
 #include <span>
 
+#include "client_cli/mount/fuse/caller.h"
 #include "client_cli/mount/fuse/open_or_create.h"
 
 namespace gfs::mount::fuse {
@@ -42,6 +43,8 @@ void on_init(void* /*target*/, fuse_conn_info* connection) {
   connection->want =
       connection->capable & (FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS |
                              FUSE_CAP_READDIRPLUS | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS);
+  // The kernel never interrupts asynchronous requests, and nothing else shows that a hidden caller was killed.
+  if (may_have_hidden_callers()) connection->want &= ~FUSE_CAP_ASYNC_DIO;
   connection->max_write = kTransferMax;
   connection->max_readahead = kTransferMax;
   connection->max_background = kBackgroundMax;
