@@ -34,8 +34,11 @@ class Services(ClusterTest):
         for name, key, path, status in (("missing", "/none.key", "/in", 3), ("revoked", revoked, "/in", 5),
                                         ("reader", reader, "/in", 5), ("mistyped", None, "/inn", 3)):
             worker, manager = self.service(name, "consume", path, "--exec", "true", key=key)
+            # The socket holds only a few messages.
+            worker.wait_until("to exit", lambda: manager.received() is not None and not worker.running(), 30)
             self.assertEqual(worker.wait_exit(), status, worker.log())
             self.assertNotIn("READY=1", manager.received(), name)
+            self.assertIn([line for line in manager.received() if line.startswith("STATUS=")][-1:], ([], ["STATUS="]))
 
     def test_services_wait_for_their_cluster_and_survive_a_hangup(self):
         self.cluster.master.kill()

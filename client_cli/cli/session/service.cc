@@ -46,6 +46,7 @@ Task<> Service::begin_reports(Filesystem& filesystem) {
 Task<> Service::end_reports() {
   if (told_to_end()) reporter_->stop();
   reporter_.reset();
+  notify_service_manager("STATUS=");  // a failed unit would keep showing the last one
   co_return;
 }
 
