@@ -58,6 +58,7 @@ replace() {
   [ ! -e "/volumes/$1/token" ] && [ ! -e "/volumes/$1/key" ] ||
     fail 9 "The volume of $1 is in use. To replace it, remove its container and its volume first."
   if [ "$1" = gateway ]; then
+    gfs-cli --quiet key revoke gateway || [ $? = 3 ]  # an interrupted attempt may have revoked it
     set_up_gateway
   else
     token=$(gfs-cli machine replace "$1" --for 30d)

@@ -5,6 +5,7 @@
 x-gfs: &gfs
   image: localhost/gfs:0.6.0
   read_only: true
+  tmpfs: ["/tmp:mode=1777", "/var/tmp:mode=1777"]
   cap_drop: [ALL]
 
 x-machine: &machine

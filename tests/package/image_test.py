@@ -28,7 +28,7 @@ MACHINES = ("machine1", "machine2", "machine3")
 SIZE_MAX = 25 << 20
 # What Compose below implements, and what makes no difference to it.
 KNOWN_KEYS = {"image", "command", "entrypoint", "environment", "volumes", "extra_hosts", "depends_on", "read_only",
-              "cap_drop", "profiles", "ports", "restart", "stop_grace_period"}
+              "cap_drop", "profiles", "ports", "restart", "stop_grace_period", "tmpfs"}
 
 
 def image_json(name):
@@ -74,6 +74,9 @@ class Compose:
                                                     for one in service["extra_hosts"]))
         for source, place, *_ in (one.split(":") for one in service["volumes"]):
             mounts[place] = EXAMPLE if source == "." else self.volume(source, place)
+        for place in (one.split(":")[0] for one in service["tmpfs"]):
+            mounts[place] = Path(tempfile.mkdtemp(dir=self.work))
+            mounts[place].chmod(0o1777)
         variables = {**dict(one.split("=", 1) for one in self.config["Env"]), **service.get("environment", {})}
         # A container is named after its id.
         return Sandbox(self.root, host, "0123456789ab", variables, mounts, self.config["User"],
@@ -164,6 +167,9 @@ class Example(unittest.TestCase):
         self.cluster = self.rows("status")[0]["cluster"]
         self.check_cluster("created")
         self.follow("docker compose run --rm cli machine ls")
+        worker = self.compose.run("cli", "consume", "/s3/pictures", "-n", "1", "--stdin", "--exec", "cat")
+        self.assertEqual(worker.stdout, "created", worker.stderr)
+        self.compose.run("cli", "group", "rm", "/s3/pictures", "default")
         self.assertIn("exists already", self.follow("docker compose run --rm create", 9).stderr)
         self.assertIn("is in use", self.follow("docker compose run --rm replace machine1", 9).stderr)
         self.follow("docker compose run --rm replace machine1", 2, machine1="machine9")
@@ -218,6 +224,7 @@ class Example(unittest.TestCase):
         self.lose_volume("gateway")
         self.follow("docker compose run --rm replace machine1", machine1="gateway")
         self.check_objects("new-gateway")
+        self.assertEqual([one["name"] for one in self.rows("key", "ls")].count("gateway"), 1)
 
 
 if __name__ == "__main__":

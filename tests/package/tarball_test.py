@@ -166,7 +166,7 @@ class WithSystemd(unittest.TestCase):
         self.assertEqual(first.warnings(*UNITS), "")
 
         settings = first.run("cat", "/etc/gfs/master.toml")
-        self.manual.follow(first, "sudo rm -r /opt/gfs")
+        self.manual.follow(first, "sudo find /opt/gfs -mindepth 1 -delete")
         self.unpack(first)
         self.manual.follow(first, "sudo /opt/gfs/install")
         before = first.unit_property("gfs-master", "MainPID")
