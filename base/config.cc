@@ -47,14 +47,19 @@ constexpr std::size_t kFileMax = std::size_t{1} << 20;
 // Each part of a dotted key is a nested table, and the library follows those by recursion, without a limit. A key
 // cannot span lines, so this bounds the depth without a second parser. It leaves room for a list of 80 IPv4 addresses.
 constexpr std::ptrdiff_t kLineDotsMax = 250;
+constexpr std::ptrdiff_t kFileDotsMax = 25'000;  // each table takes about 400 bytes
 constexpr std::size_t kKeyShownMax = 100;
 
 Result<> check_depth(std::string_view text, const std::string& name) {
   std::size_t number = 0;
+  std::ptrdiff_t dots = 0;
   for (const auto line : std::views::split(text, '\n')) {
     ++number;
-    if (std::ranges::count(line, '.') > kLineDotsMax)
+    const std::ptrdiff_t in_line = std::ranges::count(line, '.');
+    if (in_line > kLineDotsMax)
       return fail(Code::malformed, "{}:{}: a line may have at most {} dots", name, number, kLineDotsMax);
+    if ((dots += in_line) > kFileDotsMax)
+      return fail(Code::malformed, "{}:{}: the file may have at most {} dots", name, number, kFileDotsMax);
   }
   return {};
 }

@@ -28,7 +28,8 @@ class WithKeys(ClusterTest):
     def test_deep_keys_are_refused(self):
         key, file = "a." * 400000 + "a", Path(self.work, "deep.toml")
         nested = "a = " + ("[{" + "a." * 250 + "a = [\n") * 80 + "]}]" * 80
-        for text in (f"{key} = 1", f"[{key}]", f"a = {{{key} = 1}}", nested, "a" * 800000 + " = 1"):
+        many = "".join(f"k{number}{'.a' * 250} = 1\n" for number in range(2000))
+        for text in (many, f"{key} = 1", f"[{key}]", f"a = {{{key} = 1}}", nested, "a" * 800000 + " = 1"):
             file.write_text(text)
             for daemon in ("gfs-master", "gfs-chunkserver"):
                 done = subprocess.run(["prlimit", f"--data={64 * MIB}", "--cpu=2", program(daemon), "--config", file,
