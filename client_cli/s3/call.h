@@ -41,6 +41,7 @@ struct Call {
   Signer signer;
   std::shared_ptr<client::Filesystem> filesystem;
   client::Objects objects{*filesystem};
+  bool has_public_acl = false;  // known only in requests that concern an ACL
 };
 
 // How often a request starts again because others have changed its object.

@@ -140,10 +140,15 @@ Task<Signer> find_signer(Shared& shared, const HttpRequest& request, Target& tar
   co_return authenticate(request, target, co_await settings.access_keys(), shared.executor.wall_now());
 }
 
-// Many applications ask for this ACL with each upload. It is the truth in a public bucket.
-Task<> accept_public_acl(const Settings& settings, Fields& headers, const Target& target) {
-  if (!settings.access_keys || field(headers, "x-amz-acl") != "public-read" || target.bucket.empty()) co_return;
-  if (!(co_await find_public_id(settings, target.bucket)).empty()) headers.erase("x-amz-acl");
+// Many applications ask for the ACL public-read with each upload. It is the truth in a public bucket. Returns whether the
+// request concerns an ACL in such a bucket.
+Task<bool> accept_public_acl(const Settings& settings, HttpRequest& request, const Target& target) {
+  const bool wants_public = field(request.headers, "x-amz-acl") == "public-read";
+  if (!settings.access_keys || target.bucket.empty() || (!wants_public && !target.query.contains("acl")))
+    co_return false;
+  if ((co_await find_public_id(settings, target.bucket)).empty()) co_return false;
+  if (wants_public) request.headers.erase("x-amz-acl");
+  co_return true;
 }
 
 Task<HttpResponse> dispatch(Shared& shared, HttpRequest request, std::string id) {
@@ -161,11 +166,12 @@ Task<HttpResponse> dispatch(Shared& shared, HttpRequest request, std::string id)
   }
   drop_placeholder_checksums(target.query);
   unfold_query(target.query, request.headers);
-  co_await accept_public_acl(settings, request.headers, target);
+  const bool has_public_acl = co_await accept_public_acl(settings, request, target);
   const Route* route = co_await find_route(request, target);
   std::shared_ptr<client::Filesystem> filesystem = co_await settings.connect(signer.id);
   auto call = std::make_shared<Call>(
       Call{shared, std::move(request), std::move(target), std::move(signer), std::move(filesystem)});
+  call->has_public_acl = has_public_acl;
   if (route->may_be_slow) co_return co_await run_with_keep_alive(std::move(call), route->handler, std::move(id));
   HttpResponse response = co_await run_handler(std::move(call), route->handler);
   co_return form ? form->respond(std::move(response)) : std::move(response);

@@ -85,7 +85,8 @@ Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordina
     const std::string top = at == Namespace::kRoot ? "" : names.path_of(at);
     std::uint64_t open = 0;
     names.unfinished().walk(ordinary_end + 1, {}, [&](const UnfinishedFile& other) {
-      if (is_in(top, other.path)) open += names.inode(other.inode)->size;
+      // An upload that is older than the directory belongs to a removed one of the same name.
+      if (other.inode > at && is_in(top, other.path)) open += names.inode(other.inode)->size;
       return true;
     });
     if (exceeds(policy->quota_bytes, names.usage(at).bytes, open + 1, replaced)) {

@@ -10,6 +10,8 @@ namespace gfs::s3 {
 
 class Buffers {
  public:
+  static constexpr std::uint64_t kSmallPiece = 64 << 10;  // needs no reservation
+
   struct Piece {
     std::uint64_t size = 0;
     Semaphore::Held memory;
@@ -29,31 +31,34 @@ class Buffers {
 
   // For a small object that is stored in one piece. Nothing: there was no room soon, so the object has to be streamed.
   Task<std::optional<Semaphore::Held>> take_whole(Executor& executor, std::uint64_t size) {
-    return take_within(executor, wholes_, size, 1s);
-  }
-  // For an XML body. Stalled uploads cannot use up this memory. overloaded: there was no room in time.
-  Task<Semaphore::Held> take_document(Executor& executor, std::uint64_t size) {
-    std::optional<Semaphore::Held> memory = co_await take_within(executor, documents_, size, 10s);
-    if (!memory) co_await fail(Code::overloaded, "the gateway's buffers are in use");
+    if (size <= kSmallPiece) co_return Semaphore::Held();
+    auto memory = co_await with_deadline(executor, executor.now() + 1s, "", wholes_.take(size)).outcome();
+    if (!memory) co_return std::nullopt;
     co_return *std::move(memory);
+  }
+  // The memory of an XML body. Stalled uploads cannot use it up.
+  struct Document {
+    std::vector<Semaphore::Held> pieces;
+    std::optional<Semaphore::Held> overdraft;
+  };
+  // Reserves memory for bytes that have arrived, so a stalled client holds only as much as it has sent. One body at a time
+  // may exceed the pool, or bodies that have filled it together would wait for each other. overloaded: no room in time.
+  Task<> grow(Executor& executor, Document& document, std::uint64_t size) {
+    if (document.overdraft || size <= kSmallPiece) co_return;
+    if (documents_.available() >= size) co_return document.pieces.push_back(co_await documents_.take(size));
+    auto turn = co_await with_deadline(executor, executor.now() + 10s, "", overdraft_.take(1)).outcome();
+    if (!turn) co_await fail(Code::overloaded, "the gateway's buffers are in use");
+    document.overdraft = *std::move(turn);
   }
   // Whether a body that could also be streamed may be read as a whole.
   bool has_spare_wholes() const { return wholes_.available() > kForWholes / 2; }
 
  private:
-  static constexpr std::uint64_t kPiece = 1 << 20, kSmallPiece = 64 << 10;
-  static constexpr std::uint64_t kForPieces = 20 << 20, kForWholes = 12 << 20, kForDocuments = 12 << 20;
+  static constexpr std::uint64_t kPiece = 1 << 20;
+  static constexpr std::uint64_t kForPieces = 20 << 20, kForWholes = 12 << 20, kForDocuments = 8 << 20;
   static constexpr std::size_t kInFlightMax = 6;
 
-  static Task<std::optional<Semaphore::Held>> take_within(Executor& executor, Semaphore& pool, std::uint64_t size,
-                                                          Duration wait) {
-    if (size <= kSmallPiece) co_return Semaphore::Held();
-    auto memory = co_await with_deadline(executor, executor.now() + wait, "", pool.take(size)).outcome();
-    if (!memory) co_return std::nullopt;
-    co_return *std::move(memory);
-  }
-
-  Semaphore pieces_{kForPieces}, wholes_{kForWholes}, documents_{kForDocuments};
+  Semaphore pieces_{kForPieces}, wholes_{kForWholes}, documents_{kForDocuments}, overdraft_{1};
 };
 
 }  // namespace gfs::s3

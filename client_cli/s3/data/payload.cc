@@ -168,15 +168,14 @@ Task<> Payload::hash(Bytes bytes) {
 
 Task<Bytes> read_document(Call& call) {
   Payload payload = co_await Payload::of_request(call);
-  const std::uint64_t size =
-      payload.size().value_or(call.http.headers.contains("transfer-encoding") ? kDocumentMax : 0);
-  if (size <= kDocumentMax) {
-    const Semaphore::Held memory = co_await call.shared.buffers.take_document(call.shared.executor, size);
-    Bytes text = co_await payload.read_beyond(kDocumentMax);
-    if (text.size() <= kDocumentMax) {
-      (void)co_await payload.verify();
-      co_return text;
-    }
+  Buffers::Document memory;
+  for (std::string text; std::max<std::uint64_t>(payload.size().value_or(0), text.size()) <= kDocumentMax;) {
+    const Bytes piece = co_await payload.read_beyond(Buffers::kSmallPiece);
+    co_await call.shared.buffers.grow(call.shared.executor, memory, piece.size());
+    text += piece.view();
+    if (piece.size() > Buffers::kSmallPiece || text.size() > kDocumentMax) continue;
+    (void)co_await payload.verify();
+    co_return Bytes::of(std::move(text));
   }
   co_return reject(kEntityTooLarge, "an XML body has at most 4 MiB");
 }

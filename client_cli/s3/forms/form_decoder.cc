@@ -1,5 +1,7 @@
 #include "client_cli/s3/forms/form_decoder.h"
 
+#include <utility>
+
 #include "client_cli/s3/protocol/errors.h"
 #include "client_cli/s3/protocol/text.h"
 
@@ -36,25 +38,28 @@ Result<> FormDecoder::decode(std::string_view piece, std::string& file) {
   if (state_ == State::done) return {};
   pending_ += piece;
   std::size_t at = 0;
-  while (state_ < State::file) {
-    Result<std::size_t> used = take_before_file(std::string_view(pending_).substr(at, kBeforeFileMax - taken_));
+  while (state_ != State::done) {
+    const std::string_view text = std::string_view(pending_).substr(at);
+    const bool is_file = state_ == State::file;
+    Result<std::size_t> used = is_file ? take_file(text, file) : take_field(text.substr(0, kFieldsMax - taken_));
     if (!used) return fail(std::move(used));
+    if (*used == 0 && !is_file && taken_ + text.size() >= kFieldsMax)
+      return reject(kMalformedPOSTRequest, "the fields of the form have more than {} bytes", kFieldsMax);
     if (*used == 0) break;
     at += *used;
-    taken_ += *used;
+    if (!is_file) taken_ += *used;
   }
   pending_.erase(0, at);
-  if (state_ == State::file) {
-    take_file(file);
-  } else if (taken_ + pending_.size() >= kBeforeFileMax) {
-    return reject(kMalformedPOSTRequest, "the fields before the file have more than {} bytes", kBeforeFileMax);
-  }
   return {};
 }
 
-Result<std::size_t> FormDecoder::take_before_file(std::string_view text) {
+Result<std::size_t> FormDecoder::take_field(std::string_view text) {
+  if (state_ == State::headers && text.starts_with("--")) {
+    if (!has_file_) return reject(kInvalidArgument, "the form has no field named file");
+    state_ = State::done;
+    return 2;
+  }
   if (state_ == State::headers) {
-    if (text.starts_with("--")) return reject(kInvalidArgument, "the form has no field named file");
     const std::size_t end = text.find("\r\n\r\n");
     if (end == text.npos) return 0;
     if (Result<> begun = begin_part(text.substr(0, end)); !begun) return fail(std::move(begun));
@@ -62,10 +67,20 @@ Result<std::size_t> FormDecoder::take_before_file(std::string_view text) {
   }
   const std::size_t end = text.find(delimiter_);
   if (end == text.npos) return 0;
-  if (state_ == State::value && !fields_.emplace(name_, text.substr(0, end)).second)
+  if (state_ == State::value && !has_file_ && !fields_.emplace(name_, text.substr(0, end)).second)
     return reject(kInvalidArgument, "the field {} is repeated", name_);
   state_ = State::headers;
   return end + delimiter_.size();
+}
+
+// The last bytes may be the start of the delimiter, so they wait for the next piece.
+std::size_t FormDecoder::take_file(std::string_view text, std::string& file) {
+  const std::size_t end = text.find(delimiter_);
+  const std::size_t size = end != text.npos ? end : text.size() - std::min(text.size(), delimiter_.size());
+  file += text.substr(0, size);
+  if (end == text.npos) return size;
+  state_ = State::headers;
+  return size + delimiter_.size();
 }
 
 Result<> FormDecoder::begin_part(std::string_view headers) {
@@ -77,18 +92,11 @@ Result<> FormDecoder::begin_part(std::string_view headers) {
   name_ = lowercase(field(disposition, "name"));
   if (name_.empty()) return reject(kMalformedPOSTRequest, "a part of the form has no name");
   state_ = name_ == "file" ? State::file : State::value;
+  if (state_ == State::value) return {};
+  if (std::exchange(has_file_, true)) return reject(kInvalidArgument, "a form can upload only one file");
   const std::string_view path = field(disposition, "filename");
   filename_ = path.substr(path.find_last_of("/\\") + 1);
   return {};
-}
-
-// The last bytes may be the start of the delimiter, so they wait for the next piece.
-void FormDecoder::take_file(std::string& file) {
-  const std::size_t end = pending_.find(delimiter_);
-  const std::size_t size = end != pending_.npos ? end : pending_.size() - std::min(pending_.size(), delimiter_.size());
-  file.append(pending_, 0, size);
-  pending_.erase(0, size);
-  if (end != pending_.npos) state_ = State::done;
 }
 
 }  // namespace gfs::s3

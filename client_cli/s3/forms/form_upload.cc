@@ -27,7 +27,7 @@ struct FormBody {
 
 Task<> decode_more(FormBody& body, std::size_t size) {
   const Bytes piece = co_await body.source(size);
-  if (piece.empty()) co_await reject(kMalformedPOSTRequest, "the form ends before the end of its file");
+  if (piece.empty()) co_await reject(kMalformedPOSTRequest, "the form ends before its last delimiter");
   co_await body.decoder.decode(piece.view(), body.file);
 }
 
@@ -44,11 +44,28 @@ Task<Bytes> read_form_file(std::shared_ptr<FormBody> body, std::size_t size) {
   co_return Bytes::of(std::move(piece));
 }
 
-std::string with_filename(std::string key, std::string_view filename) {
-  for (std::size_t at = key.find(kFilenameVariable); at != key.npos && key.size() <= bus::ListObjects::kKeyMax;
-       at = key.find(kFilenameVariable, at + filename.size()))
-    key.replace(at, kFilenameVariable.size(), filename);
-  return key;
+Result<> insert_filename(Fields& fields, std::string_view filename) {
+  std::size_t added = 0;
+  for (auto& [name, value] : fields) {
+    if (name != "key" && name != "content-disposition" && !name.starts_with("x-amz-meta-")) continue;
+    for (std::size_t at = value.find(kFilenameVariable); at != value.npos;
+         at = value.find(kFilenameVariable, at + filename.size())) {
+      if ((added += filename.size()) > FormDecoder::kFieldsMax)
+        return reject(kMalformedPOSTRequest, "the file's name makes the fields of the form too long");
+      value.replace(at, kFilenameVariable.size(), filename);
+    }
+  }
+  return {};
+}
+
+// The policy covers only fields, so a header that asks for something can be neither obeyed nor ignored.
+Result<> check_no_options(const Fields& headers) {
+  constexpr auto kLabels = std::to_array<std::string_view>({"x-amz-date", "x-amz-user-agent", "x-amz-content-sha256"});
+  for (const auto& [name, value] : headers) {
+    if ((name.starts_with("if-") || name.starts_with("x-amz-")) && std::ranges::count(kLabels, name) == 0)
+      return reject(kInvalidRequest, "{} must be a field of the form, not a header", name);
+  }
+  return {};
 }
 
 // Other fields are only data of the page.
@@ -60,8 +77,6 @@ Result<Fields> headers_of_form(const Fields& fields) {
     if (is_header && std::ranges::count(kSignatureFields, name) == 0) headers[name] = value;
     if (name == "acl") headers["x-amz-acl"] = value;
   }
-  // A browser gives an unknown type as empty text.
-  if (field(headers, "content-type").empty()) headers.erase("content-type");
   if (headers.contains("x-amz-copy-source")) return reject(kInvalidArgument, "a form cannot copy an object");
   if (!fields.contains("tagging")) return headers;
   Result<std::string> tags = tags_in_xml(field(fields, "tagging"), kObjectTagsMax);
@@ -78,6 +93,7 @@ bool is_form_upload(const HttpRequest& request, const Target& target) {
 }
 
 Task<FormUpload> FormUpload::open(const Settings& settings, HttpRequest& request, Target& target, WallMs now) {
+  co_await check_no_options(request.headers);
   FormDecoder decoder = co_await FormDecoder::of(field(request.headers, "content-type"));
   const auto body = std::make_shared<FormBody>(request.body, std::move(decoder));
   while (!body->decoder.has_all_fields()) co_await decode_more(*body, kFieldsPiece);
@@ -88,7 +104,8 @@ Task<FormUpload> FormUpload::open(const Settings& settings, HttpRequest& request
   if (fields["key"].contains(kFilenameVariable) && body->decoder.filename().empty())
     co_await reject(kInvalidArgument, "no file was chosen");
   form.bucket_ = fields["bucket"] = target.bucket;
-  form.key_ = fields["key"] = with_filename(fields["key"], body->decoder.filename());
+  co_await insert_filename(fields, body->decoder.filename());
+  form.key_ = fields["key"];
   if (fields.contains("policy")) body->sizes = co_await check_policy(fields, now);
   co_await check_key(form.key_);
   form.location_ = fmt::format("{}/{}", without_slash(target.sent_path), percent_encode(form.key_, "/"));

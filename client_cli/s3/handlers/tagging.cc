@@ -24,21 +24,27 @@ Task<HttpResponse> get_tags(Call& call) {
   co_return xml.response();
 }
 
-Task<HttpResponse> change_tags(Call& call) {
-  const bool removes = call.http.method == "DELETE";
+Task<> replace_tags(Call& call, Object subject, std::string tags) {
+  co_await check_takes_tags(subject);
   bus::CommitFile ask{.top = call.bucket_path(), .key = without_slash(call.target.key)};
   ask.content = bus::CommitFile::Content::tags;
+  ask.tags = std::move(tags);
+  ask.expect = subject.version;
+  (void)co_await call.objects.commit(std::move(ask));
+}
+
+Task<HttpResponse> change_tags(Call& call) {
+  const bool removes = call.http.method == "DELETE";
+  std::string tags;
   if (!removes) {
     const Bytes text = co_await read_document(call);
-    ask.tags = co_await tags_in_xml(text.view(), ask.key.empty() ? kBucketTagsMax : kObjectTagsMax);
+    tags = co_await tags_in_xml(text.view(), call.target.key.empty() ? kBucketTagsMax : kObjectTagsMax);
   }
   for (int round = 1;; ++round) {
     const Object subject = co_await call.require_subject();
     if (!subject.writable) co_await reject(kAccessDenied, "this access key is read-only");
-    if (subject.tags == ask.tags) break;
-    co_await check_takes_tags(subject);
-    ask.expect = subject.version;
-    Result<bus::FileInfo> changed = co_await call.objects.commit(ask).outcome();
+    if (subject.tags == tags) break;
+    Result<> changed = co_await replace_tags(call, subject, tags).outcome();
     if (changed) break;
     if (changed.error().code != Code::conflict || round == kRacesMax) co_await fail(std::move(changed));
   }

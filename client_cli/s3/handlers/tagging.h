@@ -7,6 +7,8 @@ namespace gfs::s3 {
 
 Task<HttpResponse> get_tags(Call& call);
 Task<HttpResponse> change_tags(Call& call);
+// conflict: the call's object or bucket is no longer `subject`.
+Task<> replace_tags(Call& call, Object subject, std::string tags);
 
 // The tags that a request gives to its new object, in their stored form.
 Task<std::string> requested_tags(Call& call);

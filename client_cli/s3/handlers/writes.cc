@@ -84,8 +84,15 @@ Task<HttpResponse> copy_once(Call& call) {
   if (tagging == "REPLACE") description.tags = co_await requested_tags(call);
   if (directive == "REPLACE") {
     description.headers = co_await stored_headers(call.http.headers, call.target.key);
-  } else if (source.key == call.object_path() && algorithm == description.algorithm && tagging != "REPLACE") {
-    co_await reject(kInvalidRequest, "an object can be copied to itself only to replace its metadata");
+  } else if (source.key == call.object_path() && algorithm == description.algorithm) {
+    if (tagging != "REPLACE")
+      co_await reject(kInvalidRequest, "an object can be copied to itself only to replace its metadata");
+    // A new file would be a new job.
+    if (known && source.takes_tags) {
+      (void)co_await check_conditions(call, call.target.key, call.http.headers);
+      co_await replace_tags(call, source, description.tags);
+      co_return copied_response("CopyObjectResult", description, source.mtime_ms);
+    }
   }
   // The data has to pass through the gateway if its digests are not known.
   if (!known || algorithm != known->algorithm || source.appends || source.size == 0 || call.target.key.ends_with('/')) {

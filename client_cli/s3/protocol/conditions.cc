@@ -13,9 +13,11 @@ std::string_view unquoted(std::string_view etag) {
   return etag.size() >= 2 && etag.starts_with('"') && etag.ends_with('"') ? etag.substr(1, etag.size() - 2) : etag;
 }
 
-bool lists_etag(std::string_view list, std::string_view etag) {
-  return std::ranges::any_of(split(list, ','),
-                             [etag](std::string_view one) { return one == "*" || same_etag(one, etag); });
+bool lists_etag(std::string_view list, std::string_view etag, bool may_be_weak = false) {
+  return std::ranges::any_of(split(list, ','), [=](std::string_view one) {
+    if (may_be_weak && one.starts_with("W/")) one.remove_prefix(2);
+    return one == "*" || same_etag(one, etag);
+  });
 }
 
 std::unexpected<Error> outside_object(std::uint64_t size) {
@@ -30,7 +32,8 @@ Precondition evaluate(const Fields& headers, std::string_view etag, WallMs mtime
   const std::optional<WallMs> until = parse_date(field(headers, prefix + "if-unmodified-since"));
   if (match != headers.end() ? !lists_etag(match->second, etag) : until && mtime > *until) return Precondition::failed;
   const std::optional<WallMs> since = parse_date(field(headers, prefix + "if-modified-since"));
-  const bool is_known = none_match != headers.end() ? lists_etag(none_match->second, etag) : since && mtime <= *since;
+  const bool is_known =
+      none_match != headers.end() ? lists_etag(none_match->second, etag, true) : since && mtime <= *since;
   return is_known ? Precondition::not_modified : Precondition::holds;
 }
 

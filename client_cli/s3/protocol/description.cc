@@ -112,6 +112,7 @@ Result<Fields> stored_headers(const Fields& request, std::string_view key) {
   if (std::erase(encodings, "aws-chunked") > 0)
     stored["content-encoding"] = fmt::format("{}", fmt::join(encodings, ", "));
   if (encodings.empty()) stored.erase("content-encoding");
+  if (field(stored, "content-type").empty()) stored.erase("content-type");  // a browser does not know it
   if (field(stored, "content-type") == kDefaultContentType && guess_content_type(key) == kDefaultContentType)
     stored.erase("content-type");
   if (metadata > kMetadataMax || Description{.headers = stored}.encode().size() > kHeaderBytesMax)

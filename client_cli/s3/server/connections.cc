@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <tuple>
 #include <vector>
 
 #include "base/log.h"
@@ -61,8 +62,10 @@ void Connections::note_request(MHD_Connection* connection, bool is_running) {
 }
 
 void Connections::close_stalled(std::size_t wanted) {
-  const bool spares_requests = std::ranges::any_of(open_, [](const auto& one) { return !one.second.has_request; });
-  std::vector<std::pair<Instant, MHD_Connection*>> stalled;
+  // Idle connections go first. One that is reused all the time never counts as idle, so that wait is limited.
+  const bool has_unused = std::ranges::any_of(open_, [](const auto& one) { return !one.second.has_request; });
+  const Duration stalled_after = has_unused ? 2 * kStalledAfter : kStalledAfter;
+  std::vector<std::tuple<bool, Instant, MHD_Connection*>> stalled;
   for (auto& [connection, open] : open_) {
     // A slow reader can drain the socket's buffer for a long time before libmicrohttpd asks for more.
     const std::uint64_t acknowledged = tcp_state(socket_of(connection)).tcpi_bytes_acked;
@@ -72,15 +75,14 @@ void Connections::close_stalled(std::size_t wanted) {
     }
     const bool is_spared =
         open.has_request &&
-        (spares_requests ||
-         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_SUSPENDED)->suspended != MHD_NO);
-    if (!is_spared && executor_.now() - open.progress >= (open.has_request ? kStalledAfter : kIdleAfter))
-      stalled.emplace_back(open.progress, connection);
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_SUSPENDED)->suspended != MHD_NO;
+    if (!is_spared && executor_.now() - open.progress >= (open.has_request ? stalled_after : kIdleAfter))
+      stalled.emplace_back(open.has_request, open.progress, connection);
   }
   std::ranges::sort(stalled);
   stalled.resize(std::min(stalled.size(), wanted));
   // libmicrohttpd then finds the connection broken, and cleans up as usual.
-  for (const auto& [since, connection] : stalled) ::shutdown(socket_of(connection), SHUT_RDWR);
+  for (const auto& [has_request, since, connection] : stalled) ::shutdown(socket_of(connection), SHUT_RDWR);
   if (!stalled.empty())
     log::write_limited(log::Level::warn, "s3_stalled_connections_closed", {{"why", "other clients are waiting"}});
 }

@@ -34,9 +34,9 @@ class Forms(BucketCase):
         exact = [{name: value} for name, value in fields.items()]
         return client.generate_presigned_post(self.bucket, key, fields, [*exact, *conditions])["fields"]
 
-    def post(self, body):
+    def post(self, body, headers=None):
         return send("POST", self.url("").rstrip("/"), body,
-                    {"Content-Type": f"multipart/form-data; boundary={BOUNDARY}"})
+                    {"Content-Type": f"multipart/form-data; boundary={BOUNDARY}", **(headers or {})})
 
     def upload(self, fields, data=b"data", **options):
         return self.post(form_of(fields, data, **options))
@@ -53,6 +53,17 @@ class Forms(BucketCase):
                 head = self.head("in/a;é")
                 self.assertEqual((head["ContentType"], head["Metadata"]), ("text/x-own", {"by": "me"}))
                 self.assertEqual(self.other.get_object_tagging(**self.at("in/a;é"))["TagSet"], tag_set(a="b & c"))
+
+    def test_no_part_of_a_request_is_dropped(self):
+        fields = self.signed(conditions=[["starts-with", "$x-amz-meta-n", ""]]) | {"x-amz-meta-n": "${filename}"}
+        for size in 1, 3 * MIB:
+            two_files = form_of(fields, bytes(size)).replace(b'name="submit"', b'name="file"; filename="second"')
+            self.assertEqual(self.post(two_files).error, (400, "InvalidArgument"))
+        for header in {"If-None-Match": "*"}, {"x-amz-server-side-encryption": "AES256"}:
+            self.assertEqual(self.post(form_of(fields, b"data"), header).error, (400, "InvalidRequest"))
+        self.assertEqual(self.listed(), {})
+        self.upload(fields)
+        self.assertEqual(self.head("key")["Metadata"], {"n": "photo.jpg"})
 
     def test_the_form_chooses_its_response(self):
         reply = self.upload(self.signed(fields={"success_action_status": "201"}))
@@ -122,6 +133,8 @@ class Tags(BucketCase):
         self.assertEqual(worker.stdout.readline(), f"{self.top}/key\n".encode())
         self.s3.put_object_tagging(**self.at("key"), Tagging={"TagSet": tag_set(state="done")})
         self.assertEqual(self.tags("key"), tag_set(state="done"))
+        self.s3.copy_object(**self.at("key"), CopySource=self.at("key"), TaggingDirective="REPLACE", Tagging="a=1")
+        self.assertEqual(self.tags("key"), tag_set(a="1"))
         self.s3.delete_object_tagging(**self.at("key"))
         self.assertEqual(self.tags("key"), [])
         after = self.head("key")
@@ -187,6 +200,18 @@ class Public(BucketCase):
         self.switch("on")
         self.assertEqual(self.read("a/key").status, 200)
 
+    def test_no_object_seems_private_in_a_public_bucket(self):
+        self.put("key")
+        self.switch("on")
+        for target in "?acl", "key?acl":
+            self.assertEqual(self.request("PUT", target, b"", {"x-amz-acl": "private"}).status, 501)
+        grants = self.s3.get_object_acl(**self.at("key"))["Grants"]
+        self.assertEqual([one["Permission"] for one in grants], ["READ", "FULL_CONTROL"])
+        self.s3.put_object_acl(**self.at("key"), AccessControlPolicy={"Grants": grants})
+        with self.refused(501):
+            self.s3.put_object_acl(**self.at("key"), AccessControlPolicy={"Grants": grants[1:]})
+        self.assertEqual(send("GET", self.url("key"), headers={"If-None-Match": "W/" + etag_of(b"data")}).status, 304)
+
     def test_only_an_admin_makes_a_bucket_public(self):
         self.put("key")
         refusal = self.switch("on", key=self.cluster.new_key("client", f"client-{self.bucket}"), check=False)
@@ -223,6 +248,8 @@ class Defaults(BucketCase):
                             "a.pdf": unknown, "jpg": unknown}.items():
             self.cli("put", __file__, f"{self.top}/{key}")
             self.assertEqual(self.head(key)["ContentType"], wanted, key)
+        self.put("empty.jpg", ContentType="")
+        self.assertEqual(self.head("empty.jpg")["ContentType"], "image/jpeg")
         self.put("stored.jpg", ContentType=unknown)
         self.assertEqual(self.head("stored.jpg")["ContentType"], unknown)
 

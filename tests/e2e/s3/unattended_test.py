@@ -6,6 +6,7 @@ import socket
 import ssl
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from bucket_case import MIB, PART, BucketCase, Signature
@@ -23,18 +24,22 @@ class Unattended(BucketCase):
         client.sendall(sent)
         return client
 
-    def stalled_upload(self, gateway, size):
-        signed = Signature(self.credentials, "PUT", f"{gateway.url}/{self.bucket}/stalled", {}, "UNSIGNED-PAYLOAD")
+    def stalled_upload(self, gateway, size, target="stalled"):
+        signed = Signature(self.credentials, "PUT", f"{gateway.url}/{self.bucket}/{target}", {}, "UNSIGNED-PAYLOAD")
         headers = signed.headers | {"Host": gateway.host, "Content-Length": size}
-        lines = [f"PUT /{self.bucket}/stalled HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
+        lines = [f"PUT /{self.bucket}/{target} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
         return self.connection(gateway, "\r\n".join([*lines, "", "x"]).encode())
 
     def test_stalled_clients_lock_out_no_other(self):
         gateway = self.enterContext(Gateway(self.cluster))
-        for _ in range(CONNECTIONS):
+        regular = gateway.connect(self.credentials)
+        regular.list_buckets()
+        for _ in range(CONNECTIONS - 1):
             self.stalled_upload(gateway, 1000)
         client = gateway.connect(self.credentials, read_timeout=45)  # silence alone closes a connection after 60 s
-        client.put_object(**self.at("key"), Body=b"data")
+        with ThreadPoolExecutor() as pool:
+            upload = pool.submit(client.put_object, **self.at("key"), Body=b"data")
+            wait_for("the upload", lambda: regular.list_buckets() and upload.done(), 45)  # never idle, rarely busy
         self.assertEqual(list(self.listed()), ["key"])
 
     def test_idle_connections_are_closed_before_a_slow_download(self):
@@ -50,9 +55,16 @@ class Unattended(BucketCase):
         gateway = self.enterContext(Gateway(self.cluster))
         for _ in range(60):
             self.stalled_upload(gateway, 250_000)
+        for _ in range(3):
+            self.stalled_upload(gateway, 4 * MIB, "stalled?tagging")
         client = gateway.connect(self.credentials)
         client.put_object(**self.at("key"), Body=bytes(250_000))
         client.delete_objects(Bucket=self.bucket, Delete={"Objects": [{"Key": f"{n:0250}"} for n in range(1000)]})
+
+    def test_large_documents_do_not_wait_for_each_other(self):
+        body = b"<Delete><Object><Key>key</Key></Object></Delete>".ljust(3 * MIB)
+        with ThreadPoolExecutor(10) as pool:
+            self.assertEqual(set(pool.map(lambda _: self.request("POST", "?delete", body).status, range(10))), {200})
 
     def test_sighup_loads_a_renewed_certificate(self):
         gateway, renewed = (self.enterContext(Gateway(self.cluster, https=True)) for _ in range(2))
@@ -96,6 +108,12 @@ class Unattended(BucketCase):
             self.part(upload, 1, bytes(PART))
         for one in abandoned:
             self.s3.abort_multipart_upload(**one)
+        self.complete(upload, [self.part(upload, 1, bytes(PART))])
+
+    def test_the_uploads_of_a_removed_bucket_do_not_count(self):
+        self.part(self.begin("video"), 1, bytes(2 * PART))
+        self.cli("-c", f"rm -r {self.top}; mkdir {self.top}; setpolicy {self.top} --quota-bytes 8MiB")
+        upload = self.begin("other")
         self.complete(upload, [self.part(upload, 1, bytes(PART))])
 
     def test_an_upload_counts_once(self):
