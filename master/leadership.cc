@@ -176,6 +176,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     events_.note(events);
     expiry_.note(events);
     journal_marker_.note(events);
+    overwrite_stamper_.note(events);
     if (replica_.continuous_backup) replica_.continuous_backup->note(events);
     groups_.note_applied();
     if (settings_.history) replica_.history.events().note(events, state_);

@@ -14,6 +14,7 @@
 #include "master/backup/backup_service.h"
 #include "master/backup/journal_marker.h"
 #include "master/backup/orphan_service.h"
+#include "master/backup/overwrite_stamper.h"
 #include "master/backup/replica_search.h"
 #include "master/consensus/masters_service.h"
 #include "master/events/event_service.h"
@@ -151,6 +152,7 @@ class Leadership {
   BackupService backups_;
   ReplicaSearch replica_search_;
   JournalMarker journal_marker_{state_, servers_, layout_.copies, endpoint_};
+  OverwriteStamper overwrite_stamper_{state_, servers_, layout_, backups_, endpoint_};
   OrphanService orphans_;
   MastersService masters_;
   HealthService health_;

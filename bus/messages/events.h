@@ -257,12 +257,17 @@ struct ListCursors {
     std::uint64_t bytes = 0;         // of events that are kept
     EventPosition restored_to = {};  // the last entry that the latest restore has kept; epoch 0: none is recorded
     std::int64_t restored_ms = 0;    // files that were written after it have at least this FileInfo::written_ms
-    std::size_t unused_fields() const { return restored_ms == 0 ? 2 : 0; }
-    GFS_FIELDS(cursors, oldest, last, bytes, restored_to, restored_ms);
+    bool restoring = false;          // the master does not know yet which files were written after its backup
+    std::size_t unused_fields() const { return restored_ms == 0 ? 3 : 0; }
+    GFS_FIELDS(cursors, oldest, last, bytes, restored_to, restored_ms, restoring);
   };
   std::uint32_t reserved = 0;
   GFS_FIELDS(reserved);
 };
+
+// A restored master adds this to the mtime of a file that was overwritten after its backup. The result differs even for tools
+// that compare whole seconds, and usually still precedes the mtime of a mirror's later copy.
+inline constexpr std::int64_t kLostOverwriteMs = 1000;
 
 // An event as published (Endpoint::publish). SUB matches a prefix of the topic:
 //   the event's path             for a rename or copy also `target`

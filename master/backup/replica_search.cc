@@ -43,13 +43,17 @@ Task<> ReplicaSearch::run() {
   for (int failures = 0; true;) {
     co_await executor.sleep(restores_.awaits_search() ? kSearchBusy : kSearchIdle);
     if (state_.epoch() == 1) co_return;
-    if (restores_.awaits_search()) co_await objects_.collect();
+    if (restores_.awaits_search()) {
+      overwrites_.collect();
+      co_await objects_.collect();
+    }
     const bool enough = restores_.enough_reported(executor.now());
     const bool searched = co_await search_servers();
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
     if (!co_await journals_.set_aside().outcome()) continue;
     if (!co_await adopt_copies().outcome() || !co_await repeat_truncations().outcome()) continue;
     if (!co_await objects_.drop_outdated(truncated_).outcome()) continue;
+    if (!co_await overwrites_.log_changes(truncated_).outcome()) continue;
     truncated_.clear();
     restores_.note_searched();
   }
@@ -68,6 +72,7 @@ Task<bool> ReplicaSearch::search_servers() {
     if (done && state_.restored().is_unsettled()) done = co_await read_marks(id).outcome();
     if (done || done.error().code == Code::unknown_kind) {
       searched_.insert(id);
+      report_newer_replicas(id);
     } else {
       log::write_limited(log::Level::warn, "server_not_searched", {{"server", id}, {"why", done.error().text()}});
       all = false;
@@ -103,7 +108,9 @@ Task<> ReplicaSearch::read_origins(ServerId server) {
   servers_.find(server)->holdings.walk({}, [&](ChunkHandle handle, const Held& held) {
     if (!is_of_earlier_epoch(state_.epoch(), handle)) return false;
     const std::optional<Chunk> known = state_.chunks().find(handle);
-    if (!known || restores_.is_short(*known, held.length) || objects_.has_chunk(handle)) handles.push_back(handle);
+    if (!known || held.version > known->configuration.settled || restores_.is_short(*known, held.length) ||
+        objects_.has_chunk(handle))
+      handles.push_back(handle);
     return true;
   });
   for (std::span<const ChunkHandle> rest = handles; !rest.empty();) {
@@ -123,6 +130,21 @@ Task<> ReplicaSearch::read_marks(ServerId server) {
   bus::Peer peer = co_await reach(server);
   const bus::MarkJournals::Reply reply = co_await endpoint_.call(std::move(peer), bus::MarkJournals{});
   for (const bus::MarkJournals::Mark& mark : reply.marks) journals_.note(mark);
+}
+
+// Programs may have written to the chosen replicas meanwhile, so only an operator can decide between the two.
+void ReplicaSearch::report_newer_replicas(ServerId server) const {
+  for (const auto& [handle, chosen] : restores_.chosen()) {
+    const Held* held = servers_.held(server, handle);
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    if (held == nullptr || !chunk || held->version <= chosen || is_of_epoch(state_.epoch(), handle, held->version))
+      continue;
+    log::error("newer_replica_found",
+               {{"path", state_.check_file(chunk->inode) ? state_.names().name_of(chunk->inode) : ""},
+                {"chunk", handle},
+                {"server", server},
+                {"why", "the restore continued without this server, so the file may lack its last writes"}});
+  }
 }
 
 Task<> ReplicaSearch::adopt_copies() {

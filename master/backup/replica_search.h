@@ -5,10 +5,11 @@
 //                newest copy, so that a snapshot does not make it older (choose_successor).
 //   truncations  A chunk was truncated after the backup. Its file is truncated, too, so that it shows no zeros there.
 //   objects      An object was changed after the backup. It loses its ETag (RestoredObjects).
+//   overwrites   Another file was overwritten after the backup. It gets a later mtime (RestoredOverwrites).
 //   journals     The journal of a database ended after the backup. It is renamed (StaleJournals).
 //
 // Chunks that may be affected wait until this is done (RestorePlanner). The quarantine of a server that reports later is
-// still searched.
+// still searched, and its replicas are reported if they are newer than those that were chosen.
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -19,6 +20,7 @@
 
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "master/backup/restored_objects.h"
+#include "master/backup/restored_overwrites.h"
 #include "master/backup/stale_journals.h"
 #include "master/layout/planning/restore_planner.h"
 #include "master/repair/garbage_collector.h"
@@ -50,6 +52,7 @@ class ReplicaSearch {
   Task<> empty_quarantine(ServerId server);
   Task<> read_origins(ServerId server);
   Task<> read_marks(ServerId server);
+  void report_newer_replicas(ServerId server) const;
   Task<> adopt_copies();
   Task<> repeat_truncations();
   // Truncates the file at the end of this chunk, unless it has been written to since the restore.
@@ -65,6 +68,7 @@ class ReplicaSearch {
   bus::Endpoint& endpoint_;
 
   RestoredObjects objects_{state_, journal_, endpoint_.executor()};
+  RestoredOverwrites overwrites_{state_, journal_};
   StaleJournals journals_{state_, journal_};
   std::set<ServerId> searched_;
   std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index

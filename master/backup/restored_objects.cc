@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "master/backup/restored_overwrites.h"
 #include "master/layout/planning/restore_planner.h"
 
 namespace gfs::master {
@@ -47,9 +48,8 @@ Task<> RestoredObjects::drop_outdated(const std::map<ChunkHandle, std::int64_t>&
     if (!needs_change_stamp(state_, file.inode) || !state_.check_changeable_file(file.inode) ||
         std::ranges::none_of(state_.chunks().range(file.inode, 0, kChunksMax), has_changed))
       continue;
-    // The mtime stays, so that a mirror's later copy still counts as newer.
-    const SetSizeOp op{.inode = file.inode, .changed = true, .overtaken_at_ns = SetSizeOp::kAlwaysOvertaken};
-    (void)co_await journal_.commit(op);
+    const SetSizeOp op{.inode = file.inode, .changed = true};
+    co_await commit_lost_write(state_, journal_, op);
     log::info("description_dropped", {{"file", file.inode}});
   }
   files_.shrink_to_fit();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "master/backup/restored_overwrites.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {
@@ -53,10 +54,9 @@ bool RestoredSizes::has_grown(ChunkHandle handle, const Chunk& chunk) const {
 
 Task<> RestoredSizes::log_size(InodeId file) {
   if (state_.check_changeable_file(file)) {
-    SetSizeOp op = co_await syncer_.sync(file, kChunksMax - 1);
-    op.overtaken_at_ns = SetSizeOp::kAlwaysOvertaken;  // also in a retry
+    const SetSizeOp op = co_await syncer_.sync(file, kChunksMax - 1);
     const Inode* known = state_.names().inode(file);
-    if (known != nullptr && op.size > known->size) (void)co_await journal_.commit(op);
+    if (known != nullptr && op.size > known->size) co_await commit_lost_write(state_, journal_, op);
   }
   pending_.erase(file);
 }

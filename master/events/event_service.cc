@@ -386,6 +386,7 @@ Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::
   const RestorePoint::Cut& cut = state_.restored().cut();
   reply.restored_to = {cut.epoch, cut.index, bus::EventPosition::kWhole};
   reply.restored_ms = cut.order;
+  reply.restoring = state_.restored().is_unsettled();
   co_return reply;
 }
 

@@ -25,7 +25,7 @@ std::uint32_t index_to_stamp(const MasterState& state, InodeId file, std::uint32
 // The stamp is a truncation that removes nothing. The chunk is padded first, because a restored master would otherwise
 // mistake a hole at its end for truncated bytes.
 Task<> pad_and_stamp(const MasterState& state, bus::Endpoint& endpoint, bus::Peer primary, ChunkHandle handle,
-                     std::uint64_t number) {
+                     std::uint64_t number, std::optional<std::int64_t> ctime_ns) {
   const Chunk chunk = *state.chunks().find(handle);
   const Inode file = *co_await state.names().file(chunk.inode);
   const Version version = chunk.configuration.version;
@@ -33,19 +33,20 @@ Task<> pad_and_stamp(const MasterState& state, bus::Endpoint& endpoint, bus::Pee
     const bus::ExtendChunk padding{handle, version, std::min(file.size - begin, state.chunk_size()), number};
     (void)co_await endpoint.call(primary, padding);
   }
-  const bus::TruncateChunk stamp{handle, version, state.chunk_size(), 0, file.ctime_ns};
+  const bus::TruncateChunk stamp{handle, version, state.chunk_size(), 0, ctime_ns.value_or(file.ctime_ns)};
   (void)co_await endpoint.call(primary, stamp);
 }
 
-}  // namespace
-
-Task<> stamp_change(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
-                    InodeId file, std::uint32_t index) {
+// Without `overwrite_ns`, the file is an object that is about to change.
+Task<> stamp_chunk(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
+                   InodeId file, std::uint32_t index, std::optional<std::int64_t> overwrite_ns) {
+  std::map<ChunkHandle, Version> first_seen;
+  bool has_renewed = false;
   Version failed;
   std::string why = "other clients keep changing it";
   for (int round = 0; round < kStampRoundsMax; ++round) {
-    if (round > 0) co_await endpoint.executor().sleep(kStampAgain);
-    if (!needs_change_stamp(state, file) || MUTANT("object_change_not_stamped")) co_return;
+    if (round > 0 && !std::exchange(has_renewed, false)) co_await endpoint.executor().sleep(kStampAgain);
+    if (overwrite_ns ? !is_overwritten_in_place(state, file) : !needs_change_stamp(state, file)) co_return;
     index = index_to_stamp(state, file, index);
     co_await layout.freezer.wait_until_writable(file);
     const ChunkHandle handle = co_await layout.copies.own_chunk(file, index);
@@ -56,15 +57,45 @@ Task<> stamp_change(const MasterState& state, const ServerTable& servers, Layout
     if (primary == nullptr || state.chunks().at(file, index) != handle || layout.truncation.cuts(file) ||
         layout.activator.must_be_frozen(handle, *chunk))
       continue;
+    const Version version = chunk->configuration.version;
+    if (overwrite_ns && first_seen.try_emplace(handle, version).first->second == version) {
+      co_await layout.activator.renew(handle);
+      has_renewed = true;
+      continue;
+    }
     const std::uint64_t number = layout.truncation.next_number(round);
     const Result<> done =
-        co_await pad_and_stamp(state, endpoint, bus::Peer::on(primary->route), handle, number).outcome();
+        co_await pad_and_stamp(state, endpoint, bus::Peer::on(primary->route), handle, number, overwrite_ns).outcome();
     if (done) co_return;
     if (done.error().code == Code::no_space) co_await fail(done.error());
-    if (done.error().code != Code::overloaded) failed = chunk->configuration.version;
+    if (done.error().code != Code::overloaded) failed = version;
     why = done.error().text();
   }
-  co_await fail(Code::unavailable, "file {}: the change of its ETag cannot be recorded: {}", file, why);
+  co_await fail(Code::unavailable, "file {}: the change of its {} cannot be recorded: {}", file,
+                overwrite_ns ? "content" : "ETag", why);
+}
+
+}  // namespace
+
+Task<> stamp_change(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
+                    InodeId file, std::uint32_t index) {
+  if (!MUTANT("object_change_not_stamped")) co_await stamp_chunk(state, servers, layout, endpoint, file, index, {});
+}
+
+bool is_overwritten_in_place(const MasterState& state, InodeId file) {
+  return state.check_changeable_file(file) && !state.names().inode(file)->appends &&
+         !state.names().nameless_path(file) && state.chunks().end(file) > (state.chunks().part(file) ? 1 : 0);
+}
+
+Task<> stamp_overwrite(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
+                       InodeId file, std::int64_t ctime_ns) {
+  // The first chunks are the most likely to be in the backup, but a shared one would have to be copied.
+  std::optional<std::uint32_t> own;
+  state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle handle) {
+    if (!state.chunks().find(handle)->shared()) own = index;
+    return !own;
+  });
+  return stamp_chunk(state, servers, layout, endpoint, file, own.value_or(state.chunks().part(file) ? 1 : 0), ctime_ns);
 }
 
 }  // namespace gfs::master

@@ -50,6 +50,8 @@ class ChunkActivator {
   Task<> activate(ChunkHandle handle, Version failed = {});
   // The same for repair: a version that cannot be made active for some time gives way to the next one.
   Task<> settle(ChunkHandle handle);
+  // Activates the next version, unless an attempt for this chunk is already running.
+  Task<> renew(ChunkHandle handle) { return join_attempt(handle, {}, true); }
   // For ChunkCreator: activates the first version of a chunk that is not logged yet, and returns the sessions in which
   // its members have adopted it. After the commit, conclude_unlogged() records that, or releases a refused chunk.
   using Sessions = std::map<ServerId, SessionId>;

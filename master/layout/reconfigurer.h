@@ -36,7 +36,7 @@ class Reconfigurer {
 
   Reconfigurer(const MasterState& state, Journal& journal, ServerTable& servers, DecisionLog& decisions,
                ChunkPlacer& placer, MemberHealth& health, PrimaryOrders& orders, ActiveVersions& active,
-               FailureReports& reports, const RestorePlanner& restores, Executor& executor)
+               FailureReports& reports, RestorePlanner& restores, Executor& executor)
       : state_(state),
         journal_(journal),
         servers_(servers),
@@ -90,7 +90,7 @@ class Reconfigurer {
   PrimaryOrders& orders_;
   ActiveVersions& active_;
   FailureReports& reports_;
-  const RestorePlanner& restores_;
+  RestorePlanner& restores_;
   Executor& executor_;
   TaskGroup group_;
 };

@@ -88,7 +88,7 @@ void GroupTurns::dispatch(const Key& key, Line& line) {
 Instant GroupTurns::next_due(const Key& key, Instant now) const {
   const DirectoryGroup* group = state_.directory_groups().find(key);
   if (group == nullptr || !is_live(state_.names(), key.first)) return now;
-  const std::optional<WallMs> due = group->next_due();
+  const std::optional<WallMs> due = state_.restored().is_unsettled() ? std::nullopt : group->next_due();
   return due ? now + std::chrono::milliseconds(std::max<WallMs>(*due - state_.time_at(now), 0)) : Instant::max();
 }
 

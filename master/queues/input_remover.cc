@@ -7,7 +7,7 @@ namespace gfs::master {
 Task<> InputRemover::remove_due(std::vector<InodeId> files) {
   std::erase_if(files,
                 [this](InodeId file) { return removable_name(state_, file).value == 0 || may_have_writer(file); });
-  if (files.empty() || !settings_.held_back().empty()) co_return;
+  if (files.empty() || state_.restored().is_unsettled() || !settings_.held_back().empty()) co_return;
   RemoveProcessedOp op{{}, settings_.trash, known_mirrors(state_.cursors())};
   std::erase_if(files, [&](InodeId file) {
     const InodeId name = removable_name(state_, file);

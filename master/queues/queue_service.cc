@@ -107,6 +107,8 @@ Task<bus::TakeFiles::Reply> QueueService::take_files(bus::TakeFiles ask, bus::Ca
   if (op.has_rules) co_await journal_.may_write(op);
   co_await precheck(state_, op);
   if (!monitor_.note_first_number(key, ask.member, ask.first)) op.count = 0;
+  // A restored master does not know yet which files have grown or changed.
+  if (state_.restored().is_unsettled()) op.count = 0;
   // A report to a group that was removed does not create it again.
   const DirectoryGroup* group = state_.directory_groups().find(key);
   const bool exists = group != nullptr;
@@ -134,7 +136,8 @@ Task<bus::RetryFiles::Reply> QueueService::retry(bus::RetryFiles ask, bus::Calle
 
 bool QueueService::has_file_job(const ConsumerGroups::Key& key) const {
   const DirectoryGroup* group = state_.directory_groups().find(key);
-  return group != nullptr && group->next_due().value_or(INT64_MAX) <= journal_.now();
+  return group != nullptr && !state_.restored().is_unsettled() &&
+         group->next_due().value_or(INT64_MAX) <= journal_.now();
 }
 
 // A job whose file has changed since it was taken has no path. The member only settles it.

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/messages/client/chunkserver.h"
+#include "master/backup/restored_overwrites.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {
@@ -81,6 +82,7 @@ Task<> WrittenService::record(InodeId file, FileChange change) {
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;
   PROBE("the master learned of written bytes from a chunkserver");
+  if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) co_return co_await commit_lost_write(state_, journal_, op);
   (void)co_await journal_.commit(std::move(op));
 }
 

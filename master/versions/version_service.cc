@@ -19,6 +19,7 @@ Task<> VersionService::run() {
       if (is_due_soon(key.first)) keep.files.push_back(key.first);
     }
     if (!keep.files.empty()) (void)co_await journal_.commit(std::move(keep)).outcome();
+    if (state_.restored().is_unsettled()) continue;  // the claims show which files were being rewritten
     if (state_.claims().first_lapsed(journal_.now())) (void)co_await journal_.commit(LapseClaimsOp{}).outcome();
   }
 }

@@ -85,7 +85,8 @@ gfs_e2e(s3_features s3/features)  # scripts/campaign runs s3/clients_test.py
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)
 gfs_e2e(lost_master_restored_files lost_master/restored_files)
 gfs_e2e(lost_master_continuous_backup lost_master/continuous_backup)
-gfs_e2e(lost_master_restored_programs lost_master/restored_programs)
+gfs_e2e(lost_master_restored_programs lost_master/restored_programs RestoredPrograms)
+gfs_e2e(lost_master_writes_in_place lost_master/restored_programs WritesInPlace)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 
 gfs_e2e(local_sharing local Sharing)

@@ -878,6 +878,7 @@ const std::vector<Mutant>& mutants() {
       {"list_in_directory_order", kMaster, "objects are listed in the order of their names", "-", {}, storing_objects},
       {"etag_survives_write", kMaster, "an object keeps its ETag after a write", "-", {}, storing_objects},
       {"object_change_not_stamped", kMaster, "a restore revives an outdated ETag", "-", {}, restoring_late},
+      {"overwrite_not_stamped", kMaster, "a restored file has new bytes with its old mtime", "-", {}, restoring_late},
       {"retry_overwrites_part", kClient, "another attempt overwrites an acknowledged part", "-", {}, storing_objects},
       {"complete_with_open_attempt", kClient, "a part can still write to a completed object", "-", {}, storing_objects},
       {"log_end_not_checked",

@@ -60,6 +60,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
                                 problem, options_.name));
 
   Marker& marker = marker_file_.marker;
+  const bool has_new_epoch = has_marker && (marker.source_epoch != now.epoch || marker.target_epoch != identity_.epoch);
   const bool adopted = !has_marker || !problem.empty();
   if (adopted) {
     co_await prepare_target();
@@ -84,6 +85,8 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   const bool releases = allowed && !restored && (marker.held || marker.emptied_ms != 0);
   if (releases) confirm(now);
   if (needs_scan) marker.scanned_ms = 0;
+  // A file that was overwritten in place after the backup has its new bytes with its old mtime.
+  if (has_new_epoch) marker.verified_ms = 0;
   marker.gapless = true;
   marker.source_epoch = now.epoch;
   marker.target_epoch = identity_.epoch;

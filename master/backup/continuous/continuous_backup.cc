@@ -62,7 +62,9 @@ void ContinuousBackup::note(const std::vector<bus::Event>& events) {
     const bool is_write = event.kind == "file.grown" || event.kind == "file.changed";
     return !is_write || replica_.state.chunks().part(event.inode).has_value();
   };
-  if (std::ranges::none_of(events, locates_journal)) return;
+  // The new bytes of an overwritten file survive the loss of the masters, so the backup has to know of them.
+  const std::uint64_t rewrites = replica_.state.claims().rewrites_begun();
+  if (std::exchange(rewrites_seen_, rewrites) == rewrites && std::ranges::none_of(events, locates_journal)) return;
   is_urgent_ = true;
   wake_.tell();
 }

@@ -54,6 +54,7 @@ class ContinuousBackup {
   Instant complete_at_;                             // the backup has everything that was applied before
   std::uint64_t checkpoint_of_epoch_ = UINT64_MAX;  // earlier ones may be of another epoch
   bool is_urgent_ = false;
+  std::uint64_t rewrites_seen_ = 0;
   WaitList<void> wake_;
 };
 

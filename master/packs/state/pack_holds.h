@@ -37,6 +37,8 @@ class PackHolds {
   // Ends the holds of packs whose last move was before that time, and returns these packs.
   std::vector<InodeId> release(WallMs moved_before);
 
+  // When the last backup began or ended.
+  WallMs last_backup() const { return last_backup_; }
   // Whether a backup has begun or ended since that time.
   bool backed_up_since(WallMs time) const { return last_backup_ >= time; }
   // Whether the last backup may refer to something that was created at that time, and is recent enough to matter.

@@ -27,6 +27,15 @@ void order_before_restore(StateUpdate& update, InodeId file, WallMs before) {
   if (restored != 0) update.names.inodes().change(file)->order = std::max(before, restored - 1);
 }
 
+// The mtime changes only for the first finding, and not if another size already shows the change.
+void note_lost_overwrite(StateUpdate& update, InodeId file, WallMs order_before) {
+  if (update.tables.level < kLevelOfRestorePoints) return;
+  Inode* inode = update.names.inodes().change(file);
+  if (order_before < update.tables.restored.cut().order - 1)
+    inode->mtime = std::min<WallMs>(inode->mtime + bus::kLostOverwriteMs, MasterState::kShownMax);
+  update.arrivals().note_lost_overwrite(file);
+}
+
 }  // namespace
 
 Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
@@ -47,7 +56,10 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   // LocateForWrite assumes an overwrite, but a claim has already said whether it is one.
   const bool is_claimed = op.overtaken_at_ns == 1 && update.tables.claims.since(op.inode);
   update.resize_written(op.inode, size, op.changed && inode->size > 0, is_claimed);
-  if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) order_before_restore(update, op.inode, order);
+  if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) {
+    order_before_restore(update, op.inode, order);
+    if (op.changed) note_lost_overwrite(update, op.inode, order);
+  }
   if (op.changed) update.drop_description(op.inode);  // also that of an empty file
   if (op.writing) update.begin_writing(op.inode);
   if (op.complete) update.complete_file(op.inode);

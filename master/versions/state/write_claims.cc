@@ -1,5 +1,7 @@
 #include "master/versions/state/write_claims.h"
 
+#include <utility>
+
 #include "base/encoding/little_endian.h"
 #include "base/id.h"
 #include "base/time.h"
@@ -28,8 +30,17 @@ std::optional<WallMs> WriteClaims::since(InodeId file) const {
 }
 
 void WriteClaims::note_rewrite(InodeId file) {
-  for (auto one = claims_.lower_bound({file, 0}); one != claims_.end() && one->first.first == file; ++one)
-    one->second.rewrites = true;
+  for (auto one = claims_.lower_bound({file, 0}); one != claims_.end() && one->first.first == file; ++one) {
+    if (!std::exchange(one->second.rewrites, true) && one->first.second != kUnnamed) ++rewrites_begun_;
+  }
+}
+
+std::set<InodeId> WriteClaims::rewritten_files() const {
+  std::set<InodeId> files;
+  for (const auto& [key, claim] : claims_) {
+    if (claim.rewrites) files.insert(key.first);
+  }
+  return files;
 }
 
 std::optional<WriteClaims::Key> WriteClaims::first_lapsed(WallMs now) const {

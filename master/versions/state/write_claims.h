@@ -27,6 +27,9 @@ class WriteClaims {
   // Whether existing bytes have changed in that time.
   bool rewrites(InodeId file) const { return since(file) && claims_.lower_bound({file, 0})->second.rewrites; }
   void note_rewrite(InodeId file);
+  std::set<InodeId> rewritten_files() const;
+  // Rises when a writer announces a rewrite. It is not part of a checkpoint, so only its changes mean something.
+  std::uint64_t rewrites_begun() const { return rewrites_begun_; }
 
   using Key = std::pair<InodeId, std::uint64_t>;
   std::optional<Key> first_lapsed(WallMs now) const;
@@ -44,6 +47,7 @@ class WriteClaims {
 
   std::map<Key, Claim> claims_;
   std::set<std::pair<WallMs, Key>> by_end_;
+  std::uint64_t rewrites_begun_ = 0;
 };
 
 }  // namespace gfs::master

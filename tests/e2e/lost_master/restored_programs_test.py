@@ -4,6 +4,7 @@ import contextlib
 import os
 import shutil
 import sqlite3
+import subprocess
 import sys
 import time
 import unittest
@@ -20,7 +21,7 @@ sys.path.append(f"{SOURCE}/client_cli/python")
 import gfs  # noqa: E402
 
 
-class RestoredPrograms(ClusterTest):
+class RestoreTest(ClusterTest):
     masters = 1
     master_settings = 'lost_after = "3s"\n'
 
@@ -45,6 +46,9 @@ class RestoredPrograms(ClusterTest):
         local.write_text(text)
         os.utime(local, (mtime, mtime))
         self.cluster.cli("put", "-f", str(local), path)
+
+
+class RestoredPrograms(RestoreTest):
 
     def test_a_repeated_job_is_recognized_or_refused(self):
         def work(client, source, *logs):
@@ -167,6 +171,142 @@ class RestoredPrograms(ClusterTest):
         self.assertEqual(self.cluster.cli("cat", *(f"/d/{name}" for name in names)).stdout, b"3341151")
         self.cluster.cli("get", "/d/private", f"{self.work}/private")
         self.assertEqual(os.stat(f"{self.work}/private").st_mode & 0o777, 0o600)
+
+
+class WritesInPlace(RestoreTest):
+    """The bytes in a file's own chunks survive a restore, but the record of their change does not."""
+
+    OLD = "old" * 500_000
+
+    def setUp(self):
+        super().setUp()
+        self.cluster.cli("mkdir", "/d")
+
+    def write(self, path, data, offset=0):
+        with self.connect() as client, client.open(path, "r+b") as file:
+            file.seek(offset)
+            file.write(data)
+
+    def overwrite_first(self, path, data):
+        stamps = self.cluster.master.log().count("overwrite_stamped")
+        self.write(path, data)
+        wait_for("the stamp", lambda: self.cluster.master.log().count("overwrite_stamped") > stamps)
+
+    def overwrite_and_crash(self, path):
+        program = f"f = gfs.Client(sys.argv[1], key=sys.argv[2]).open({path!r}, 'r+b', 0); f.write(b'new'); f.flush()"
+        subprocess.run([sys.executable, "-c", f"import gfs, os, sys; {program}; os._exit(0)", self.cluster.address,
+                        self.cluster.key], check=True, cwd=f"{SOURCE}/client_cli/python")
+
+    def mirror(self, option):
+        return self.cluster.cli("mirror", "/d", f"{self.work}/disk", "--to", "local", option, check=False).stderr
+
+    def test_a_mirror_finds_an_overwrite_of_which_the_master_never_heard(self):
+        for name in "overwritten", "unchanged":
+            self.put(f"/d/{name}", self.OLD)
+        self.mirror("--once")
+        self.back_up()
+        self.overwrite_and_crash("/d/overwritten")
+        self.restore()
+        self.cluster.master.wait_logged("restore_settled")
+        self.assertIn(b"mirror allow", self.mirror("--once"))
+        self.assertEqual(Path(self.work, "disk/overwritten").read_text()[:6], "newold")
+        kept = Path(self.work, "disk/.gfs-mirror.kept").glob("*/*")
+        self.assertEqual([(file.name, file.read_text()[:6]) for file in kept], [("overwritten", "oldold")])
+
+    def test_only_the_files_that_were_overwritten_since_get_other_mtimes(self):
+        def mtimes():
+            return {row["path"]: row["mtime_ms"] for row in self.cluster.json("ls", "/d")}
+
+        for name in "before", "both", "never":
+            self.put(f"/d/{name}", self.OLD)
+        self.back_up()
+        for name in "before", "both":
+            self.overwrite_first(f"/d/{name}", b"mid")
+        self.back_up()
+        expected = mtimes()
+        expected["/d/both"] += 1000
+        self.overwrite_first("/d/both", b"new")
+        # The chunk with the old stamp gets a new version too.
+        self.cluster.cli("lease", "revoke", self.cluster.json("chunk", "ls", "/d/before")[0]["handle"])
+        self.restore()
+        self.cluster.master.wait_logged("restore_settled")
+        self.assertEqual(mtimes(), expected)
+
+    def test_a_fetch_loses_no_write_that_the_mirror_lacks(self):
+        for name in "changed", "grown", "copied", "late":
+            self.put(f"/d/{name}", self.OLD)
+        self.back_up()
+        for name in "changed", "grown", "copied":
+            self.overwrite_first(f"/d/{name}", b"mid")
+        self.mirror("--once")
+        self.write("/d/changed", b"new")
+        self.write("/d/grown", b"more", len(self.OLD))
+        self.overwrite_first("/d/late", b"new")
+        self.restore()
+        self.assertIn(b"is now /d/changed.restored-1", self.mirror("--fetch"))
+        with self.connect() as client:
+            self.assertEqual({name: client.read(f"/d/{name}").replace(b"old", b"") for name in client.listdir("/d")},
+                             {"changed": b"mid", "changed.restored-1": b"new", "grown": b"midmore", "copied": b"mid",
+                              "late": b"new"})
+
+    def test_a_fetch_keeps_a_later_database_with_its_journal(self):
+        for name in "db", "db-wal":
+            self.put(f"/d/{name}", "SQLite format 3\0" + self.OLD)
+        self.back_up()
+        self.write("/d/db-wal", b"mid", 16 + len(self.OLD))
+        self.mirror("--once")
+        self.write("/d/db-wal", b"new", 19 + len(self.OLD))
+        self.restore()
+        self.mirror("--fetch")
+        with self.connect() as client:
+            self.assertEqual({name: client.read(f"/d/{name}")[-3:] for name in client.listdir("/d")},
+                             {"db": b"old", "db-wal": b"mid", "db.restored-1": b"old", "db.restored-1-wal": b"new"})
+
+    def test_a_continuous_backup_knows_of_an_overwrite_that_has_just_begun(self):
+        self.put("/d/file", self.OLD)
+        self.cluster.master.kill()
+        self.cluster.master.start(["--backup-to", f"{self.work}/backup"]).wait_logged("backup_renewed")
+        self.overwrite_and_crash("/d/file")
+        self.restore()
+        self.cluster.master.wait_logged("restore_settled")
+        self.assertEqual(self.cluster.json("ls", "/d")[0]["mtime_ms"], 1_001_000)
+
+    def test_a_newer_replica_on_a_server_that_the_backup_lacks_is_reported(self):
+        def holders():
+            members = self.cluster.json("chunk", "ls", "/d/file")[0]["members"]
+            return [one["server"] for one in members if one["state"] != "stale"]
+
+        self.cluster.cli("setpolicy", "/d", "--replicas", "1", "--min", "1")
+        self.put("/d/file", self.OLD)
+        self.back_up()
+        known = [one["server"] for one in self.cluster.json("server", "ls")]
+        late = self.cluster.new_chunkserver("late").start(self.cluster.join_options("chunkserver", "late"))
+        self.cluster.wait_up(4)
+        for server in known:
+            self.cluster.cli("server", "drain", server)
+        wait_for("the move", lambda: not set(holders()) & set(known), 60)
+        self.overwrite_first("/d/file", b"new")
+        self.restore()
+        self.cluster.master.wait_logged("chunk_restored")
+        late.start(self.cluster.join_options("chunkserver", "late"))
+        self.cluster.master.wait_logged("newer_replica_found path=/d/file")
+
+    def test_a_pending_job_gets_the_whole_new_content_under_a_new_id(self):
+        def work():
+            command = 'echo $GFS_JOB; tr -d old'
+            return self.cluster.cli("consume", "/d", "-n", "1", "--stdin", "--exec", command).stdout.split()
+
+        self.put("/d/first", "creates the group")
+        work()
+        self.put("/d/input", self.OLD)
+        self.back_up()
+        (first_id,) = work()
+        self.overwrite_first("/d/input", b"new")
+        self.write("/d/input", b"est", len(self.OLD))
+        self.restore()
+        second_id, content = work()
+        self.assertEqual((content, second_id == first_id), (b"newest", False))
+        self.assertIn("input_changed_after_backup path=/d/input", self.cluster.master.log())
 
 
 if __name__ == "__main__":

@@ -121,6 +121,8 @@ class LateRestore {
     for (const std::size_t size : {kShortSize, kOldText.size()}) (void)co_await filesystem.truncate(kExtended, size);
     const auto copied = co_await filesystem.create_snapshot(kCopied, kRemovedCopy).outcome();
     if (!copied && copied.error().code != Code::already_exists) co_await fail(copied.error());
+    for (const std::string& path : {kChangedOnce, kCopied, kOpenDatabase})
+      mtimes_[path] = (co_await filesystem.stat(path)).mtime_ms;
     co_await set_schedule(filesystem, 900);
   }
 
@@ -166,6 +168,10 @@ class LateRestore {
       const std::string found = co_await read(filesystem, path);
       if (found != text) stage_.site.found("backup", fmt::format("{} has '{}' instead of '{}'", path, found, text));
     });
+    for (const auto& [path, mtime] : mtimes_) {
+      if ((co_await filesystem.stat(path)).mtime_ms == mtime)
+        stage_.site.found("backup", path + " has new bytes with the mtime of the backup");
+    }
     if (const std::string found = co_await read(filesystem, kOverwritten); found < overwritten_)
       stage_.site.found("backup", fmt::format("{} has {}, but {} was synced", kOverwritten, found, overwritten_));
     const std::vector<std::string> records = co_await read_records(filesystem, kAppended);
@@ -182,6 +188,7 @@ class LateRestore {
   std::string overwritten_;
   std::vector<std::string> appended_;
   std::map<std::string, std::string> in_snapshots_;  // by path
+  std::map<std::string, WallMs> mtimes_;             // before the files are overwritten
 };
 
 }  // namespace

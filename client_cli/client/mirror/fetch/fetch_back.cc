@@ -10,6 +10,7 @@
 #include "client_cli/client/mirror/copy/log_layout.h"
 #include "client_cli/client/mirror/fetch/database_progress.h"
 #include "client_cli/client/mirror/fetch/fetch_order.h"
+#include "client_cli/client/mirror/fetch/set_aside.h"
 #include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/size_limits.h"
@@ -202,7 +203,25 @@ class FetchBack {
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
     copy = co_await latest_version(std::move(copy));
     if (present && !co_await replaces(copy, *present)) co_return co_await fetch_mode(std::move(copy), *present);
+    if (present && co_await compared(may_have_later_writes(copy.name))) co_await keep_beside(copy.name, {copy.name});
     co_await fetch_file(std::move(copy));
+  }
+
+  // The log position does not date the bytes in a file's own chunks, because those survive a restore.
+  Task<bool> may_have_later_writes(std::string name) {
+    const std::optional<Entry> present = co_await source_.find(name);
+    if (!present || present->log || !order_.has_surviving_writes(*present)) co_return false;
+    const std::unique_ptr<ClusterFile> file = co_await source_.open(name);
+    if (!file) co_return false;
+    if (!co_await from_.find(origin(name))) co_return true;
+    const std::unique_ptr<Content> copy = co_await from_.open(origin(name), false);
+    co_return file->size() > copy->size() || !co_await same_bytes(*file, *copy, file->size(), file->chunk_size());
+  }
+
+  Task<> keep_beside(std::string name, std::vector<std::string> names) {
+    const std::string aside = co_await set_aside(*into_, name, std::move(names));
+    options_.warn(fmt::format("{} was also written in place after the backup; that version may be newer, and is now {}",
+                              source_.path(name), source_.path(aside)));
   }
 
   Task<bool> replaces(Entry copy, Entry present) {
@@ -212,6 +231,7 @@ class FetchBack {
                                 ? !transfer::same_content(copy, present) || (present.packed && order_.is_ahead())
                                 : is_newer(copy, present);
     if (!longer.value_or(may_differ) || co_await compared(is_contained(copy))) co_return false;
+    if (!longer && order_.predates_writes(copy, present)) co_return decide(copy.name, Later::source, false);
     const Later later = co_await order_.compare(present);
     if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
     if (!is_newer(copy, present)) warn_of_replacement(copy.name);
@@ -269,7 +289,9 @@ class FetchBack {
   Task<std::optional<bool>> continues_source(Entry copy, std::optional<Entry> present) {
     if (!(has_similar_time(copy, present) || order_.has_restore()) || copy.size == present->size)
       co_return std::nullopt;
-    if (!copy.log && !copy.incomplete && !present->log) co_return std::nullopt;
+    if (!copy.log && !copy.incomplete && !present->log &&
+        (!order_.has_surviving_writes(*present) || copy.size > present->size))
+      co_return std::nullopt;
     const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
     const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
     if (!file || file->size() == content->size()) co_return std::nullopt;
@@ -329,6 +351,8 @@ class FetchBack {
     for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
     copied = std::clamp(newest, copied, copied + main.rounding_ms);
     const std::optional<Entry> present = co_await source_.find(main.name);
+    if (present && copies.size() == 1 && order_.predates_writes(main, *present))
+      co_return decide(main.name, Later::source, false);
     const bool differs = copied != newest ||
                          (present && present->packed && later == Later::copy && !co_await compared(is_contained(main)));
     const auto by_order = [&] { return differs && decide(main.name, later, copied > newest); };
@@ -343,7 +367,9 @@ class FetchBack {
       co_return true;
     }
     // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
-    if (ours->is_ahead_of(*theirs) && co_await has_changed_since(main.name, copied)) co_return false;
+    if (ours->is_ahead_of(*theirs) && !order_.has_surviving_writes(*present) &&
+        co_await has_changed_since(main.name, copied))
+      co_return false;
     co_return by_order();
   }
 
@@ -351,7 +377,7 @@ class FetchBack {
   Task<bool> was_written_after(std::string name, WallMs time) {
     constexpr WallMs kLongPastMs = 1000;
     const std::optional<Entry> present = co_await source_.find(name);
-    if (!present || present->attributes.mtime_ms <= time) co_return false;
+    if (!present || present->attributes.mtime_ms <= time || order_.has_surviving_writes(*present)) co_return false;
     co_return !co_await has_changed_since(std::move(name), present->attributes.mtime_ms + kLongPastMs);
   }
 
@@ -381,6 +407,11 @@ class FetchBack {
       if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_mode(main, *kept);
       co_return;
     }
+    bool may_be_later = false;
+    for (const std::string& name : outdated) {
+      if (!may_be_later && is_copied_companion(name)) may_be_later = co_await compared(may_have_later_writes(name));
+    }
+    if (may_be_later) co_await keep_beside(main.name, std::exchange(outdated, {}));
     for (const std::string& name : outdated) co_await into_->remove(name);
     for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
   }
@@ -445,6 +476,10 @@ Task<> fetch_back(const Options& options, Filesystem& source, Target& target, To
   (void)co_await source.exists(options.source);  // the first reply has the chunk size
   if (identity.chunk_size != 0 && identity.chunk_size != source.chunk_size())
     co_await fail(Code::invalid_argument, "the clusters have different chunk sizes");
+  for (bool first = true; (co_await source.cursors()).restoring; first = false) {
+    if (first) options.warn("waiting until the restored master has searched the chunkservers");
+    co_await source.executor().sleep(1s);
+  }
   FetchBack fetch(options, source, target, totals);
   co_await fetch.run();
 }

@@ -56,8 +56,8 @@ Task<FetchOrder::Later> FetchOrder::compare(Entry present) {
   if (marker_.read.epoch != 0 && marker_.read.epoch < restored_to_.epoch &&
       present.inode.value >> 32 >= marker_.read.epoch)
     co_return Later::after_restore;
-  // The restored master gives this order to the files that it finds longer or shorter, and changes their ctimes.
-  if (present.written_ms != restored_ms_ - 1) {
+  // The restored master itself changes the ctimes of such files.
+  if (!has_surviving_writes(present)) {
     const Filesystem::Details details = co_await source_.filesystem().details(source_.path(present.name));
     if (to_ms(std::chrono::nanoseconds(details.ctime_ns)) >= restored_ms_) co_return Later::after_restore;
   }

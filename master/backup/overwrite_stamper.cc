@@ -1,0 +1,57 @@
+#include "master/backup/overwrite_stamper.h"
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "master/layout/change_stamp.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr std::size_t kStampedFilesMax = 1 << 16;
+constexpr Duration kAfterFailedStamp = 2s;
+
+void warn_of_missing_stamp(InodeId file, const std::string& why) {
+  log::write_limited(log::Level::warn, "overwrite_not_stamped", {{"file", file}, {"why", why}});
+}
+
+}  // namespace
+
+void OverwriteStamper::note(const std::vector<bus::Event>& events) {
+  if (state_.level() < kLevelOfRestorePoints || MUTANT("overwrite_not_stamped")) return;
+  const PackHolds& holds = state_.pack_holds();
+  if (std::exchange(backup_, holds.last_backup()) != backup_ || noted_.size() >= kStampedFilesMax) noted_.clear();
+  for (const bus::Event& event : events) {
+    if (event.kind != "file.changed" || !holds.backup_has(event.inode) || noted_.contains(event.inode) ||
+        !is_overwritten_in_place(state_, event.inode))
+      continue;
+    if (due_.size() >= kStampedFilesMax) return warn_of_missing_stamp(event.inode, "too many files are waiting");
+    // A backup that is still being written may get this change, and lack the next one.
+    if (!backups_.is_being_written()) noted_.insert(event.inode);
+    due_[event.inode] = state_.names().inode(event.inode)->ctime_ns - 1;
+    if (tasks_.empty()) tasks_.spawn(stamp_due());
+  }
+}
+
+Task<> OverwriteStamper::stamp_due() {
+  co_await endpoint_.executor().sleep(1ms);  // the journal is still applying the change
+  for (InodeId after; !due_.empty();) {
+    while (backups_.is_being_written()) co_await endpoint_.executor().sleep(1s);
+    const auto next = due_.upper_bound(after);
+    const auto one = due_.extract(next == due_.end() ? due_.begin() : next);
+    after = one.key();
+    const Result<> done = co_await stamp_overwrite(state_, servers_, layout_, endpoint_, after, one.mapped()).outcome();
+    if (done) log::info("overwrite_stamped", {{"file", after}});
+    if (done || !is_overwritten_in_place(state_, after)) continue;
+    warn_of_missing_stamp(after, done.error().text());
+    // A copy of a shared chunk must not compete with writers for the last space. The next overwrite tries again.
+    if (done.error().code == Code::no_space) {
+      noted_.erase(after);
+    } else {
+      due_.try_emplace(after, one.mapped());
+    }
+    co_await endpoint_.executor().sleep(kAfterFailedStamp);
+  }
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,39 @@
+// OverwriteStamper: stamps a chunk of each file that is overwritten after a backup file, once for each backup.
+//
+// A restore gives such a file its new bytes with its old times. The stamp lets the restored master correct them
+// (restored_overwrites.h). A new leader stamps a file again, which does no harm.
+//
+// No client waits for this. Owned by Leadership; lives on its loop.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "master/backup/backup_service.h"
+#include "master/layout/layout.h"
+
+namespace gfs::master {
+
+class OverwriteStamper {
+ public:
+  OverwriteStamper(const MasterState& state, const ServerTable& servers, Layout& layout, const BackupService& backups,
+                   bus::Endpoint& endpoint)
+      : state_(state), servers_(servers), layout_(layout), backups_(backups), endpoint_(endpoint) {}
+
+  void note(const std::vector<bus::Event>& events);
+
+ private:
+  Task<> stamp_due();
+
+  const MasterState& state_;
+  const ServerTable& servers_;
+  Layout& layout_;
+  const BackupService& backups_;
+  bus::Endpoint& endpoint_;
+  WallMs backup_ = 0;
+  std::set<InodeId> noted_;              // since that backup
+  std::map<InodeId, std::int64_t> due_;  // with the stamps
+  TaskGroup tasks_;
+};
+
+}  // namespace gfs::master

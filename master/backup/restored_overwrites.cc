@@ -1,0 +1,46 @@
+#include "master/backup/restored_overwrites.h"
+
+#include "base/log.h"
+#include "base/probe.h"
+#include "master/expiry/state/write_order.h"
+#include "master/layout/change_stamp.h"
+#include "master/queues/state/arrivals.h"
+
+namespace gfs::master {
+
+Task<> commit_lost_write(const MasterState& state, Journal& journal, SetSizeOp op) {
+  op.overtaken_at_ns = SetSizeOp::kAlwaysOvertaken;
+  (void)co_await journal.commit(op);
+  if (!state.check_file(op.inode)) co_return;
+  each_covering(state.names(), state.directory_groups(), op.inode, [&](const DirectoryGroup& group, InodeId name) {
+    log::warn("input_changed_after_backup", {{"path", state.names().name_of(name)},
+                                             {"then", group.is_pending(op.inode) ? "its job may store a second result"
+                                                                                 : "check that it has a result"}});
+  });
+}
+
+void RestoredOverwrites::collect() {
+  if (!files_) files_ = state_.claims().rewritten_files();
+}
+
+Task<> RestoredOverwrites::log_changes(const std::map<ChunkHandle, std::int64_t>& stamps) {
+  if (!state_.restored().is_unsettled()) co_return;
+  collect();
+  const WallMs restored = state_.restored().cut().order;
+  for (const auto& [handle, stamp] : stamps) {
+    const std::optional<Chunk> chunk = state_.chunks().find(handle);
+    const Inode* file = chunk && chunk->references == 1 ? state_.names().inode(chunk->inode) : nullptr;
+    // After a chmod or a rename in this epoch, the ctime of the backup is unknown.
+    if (file != nullptr && (stamp >= file->ctime_ns || file->ctime_ns / 1'000'000 >= restored))
+      files_->insert(chunk->inode);
+  }
+  for (; !files_->empty(); files_->erase(files_->begin())) {
+    const InodeId file = *files_->begin();
+    if (!is_overwritten_in_place(state_, file) || order_of(*state_.names().inode(file)) >= restored) continue;
+    PROBE("a restored master found a file overwritten");
+    const SetSizeOp op{.inode = file, .changed = true};
+    co_await commit_lost_write(state_, journal_, op);
+  }
+}
+
+}  // namespace gfs::master
