@@ -149,6 +149,11 @@ std::size_t TreeFreeze::examine(InodeId file, Work& work) const {
       if (layout_.restores.is_old(handle, chunk)) work.old.push_back(handle);
       return true;
     }
+    // The file may still get a copy of this chunk that was made after the backup.
+    const RestorePlanner& restores = layout_.restores;
+    if (chunk.shared() && restores.awaits_search() && restores.is_old(handle, chunk) &&
+        restores.find(handle, chunk, executor_.now()).what == RestorePlanner::Finding::What::wait)
+      work.old.push_back(handle);
     const std::optional<std::uint64_t> length = layout_.active.length_of(handle, chunk);  // only of a frozen chunk
     if (!length && !chunk.shared()) work.unfrozen.push_back(handle);
     if (length != 0) size = length ? index * state_.chunk_size() + *length : 0;

@@ -128,12 +128,6 @@ void Arrivals::note_upgrade() {
   }
 }
 
-void Arrivals::note_lost_overwrite(InodeId file) {
-  each_group_covering(file, [&](InodeId, DirectoryGroup& group) {
-    if (group.is_pending(file)) offer(group, file);
-  });
-}
-
 void Arrivals::offer(DirectoryGroup& group, InodeId file, WallMs written) {
   const Inode& inode = *names_.inode(file);
   if (inode.incomplete && !group.settles()) return leave_out(group, file);

@@ -41,9 +41,6 @@ class Arrivals {
   void note_changed(InodeId file);
   void note_claims_changed(InodeId file);
   void note_upgrade();
-  // A restored master has found the file overwritten. A pending job gets a new id, because its old id may have the result
-  // of the old content.
-  void note_lost_overwrite(InodeId file);
   // Treats a covered file as if it had just come into the directory.
   void offer(DirectoryGroup& group, InodeId file, WallMs written = INT64_MAX);
   // For a new group.

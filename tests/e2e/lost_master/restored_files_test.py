@@ -48,6 +48,12 @@ class RestoredFiles(ClusterTest):
         self.assertEqual(self.listed("mtime_ms"), mtimes)
         self.assertEqual(self.read("/source"), CONTENT + b"new")
 
+    def test_an_early_snapshot_has_the_newest_content(self):
+        self.cluster.cli("truncate", "/source", "3")
+        self.restore()
+        self.cluster.cli("--timeout", "60", "snapshot", "create", "/source", "/early")
+        self.assertEqual([self.read(path)[:9] for path in ("/source", "/early")], [b"old", b"old"])
+
     def test_an_older_backup_can_be_restored_twice(self):
         self.cluster.cli("backup", f"{self.work}/newer")
         self.cluster.cli("truncate", "/source", "3")
