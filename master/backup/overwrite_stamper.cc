@@ -36,7 +36,7 @@ void OverwriteStamper::note(const std::vector<bus::Event>& events) {
 Task<> OverwriteStamper::stamp_due() {
   co_await endpoint_.executor().sleep(1ms);  // the journal is still applying the change
   for (InodeId after; !due_.empty();) {
-    while (backups_.is_being_written()) co_await endpoint_.executor().sleep(1s);
+    while (backups_.is_being_written() || layout_.restores.awaits_search()) co_await endpoint_.executor().sleep(1s);
     const auto next = due_.upper_bound(after);
     const auto one = due_.extract(next == due_.end() ? due_.begin() : next);
     after = one.key();

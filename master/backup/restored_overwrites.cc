@@ -14,8 +14,8 @@ Task<> commit_lost_write(const MasterState& state, Journal& journal, SetSizeOp o
   if (!state.check_file(op.inode)) co_return;
   each_covering(state.names(), state.directory_groups(), op.inode, [&](const DirectoryGroup& group, InodeId name) {
     log::warn("input_changed_after_backup", {{"path", state.names().name_of(name)},
-                                             {"then", group.is_pending(op.inode) ? "its job may store a second result"
-                                                                                 : "check that it has a result"}});
+                                             {"then", group.settles() ? "its job may store a second result"
+                                                                      : "check that its last content has a result"}});
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "master/deletion/state/areas.h"
+#include "master/expiry/state/write_order.h"
 #include "master/namespace/naming.h"
 #include "master/state/state_update.h"
 
@@ -9,6 +10,9 @@ namespace gfs::master {
 
 InodeId removable_name(const MasterState& state, InodeId file) {
   if (!state.check_file(file) || (state.claims().since(file) && !MUTANT("open_input_removed"))) return {};
+  // It was written in a lost log, so the id of its job may have the result of an earlier content.
+  const WallMs restored = state.restored().cut().order;
+  if (restored != 0 && order_of(*state.names().inode(file)) == restored - 1) return {};
   InodeId removable;
   bool is_needed = false;
   each_covering(state.names(), state.directory_groups(), file, [&](const DirectoryGroup& group, InodeId name) {

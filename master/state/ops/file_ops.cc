@@ -33,7 +33,6 @@ void note_lost_overwrite(StateUpdate& update, InodeId file, WallMs order_before)
   Inode* inode = update.names.inodes().change(file);
   if (order_before < update.tables.restored.cut().order - 1)
     inode->mtime = std::min<WallMs>(inode->mtime + bus::kLostOverwriteMs, MasterState::kShownMax);
-  update.arrivals().note_lost_overwrite(file);
 }
 
 }  // namespace

@@ -291,22 +291,24 @@ class WritesInPlace(RestoreTest):
         late.start(self.cluster.join_options("chunkserver", "late"))
         self.cluster.master.wait_logged("newer_replica_found path=/d/file")
 
-    def test_a_pending_job_gets_the_whole_new_content_under_a_new_id(self):
-        def work():
-            command = 'echo $GFS_JOB; tr -d old'
-            return self.cluster.cli("consume", "/d", "-n", "1", "--stdin", "--exec", command).stdout.split()
+    def test_a_changed_input_is_read_whole_and_reported_but_not_removed(self):
+        def work(*options):
+            return self.cluster.cli("consume", "/d", "-n", "1", "--stdin", "--exec", "echo $GFS_JOB; tr -d old",
+                                    *options).stdout.split()
 
         self.put("/d/first", "creates the group")
         work()
-        self.put("/d/input", self.OLD)
+        for name in "changed", "unchanged":
+            self.put(f"/d/{name}", self.OLD)
         self.back_up()
-        (first_id,) = work()
-        self.overwrite_first("/d/input", b"new")
-        self.write("/d/input", b"est", len(self.OLD))
+        (job,) = work()
+        self.overwrite_first("/d/changed", b"new")
+        self.write("/d/changed", b"est", len(self.OLD))
         self.restore()
-        second_id, content = work()
-        self.assertEqual((content, second_id == first_id), (b"newest", False))
-        self.assertIn("input_changed_after_backup path=/d/input", self.cluster.master.log())
+        self.assertEqual(work("--remove"), [job, b"newest"])
+        self.assertIn("input_changed_after_backup path=/d/changed", self.cluster.master.log())
+        work("--remove")
+        wait_for("one removal", lambda: self.cluster.cli("ls", "/d").stdout == b"changed\nfirst\n")
 
 
 if __name__ == "__main__":
