@@ -2,13 +2,14 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "master/backup/state/lost_writes.h"
 #include "master/layout/change_stamp.h"
 
 namespace gfs::master {
 
 namespace {
 
-constexpr std::size_t kStampedFilesMax = 1 << 16;
+constexpr std::size_t kStampedFilesMax = 1 << 16, kConcurrentStamps = 16;
 constexpr Duration kAfterFailedStamp = 2s;
 
 void warn_of_missing_stamp(InodeId file, const std::string& why) {
@@ -25,6 +26,7 @@ void OverwriteStamper::note(const std::vector<bus::Event>& events) {
     if (event.kind != "file.changed" || !holds.backup_has(event.inode) || noted_.contains(event.inode) ||
         !is_overwritten_in_place(state_, event.inode))
       continue;
+    if (was_written_in_lost_log(state_, event.inode)) continue;  // the restored master has only logged that
     if (due_.size() >= kStampedFilesMax) return warn_of_missing_stamp(event.inode, "too many files are waiting");
     // A backup that is still being written may get this change, and lack the next one.
     if (!backups_.is_being_written()) noted_.insert(event.inode);
@@ -36,22 +38,30 @@ void OverwriteStamper::note(const std::vector<bus::Event>& events) {
 Task<> OverwriteStamper::stamp_due() {
   co_await endpoint_.executor().sleep(1ms);  // the journal is still applying the change
   for (InodeId after; !due_.empty();) {
-    while (backups_.is_being_written() || layout_.restores.awaits_search()) co_await endpoint_.executor().sleep(1s);
-    const auto next = due_.upper_bound(after);
-    const auto one = due_.extract(next == due_.end() ? due_.begin() : next);
-    after = one.key();
-    const Result<> done = co_await stamp_overwrite(state_, servers_, layout_, endpoint_, after, one.mapped()).outcome();
-    if (done) log::info("overwrite_stamped", {{"file", after}});
-    if (done || !is_overwritten_in_place(state_, after)) continue;
-    warn_of_missing_stamp(after, done.error().text());
-    // A copy of a shared chunk must not compete with writers for the last space. The next overwrite tries again.
-    if (done.error().code == Code::no_space) {
-      noted_.erase(after);
-    } else {
-      due_.try_emplace(after, one.mapped());
+    while (backups_.is_being_written()) co_await endpoint_.executor().sleep(1s);
+    auto next = due_.upper_bound(after);
+    if (next == due_.end()) next = due_.begin();
+    std::vector<Task<>> some;
+    for (; next != due_.end() && some.size() < kConcurrentStamps; next = due_.erase(next)) {
+      after = next->first;
+      some.push_back(stamp(after, next->second));
     }
-    co_await endpoint_.executor().sleep(kAfterFailedStamp);
+    (void)co_await all_of(std::move(some));
   }
+}
+
+Task<> OverwriteStamper::stamp(InodeId file, std::int64_t ctime_ns) {
+  const Result<> done = co_await stamp_overwrite(state_, servers_, layout_, endpoint_, file, ctime_ns).outcome();
+  if (!is_overwritten_in_place(state_, file)) co_return;
+  if (done) co_return log::info("overwrite_stamped", {{"file", file}});
+  warn_of_missing_stamp(file, done.error().text());
+  // A copy of a shared chunk must not compete with writers for the last space. The next overwrite tries again.
+  if (done.error().code == Code::no_space) {
+    noted_.erase(file);
+  } else {
+    due_.try_emplace(file, ctime_ns);
+  }
+  co_await endpoint_.executor().sleep(kAfterFailedStamp);
 }
 
 }  // namespace gfs::master

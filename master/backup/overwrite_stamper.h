@@ -24,6 +24,7 @@ class OverwriteStamper {
 
  private:
   Task<> stamp_due();
+  Task<> stamp(InodeId file, std::int64_t ctime_ns);
 
   const MasterState& state_;
   const ServerTable& servers_;

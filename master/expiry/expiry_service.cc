@@ -237,6 +237,7 @@ bool ExpiryService::has_limit(InodeId holder) const {
 }
 
 Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
+  if (state_.restored().is_unsettled()) co_return;  // the oldest files may have been overwritten since the backup
   bool has_scanned = false;
   for (int turn = 0; turn < kOpsPerTurn && in_doubt_().empty(); ++turn) {
     if (!open_.is_complete()) co_await fail(Code::overloaded, "mounts have more than {} files open", OpenInodes::kMax);

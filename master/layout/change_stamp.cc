@@ -48,6 +48,10 @@ Task<> stamp_chunk(const MasterState& state, const ServerTable& servers, Layout&
     if (round > 0 && !std::exchange(has_renewed, false)) co_await endpoint.executor().sleep(kStampAgain);
     if (overwrite_ns ? !is_overwritten_in_place(state, file) : !needs_change_stamp(state, file)) co_return;
     index = index_to_stamp(state, file, index);
+    // Only a client may make a restored chunk continue without a server that could have its newest version.
+    if (const ChunkHandle old = state.chunks().at(file, index);
+        overwrite_ns && old.value != 0 && !state.epoch_confirmed())
+      co_await layout.restores.check_current(old, *state.chunks().find(old));
     co_await layout.freezer.wait_until_writable(file);
     const ChunkHandle handle = co_await layout.copies.own_chunk(file, index);
     if (handle.value == 0) continue;

@@ -53,5 +53,18 @@ TEST_F(ExpiryLimits, AfterARestoreFilesExpireOnlyNearAQuota) {
   EXPECT_FALSE(clip_stays());
 }
 
+TEST_F(ExpiryLimits, NothingExpiresUntilARestoreHasFoundTheOverwrites) {
+  ASSERT_TRUE(works(filesystem->set_directory_policy("/cam/gate", {.quota_bytes = 101})) &&
+              works(filesystem->set_expiry({.path = "/cam", .age_ms = 20'000})));
+  cluster->adopt_epoch = 2;
+  cluster->kill_master();
+  cluster->kill_chunkserver(2);
+  cluster->start_master();
+  world.run_for(90s);
+  EXPECT_TRUE(world.run(filesystem->exists("/cam/gate/clip"), 120s).value());
+  cluster->start_chunkserver(2);
+  EXPECT_FALSE(clip_stays());
+}
+
 }  // namespace
 }  // namespace gfs::sim

@@ -1,8 +1,8 @@
 #include "master/queues/state/processed_files.h"
 
 #include "base/mutant.h"
+#include "master/backup/state/lost_writes.h"
 #include "master/deletion/state/areas.h"
-#include "master/expiry/state/write_order.h"
 #include "master/namespace/naming.h"
 #include "master/state/state_update.h"
 
@@ -10,9 +10,7 @@ namespace gfs::master {
 
 InodeId removable_name(const MasterState& state, InodeId file) {
   if (!state.check_file(file) || (state.claims().since(file) && !MUTANT("open_input_removed"))) return {};
-  // It was written in a lost log, so the id of its job may have the result of an earlier content.
-  const WallMs restored = state.restored().cut().order;
-  if (restored != 0 && order_of(*state.names().inode(file)) == restored - 1) return {};
+  if (was_written_in_lost_log(state, file)) return {};  // its job's id may have the result of an earlier content
   InodeId removable;
   bool is_needed = false;
   each_covering(state.names(), state.directory_groups(), file, [&](const DirectoryGroup& group, InodeId name) {
