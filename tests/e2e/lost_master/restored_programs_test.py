@@ -231,6 +231,7 @@ class WritesInPlace(RestoreTest):
         self.restore()
         self.cluster.master.wait_logged("restore_settled")
         self.assertEqual(mtimes(), expected)
+        self.assertNotIn("stamped", self.cluster.master.log())  # that would settle a chunk that no client needs yet
 
     def test_a_fetch_loses_no_write_that_the_mirror_lacks(self):
         for name in "changed", "grown", "copied", "late":
@@ -248,6 +249,22 @@ class WritesInPlace(RestoreTest):
             self.assertEqual({name: client.read(f"/d/{name}").replace(b"old", b"") for name in client.listdir("/d")},
                              {"changed": b"mid", "changed.restored-1": b"new", "grown": b"midmore", "copied": b"mid",
                               "late": b"new"})
+        self.mirror("--once")
+        self.assertEqual(Path(self.work, "disk/late").read_text()[:3], "new")
+
+    def test_a_fetch_that_fails_after_two_restores_leaves_the_file(self):
+        self.put("/d/file", self.OLD)
+        self.back_up()
+        self.overwrite_first("/d/file", b"mid")
+        self.mirror("--once")
+        self.write("/d/file", b"new")
+        self.restore()
+        self.cluster.master.wait_logged("restore_settled")
+        self.back_up()
+        self.restore()
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "2MiB")
+        self.assertIn(b"has its old name again", self.mirror("--fetch"))
+        self.assertEqual(self.cluster.cli("cat", "/d/file").stdout[:3], b"new")
 
     def test_a_fetch_keeps_a_later_database_with_its_journal(self):
         for name in "db", "db-wal":

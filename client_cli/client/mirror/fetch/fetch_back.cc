@@ -11,6 +11,7 @@
 #include "client_cli/client/mirror/fetch/database_progress.h"
 #include "client_cli/client/mirror/fetch/fetch_order.h"
 #include "client_cli/client/mirror/fetch/set_aside.h"
+#include "client_cli/client/mirror/state/surviving_writes.h"
 #include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/size_limits.h"
@@ -203,14 +204,17 @@ class FetchBack {
     if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
     copy = co_await latest_version(std::move(copy));
     if (present && !co_await replaces(copy, *present)) co_return co_await fetch_mode(std::move(copy), *present);
-    if (present && co_await compared(may_have_later_writes(copy.name))) co_await keep_beside(copy.name, {copy.name});
+    if (present && co_await compared(may_have_later_writes(copy.name)))
+      co_return co_await fetch_beside({copy}, {copy.name});
     co_await fetch_file(std::move(copy));
   }
 
   // The log position does not date the bytes in a file's own chunks, because those survive a restore.
   Task<bool> may_have_later_writes(std::string name) {
     const std::optional<Entry> present = co_await source_.find(name);
-    if (!present || present->log || !order_.has_surviving_writes(*present)) co_return false;
+    if (!present || present->log || present->packed) co_return false;
+    // Only the findings of the latest restore can be recognized.
+    if (!has_surviving_writes(*present, order_.restored_ms()) && !order_.has_earlier_restore()) co_return false;
     const std::unique_ptr<ClusterFile> file = co_await source_.open(name);
     if (!file) co_return false;
     if (!co_await from_.find(origin(name))) co_return true;
@@ -218,10 +222,23 @@ class FetchBack {
     co_return file->size() > copy->size() || !co_await same_bytes(*file, *copy, file->size(), file->chunk_size());
   }
 
-  Task<> keep_beside(std::string name, std::vector<std::string> names) {
-    const std::string aside = co_await set_aside(*into_, name, std::move(names));
-    options_.warn(fmt::format("{} was also written in place after the backup; that version may be newer, and is now {}",
-                              source_.path(name), source_.path(aside)));
+  // `copies` begins with the main file.
+  Task<> fetch_all(std::vector<Entry> copies) {
+    for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
+  }
+
+  // The same, but the `present` files of the source stay under other names.
+  Task<> fetch_beside(std::vector<Entry> copies, std::vector<std::string> present) {
+    const std::string name = copies.front().name, aside = co_await set_aside(*into_, name, present);
+    options_.warn(fmt::format("{} may have later writes than its copy, so that version is now {}", source_.path(name),
+                              source_.path(aside)));
+    Result<> fetched = co_await fetch_all(copies).outcome();
+    if (!fetched && present.front() == name && !co_await source_.find(name)) {
+      for (const Entry& copy : copies | std::views::drop(1)) co_await into_->discard(copy.name);
+      co_await put_back(*into_, aside, std::move(present));
+      options_.warn(fmt::format("{} has its old name again", source_.path(aside)));
+    }
+    co_await std::move(fetched);
   }
 
   Task<bool> replaces(Entry copy, Entry present) {
@@ -231,7 +248,8 @@ class FetchBack {
                                 ? !transfer::same_content(copy, present) || (present.packed && order_.is_ahead())
                                 : is_newer(copy, present);
     if (!longer.value_or(may_differ) || co_await compared(is_contained(copy))) co_return false;
-    if (!longer && order_.predates_writes(copy, present)) co_return decide(copy.name, Later::source, false);
+    if (!longer && predates_writes(copy, present, order_.restored_ms()))
+      co_return decide(copy.name, Later::source, false);
     const Later later = co_await order_.compare(present);
     if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
     if (!is_newer(copy, present)) warn_of_replacement(copy.name);
@@ -290,7 +308,7 @@ class FetchBack {
     if (!(has_similar_time(copy, present) || order_.has_restore()) || copy.size == present->size)
       co_return std::nullopt;
     if (!copy.log && !copy.incomplete && !present->log &&
-        (!order_.has_surviving_writes(*present) || copy.size > present->size))
+        (!has_surviving_writes(*present, order_.restored_ms()) || copy.size > present->size))
       co_return std::nullopt;
     const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
     const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
@@ -351,7 +369,7 @@ class FetchBack {
     for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
     copied = std::clamp(newest, copied, copied + main.rounding_ms);
     const std::optional<Entry> present = co_await source_.find(main.name);
-    if (present && copies.size() == 1 && order_.predates_writes(main, *present))
+    if (present && copies.size() == 1 && predates_writes(main, *present, order_.restored_ms()))
       co_return decide(main.name, Later::source, false);
     const bool differs = copied != newest ||
                          (present && present->packed && later == Later::copy && !co_await compared(is_contained(main)));
@@ -367,7 +385,7 @@ class FetchBack {
       co_return true;
     }
     // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
-    if (ours->is_ahead_of(*theirs) && !order_.has_surviving_writes(*present) &&
+    if (ours->is_ahead_of(*theirs) && !has_surviving_writes(*present, order_.restored_ms()) &&
         co_await has_changed_since(main.name, copied))
       co_return false;
     co_return by_order();
@@ -377,7 +395,8 @@ class FetchBack {
   Task<bool> was_written_after(std::string name, WallMs time) {
     constexpr WallMs kLongPastMs = 1000;
     const std::optional<Entry> present = co_await source_.find(name);
-    if (!present || present->attributes.mtime_ms <= time || order_.has_surviving_writes(*present)) co_return false;
+    if (!present || present->attributes.mtime_ms <= time || has_surviving_writes(*present, order_.restored_ms()))
+      co_return false;
     co_return !co_await has_changed_since(std::move(name), present->attributes.mtime_ms + kLongPastMs);
   }
 
@@ -411,9 +430,9 @@ class FetchBack {
     for (const std::string& name : outdated) {
       if (!may_be_later && is_copied_companion(name)) may_be_later = co_await compared(may_have_later_writes(name));
     }
-    if (may_be_later) co_await keep_beside(main.name, std::exchange(outdated, {}));
+    if (may_be_later) co_return co_await fetch_beside(std::move(copies), std::move(outdated));
     for (const std::string& name : outdated) co_await into_->remove(name);
-    for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
+    co_await fetch_all(std::move(copies));
   }
 
   Task<> fetch_file(Entry copy) {

@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "client_cli/client/mirror/state/surviving_writes.h"
 #include "client_cli/client/subscriber.h"
 
 namespace gfs::mirror {
@@ -53,11 +54,9 @@ Task<FetchOrder::Later> FetchOrder::compare(Entry present) {
     if (present.inode.value > fetch.first && present.inode.value < fetch.end) co_return compare_with(fetch.done);
   }
   // Each epoch has its own inode numbers, so this also covers earlier restores.
-  if (marker_.read.epoch != 0 && marker_.read.epoch < restored_to_.epoch &&
-      present.inode.value >> 32 >= marker_.read.epoch)
-    co_return Later::after_restore;
+  if (has_earlier_restore() && present.inode.value >> 32 >= marker_.read.epoch) co_return Later::after_restore;
   // The restored master itself changes the ctimes of such files.
-  if (!has_surviving_writes(present)) {
+  if (!has_surviving_writes(present, restored_ms_)) {
     const Filesystem::Details details = co_await source_.filesystem().details(source_.path(present.name));
     if (to_ms(std::chrono::nanoseconds(details.ctime_ns)) >= restored_ms_) co_return Later::after_restore;
   }

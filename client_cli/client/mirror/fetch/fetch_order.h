@@ -29,16 +29,9 @@ class FetchOrder {
 
   Task<Later> compare(Entry present);
   bool has_restore() const { return restored_ms_ != 0; }
-  // Whether the restored master has found that the file was written after the backup.
-  bool has_surviving_writes(const Entry& present) const {
-    return restored_ms_ != 0 && present.written_ms == restored_ms_ - 1;
-  }
-  // Whether the copy of such a file is the version that the backup had.
-  bool predates_writes(const Entry& copy, const Entry& present) const {
-    const WallMs mtime = present.attributes.mtime_ms;
-    return has_surviving_writes(present) && !copy.incomplete && !copy.log && !present.log &&
-           (copy.has_mtime(mtime) || copy.has_mtime(mtime - bus::kLostOverwriteMs));
-  }
+  WallMs restored_ms() const { return restored_ms_; }
+  // Whether the source was restored more than once since the mirror followed it.
+  bool has_earlier_restore() const { return marker_.read.epoch != 0 && marker_.read.epoch < restored_to_.epoch; }
   // Whether the mirror had all changes that the backup has.
   bool is_ahead() const { return restored_ms_ != 0 && compare_with(restored_to_) == Later::copy; }
   // Returns the write order for a fetched file, which must not count as written after the restore.

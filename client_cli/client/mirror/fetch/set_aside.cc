@@ -14,4 +14,9 @@ Task<std::string> set_aside(Target& source, std::string main, std::vector<std::s
   co_return aside;
 }
 
+Task<> put_back(Target& source, std::string aside, std::vector<std::string> names) {
+  for (auto name = names.rbegin(); name != names.rend(); ++name)
+    co_await source.rename(aside + name->substr(names.front().size()), *name);
+}
+
 }  // namespace gfs::mirror

@@ -1,6 +1,7 @@
 #include "client_cli/client/mirror/state/context.h"
 
 #include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/mirror/state/surviving_writes.h"
 #include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 
@@ -23,7 +24,8 @@ Task<bool> Context::is_from_lost_log(std::optional<Entry> copy) const {
   if (marker.done.epoch != log.restored_to.epoch || marker.done <= log.restored_to) co_return false;
   ClusterTree live(source.filesystem(), options.source);
   const std::optional<Entry> present = co_await live.find(copy->name);
-  co_return present && present->written_ms < log.restored_ms && !transfer::same_content(*present, *copy);
+  co_return present && present->written_ms < log.restored_ms && !transfer::same_content(*present, *copy) &&
+      !predates_writes(*copy, *present, log.restored_ms);
 }
 
 Task<bool> Context::make_directories(std::string name) const {

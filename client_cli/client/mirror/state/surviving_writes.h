@@ -1,0 +1,20 @@
+// Recognizes the files of a restored source that were written in place after its backup. `restored_ms` is that of
+// bus::ListCursors::Reply.
+#pragma once
+
+#include "client_cli/client/mirror/state/names.h"
+
+namespace gfs::mirror {
+
+inline bool has_surviving_writes(const Entry& present, WallMs restored_ms) {
+  return restored_ms != 0 && present.written_ms == restored_ms - 1;
+}
+
+// Whether the copy of such a file is the version that the backup had.
+inline bool predates_writes(const Entry& copy, const Entry& present, WallMs restored_ms) {
+  const WallMs mtime = present.attributes.mtime_ms;
+  return has_surviving_writes(present, restored_ms) && !copy.incomplete && !copy.log && !present.log &&
+         (copy.has_mtime(mtime) || copy.has_mtime(mtime - bus::kLostOverwriteMs));
+}
+
+}  // namespace gfs::mirror
