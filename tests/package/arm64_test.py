@@ -12,6 +12,7 @@ import unittest
 import zipfile
 from pathlib import Path
 
+from emulated_board import dependencies, unpack_debian
 from machine import ROOT
 from wheel_test import PROGRAM
 
@@ -29,8 +30,7 @@ class Arm64(unittest.TestCase):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="gfs-arm64-")))
 
     def unpack_debian(self, *packages):
-        subprocess.run(["mmdebstrap", "--quiet", "--variant=extract", "--architectures=arm64",
-                        f"--include=base-files,{','.join(packages)}", "bookworm", self.root], check=True)
+        unpack_debian("bookworm", self.root, *packages)
         shutil.copy(shutil.which("qemu-aarch64-static"), self.root)
         shutil.copy(self.cluster.key, self.root / "root")
 
@@ -48,8 +48,7 @@ class Arm64(unittest.TestCase):
 
     def test_the_package_declares_its_libraries(self):
         (package,) = PACKAGES.glob("gfs_*_arm64.deb")
-        depends = subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], text=True)
-        self.unpack_debian(*(one.split()[0] for one in depends.split(",")))
+        self.unpack_debian(*dependencies(package))
         subprocess.run(["dpkg-deb", "--extract", package, self.root / "package"], check=True)
         cli = ["/package/usr/bin/gfs-cli", "--key", "/root/admin.key"]
         self.emulate(*cli, "put", "/etc/os-release", "/first")
