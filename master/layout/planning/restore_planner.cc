@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "bus/messages/client/object.h"
+#include "master/backup/state/lost_writes.h"
 #include "master/namespace/database_journals.h"
 #include "master/namespace/xattrs.h"
 #include "master/state/epoch.h"
@@ -26,7 +27,11 @@ Result<> RestorePlanner::check_current(ChunkHandle handle, const Chunk& chunk) c
 }
 
 Result<> RestorePlanner::check_description(InodeId file) const {
-  if (!awaits_search() || file > inodes_of(state_.epoch()) || !needs_change_stamp(state_, file)) return {};
+  if (!awaits_search() || file > inodes_of(state_.epoch())) return {};
+  // The search may log a second finding after the one that dropped the description, and that would abort a download.
+  const bool is_being_corrected =
+      state_.restored().is_unsettled() && state_.check_file(file) && was_written_in_lost_log(state_, file);
+  if (!needs_change_stamp(state_, file) && !is_being_corrected) return {};
   return fail(Code::unavailable, "file {}: the restored master does not know yet whether it changed after the backup",
               file);
 }

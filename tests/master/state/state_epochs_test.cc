@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "master/checkpoint/frozen_state.h"
+#include "master/layout/planning/restore_planner.h"
 #include "master/recovery/epoch_adoption.h"
 #include "master/state/epoch.h"
 #include "master/state/state.h"
@@ -33,6 +34,19 @@ class StateEpochsTest : public testing::Test {
 
   MasterState state;
 };
+
+TEST_F(StateEpochsTest, AChangedFileIsNotDescribedBeforeTheSearchHasEnded) {
+  apply(SetLevelOp{kLevel});
+  const InodeId changed = make("/changed"), kept = make("/kept");
+  ASSERT_TRUE(apply(BeginEpochOp{2}).ok());
+  apply(SetSizeOp{.inode = changed, .size = 1, .changed = true, .overtaken_at_ns = SetSizeOp::kAlwaysOvertaken});
+  const ServerTable servers{{.suspect_after = 3s, .lost_after = 10s}};
+  RestorePlanner planner(state, servers, {});
+  EXPECT_FALSE(planner.check_description(changed));
+  EXPECT_TRUE(planner.check_description(kept));
+  planner.note_searched();
+  EXPECT_TRUE(planner.check_description(changed));
+}
 
 TEST_F(StateEpochsTest, NoInodeNumberIsGivenAgain) {
   const InodeId before = make("/a");
