@@ -4,6 +4,7 @@
 // Owned by ChunkStore, which alone changes it.
 #pragma once
 
+#include <bitset>
 #include <deque>
 #include <map>
 #include <memory>
@@ -87,8 +88,9 @@ struct Copy {
   std::shared_ptr<File> file;
   std::map<std::uint32_t, BlockAtHand> gathered;
   std::map<std::uint32_t, BlockAtHand> own;
-  std::uint64_t unsynced = 0;  // bytes written since the last write-back began
-  std::size_t writing = 0;     // writes to the file that are running
+  std::bitset<kBlocks> written;  // the other blocks of the file are holes
+  std::uint64_t unsynced = 0;    // bytes written since the last write-back began
+  std::size_t writing = 0;       // writes to the file that are running
   WaitList<> quiet;
   bool installing = false;  // no more blocks are accepted
   bool dropped = false;

@@ -30,6 +30,22 @@ bool same(const std::map<std::uint32_t, BlockAtHand>& blocks, std::uint32_t bloc
   return found != blocks.end() && found->second == wanted;
 }
 
+// Leaves out the blocks of zeros at both ends, so that a sparse chunk stays sparse. Returns the bytes that it has written.
+Task<std::uint64_t> write_sparsely(std::shared_ptr<Copy> copy, std::uint32_t first, Bytes bytes) {
+  const auto is_hole = [&](std::size_t block) {
+    return !copy->written[first + block] &&
+           bytes.view().substr(block * kBlockSize, kBlockSize).find_first_not_of('\0') == std::string_view::npos;
+  };
+  std::size_t begin = 0, end = blocks_of(bytes.size());
+  while (begin < end && is_hole(begin)) ++begin;
+  while (begin < end && is_hole(end - 1)) --end;
+  if (begin == end) co_return 0;
+  for (std::size_t block = begin; block < end; ++block) copy->written.set(first + block);
+  const Bytes data = bytes.slice(begin * kBlockSize, (end - begin) * kBlockSize);
+  co_await copy->file->write((first + begin) * kBlockSize, data);
+  co_return data.size();
+}
+
 }  // namespace
 
 Task<std::vector<BlockAtHand>> ChunkCopies::begin_copy(ChunkHandle handle) {
@@ -181,9 +197,9 @@ Task<> ChunkCopies::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Byt
   co_await core_.room_for(size);
   for (std::uint32_t i = 0; i < checksums.size(); ++i) copy->gathered.erase(first + i);
   ++copy->writing;
-  Result<> written = co_await copy->file->write(offset, bytes).outcome();
+  Result<std::uint64_t> written = co_await write_sparsely(copy, first, bytes).outcome();
   // Regular write-back leaves little for the final sync, which mutations have to wait for.
-  copy->unsynced += size;
+  copy->unsynced += written.value_or(size);
   Result<> on_its_way;
   if (written && copy->unsynced >= kWrittenBackEvery) {
     copy->unsynced = 0;
@@ -192,9 +208,9 @@ Task<> ChunkCopies::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Byt
       core_.break_down(on_its_way.error());  // gathered bytes may be lost, and no later sync would report it
   }
   if (--copy->writing == 0) copy->quiet.tell();
-  co_await std::move(written);
+  const std::uint64_t stored = co_await std::move(written);
   co_await std::move(on_its_way);
-  core_.space.available -= std::min(core_.space.available, size);
+  core_.space.available -= std::min(core_.space.available, stored);
   for (std::uint32_t i = 0; i < checksums.size(); ++i) {
     const std::uint32_t has = bytes_in_block(offset + size, first + i);
     copy->gathered[first + i] = {checksums[i], has, hash64(bytes.data() + std::uint64_t{i} * kBlockSize, has)};
@@ -237,7 +253,7 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   if (target.state.suspect && chunk->suspect) co_await check_no_unknown_bytes(chunk, length);
   InstallRecord install;
   install.copied.resize(target.checksums.size());
-  std::uint64_t moved = 0;
+  std::uint64_t moved = 0, copied_end = 0;
   for (std::uint32_t block = 0; block < target.checksums.size(); ++block) {
     const BlockAtHand wanted{target.checksums[block], bytes_in_block(length, block), target.hashes[block]};
     if (same(copy->own, block, wanted)) continue;
@@ -246,6 +262,7 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
       co_await fail(Code::conflict, "chunk {}: block {} of the copy is missing", handle, block);
     }
     install.copied[block] = true;
+    copied_end = std::uint64_t{block} * kBlockSize + wanted.size;
     moved += wanted.size;
   }
   const bool whole = is_whole(install);
@@ -254,6 +271,8 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
     copy->gathered.erase(copy->gathered.lower_bound(blocks_of(length)), copy->gathered.end());
     co_await copy->file->truncate(length);
     moved = 0;
+  } else if (moved > 0 && co_await copy->file->size() < copied_end) {
+    co_await copy->file->truncate(copied_end);  // it ends in a hole
   }
   co_await core_.room_for(moved);
   // The blocks that stay must not depend on earlier records, which this one makes void.

@@ -54,6 +54,22 @@ TEST_F(CopyTest, NewReplicaIsCopiedFromNothing) {
   }
 }
 
+TEST_F(CopyTest, ZerosAreNotWrittenButReplaceOtherBytes) {
+  const std::string other(2 * kBlockSize, 'x');
+  const std::string text = other.substr(kBlockSize) + std::string(3 * kBlockSize + 7, '\0');
+  for (const std::string& old : {std::string(), other + other}) {
+    hold(old);
+    ASSERT_TRUE(world.run(store().copies().begin_copy(kChunk)));
+    ASSERT_TRUE(copy_from(other, 0, 2));
+    ASSERT_TRUE(copy_from(text, 0, 5));
+    EXPECT_EQ(platter->read_now(kSide)->size(), other.size());
+    ASSERT_TRUE(make_equal(text, 5, target_of(text, 4, 9)));
+    platter->power_cut();
+    open();
+    ASSERT_TRUE(*read_all() == text);
+  }
+}
+
 TEST_F(CopyTest, OnlyDifferentBlocksAreFetched) {
   Random random(2);
   std::string old = text_of(random, 10 * kBlockSize + 100);
