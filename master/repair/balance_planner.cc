@@ -173,15 +173,22 @@ std::optional<BalancePlanner::Move> BalancePlanner::spread(ChunkHandle handle, c
 }
 
 std::optional<BalancePlanner::Move> BalancePlanner::fill(ChunkHandle handle, const Chunk& chunk) const {
-  ServerId from;
+  // The rack rule may keep the fullest member in place.
+  std::optional<Move> best;
   double fullest = mean_;
   for (ServerId member : chunk.configuration.members) {
     const Fill& fill = fills_.at(member);
     if (fill.expected <= fullest || fill.share <= mean_ || !fill.takes || busy(member)) continue;
-    fullest = fill.expected;
-    from = member;
+    if (std::optional<Move> move = fill_from(member, handle, chunk)) {
+      fullest = fill.expected;
+      best = std::move(move);
+    }
   }
-  if (from.nil()) return std::nullopt;
+  return best;
+}
+
+std::optional<BalancePlanner::Move> BalancePlanner::fill_from(ServerId from, ChunkHandle handle,
+                                                              const Chunk& chunk) const {
   const Fill& source = fills_.at(from);
   const std::uint64_t length = size_of(from, handle, chunk);
   const bool over = source.expected > mean_ + settings_.threshold / 2;

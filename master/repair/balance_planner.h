@@ -90,6 +90,7 @@ class BalancePlanner {
   std::optional<Move> consider(ChunkHandle handle, const Chunk& chunk, Instant now) const;
   std::optional<Move> spread(ChunkHandle handle, const Chunk& chunk) const;
   std::optional<Move> fill(ChunkHandle handle, const Chunk& chunk) const;
+  std::optional<Move> fill_from(ServerId from, ChunkHandle handle, const Chunk& chunk) const;
   void count_stale_bytes();
   void find_mean();
   void expect(ServerId server, double bytes);

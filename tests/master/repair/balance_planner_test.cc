@@ -125,6 +125,16 @@ TEST_F(BalanceTest, ANewServerIsFilledUpToTheMean) {
   EXPECT_EQ(settle(), 0u) << "then no more moves follow";
 }
 
+TEST_F(BalanceTest, AMemberThatItsRackKeepsInPlaceDoesNotStopTheOthers) {
+  add(1, "r1", 0.7);
+  for (int number : {2, 3}) add(number, "r" + std::to_string(number), 0.6);
+  for (int i = 0; i < 900; ++i) chunk({1, 2, 3});
+  add(4, "r2", 0);
+  EXPECT_GT(settle(), 0u);
+  EXPECT_LT(share(2), 0.5);
+  EXPECT_EQ(racks(ChunkHandle{1}), 3u);
+}
+
 TEST_F(BalanceTest, ANewLeaderKnowsWhatHasMoved) {
   for (int number : {1, 2, 3}) add(number, "r" + std::to_string(number), 0.6);
   for (int i = 0; i < 900; ++i) chunk({1, 2, 3});
