@@ -36,9 +36,9 @@ class StateEpochsTest : public testing::Test {
 };
 
 TEST_F(StateEpochsTest, AChangedFileIsNotDescribedBeforeTheSearchHasEnded) {
-  apply(SetLevelOp{kLevel});
+  state.apply({{{}, 0, 1000}, SetLevelOp{kLevel}});
   const InodeId changed = make("/changed"), kept = make("/kept");
-  ASSERT_TRUE(apply(BeginEpochOp{2}).ok());
+  ASSERT_TRUE(state.apply({{{}, 0, 2000}, BeginEpochOp{2}}).ok());
   apply(SetSizeOp{.inode = changed, .size = 1, .changed = true, .overtaken_at_ns = SetSizeOp::kAlwaysOvertaken});
   const ServerTable servers{{.suspect_after = 3s, .lost_after = 10s}};
   RestorePlanner planner(state, servers, {});
