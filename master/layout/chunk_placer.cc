@@ -110,6 +110,27 @@ ServerId ChunkPlacer::learner_for(ChunkHandle handle, const Chunk& chunk, const 
   return others.empty() ? ServerId{} : others.front();
 }
 
+bool ChunkPlacer::is_better_learner(ServerId one, ServerId other, const Chunk& chunk,
+                                    const std::vector<ServerId>& avoid) const {
+  constexpr double kClearlyEmptier = 0.1;  // of the capacity
+  if (!can_join(one, chunk, avoid) || servers_.avoided(one, now())) return false;
+  const auto rack_of = [this](ServerId id) {
+    const auto known = state_.servers().find(id);
+    return known == state_.servers().end() ? std::string_view() : known->second.rack;
+  };
+  const auto neighbours = [&](ServerId id) {
+    return std::ranges::count_if(chunk.configuration.members, [&](ServerId member) {
+      return !state_.directives().drains(member) && rack_of(member) == rack_of(id);
+    });
+  };
+  const auto free_share = [this](ServerId id) {
+    const Server& server = *servers_.find(id);
+    return static_cast<double>(server.free) / static_cast<double>(std::max<std::uint64_t>(server.capacity, 1));
+  };
+  if (neighbours(one) != neighbours(other)) return neighbours(one) < neighbours(other);
+  return free_share(one) > free_share(other) + kClearlyEmptier;
+}
+
 bool ChunkPlacer::can_rejoin(ServerId id, ChunkHandle handle, const Chunk& chunk,
                              const std::vector<ServerId>& avoid) const {
   return servers_.held(id, handle) != nullptr && can_join(id, chunk, avoid) && !servers_.avoided(id, now());
@@ -136,7 +157,7 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
     Candidate candidate{id, known->second.rack, server.capacity, server.free, server.recent, streams[id]};
     if (new_chunk && !state_.directives().drains(id)) site.push_back(candidate);
     if (std::find(present.begin(), present.end(), id) != present.end()) {
-      wish.present.push_back(candidate);
+      if (!state_.directives().drains(id)) wish.present.push_back(candidate);  // its rack will be free
     } else if (servers_.up(id, now()) && std::find(avoid.begin(), avoid.end(), id) == avoid.end() &&
                !state_.directives().spared(id, time)) {
       const bool roomy = server.space.takes_replicas(now());

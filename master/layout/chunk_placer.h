@@ -58,6 +58,8 @@ class ChunkPlacer {
   ServerId successor_of(const Chunk& chunk, const std::vector<ServerId>& avoid) const;
   // The server that should join the chunk, preferably one that holds an old copy. Nil: none can.
   ServerId learner_for(ChunkHandle handle, const Chunk& chunk, const std::vector<ServerId>& avoid);
+  // Whether `one` can join, and gives the chunk more racks than `other` or has a clearly emptier disk.
+  bool is_better_learner(ServerId one, ServerId other, const Chunk& chunk, const std::vector<ServerId>& avoid) const;
   // The server holds an old copy and can join: then only the difference is copied.
   bool can_rejoin(ServerId server, ChunkHandle handle, const Chunk& chunk, const std::vector<ServerId>& avoid) const;
 

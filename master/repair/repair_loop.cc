@@ -27,6 +27,11 @@ bool may_be_longer(const MasterState& state, const ServerTable& servers, const A
   });
 }
 
+bool has_all_replicas(const Situation& situation) {
+  const auto is_sound = [](const MemberStatus& one) { return one.counts && one.up && one.standing == Standing::sound; };
+  return situation.members.size() >= situation.goal && std::ranges::all_of(situation.members, is_sound);
+}
+
 }  // namespace
 
 RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout, CopyOrders& copies,
@@ -144,20 +149,31 @@ Task<> RepairLoop::copy(ChunkHandle handle) {
     if (chunk->configuration.members.size() > 1 && layout_.placer.can_rejoin(one, handle, *chunk, avoid))
       co_await fail(postpone(handle, fmt::format("server {}, which has an old copy, is busy with others", one)));
   }
-  avoid.insert(avoid.end(), taking.begin(), taking.end());
-  const ServerId target = layout_.placer.learner_for(handle, *chunk, avoid);
+  std::vector<ServerId> unavailable = avoid;
+  unavailable.insert(unavailable.end(), taking.begin(), taking.end());
+  const ServerId target = layout_.placer.learner_for(handle, *chunk, unavailable);
   if (target.nil() && !taking.empty()) {
     co_await fail(postpone(
         handle, fmt::format("the servers that could take a copy are busy with {} others", copies_.under_way())));
   }
   if (target.nil()) co_await fail(Code::not_enough_servers, "chunk {}: no server can take one more copy", handle);
+  // A drain can wait for a good place. A chunk that lacks replicas takes any, and is moved later.
+  const bool can_wait = has_all_replicas(layout_.health.situation(handle, *chunk));
+  if (can_wait && successor.nil()) {
+    for (ServerId one : taking) {
+      if (layout_.placer.is_better_learner(one, target, *chunk, avoid))
+        co_await fail(postpone(handle, fmt::format("server {}, which suits it better, is busy with others", one)));
+    }
+  }
   const std::string too_slow = fmt::format("it is being written to, and server {} is too slow for that", target);
   if (would_delay_writers(handle, target)) co_await fail(postpone(handle, too_slow));
   const Result<ServerId> source = copies_.source_for(handle, *chunk, target);
   if (!source && source.error().code == Code::overloaded) co_await fail(postpone(handle, source.error().message));
   const ServerId from = co_await source;
   const bool doubted = copies_.failed_lately(from);
-  const Result<std::uint64_t> copied = co_await copies_.copy(handle, from, target).outcome();
+  Task<std::uint64_t> copying =
+      can_wait ? copies_.copy_paced(handle, from, target) : copies_.copy(handle, from, target);
+  const Result<std::uint64_t> copied = co_await std::move(copying).outcome();
   if (copied && would_delay_writers(handle, target)) co_await fail(postpone(handle, too_slow));
   Result<> joined;
   if (copied) joined = co_await layout_.activator.add_member(handle, target).outcome();

@@ -133,6 +133,21 @@ struct Growth : testing::Test {
                        changes.needed * kFileSize >> 10);
   }
 
+  // Drains a server of rack r0, with a throttle that keeps the targets busy. Returns the racks of all servers.
+  std::map<ServerId, std::string> drain_one() {
+    ask(bus::SetRepair{.per_server = kFileSize, .balance = 0});
+    std::map<ServerId, std::string> racks;
+    for (const bus::ServerInfo& one : ask(bus::ListServers{}).servers) racks[one.server] = one.rack;
+    const ServerId leaving = std::ranges::find_if(racks, [](const auto& one) { return one.second == "r0"; })->first;
+    ask(bus::MarkServer{leaving, bus::ServerMark::drain});
+    world.run_for(3s);
+    EXPECT_LE(take_changes().copied, 3 * machines);
+    world.run_for(120s);
+    EXPECT_GT(take_changes().copied, 0);
+    EXPECT_TRUE(std::ranges::none_of(members, [&](const auto& chunk) { return chunk.second.contains(leaving); }));
+    return racks;
+  }
+
   SimExecutor world;
   std::unique_ptr<Scene> scene;
   int machines = 3, files = 0;
@@ -186,6 +201,30 @@ TEST_F(Growth, FromThreeToFiftyMachinesAndBack) {
   while (machines > 1) scene->cluster.kill_chunkserver(--machines);
   world.run_for(5s);
   verify(kKept);
+}
+
+TEST_F(Growth, ADrainKeepsEachChunkInThreeRacks) {
+  Plan plan = site_plan();
+  plan.racks = 3;
+  machines = 6;
+  start(plan, [](int) { return std::uint64_t{200} << 20; });
+  ASSERT_TRUE(world.run(store(60), 600s));
+  const std::map<ServerId, std::string> racks = drain_one();
+  for (const auto& [handle, servers] : members) {
+    std::set<std::string> used;
+    for (const ServerId server : servers) used.insert(racks.at(server));
+    ASSERT_EQ(used.size(), 3U) << handle.value;
+  }
+}
+
+TEST_F(Growth, ADrainDoesNotFillASmallDisk) {
+  Plan plan = site_plan();
+  plan.chunk_size = kFileSize;
+  machines = 5;
+  start(plan, [](int number) { return std::uint64_t{number < 4 ? 200U : 8U} << 20; });
+  ASSERT_TRUE(world.run(store(240), 600s));
+  (void)drain_one();
+  for (const bus::ShowBalance::Server& server : ask(bus::ShowBalance{}).servers) EXPECT_LT(server.share, 0.5);
 }
 
 TEST_F(Growth, SmallChunksMoveAtTheSpeedOfTheThrottle) {
