@@ -114,6 +114,7 @@ def seaweedfs(weed: Path, work: Workload, directory: Path) -> Samples:
 
     def stores() -> bool:
         store("probe", b"x")
+        thread.connection.close()  # the filer would close it as idle before this thread stores the photos
         return True
 
     with Daemons(directory) as daemons:
