@@ -255,6 +255,7 @@ TEST_F(CopyTest, I10_CopyTakesEffectCompletelyOrNotAtAll) {
     const std::string shared = text_of(random, kept * kBlockSize);
     const std::string old = shared + text_of(random, shrinks ? 5 * kBlockSize + 77 : 1000);
     std::string text = shared + text_of(random, shrinks ? kBlockSize + 5 : 6 * kBlockSize + 5);
+    if (!shrinks) text.append(2 * kBlockSize, '\0');  // the copy's file ends in a hole
     for (bool power : {false, true}) {
       int olds = 0, news = 0;
       bool finished = false;
