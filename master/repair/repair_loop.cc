@@ -159,7 +159,7 @@ Task<> RepairLoop::copy(ChunkHandle handle) {
   if (target.nil()) co_await fail(Code::not_enough_servers, "chunk {}: no server can take one more copy", handle);
   // A drain can wait for a good place. A chunk that lacks replicas takes any, and is moved later.
   const bool can_wait = has_all_replicas(layout_.health.situation(handle, *chunk));
-  if (can_wait && successor.nil()) {
+  if (can_wait && successor.nil() && !layout_.placer.can_rejoin(target, handle, *chunk, avoid)) {
     for (ServerId one : taking) {
       if (layout_.placer.is_better_learner(one, target, *chunk, avoid))
         co_await fail(postpone(handle, fmt::format("server {}, which suits it better, is busy with others", one)));

@@ -188,7 +188,7 @@ std::vector<RepairPlanner::Order> RepairPlanner::plan(Instant now, WallMs wall, 
 
   if (wrapped_ && at_ >= hurried_from_) hurries_ = false;
 
-  using Rank = std::tuple<bool, std::size_t, bool, Instant, ChunkHandle>;
+  using Rank = std::tuple<bool, bool, std::size_t, bool, Instant, ChunkHandle>;
   std::vector<Rank> waiting;
   for (auto& [handle, pending] : pending_) {
     if (pending.under_way || now < pending.since + settings_.heal_after) continue;
@@ -200,13 +200,14 @@ std::vector<RepairPlanner::Order> RepairPlanner::plan(Instant now, WallMs wall, 
     if (waits && !pending.deferred && deferred_) deferred_(handle, *waits);
     pending.deferred = waits.has_value();
     if (waits) continue;
-    waiting.emplace_back(early, pending.need.sound, pending.removed, early ? pending.not_before : pending.since,
-                         handle);
+    const bool only_drains = !pending.degraded && pending.need.sound > std::max<std::size_t>(pending.need.staying, 1);
+    waiting.emplace_back(only_drains, early, pending.need.sound, pending.removed,
+                         early ? pending.not_before : pending.since, handle);
   }
   std::sort(waiting.begin(), waiting.end());
   std::vector<Order> orders;
   const std::size_t most = CopyLimits::at_once(servers_.count_up(now));
-  for (const auto& [early, sound, removed, since, handle] : waiting) {
+  for (const auto& [only_drains, early, sound, removed, since, handle] : waiting) {
     auto pending = pending_.find(handle);
     // A chunk whose copy is done and is joining does not delay the next copy.
     const bool copies = room && pending->second.need.action == Action::copy;

@@ -242,6 +242,21 @@ TEST_F(RepairPlannerTest, APostponedCopyIsTriedAsSoonAsAnotherHasEnded) {
   EXPECT_TRUE(plan().empty()) << "no other copy has ended since";
 }
 
+TEST_F(RepairPlannerTest, APostponedRepairGoesBeforeADrain) {
+  for (int number : {1, 2, 3, 4}) open(number);
+  state.apply({{}, AddServerOp{server(3), "tcp://127.0.0.1:1", "tcp://127.0.0.1:2", "r"}});
+  ASSERT_TRUE(state.apply({{}, MarkServerOp{server(3), bus::ServerMark::drain, 0, {}}}).ok());
+  const ChunkHandle running = chunk({1, 2}), postponed = chunk({1, 2});
+  plan();
+  now += 1s;
+  const ChunkHandle drained = chunk({1, 2, 3});
+  ASSERT_EQ(plan().size(), 2u);
+  now += 1s;
+  planner.done(postponed, RepairPlanner::Outcome::postponed, now);
+  planner.done(running, RepairPlanner::Outcome::carried_out, now);
+  EXPECT_EQ(plan(), (std::vector{postponed, drained}));
+}
+
 TEST_F(RepairPlannerTest, AFailedRepairIsRetriedLessAndLessOften) {
   for (int number : {1, 2, 3}) open(number);
   ChunkHandle handle = chunk({1, 2});
