@@ -47,8 +47,8 @@ class CopyOrders {
   Task<bus::CloneChunk::Reply> clone(ChunkHandle handle, ServerId source, ServerId target);
   // The same, and again if much was copied, so that little has changed since. Gives the copied bytes.
   Task<std::uint64_t> copy(ChunkHandle handle, ServerId source, ServerId target);
-  // The same for balancing. A server sends the first piece of a copy at once, so many small copies would exceed the limit.
-  // This one therefore counts as running for as long as its bytes take at its rate.
+  // The same for balancing and drains. A server sends the first piece of a copy at once, so many small copies would
+  // exceed the limit. This one therefore counts as running for as long as its bytes take at its rate.
   Task<std::uint64_t> copy_paced(ChunkHandle handle, ServerId source, ServerId target);
 
   // A copy from it failed within the last minute, perhaps because its disk is dying.
