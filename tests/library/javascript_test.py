@@ -111,6 +111,17 @@ class JavaScript(unittest.TestCase):
         for worker in ("worker", "worker that waits"):
             self.assertIn("the worker has ended", self.run_program("ends.mjs", worker, seconds=20)[0])
 
+    def test_process_survives_terminated_workers(self) -> None:
+        for activity in ("waiting", "starting calls"):
+            with self.subTest(activity):
+                self.run_program("terminate.mjs", activity)
+
+    def test_loops_work_in_a_worker(self) -> None:
+        cluster = Cluster()
+        self.addCleanup(cluster.close)
+        cluster.format_and_start()
+        self.run_program("-e", 'new worker_threads.Worker("./subscriptions.mjs")', GFS_MASTER=cluster.address)
+
     def test_loop_that_waits_keeps_the_process(self) -> None:
         waiting = self.start("ends.mjs", "waiting")
         try:

@@ -7,6 +7,8 @@ import { isMainThread } from "node:worker_threads";
 
 import { GfsError } from "./errors.js";
 import { decodeName, encodeName } from "./names.js";
+import { layoutOf, pack } from "./packing.js";
+import { WorkerPoll } from "./worker_poll.js";
 
 const NAME = "libgfs.so.0";
 
@@ -100,6 +102,17 @@ const TAKES = {
     ...typed("int64_t", "sequence", "sinceMs", ...RESERVED),
   },
 };
+const FROM = new Map(Object.entries(TAKES).map(([what, types]) => [CALLS[what], layoutOf(types)]));
+
+const CALL = layoutOf({
+  ...{ id: "uint64_t", on: "void *", path: "const char *", other: "const char *", offset: "uint64_t" },
+  ...{ from: "const void *", size: "size_t", what: "int", how: "int", ...typed("uint64_t", ...RESERVED) },
+});
+const OPTIONS = layoutOf({
+  size: "size_t",
+  ...typed("const char *", "key", "shadows"),
+  ...typed("uint32_t", "timeout_ms", "reserved"),
+});
 
 // The byte offsets of the struct fields.
 const INFO = { inode: 0, size: 8, mtime: 16, mode: 24, uid: 32, gid: 40, type: 48, replicas: 52, bytes: 120 };
@@ -135,35 +148,21 @@ function load() {
   try {
     const gfs = koffi.load(name);
     const pointer = koffi.pointer("void");
-    const starter = (from) => {
-      const call = koffi.struct({
-        ...{ id: "uint64_t", on: "void *", path: "const char *", other: "const char *", offset: "uint64_t" },
-        ...{ from, size: "size_t", what: "int", how: "int", ...typed("uint64_t", ...RESERVED) },
-      });
-      return gfs.func("gfs_calls_start", "int", [pointer, koffi.pointer(call)]);
-    };
-    const pointerTo = (fields) => koffi.pointer(koffi.struct(fields));
-    const starters = Object.entries(TAKES).map(([what, fields]) => [CALLS[what], starter(pointerTo(fields))]);
-    const options = koffi.struct({
-      size: "size_t",
-      key: "const char *",
-      shadows: "const char *",
-      timeout_ms: "uint32_t",
-      reserved: "uint32_t",
-    });
+    const connect = gfs.func("gfs_connect", pointer, ["const char *", pointer]);
     return {
       koffi,
       copy: koffi.load(null).func("memcpy", pointer, [pointer, pointer, "size_t"]),
       strlen: koffi.load(null).func("strlen", "size_t", [pointer]),
-      optionsSize: koffi.sizeof(options),
-      streamOptionsSize: koffi.sizeof(koffi.struct(STREAM_OPTIONS)),
+      socket: koffi.load(null).func("socket", "int", ["int", "int", "int"]),
+      dup3: koffi.load(null).func("dup3", "int", ["int", "int", "int"]),
+      optionsSize: OPTIONS.size,
+      streamOptionsSize: layoutOf(STREAM_OPTIONS).size,
       lastError: gfs.func("gfs_last_error", pointer, []),
-      connect: gfs.func("gfs_connect", pointer, ["const char *", koffi.pointer(options)]),
+      connect: (masters, options) => connect(masters, pack(koffi, OPTIONS, [options])),
       disconnect: gfs.func("gfs_disconnect", "void", [pointer]),
       metrics: gfs.func("gfs_metrics", "int64_t", [pointer, pointer, "size_t"]),
       callsOpen: gfs.func("gfs_calls_open", pointer, []),
-      callsStart: starter("const void *"),
-      callsStartWithStruct: new Map(starters),
+      callsStart: gfs.func("gfs_calls_start", "int", [pointer, pointer]),
       callsCancel: gfs.func("gfs_calls_cancel", "void", [pointer, "uint64_t"]),
       callsNext: gfs.func("gfs_calls_next", "int", [pointer, pointer]),
       callsFd: gfs.func("gfs_calls_fd", "int", [pointer]),
@@ -182,6 +181,12 @@ function load() {
 
 export function gfs() {
   return (library ??= load());
+}
+
+// Calls `ready` while a descriptor of libgfs is readable. Returns a handle with ref(), unref() and close().
+function poll(descriptor, ready) {
+  if (isMainThread) return gfs().koffi.node.poll(descriptor, { readable: true }, ready);
+  return new WorkerPoll(gfs(), descriptor, ready);
 }
 
 // ---- Reading C memory
@@ -272,23 +277,24 @@ const AT_ONCE = 512; // results for one turn of the event loop
 // The pending calls of this JavaScript thread. They keep the process alive while one of them is awaited.
 class Calls {
   constructor() {
-    const { koffi, callsOpen, callsFd } = gfs();
+    const { callsOpen, callsFd } = gfs();
     this.running = new Map(); // by id
     this.awaited = 0; // the number of running calls that are awaited
     this.lastId = 0;
     this.result = Buffer.alloc(RESULT.bytes);
     this.handle = callsOpen();
     if (this.handle === null) throw lastError();
-    this.poll = koffi.node.poll(callsFd(this.handle), { readable: true }, () => this.finish());
+    this.poll = poll(callsFd(this.handle), () => this.finish());
     this.poll.unref();
   }
 
   // Aborting `signal` only stops the wait. Aborting `cancel` stops the call itself, whose result still follows.
   start({ to, decode, signal, cancel, ...call }) {
     const id = ++this.lastId;
-    const start = gfs().callsStartWithStruct.get(call.what) ?? gfs().callsStart;
-    const given = { ...call, id, path: encodeName(call.path), other: encodeName(call.other) };
-    if (start(this.handle, given) < 0) return Promise.reject(lastError());
+    const { koffi, callsStart } = gfs();
+    const from = FROM.has(call.what) ? pack(koffi, FROM.get(call.what), [call.from].flat()) : call.from;
+    const given = { ...call, id, from, path: encodeName(call.path), other: encodeName(call.other) };
+    if (callsStart(this.handle, pack(koffi, CALL, [given])) < 0) return Promise.reject(lastError());
     const stop = () => gfs().callsCancel(this.handle, id);
     cancel?.addEventListener("abort", stop);
     if (++this.awaited === 1) this.poll.ref();
@@ -424,7 +430,7 @@ export class Readiness {
   start() {
     if (this.#on) return;
     this.#on = true;
-    this.#poll = gfs().koffi.node.poll(this.descriptor, { readable: true }, () => this.ready());
+    this.#poll = poll(this.descriptor, () => this.ready());
   }
   stop() {
     if (!this.#on) return;

@@ -16,7 +16,7 @@ export function decodeName(bytes) {
   return name;
 }
 
-// Returns a value for a `const char *`. koffi itself encodes null and ordinary strings.
+// Returns a value for a `const char *`. pack() encodes null and ordinary strings.
 export function encodeName(name) {
   if (name === null || !ESCAPED.test(name)) return name;
   const bytesOf = (part, i) => (i % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE));
