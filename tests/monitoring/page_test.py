@@ -102,6 +102,35 @@ class Page(unittest.TestCase):
         self.sees("#plots", "MiB/s")
         self.look("full")
 
+    def test_the_bar_of_used_space_shows_its_share_of_the_disks(self) -> None:
+        cluster = self.start(3, "400m")
+        cluster.cli("put", "-", "/camera.mp4", stdin=bytes([1]) * (40 << 20))
+        self.browser.get(url_of(cluster.address))
+        share = """const parts = [...document.querySelectorAll('#space .bar i')];
+                   return parts.reduce((sum, one) => sum + one.offsetWidth / one.parentElement.offsetWidth, 0)"""
+        harness.wait_for("a bar of about a tenth", lambda: 0.08 < self.browser.execute_script(share) < 0.25, 30)
+
+    def test_only_lists_with_entries_have_a_card(self) -> None:
+        cluster = self.start(3, "4g")
+        self.browser.get(url_of(cluster.address))
+        self.sees("#unused", "gfs-cli watch --name NAME")
+        self.assertFalse(self.browser.find_element("xpath", "//h2[.='Cursors']").is_displayed())
+        cluster.cli("mkdir", "/yard")
+        cluster.cli("watch", "--name", "indexer", "--from", "beginning", "-n", "1")
+        self.sees("#cursors", "indexer")
+        self.assertNotIn("Cursors", self.browser.find_element("id", "unused").text)
+        self.look("unused")
+
+    def test_a_group_with_dead_letters_is_not_caught_up(self) -> None:
+        cluster = self.start(3, "4g")
+        cluster.cli("mkdir", "/yard")
+        cluster.cli("put", "-", "/yard/broken.jpg", stdin=b"no picture")
+        worker = self.enterContext(cluster.cli_start("consume", "/yard", "--group", "thumbnails", "--exec", "false",
+                                                     "--tries", "1", "--dead", "/dead"))
+        self.addCleanup(worker.kill)
+        self.browser.get(url_of(cluster.address))
+        self.sees("#groups .warn", "1 dead letter")
+
     def test_with_keys_it_asks_for_a_token(self) -> None:
         cluster = harness.Cluster(0)
         self.addCleanup(cluster.close)
@@ -177,7 +206,8 @@ class Page(unittest.TestCase):
         self.click("#to-files")
         self.sees("#listing", "No entries")
         self.click("#to-cluster")
-        self.sees("#cursors", "None")
+        self.sees("#unused", "Cursors")
+        self.assertNotIn("mounts", self.browser.find_element("id", "unused").text, "this token cannot see them")
         self.look("limited")
 
 
