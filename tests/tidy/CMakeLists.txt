@@ -7,3 +7,6 @@ add_test(NAME tidy_protocol COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/proto
 foreach(name clang_tidy mutants summary)
   add_test(NAME tidy_${name} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
 endforeach()
+if(NOT GFS_SANITIZE)
+  gfs_process_test(tidy_recommendations recommendations_test.py)
+endif()
