@@ -23,8 +23,9 @@ class Manual:
 
     def __init__(self, name: str) -> None:
         page = (ROOT / "docs/operations" / name).read_text(encoding="utf-8")
-        self.lines = [line.split("  #")[0].strip() for block in page.split("```sh")[1:]
-                      for line in block.split("```")[0].splitlines()]
+        self.text = page
+        self.blocks = [block.split("```")[0] for block in page.split("```sh\n")[1:]]
+        self.lines = [line.split("  #")[0].strip() for block in self.blocks for line in block.splitlines()]
         self.commands = 0
 
     def follow(self, machine: Machine, line: str, **words: str) -> str:

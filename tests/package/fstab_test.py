@@ -18,6 +18,12 @@ UNIT = re.findall(r"```ini\n(.*?\[Mount].*?)```", GUIDE, re.DOTALL)[0]
 MOUNT = "mnt-cameras.mount"
 
 
+def require_fuse() -> None:
+    if not os.path.exists(FUSE):
+        print(f"skipped: {FUSE} is missing")
+        raise SystemExit(77)
+
+
 class MountsAtBoot(unittest.TestCase):
     def setUp(self) -> None:
         self.switch = self.enterContext(Switch())
@@ -72,7 +78,5 @@ class MountsAtBoot(unittest.TestCase):
 
 if __name__ == "__main__":
     packages()  # nothing to do without them
-    if not os.path.exists(FUSE):
-        print(f"skipped: {FUSE} is missing")
-        raise SystemExit(77)
+    require_fuse()
     unittest.main()

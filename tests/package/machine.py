@@ -106,6 +106,12 @@ class Machine:
             assert self.booted.poll() is None and time.monotonic() < deadline, self.log.read_text(errors="replace")
             time.sleep(0.2)
 
+    def shut_down(self) -> None:
+        assert self.booted is not None, "it has not booted"
+        self.booted.terminate()  # nspawn shuts the machine down
+        self.booted.wait(timeout=120)
+        self.booted = None
+
     def power_off(self) -> None:
         """No process gets the chance to stop cleanly."""
         assert self.booted is not None, "it has not booted"
@@ -168,8 +174,7 @@ class Machine:
 
     def __exit__(self, *_: object) -> None:
         if self.booted is not None:
-            self.booted.terminate()  # nspawn shuts the machine down
-            self.booted.wait(timeout=120)
+            self.shut_down()
         shutil.rmtree(self.folder)
         for hierarchy in ("systemd", "unified", "."):  # all of them are empty now
             for found in os.walk(f"/sys/fs/cgroup/{hierarchy}/{self.folder.name}", topdown=False):
