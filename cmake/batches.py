@@ -6,8 +6,9 @@ Prints their names, one a line.
 What a source keeps to itself, in its unnamed namespace, must mean nothing to the others of its batch, and nobody has to
 know the names in other files. So all headers of a batch are included first, and a private name that another source of
 the batch uses, too, gets a number for as long as its own source is read. Where that cannot be done (a member, a test
-suite or something in its headers has the name, too), the two sources go into different batches. A source with macros of
-its own, which may be meant for the headers after them, stays alone; so does one that only sometimes includes a header.
+suite or something in its headers has the name, too), its source comes later or in another batch. A source with macros
+of its own, which may be meant for the headers after them, stays alone; so does one that only sometimes includes a
+header.
 """
 import pathlib
 import re
@@ -19,6 +20,7 @@ TYPE = re.compile(r"(?:struct|class|enum class|enum|union|using) (\w+)")
 OTHER = re.compile(r"(\w+) ?(?:[({=;\[]|$)")  # a function or a variable: the word before its brackets or its value
 NO_NAME = re.compile(r"(?:template|static_assert|namespace)\b|using (?:\w+;|enum |namespace )|[A-Z_]+\(")
 MEMBER = re.compile(r"(?:\.|->|::)\s*(~?\w+)")
+MEMBER_DEFINITION = re.compile(r"^[^=({\n]*::~?\w+\(.*", re.M)
 SUITE = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\((\w+)|^INSTANTIATE_TEST_SUITE_P\(\w+, (\w+)", re.M)
 INCLUDE = re.compile(r'^#include ([<"].*[>"])', re.M)
 ALONE = re.compile(r"^\s*#\s*define|^#if(?:(?!^#endif).)*^#include", re.M | re.S)
@@ -31,8 +33,9 @@ def without_comments(text: str) -> str:
 def declared(text: str) -> set[str]:
     """The names declared outside of classes and functions: they begin in the first column, as clang-format has it."""
     text = without_comments(text)
-    while (shorter := re.sub(r"<[^<>;{}]*>|\[\[[^\]]*\]\]|\w+::", "", text)) != text:
+    while (shorter := re.sub(r"<[^<>;{}]*>|\[\[[^\]]*\]\]", "", text)) != text:
         text = shorter
+    text = re.sub(r"\w+::", "", MEMBER_DEFINITION.sub("", text))
     lines = [line.rstrip() for line in re.findall(r"^[A-Za-z_].*", text, re.M) if not NO_NAME.match(line)]
     return {found[1] for line in lines if (found := TYPE.match(line) or OTHER.search(line))}
 
@@ -70,21 +73,24 @@ class Source:
         """Private names of this source that mean something in the other one."""
         return self.private & (other.mentioned | other.included - self.included)
 
-    def goes_with(self, other: "Source") -> bool:
-        if self.alone or other.alone:
+    def can_follow(self, earlier: "Source") -> bool:
+        """The earlier source does not see this one's names, but the headers of both come first."""
+        if self.alone or earlier.alone:
             return False
-        return not any(one.clashes(two) & one.fixed for one, two in ((self, other), (other, self)))
+        return not (earlier.clashes(self) & earlier.fixed or self.fixed & (earlier.included - self.included))
 
 
 def batches(root: pathlib.Path, paths: list[pathlib.Path], files: int) -> list[list[Source]]:
-    return first_fit([Source(root, path) for path in paths], files)
+    sources = [Source(root, path) for path in paths]
+    return first_fit(sorted(sources, key=lambda one: sum(bool(one.fixed & two.mentioned)
+                                                         for two in sources if two is not one)), files)
 
 
 def first_fit(sources: list[Source], files: int) -> list[list[Source]]:
     made: list[list[Source]] = []
     for source in sources:
         for batch in made:
-            if len(batch) < files and all(map(source.goes_with, batch)):
+            if len(batch) < files and all(map(source.can_follow, batch)):
                 batch.append(source)
                 break
         else:
@@ -97,7 +103,7 @@ def text_of(root: pathlib.Path, batch: list[Source]) -> str:
         return f'#include "{batch[0].path.relative_to(root)}"\n'
     lines = [f"#include {name}" for name in dict.fromkeys(name for source in batch for name in source.includes)]
     for number, source in enumerate(batch):
-        clashes = sorted(set().union(*(source.clashes(other) for other in batch if other is not source)))
+        clashes = sorted(set().union(*(source.clashes(other) for other in batch if other is not source)) - source.fixed)
         lines += [f"#define {name} {name}_{number}" for name in clashes]
         lines.append(f'#include "{source.path.relative_to(root)}"')
         lines += [f"#undef {name}" for name in clashes]

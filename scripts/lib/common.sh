@@ -98,9 +98,12 @@ compile() {
   with_progress "Building build/$preset" "$log" "${fast_malloc[@]}" NINJA_STATUS='[%f/%t] ' \
     cmake --build --preset "$preset" --parallel "$(compile_jobs)" ${1:+--target "$@"}
 }
-# One job for each core, if the memory allows it: a batch needs up to 3 GiB.
+# One job for each core, if the memory allows it: a batch needs up to 3 GiB, or 5 GiB with sanitizers.
 compile_jobs() {
-  awk -v cores="$(nproc)" '/^MemTotal:/ { fit = int($2 / 3 / 2^20); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo
+  local gib=3
+  [[ ! ${preset:-} =~ ^(asan|tsan|fuzz)$ ]] || gib=5
+  awk -v cores="$(nproc)" -v gib=$gib \
+    '/^MemTotal:/ { fit = int($2 / gib / 2^20); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo
 }
 compile_file_by_file() {
   grep -q '^GFS_BATCHES:.*=ON' "build/$preset/CMakeCache.txt" || return 1

@@ -62,11 +62,17 @@ class Batches(unittest.TestCase):
         self.assertIn("#define kPiece kPiece_0\n", text)
         self.assertLess(text.index('#include "two.h"'), text.index("#define"), "headers keep their names")
 
-    def test_name_that_must_stay_keeps_the_sources_apart(self):
-        for use in ("x.small()", "x->small()", "X::small()"):
-            self.assertIsNone(self.batched("int small;", ONE + f"int a = {use};\n"), use)
-        self.assertIsNone(self.batched("int a = f(Reply);"), "a member of another type, too")
-        self.assertIsNone(self.batched("int Row;", ONE + "TEST_F(Row, Works) {}\n"), "a test suite's")
+    def test_source_whose_name_must_stay_comes_last(self):
+        cases = [("int a = small;", f"int b = {use};\n") for use in ("x.small()", "x->small()", "X::small()")]
+        for other, use in cases + [("int a = f(Reply);", ""), ("int a = Row;", "TEST_F(Row, Works) {}\n")]:
+            self.assertEqual(self.batched(other, ONE + use), '#include "two.cc"\n#include "one.cc"\n', use)
+
+    def test_name_that_must_stay_is_kept_apart_from_its_like(self):
+        self.assertIsNone(self.batched(ONE))
+        self.assertIsNone(self.batched('#include "two.h"\n', ONE + "int a = x.kPiece;\n"))
+
+    def test_the_definition_of_a_member_declares_no_name(self):
+        self.assertNotIn("#define", self.batched("int run;", "namespace {\nTask<> Row::run() {}\n}  // namespace\n"))
 
     def test_source_with_a_macro_stays_alone(self):
         self.assertIsNone(self.batched("#define LIBRARY_OPTION 0\n#include <library>\n"))
