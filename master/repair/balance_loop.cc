@@ -93,7 +93,7 @@ Task<std::uint64_t> BalanceLoop::copy(BalancePlanner::Move move) {
     }
     const ServerId from = co_await source;
     ++copying_;
-    Result<std::uint64_t> bytes = co_await copies_.copy_paced(move.handle, from, move.to).outcome();
+    Result<std::uint64_t> bytes = co_await copies_.copy(move.handle, from, move.to).outcome();
     --copying_;
     copy_ended_.tell();
     co_return std::move(bytes);

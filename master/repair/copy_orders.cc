@@ -140,15 +140,10 @@ Task<bus::CloneChunk::Reply> CopyOrders::clone(ChunkHandle handle, ServerId sour
 }
 
 Task<std::uint64_t> CopyOrders::copy(ChunkHandle handle, ServerId source, ServerId target) {
-  std::uint64_t bytes = (co_await clone(handle, source, target)).copied;
-  if (bytes > kCopiedLittle) bytes += (co_await clone(handle, source, target)).copied;
-  co_return bytes;
-}
-
-Task<std::uint64_t> CopyOrders::copy_paced(ChunkHandle handle, ServerId source, ServerId target) {
   const Instant begun = now();
   const std::uint64_t limit = rate();
-  const std::uint64_t bytes = co_await copy(handle, source, target);
+  std::uint64_t bytes = (co_await clone(handle, source, target)).copied;
+  if (bytes > kCopiedLittle) bytes += (co_await clone(handle, source, target)).copied;
   if (limit == 0) co_return bytes;
   const Counted resting(*this, handle, {source, target});
   co_await endpoint_.executor().sleep_until(

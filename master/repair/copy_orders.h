@@ -46,10 +46,9 @@ class CopyOrders {
   // Afterwards the target has a copy beside its chunks, a moment old. `source`: from source_for(), just now.
   Task<bus::CloneChunk::Reply> clone(ChunkHandle handle, ServerId source, ServerId target);
   // The same, and again if much was copied, so that little has changed since. Gives the copied bytes.
+  // A server sends the first piece of a copy at once, so many small copies would exceed the limit. A copy therefore
+  // counts as running for as long as its bytes take at its rate.
   Task<std::uint64_t> copy(ChunkHandle handle, ServerId source, ServerId target);
-  // The same for balancing and drains. A server sends the first piece of a copy at once, so many small copies would
-  // exceed the limit. This one therefore counts as running for as long as its bytes take at its rate.
-  Task<std::uint64_t> copy_paced(ChunkHandle handle, ServerId source, ServerId target);
 
   // A copy from it failed within the last minute, perhaps because its disk is dying.
   bool failed_lately(ServerId source) const {

@@ -27,11 +27,6 @@ bool may_be_longer(const MasterState& state, const ServerTable& servers, const A
   });
 }
 
-bool has_all_replicas(const Situation& situation) {
-  const auto is_sound = [](const MemberStatus& one) { return one.counts && one.up && one.standing == Standing::sound; };
-  return situation.members.size() >= situation.goal && std::ranges::all_of(situation.members, is_sound);
-}
-
 }  // namespace
 
 RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout, CopyOrders& copies,
@@ -96,7 +91,7 @@ Task<> RepairLoop::repair(RepairPlanner::Order order) {
     co_await layout_.activator.settle(order.handle);
   } else {
     co_await layout_.reconfigurer.restore(order.handle);
-    co_await copy(order.handle);
+    co_await copy(order.handle, order.only_drains);
   }
 }
 
@@ -134,7 +129,7 @@ bool RepairLoop::would_delay_writers(ChunkHandle handle, ServerId target) {
   return chunk && layout_.health.can_spare_impaired(layout_.health.situation(handle, *chunk));
 }
 
-Task<> RepairLoop::copy(ChunkHandle handle) {
+Task<> RepairLoop::copy(ChunkHandle handle, bool can_wait) {
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (!chunk) co_return;
   if (copies_.flow(handle)) co_await fail(postpone(handle, "it is being copied"));
@@ -158,7 +153,6 @@ Task<> RepairLoop::copy(ChunkHandle handle) {
   }
   if (target.nil()) co_await fail(Code::not_enough_servers, "chunk {}: no server can take one more copy", handle);
   // A drain can wait for a good place. A chunk that lacks replicas takes any, and is moved later.
-  const bool can_wait = has_all_replicas(layout_.health.situation(handle, *chunk));
   if (can_wait && successor.nil() && !layout_.placer.can_rejoin(target, handle, *chunk, avoid)) {
     for (ServerId one : taking) {
       if (layout_.placer.is_better_learner(one, target, *chunk, avoid))
@@ -171,9 +165,7 @@ Task<> RepairLoop::copy(ChunkHandle handle) {
   if (!source && source.error().code == Code::overloaded) co_await fail(postpone(handle, source.error().message));
   const ServerId from = co_await source;
   const bool doubted = copies_.failed_lately(from);
-  Task<std::uint64_t> copying =
-      can_wait ? copies_.copy_paced(handle, from, target) : copies_.copy(handle, from, target);
-  const Result<std::uint64_t> copied = co_await std::move(copying).outcome();
+  const Result<std::uint64_t> copied = co_await copies_.copy(handle, from, target).outcome();
   if (copied && would_delay_writers(handle, target)) co_await fail(postpone(handle, too_slow));
   Result<> joined;
   if (copied) joined = co_await layout_.activator.add_member(handle, target).outcome();

@@ -48,7 +48,7 @@ class RepairLoop {
   Task<> repair(RepairPlanner::Order order);
   void repaired(ChunkHandle handle, Result<> result);
   // Has a server copy the chunk and then join it.
-  Task<> copy(ChunkHandle handle);
+  Task<> copy(ChunkHandle handle, bool can_wait);
   // Adds the impaired servers to `avoid`, unless no other server could take a copy.
   void avoid_impaired(ChunkHandle handle, const Chunk& chunk, std::vector<ServerId>& avoid);
   // Whether the target is impaired, and the chunk's writers can do without it.

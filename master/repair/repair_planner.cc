@@ -51,6 +51,7 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
         break;
     }
   }
+  need.only_drains = need.heard >= chunk.goal && need.staying < need.sound;
   // If no member is sound, all damaged ones stay and are copied.
   const bool as_it_is = damaged > 0 && need.sound == 0 && configuration.settled == configuration.version;
   if (as_it_is) need.staying = damaged_staying;
@@ -200,7 +201,7 @@ std::vector<RepairPlanner::Order> RepairPlanner::plan(Instant now, WallMs wall, 
     if (waits && !pending.deferred && deferred_) deferred_(handle, *waits);
     pending.deferred = waits.has_value();
     if (waits) continue;
-    const bool only_drains = !pending.degraded && pending.need.sound > std::max<std::size_t>(pending.need.staying, 1);
+    const bool only_drains = pending.need.only_drains && pending.need.sound > 1;
     waiting.emplace_back(only_drains, early, pending.need.sound, pending.removed,
                          early ? pending.not_before : pending.since, handle);
   }
@@ -226,7 +227,7 @@ std::vector<RepairPlanner::Order> RepairPlanner::plan(Instant now, WallMs wall, 
     pending->second.ordered = *need;
     pending->second.under_way = true;
     ++under_way_;
-    orders.push_back({handle, need->action});
+    orders.push_back({handle, need->action, need->only_drains});
   }
   return orders;
 }

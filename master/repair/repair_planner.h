@@ -41,6 +41,7 @@ class RepairPlanner {
   struct Order {
     ChunkHandle handle;
     Action action;
+    bool only_drains = false;
   };
   // A copy has to wait. Called once for each chunk that needs repair.
   using Deferred = std::function<void(ChunkHandle, const RepairClock::Wait&)>;
@@ -76,6 +77,7 @@ class RepairPlanner {
     std::size_t sound = 0;       // members that count and are available
     std::size_t staying = 0;     // those of them that do not drain
     std::size_t heard = 0;       // those of them that the master hears
+    bool only_drains = false;    // it has all its replicas, but one of their servers drains
     bool awaits_member = false;  // a member is lost, and no other server can take its place
   };
   // What this chunk needs. Nothing: it needs no repair.

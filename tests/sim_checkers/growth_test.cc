@@ -227,6 +227,22 @@ TEST_F(Growth, ADrainDoesNotFillASmallDisk) {
   for (const bus::ShowBalance::Server& server : ask(bus::ShowBalance{}).servers) EXPECT_LT(server.share, 0.5);
 }
 
+TEST_F(Growth, RepairOfSmallChunksRespectsTheThrottle) {
+  machines = 4;
+  start(site_plan(), [](int) { return std::uint64_t{200} << 20; });
+  ASSERT_TRUE(world.run(store(80), 600s));
+  ask(bus::SetRepair{.per_server = kFileSize, .balance = 0});
+  scene->cluster.kill_chunkserver(0);
+  int total = 0;
+  for (int step = 0; step < 40; ++step) {
+    world.run_for(4s);
+    const int copied = take_changes().copied;
+    EXPECT_LE(copied, (4 + 2) * 3) << "each of three servers gets a chunk a second, two at a time";
+    total += copied;
+  }
+  EXPECT_GT(total, 40);
+}
+
 TEST_F(Growth, SmallChunksMoveAtTheSpeedOfTheThrottle) {
   constexpr double kThrottle = 8 << 20;
   start(site_plan(), [](int) { return std::uint64_t{200} << 20; });

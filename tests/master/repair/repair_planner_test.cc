@@ -257,6 +257,16 @@ TEST_F(RepairPlannerTest, APostponedRepairGoesBeforeADrain) {
   EXPECT_EQ(plan(), (std::vector{postponed, drained}));
 }
 
+TEST_F(RepairPlannerTest, ADrainedChunkThatLacksAReplicaIsARepair) {
+  for (int number : {1, 2, 3, 4}) open(number);
+  state.apply({{}, AddServerOp{server(3), "tcp://127.0.0.1:1", "tcp://127.0.0.1:2", "r"}});
+  ASSERT_TRUE(state.apply({{}, MarkServerOp{server(3), bus::ServerMark::drain, 0, {}}}).ok());
+  const ChunkHandle whole = chunk({1, 2, 3}), lacking = chunk({1, 3});
+  plan();
+  EXPECT_TRUE(planner.pending().at(whole).need.only_drains);
+  EXPECT_FALSE(planner.pending().at(lacking).need.only_drains);
+}
+
 TEST_F(RepairPlannerTest, AFailedRepairIsRetriedLessAndLessOften) {
   for (int number : {1, 2, 3}) open(number);
   ChunkHandle handle = chunk({1, 2});
