@@ -3,16 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
-#include <set>
 
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/mirror/copy/database_copy.h"
-#include "client_cli/client/mirror/copy/log_layout.h"
-#include "client_cli/client/mirror/fetch/database_progress.h"
+#include "client_cli/client/mirror/fetch/copy_comparison.h"
 #include "client_cli/client/mirror/fetch/fetch_order.h"
 #include "client_cli/client/mirror/fetch/set_aside.h"
-#include "client_cli/client/mirror/state/surviving_writes.h"
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/size_limits.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
@@ -24,8 +20,6 @@ namespace gfs::mirror {
 namespace {
 
 constexpr std::size_t kSortedMax = 1 << 19;  // files, of about 100 bytes each
-// The bytes of an open file are readable before its mtime changes, so times this close do not show which copy is newer.
-constexpr WallMs kMtimeLagMs = 5000;
 
 class FetchBack {
  public:
@@ -48,7 +42,7 @@ class FetchBack {
     co_await order_.begin(from_);
     if (order_.is_ahead()) co_await name_moved_files();
     co_await find_groups();
-    fetches_open_ = order_.has_restore() && co_await from_.find(kOpenName);
+    if (order_.has_restore()) co_await versions_.include_open();
     for (auto pages = pages_of(from_); pages.more();) {
       std::vector<Entry> entries = co_await pages.next();
       std::erase_if(entries, [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
@@ -58,7 +52,7 @@ class FetchBack {
     co_await order_.end();
     co_await into_->discard(kPartsName);
     for (const std::string& name : {kKeptName, kOpenName}) {
-      if ((name == kKeptName || !fetches_open_) && co_await from_.find(name))
+      if ((name == kKeptName || !versions_.includes_open()) && co_await from_.find(name))
         options_.warn(fmt::format("{} of the target has {} further versions, which were not fetched", name,
                                   co_await from_.count_files(name)));
     }
@@ -105,17 +99,6 @@ class FetchBack {
     });
   }
 
-  // The name under which the mirror has the latest version.
-  std::string origin(const std::string& name) const { return open_.contains(name) ? kOpenName + "/" + name : name; }
-
-  Task<Entry> latest_version(Entry copy) {
-    std::optional<Entry> open = fetches_open_ ? co_await from_.find(kOpenName + "/" + copy.name) : std::nullopt;
-    if (!open || !open->is_plain_file()) co_return copy;
-    open_.insert(open->name = copy.name);
-    open->incomplete = true;
-    co_return *std::move(open);
-  }
-
   static WallMs order_of(const Entry& copy) {
     return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
   }
@@ -126,7 +109,7 @@ class FetchBack {
     if (holder.empty()) co_return false;
     Limited file{order_of(copy), copy.name, copy.size - copy.begin};
     for (const std::string& name :
-         co_await is_database(copy.name) ? companions_of(copy.name) : std::vector<std::string>()) {
+         co_await comparison_.is_database(copy.name) ? companions_of(copy.name) : std::vector<std::string>()) {
       const std::optional<Entry> companion = co_await from_.find(name);
       if (companion) file = {std::max(file.written_ms, order_of(*companion)), copy.name, file.bytes + companion->size};
     }
@@ -194,32 +177,20 @@ class FetchBack {
       co_return co_await describe(copy.name, copy);
     }
     if (copy.type == FileType::link) {
-      if (!present || (present->target != copy.target &&
-                       decide(copy.name, co_await order_.compare(*present), is_newer(copy, present))))
-        co_await into_->make_link(copy, true);
+      if (!present || co_await comparison_.replaces_link(copy, *present)) co_await into_->make_link(copy, true);
       co_return;
     }
-    if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main)) co_return;
+    if (const std::optional<std::string> main = main_file_of(copy.name);
+        main && co_await comparison_.is_database(*main))
+      co_return;
     if (!present && !fits && co_await defer_if_limited(copy)) co_return;
-    if (co_await is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
-    copy = co_await latest_version(std::move(copy));
-    if (present && !co_await replaces(copy, *present)) co_return co_await fetch_mode(std::move(copy), *present);
-    if (present && co_await compared(may_have_later_writes(copy.name)))
+    if (co_await comparison_.is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
+    copy = co_await versions_.latest(std::move(copy));
+    if (present && !co_await comparison_.replaces(copy, *present))
+      co_return co_await fetch_mode(std::move(copy), *present);
+    if (present && co_await comparison_.may_have_later_writes(copy.name))
       co_return co_await fetch_beside({copy}, {copy.name});
     co_await fetch_file(std::move(copy));
-  }
-
-  // The log position does not date the bytes in a file's own chunks, because those survive a restore.
-  Task<bool> may_have_later_writes(std::string name) {
-    const std::optional<Entry> present = co_await source_.find(name);
-    if (!present || present->log || present->packed) co_return false;
-    // Only the findings of the latest restore can be recognized.
-    if (!has_surviving_writes(*present, order_.restored_ms()) && !order_.has_earlier_restore()) co_return false;
-    const std::unique_ptr<ClusterFile> file = co_await source_.open(name);
-    if (!file) co_return false;
-    if (!co_await from_.find(origin(name))) co_return true;
-    const std::unique_ptr<Content> copy = co_await from_.open(origin(name), false);
-    co_return file->size() > copy->size() || !co_await same_bytes(*file, *copy, file->size(), file->chunk_size());
   }
 
   // `copies` begins with the main file.
@@ -241,36 +212,6 @@ class FetchBack {
     co_await std::move(fetched);
   }
 
-  Task<bool> replaces(Entry copy, Entry present) {
-    const std::optional<bool> longer = co_await compared(continues_source(copy, present));
-    // Unlike a file in chunks, a packed one cannot have later bytes than the backup, so any difference counts.
-    const bool may_differ = order_.has_restore()
-                                ? !transfer::same_content(copy, present) || (present.packed && order_.is_ahead())
-                                : is_newer(copy, present);
-    if (!longer.value_or(may_differ) || co_await compared(is_contained(copy))) co_return false;
-    if (!longer && predates_writes(copy, present, order_.restored_ms()))
-      co_return decide(copy.name, Later::source, false);
-    const Later later = co_await order_.compare(present);
-    if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
-    if (!is_newer(copy, present)) warn_of_replacement(copy.name);
-    co_return true;
-  }
-
-  // Returns whether a copy replaces the different file of the source.
-  bool decide(const std::string& name, Later later, bool is_newer_by_mtime) const {
-    if (!order_.has_restore()) return is_newer_by_mtime;
-    if (later == Later::copy || (later == Later::unknown && is_newer_by_mtime)) {
-      options_.warn(fmt::format("replacing {}: its copy is newer by {}", source_.path(name),
-                                later == Later::copy ? "log position" : "mtime"));
-      return true;
-    }
-    const char* why = later == Later::after_restore ? "it has changed since the restore"
-                      : later == Later::source      ? "the mirror had not got as far"
-                                                    : "that is not newer by mtime";
-    options_.warn(fmt::format("keeping {}, which differs from its copy: {}", source_.path(name), why));
-    return false;
-  }
-
   Task<> fetch_mode(Entry copy, Entry present) {
     const std::int64_t mode = copy.attributes.mode;
     present.incomplete = copy.incomplete;
@@ -279,130 +220,6 @@ class FetchBack {
     if (!order_.is_ahead() || co_await order_.compare(present) != Later::copy) co_return;
     present.attributes = {.mode = mode};
     co_await into_->set_attributes(std::move(present));
-  }
-
-  // A file that cannot be read now may have more than its copy, or less.
-  template <class T>
-  static Task<T> compared(Task<T> comparison) {
-    Result<T> result = co_await std::move(comparison).outcome();
-    if (result) co_return *std::move(result);
-    co_return fail(result.error().code, "it cannot be compared ({}); if its data is lost, remove it and fetch again",
-                   result.error().message);
-  }
-
-  void warn_of_replacement(const std::string& name) const {
-    options_.warn(fmt::format("replacing {}: its copy is not newer by mtime, but continues it", source_.path(name)));
-  }
-
-  static bool is_newer(const Entry& copy, const std::optional<Entry>& present) {
-    return !present || copy.attributes.mtime_ms > present->attributes.mtime_ms;
-  }
-
-  static bool has_similar_time(const Entry& copy, const std::optional<Entry>& present) {
-    return present && std::abs(copy.attributes.mtime_ms - present->attributes.mtime_ms) <= kMtimeLagMs;
-  }
-
-  // Compares a file that was growing with its copy. Returns whether the copy is the longer one, or nothing unless one is
-  // the beginning of the other.
-  Task<std::optional<bool>> continues_source(Entry copy, std::optional<Entry> present) {
-    if (!(has_similar_time(copy, present) || order_.has_restore()) || copy.size == present->size)
-      co_return std::nullopt;
-    if (!copy.log && !copy.incomplete && !present->log &&
-        (!has_surviving_writes(*present, order_.restored_ms()) || copy.size > present->size))
-      co_return std::nullopt;
-    const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
-    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
-    if (!file || file->size() == content->size()) co_return std::nullopt;
-    const std::uint64_t common = std::min(file->size(), content->size());
-    if (common == 0 || !co_await same_bytes(*file, *content, common, file->chunk_size())) co_return std::nullopt;
-    co_return content->size() > common &&
-        !co_await was_written_after(copy.name, copy.attributes.mtime_ms + copy.rounding_ms);
-  }
-
-  // A restored file has its old time, even if its servers have the newest bytes.
-  Task<bool> is_contained(Entry copy) {
-    const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
-    if (!file) co_return false;
-    if (file->info().appends)
-      co_return co_await is_start_of(from_, origin(copy.name), *file, co_await LogLayout::of(from_, *file), true);
-    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
-    if (file->size() != content->size() || file->info().size != content->size()) co_return false;
-    co_return !file->info().incomplete && co_await same_bytes(*file, *content, file->size(), file->chunk_size());
-  }
-
-  Task<bool> is_database(std::string name) {
-    const std::optional<Entry> main = co_await from_.find(name);
-    if (!main || !main->is_plain_file() || main->begin > 0) co_return false;
-    const std::unique_ptr<Content> content = co_await from_.open(name, false);
-    if (has_database_header((co_await content->read(0, kDatabaseHeader)).view())) co_return true;
-    if (!main->incomplete) co_return false;
-    for (const std::string& companion : companions_of(name)) {
-      const std::optional<Entry> there = co_await from_.find(companion);
-      if (!there || !there->is_plain_file()) continue;
-      const std::unique_ptr<Content> log = co_await from_.open(companion, false);
-      if (has_database_header((co_await log->read(0, kDatabaseHeader)).view())) co_return true;
-    }
-    co_return false;
-  }
-
-  Task<std::optional<DatabaseProgress>> progress_in_source(std::string name) {
-    const std::unique_ptr<Content> main = co_await source_.open(name);
-    const std::unique_ptr<Content> journal = co_await source_.open(name + "-journal");
-    const std::unique_ptr<Content> log = co_await source_.open(name + "-wal");
-    if (!main) co_return std::nullopt;
-    co_return co_await progress_of(*main, journal.get(), log.get());
-  }
-
-  Task<std::optional<DatabaseProgress>> progress_in_target(const std::vector<Entry>& copies) {
-    std::map<std::string, std::unique_ptr<Content>> by_suffix;
-    for (const Entry& copy : copies) {
-      std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
-      by_suffix[copy.name.substr(copies.front().name.size())] = std::move(content);
-    }
-    co_return co_await progress_of(*by_suffix[""], by_suffix["-journal"].get(), by_suffix["-wal"].get());
-  }
-
-  // `copies` begins with the main file. `newest` is the latest mtime of the database's files in the source.
-  Task<bool> is_newer_database(const std::vector<Entry>& copies, WallMs newest, Later later) {
-    const Entry& main = copies.front();
-    WallMs copied = INT64_MIN;
-    for (const Entry& copy : copies) copied = std::max(copied, copy.attributes.mtime_ms);
-    copied = std::clamp(newest, copied, copied + main.rounding_ms);
-    const std::optional<Entry> present = co_await source_.find(main.name);
-    if (present && copies.size() == 1 && predates_writes(main, *present, order_.restored_ms()))
-      co_return decide(main.name, Later::source, false);
-    const bool differs = copied != newest ||
-                         (present && present->packed && later == Later::copy && !co_await compared(is_contained(main)));
-    const auto by_order = [&] { return differs && decide(main.name, later, copied > newest); };
-    if (later == Later::after_restore || !has_similar_time(main, present)) co_return by_order();
-    const auto ours = co_await compared(progress_in_source(main.name));
-    const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
-    if (!ours || !theirs) co_return by_order();
-    if (theirs->is_ahead_of(*ours)) {
-      if (co_await was_written_after(main.name, copied) || co_await was_written_after(main.name + "-wal", copied))
-        co_return false;
-      if (copied <= newest) warn_of_replacement(main.name);
-      co_return true;
-    }
-    // Unless it was fetched from another mirror, it has lost its journal in the restore, perhaps during a commit.
-    if (ours->is_ahead_of(*theirs) && !has_surviving_writes(*present, order_.restored_ms()) &&
-        co_await has_changed_since(main.name, copied))
-      co_return false;
-    co_return by_order();
-  }
-
-  // Whether a program has written the file in the source after this time. A fetch sets an mtime that is long past.
-  Task<bool> was_written_after(std::string name, WallMs time) {
-    constexpr WallMs kLongPastMs = 1000;
-    const std::optional<Entry> present = co_await source_.find(name);
-    if (!present || present->attributes.mtime_ms <= time || has_surviving_writes(*present, order_.restored_ms()))
-      co_return false;
-    co_return !co_await has_changed_since(std::move(name), present->attributes.mtime_ms + kLongPastMs);
-  }
-
-  Task<bool> has_changed_since(std::string name, WallMs time) {
-    const Filesystem::Details details = co_await source_.filesystem().details(source_.path(name));
-    co_return to_ms(std::chrono::nanoseconds(details.ctime_ns)) > time;
   }
 
   // The main file is missing while its companions change, so an interrupted fetch leaves no mixture, and is repeated.
@@ -422,13 +239,14 @@ class FetchBack {
       if (name == main.name || of_file == Later::after_restore) later = of_file;
       if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
     }
-    if (!outdated.empty() && outdated.front() == main.name && !co_await is_newer_database(copies, newest, later)) {
+    if (!outdated.empty() && outdated.front() == main.name &&
+        !co_await comparison_.is_newer_database(copies, newest, later)) {
       if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_mode(main, *kept);
       co_return;
     }
     bool may_be_later = false;
     for (const std::string& name : outdated) {
-      if (!may_be_later && is_copied_companion(name)) may_be_later = co_await compared(may_have_later_writes(name));
+      if (!may_be_later && is_copied_companion(name)) may_be_later = co_await comparison_.may_have_later_writes(name);
     }
     if (may_be_later) co_return co_await fetch_beside(std::move(copies), std::move(outdated));
     for (const std::string& name : outdated) co_await into_->remove(name);
@@ -438,7 +256,7 @@ class FetchBack {
   Task<> fetch_file(Entry copy) {
     copy.attributes.written_ms = order_.before_restore(order_of(copy));
     warn_of_groups(copy.name);
-    const std::unique_ptr<Content> content = co_await from_.open(origin(copy.name), false);
+    const std::unique_ptr<Content> content = co_await from_.open(versions_.origin(copy.name), false);
     if (!copy.log && !copy.incomplete && !copy.has_xattrs) {
       co_await copy_content(*content, *into_, {copy.name, true, copy.attributes});
     } else {
@@ -465,7 +283,8 @@ class FetchBack {
 
   // Gives an entry of the source the attributes of a copy.
   Task<> describe(std::string name, Entry copy) {
-    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(origin(copy.name)) : transfer::Xattrs()) {
+    for (auto& [key, value] :
+         copy.has_xattrs ? co_await from_.xattrs(versions_.origin(copy.name)) : transfer::Xattrs()) {
       const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_stamp(copy));
       if (!is_outdated) co_await into_->set_xattr(name, key, value);
     }
@@ -479,8 +298,8 @@ class FetchBack {
   Target& from_;
   Totals& totals_;
   FetchOrder order_{source_, *into_};
-  bool fetches_open_ = false;
-  std::set<std::string> open_;                  // the names whose latest versions are in kOpenName
+  LatestVersions versions_{from_};
+  CopyComparison comparison_{options_, source_, from_, order_, versions_};
   std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
   transfer::SizeLimits limits_{source_.filesystem()};
   std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
