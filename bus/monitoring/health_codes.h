@@ -108,8 +108,12 @@ inline constexpr std::array kHealthCodes{
                "files expire before a mirror or a consumer group has had them; check `mirror ls` and `group ls`, and "
                "look for the files with `trash ls`"},
     HealthCode{"GFS_MASS_DELETION",
-               "most files of a directory were removed or have expired; restore them with `trash restore`, or confirm "
+               "most files of a directory were removed or have expired; restore them with `trash restore` or from a "
+               "snapshot, or confirm "
                "it with `health mute GFS_MASS_DELETION 1s`"},
+    HealthCode{"GFS_FILES_IN_DOUBT",
+               "some files may have wrong contents after a restore; check those that `health detail` names, then run "
+               "`health mute GFS_FILES_IN_DOUBT 1s`"},
     HealthCode{"GFS_BACKUP_FAILING", "a master's continuous backup is not current; check the disk of its `backup_to`"},
     HealthCode{"GFS_SNAPSHOTS_FAILING", "a scheduled snapshot has failed; `snapshot schedule` shows the reason"},
     HealthCode{"GFS_COLLECTION_REFUSED",

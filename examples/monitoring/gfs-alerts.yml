@@ -194,6 +194,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Removed files were purged from the trash early"}
+      - alert: GfsFilesInDoubt
+        expr: max by (code) (gfs_health_check{code="GFS_FILES_IN_DOUBT"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Some files may have wrong contents after a restore"}
       - alert: GfsBackupFailing
         expr: max by (code) (gfs_health_check{code="GFS_BACKUP_FAILING"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m

@@ -70,9 +70,9 @@ Task<bool> ReplicaSearch::search_servers() {
     if (done && restores_.awaits_search() && state_.level() >= kLevelOfOrigins)
       done = co_await read_origins(id).outcome();
     if (done && state_.restored().is_unsettled()) done = co_await read_marks(id).outcome();
-    if (done || done.error().code == Code::unknown_kind) {
+    if (done || done.error().code == Code::unknown_kind) done = co_await report_newer_replicas(id).outcome();
+    if (done) {
       searched_.insert(id);
-      report_newer_replicas(id);
     } else {
       log::write_limited(log::Level::warn, "server_not_searched", {{"server", id}, {"why", done.error().text()}});
       all = false;
@@ -133,8 +133,9 @@ Task<> ReplicaSearch::read_marks(ServerId server) {
 }
 
 // Programs may have written to the chosen replicas meanwhile, so only an operator can decide between the two.
-void ReplicaSearch::report_newer_replicas(ServerId server) const {
-  for (const auto& [handle, chosen] : restores_.chosen()) {
+Task<> ReplicaSearch::report_newer_replicas(ServerId server) {
+  std::vector<ChunkHandle> outdated;
+  for (const auto& [handle, chosen] : state_.restored().chosen()) {
     const Held* held = servers_.held(server, handle);
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     if (held == nullptr || !chunk || held->version <= chosen || is_of_epoch(state_.epoch(), handle, held->version))
@@ -144,7 +145,14 @@ void ReplicaSearch::report_newer_replicas(ServerId server) const {
                 {"chunk", handle},
                 {"server", server},
                 {"why", "the restore continued without this server, so the file may lack its last writes"}});
+    outdated.push_back(handle);
   }
+  for (const ChunkHandle handle : outdated) co_await doubt_file_of(handle);
+}
+
+Task<> ReplicaSearch::doubt_file_of(ChunkHandle handle) {
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (chunk && state_.level() >= kLevelOfRestorePoints) (void)co_await journal_.commit(DoubtFileOp{chunk->inode});
 }
 
 Task<> ReplicaSearch::adopt_copies() {
@@ -196,6 +204,7 @@ Task<> ReplicaSearch::repeat_truncations() {
     if (done) continue;
     if (done.error().code != Code::conflict && done.error().code != Code::refused) co_await std::move(done);
     log::warn("truncation_not_repeated", {{"chunk", handle}, {"why", done.error().text()}});
+    co_await doubt_file_of(handle);
   }
 }
 

@@ -52,7 +52,9 @@ class ReplicaSearch {
   Task<> empty_quarantine(ServerId server);
   Task<> read_origins(ServerId server);
   Task<> read_marks(ServerId server);
-  void report_newer_replicas(ServerId server) const;
+  Task<> report_newer_replicas(ServerId server);
+  // Makes health name the file of this chunk.
+  Task<> doubt_file_of(ChunkHandle handle);
   Task<> adopt_copies();
   Task<> repeat_truncations();
   // Truncates the file at the end of this chunk, unless it has been written to since the restore.

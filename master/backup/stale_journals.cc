@@ -27,9 +27,10 @@ void StaleJournals::note(const bus::MarkJournals::Mark& mark) {
 }
 
 // Nothing can replace such a journal, and the database may hold a part of the transaction that it would have repaired.
-void StaleJournals::report_lost() {
+Task<> StaleJournals::report_lost() {
   const RestorePoint::Cut& cut = state_.restored().cut();
-  for (const auto& [key, mark] : std::exchange(latest_, {})) {
+  for (; !latest_.empty(); latest_.erase(latest_.begin())) {
+    const auto [key, mark] = *latest_.begin();
     const bool is_lost =
         mark.began > stamp_of_entry(cut.epoch, cut.index) && mark.began < stamp_of_entry(state_.epoch(), 0);
     if (!is_lost || mark.ended >= mark.began || !state_.check_file(key.first) || state_.chunks().part(key.first))
@@ -37,11 +38,12 @@ void StaleJournals::report_lost() {
     log::error("journal_lost", {{"database", state_.names().name_of(key.first)},
                                 {"why", "its journal was created after the backup, and was still in use"},
                                 {"then", "check the database before you use it"}});
+    (void)co_await journal_.commit(DoubtFileOp{.inode = key.first, .lost_journal = true});
   }
 }
 
 Task<> StaleJournals::set_aside() {
-  report_lost();
+  co_await report_lost();
   for (; !stale_.empty(); stale_.erase(stale_.begin())) {
     const InodeId file = *stale_.begin();
     if (!state_.check_changeable_file(file)) continue;

@@ -25,7 +25,7 @@ class StaleJournals {
   Task<> set_aside();
 
  private:
-  void report_lost();
+  Task<> report_lost();
 
   const MasterState& state_;
   Journal& journal_;

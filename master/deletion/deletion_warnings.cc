@@ -9,6 +9,10 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
   if (subject.kind == mass_deletion)
     return fmt::format("{} of the {} files in {} were removed or have expired", loss.files, loss.files_before,
                        subject.path);
+  if (subject.kind >= restored_outdated && subject.path == "/") return "the master's log names more files";
+  if (subject.kind == restored_outdated) return subject.path + " was restored without some of its last changes";
+  if (subject.kind == restored_without_journal)
+    return "the database " + subject.path + " was restored without its journal";
   const std::string files = fmt::format("{} {} from {}", loss.files, loss.files == 1 ? "file" : "files", subject.path);
   if (subject.kind == purged_early) return fmt::format("the trash has purged {} early", files);
   if (subject.kind == processed_before_mirror)
@@ -23,7 +27,7 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
 std::vector<DeletionWarning> recent_losses(const MasterState& state, WallMs now) {
   std::vector<DeletionWarning> warnings;
   for (const auto& [subject, loss] : state.deletions().losses()) {
-    if (loss.is_recent(now))
+    if (DeletionRecords::is_reported(subject, loss, now))
       warnings.push_back({std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss)});
   }
   return warnings;

@@ -375,8 +375,8 @@ Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::
                              status.due, status.behind(journal_.now()), fits ? status.note : "", status.allowed,
                              fits ? cursor.path : ""});
     for (const auto& [subject, loss] : state_.deletions().losses()) {
-      if (subject.kind != DeletionRecords::Kind::missed_by_group && loss.is_recent(journal_.now()) &&
-          name == "mirror:" + subject.reader)
+      if (subject.kind != DeletionRecords::Kind::missed_by_group &&
+          DeletionRecords::is_reported(subject, loss, journal_.now()) && name == "mirror:" + subject.reader)
         reply.cursors.back().missed_files += loss.files;
     }
   }

@@ -49,7 +49,6 @@ Task<> Reconfigurer::restore(ChunkHandle handle) {
   RestoreChunkOp op = restores_.settle(handle, *chunk, found, now());
   if (found.what == RestorePlanner::Finding::What::restore) {
     PROBE("the holders of a chunk's newest version became its members");
-    restores_.note_chosen(handle, op.held);
     log::info("chunk_restored", {{"chunk", handle},
                                  {"version", op.version},
                                  {"table", op.from},

@@ -178,6 +178,7 @@ class RandomOps {
 
   OpBody expiring(const MasterState& state) {
     if (state.level() >= kLevelOfRestorePoints && random_.chance(0.1)) {
+      if (random_.chance(0.3)) return DoubtFileOp{InodeId{random_.below(40)}, random_.chance(0.5)};
       if (random_.chance(0.5)) return SettleRestoreOp{state.epoch()};
       return AdvanceAppendsOp{state.last_time() + static_cast<WallMs>(random_.below(1 << 20))};
     }

@@ -91,6 +91,14 @@ def restore(site: Site, backup: str, pause: Callable[[], None], masters: int = 3
     site.wait_for_redundancy()
 
 
+def confirm_databases(site: Site) -> None:
+    """The runbook's last step for databases that lost their journals. The caller has checked their integrity."""
+    health = site.cluster.cli("health", "detail", check=False).stdout.decode()
+    assert "without some of its last changes" not in health, health
+    if "GFS_FILES_IN_DOUBT" in health:
+        site.cluster.cli("health", "mute", "GFS_FILES_IN_DOUBT", "1s")
+
+
 def resume(site: Site, kept_until: float) -> None:
     for ledger in site.ledgers.values():
         ledger.record("restored", len(ledger.as_of(kept_until).acknowledged))
@@ -98,6 +106,7 @@ def resume(site: Site, kept_until: float) -> None:
         mirror.start()
     for name in mirror_copies.MIRRORS if site.mirrors else ():
         site.wait_for(f"the mirror {name} to settle", functools.partial(site.confirm_mirror, name))
+    confirm_databases(site)
     availability.wait_for_health(site)
 
 

@@ -17,6 +17,7 @@ void RestorePoint::begin(Cut cut, const std::map<InodeId, std::uint64_t>& undone
   for (const auto& [queue, first] : undone)
     queues[queue] = {UINT64_MAX, first < repeats(queue).to ? repeats(queue).since : cut.time};
   queues_ = std::move(queues);
+  chosen_.clear();
   unsettled_ = true;
 }
 
@@ -28,6 +29,10 @@ void RestorePoint::settle(const std::function<std::uint64_t(InodeId)>& size_of) 
 RestorePoint::Repeats RestorePoint::repeats(InodeId queue) const {
   const auto found = queues_.find(queue);
   return found == queues_.end() ? Repeats() : found->second;
+}
+
+void RestorePoint::note_chosen(ChunkHandle handle, Version held) {
+  if (cut_.epoch != 0 && chosen_.size() < kChosenMax) chosen_[handle] = held;
 }
 
 WallMs RestorePoint::append_time(WallMs time) const {
@@ -47,6 +52,8 @@ std::string RestorePoint::freeze() const {
   const auto add = [&piece](auto... numbers) { (put(piece, static_cast<std::uint64_t>(numbers)), ...); };
   add(cut_.epoch, cut_.index, cut_.time, cut_.order, unsettled_, leads_.size());
   for (const auto& [from, lead] : leads_) add(from, lead);
+  add(chosen_.size());
+  for (const auto& [handle, version] : chosen_) add(handle.value, version.value);
   for (const auto& [queue, range] : queues_) add(queue.value, range.to, range.since);
   return piece;
 }
@@ -58,6 +65,10 @@ Result<> RestorePoint::load(std::string_view piece) {
   for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
     const auto from = static_cast<WallMs>(in.u64());
     leads_[from] = static_cast<WallMs>(std::min(in.u64(), kRestoreTimeMax));
+  }
+  for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
+    const ChunkHandle handle{in.u64()};
+    chosen_[handle] = Version{in.u64()};
   }
   while (!in.failed() && !in.done()) {
     const InodeId queue{in.u64()};

@@ -40,6 +40,10 @@ class RestorePoint {
   void settle(const std::function<std::uint64_t(InodeId)>& size_of);
   Repeats repeats(InodeId queue) const;
 
+  // Remembers the version from which a chunk continues, for the comparison with servers that report later.
+  void note_chosen(ChunkHandle handle, Version held);
+  const std::map<ChunkHandle, Version>& chosen() const { return chosen_; }
+
   // Converts a time of the master. The result is too early for a time before the last kStepsMax advances.
   WallMs append_time(WallMs time) const;
   // Applies to the times from `now` on.
@@ -50,11 +54,12 @@ class RestorePoint {
   Result<> load(std::string_view piece);
 
  private:
-  static constexpr std::size_t kStepsMax = 16;
+  static constexpr std::size_t kStepsMax = 16, kChosenMax = 1 << 16;
 
   Cut cut_;
   bool unsettled_ = false;
   std::map<InodeId, Repeats> queues_;
+  std::map<ChunkHandle, Version> chosen_;
   std::map<WallMs, WallMs> leads_;  // by the master's time from which they apply
 };
 

@@ -16,6 +16,7 @@ constexpr WallMs kUsualFor = 32 * DeletionRecords::kDay;  // covers a monthly cl
 
 std::string_view DeletionRecords::health_code(Kind kind) {
   if (kind == Kind::mass_deletion) return "GFS_MASS_DELETION";
+  if (kind >= Kind::restored_outdated) return "GFS_FILES_IN_DOUBT";
   return kind == Kind::purged_early ? "GFS_TRASH_PURGED" : "GFS_EXPIRY_OVERTAKES";
 }
 
@@ -76,7 +77,7 @@ std::uint64_t DeletionRecords::turnover(const std::string& path, std::uint64_t b
 }
 
 DeletionRecords::Loss& DeletionRecords::loss_of(Subject subject, WallMs now) {
-  std::erase_if(losses_, [now](const auto& one) { return !one.second.is_recent(now); });
+  std::erase_if(losses_, [now](const auto& one) { return !is_reported(one.first, one.second, now); });
   // The first losses stay, so that later ones cannot push them out.
   const auto others = std::ranges::count(std::views::keys(losses_), subject.kind, &Subject::kind);
   if (std::cmp_greater_equal(others, kLossesMax) && !losses_.contains(subject)) subject = {subject.kind, "/"};
@@ -117,7 +118,7 @@ Result<> DeletionRecords::load(std::string_view piece) {
   }
   while (!in.failed() && !in.done()) {
     const Subject subject{static_cast<Kind>(in.u8()), std::string(in.text()), std::string(in.text())};
-    if (subject.kind > Kind::processed_before_mirror)
+    if (subject.kind > Kind::restored_without_journal)
       return fail(Code::malformed, "a record of a loss has an unknown kind");
     losses_[subject] = {time(), in.u64(), in.u64()};
   }

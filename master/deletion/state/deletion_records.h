@@ -25,7 +25,9 @@ class DeletionRecords {
     purged_early,
     missed_by_mirror,
     missed_by_group,
-    processed_before_mirror
+    processed_before_mirror,
+    restored_outdated,
+    restored_without_journal
   };
   struct Subject {
     Kind kind{};
@@ -37,9 +39,12 @@ class DeletionRecords {
     WallMs time = 0;  // of the latest file
     std::uint64_t files = 0;
     std::uint64_t files_before = 0;  // in the area, for a mass deletion
-    bool is_recent(WallMs now) const { return now - time < kDay; }
   };
   static std::string_view health_code(Kind kind);
+  // A deletion is reported for a day, and a file in doubt until it is dismissed.
+  static bool is_reported(const Subject& subject, const Loss& loss, WallMs now) {
+    return subject.kind >= Kind::restored_outdated || now - loss.time < kDay;
+  }
 
   // `before` is the usage of the area, including `removed`.
   void note_removal(const std::string& path, Usage before, Usage removed, bool replaced, WallMs now);

@@ -24,7 +24,6 @@
 // Owned by Layout; pure: `now` is an argument.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 
@@ -81,15 +80,8 @@ class RestorePlanner {
   void note_sizes_updated() { sizes_updated_ = true; }
   // The op that settles an old chunk; not for Finding::What::wait.
   RestoreChunkOp settle(ChunkHandle handle, const Chunk& chunk, const Finding& finding, Instant now) const;
-  // Remembers the version from which a chunk continues, for the comparison with servers that report later.
-  void note_chosen(ChunkHandle handle, Version held) {
-    if (chosen_.size() < kChosenMax) chosen_[handle] = held;
-  }
-  const std::map<ChunkHandle, Version>& chosen() const { return chosen_; }
 
  private:
-  static constexpr std::size_t kChosenMax = 1 << 16;
-
   // Set once.
   const MasterState& state_;
   const ServerTable& servers_;
@@ -97,7 +89,6 @@ class RestorePlanner {
   Instant started_{};
   bool searched_ = false;
   bool sizes_updated_ = false;
-  std::map<ChunkHandle, Version> chosen_;
 };
 
 }  // namespace gfs::master

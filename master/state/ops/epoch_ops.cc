@@ -65,6 +65,7 @@ void report(EventBuilder& events, const BeginEpochOp&, const Decision&) { events
 Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
   Result<> done = update.chunks.restore(op.handle, op.from, op.version, {op.held, op.members, op.primary});
   if (!done) return refusal(std::move(done).error());
+  if (!op.members.empty()) update.tables.restored.note_chosen(op.handle, op.held);
   Decision decision;
   decision.handle = op.handle;
   return decision;
@@ -104,6 +105,14 @@ Decision apply_op(StateUpdate& update, const SettleRestoreOp& op) {
     const Inode* file = update.names.inode(queue);
     return file == nullptr ? 0 : file->size;
   });
+  return {};
+}
+
+Decision apply_op(StateUpdate& update, const DoubtFileOp& op) {
+  if (!update.state.check_file(op.inode)) return {};
+  using enum DeletionRecords::Kind;
+  update.tables.deletions.note_loss(
+      {op.lost_journal ? restored_without_journal : restored_outdated, update.names.name_of(op.inode)}, 1, update.now);
   return {};
 }
 

@@ -59,6 +59,15 @@ struct SettleRestoreOp {
 };
 Decision apply_op(StateUpdate& update, const SettleRestoreOp& op);
 
+// The restored master knows that a file may have wrong contents, and cannot repair it. Health names the file.
+struct DoubtFileOp {
+  static constexpr OpTraits traits{"doubt_file", kLevelOfRestorePoints};
+  InodeId inode;
+  bool lost_journal = false;  // otherwise a part of the file is outdated
+  GFS_FIELDS(inode, lost_journal);
+};
+Decision apply_op(StateUpdate& update, const DoubtFileOp& op);
+
 // A chunk remembers an append that is later than the append clock (restore_point.h).
 struct AdvanceAppendsOp {
   static constexpr OpTraits traits{"advance_appends", kLevelOfRestorePoints};

@@ -38,6 +38,9 @@ class RestoreTest(ClusterTest):
             server.start()
         self.cluster.wait_up(3)
 
+    def health(self):
+        return self.cluster.cli("health", "detail", check=False).stdout
+
     def connect(self):
         return gfs.Client(self.cluster.address, key=self.cluster.key)
 
@@ -117,7 +120,7 @@ class RestoredPrograms(RestoreTest):
             for database in databases.values():
                 database.close()
         self.restore()
-        wait_for("the report", lambda: "journal_lost database=/closed" in self.cluster.logs())
+        wait_for("the report", lambda: b"the database /closed was restored without its journal" in self.health())
         self.cluster.cli("--timeout", "60", "cat", "/closed")
         self.assertIn("journal_set_aside", self.cluster.master.log())
         self.cluster.cli("get", "-r", "/", f"{self.work}/copy")
@@ -305,8 +308,14 @@ class WritesInPlace(RestoreTest):
         self.overwrite_first("/d/file", b"new")
         self.restore()
         self.cluster.master.wait_logged("chunk_restored")
+        self.cluster.cli("checkpoint", "now")
+        self.cluster.master.kill()
+        self.cluster.master.start()
         late.start(self.cluster.join_options("chunkserver", "late"))
         self.cluster.master.wait_logged("newer_replica_found path=/d/file")
+        wait_for("the warning", lambda: b"/d/file was restored without some" in self.health())
+        self.cluster.cli("health", "mute", "GFS_FILES_IN_DOUBT", "1s")
+        wait_for("its end", lambda: b"GFS_FILES_IN_DOUBT" not in self.health())
 
     def test_a_changed_input_is_read_whole_and_reported_but_not_removed(self):
         def work(*options):
