@@ -92,6 +92,7 @@ Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
     situation.unwanted_primary = report.server;
   } else if (!in_doubt) {
     PROBE("a failure report removes a member");
+    if (heard && !by_itself && member.counts) servers_.impaired().note_dropped(report.accused, now());
     if (member.standing != Standing::away && member.standing != Standing::missing) member.standing = Standing::failing;
     member.why = fmt::format("reported by server {}: {}", report.server, report.reason.substr(0, kTextMax));
     // No task that activates the chunk meanwhile may take it as a member again.
@@ -208,8 +209,10 @@ Task<> MemberFailures::blame(ServerId member, ChunkHandle handle, Chunk chunk, b
   const ServerId primary = chunk.configuration.primary;
   const bool counts = health_.counts(member, handle, chunk.configuration);
   if (reports_.weigh({handle, chunk.configuration.version, primary, member, !counts, heard}, now()) ==
-      FailureReports::Action::remove)
+      FailureReports::Action::remove) {
+    if (heard && counts) servers_.impaired().note_dropped(member, now());
     co_return;
+  }
   PROBE("a primary that cannot reach a member is replaced");
   health_.forget_failures(handle, member);
   Situation moved = health_.situation(handle, chunk);

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kDiskReportValid = 10s;
 constexpr Duration kRelapseWithin = 10min;
+constexpr Duration kOneIncident = 10s;
 constexpr int kRelapsesMax = 6;
 
 }  // namespace
@@ -38,7 +39,17 @@ void ImpairedServers::note_slow_link(Link link, Instant now, Duration hold) {
   impair(link.server, hold, fmt::format("its network link carries only {} kbit/s", link.rate * 8 / 1000), now);
 }
 
+// A link test cannot measure a link that drops large packets.
+void ImpairedServers::note_dropped(ServerId server, Instant now) {
+  Instant& last = dropped_.try_emplace(server, now).first->second;
+  if (now - last < kOneIncident) return;
+  if (now - last < kRelapseWithin)
+    impair(server, kLinkHold, "it answers, but data does not reach it; check the MTU and the errors of its link", now);
+  last = now;
+}
+
 void ImpairedServers::forget(ServerId server) {
+  dropped_.erase(server);
   disks_.erase(server);
   verdicts_.erase(server);
 }

@@ -38,6 +38,8 @@ class ImpairedServers {
   // The one of three measured links that is far too slow, if any.
   static std::optional<Link> slow_link(Links links);
   void note_slow_link(Link link, Instant now, Duration hold = kLinkHold);
+  // The server answers the master, but a chunk has dropped it after two of its versions could not get data to it.
+  void note_dropped(ServerId server, Instant now);
   void forget(ServerId server);
 
   bool contains(ServerId server, Instant now) const;
@@ -60,6 +62,7 @@ class ImpairedServers {
   void impair(ServerId server, Duration hold, std::string why, Instant now);
 
   std::map<ServerId, Disk> disks_;
+  std::map<ServerId, Instant> dropped_;  // the beginning of the latest incident
   std::map<ServerId, Verdict> verdicts_;
 };
 

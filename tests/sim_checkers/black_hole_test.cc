@@ -105,5 +105,21 @@ TEST_F(BlackHole, P19_AServerWithoutLargeMessagesIsReportedAsSlow) {
   }
 }
 
+// With three servers, there is no better one to prefer.
+TEST_F(BlackHole, P19_WritersLeaveOutOneOfThreeServers) {
+  start(3);
+  drop_large("cs0", "");
+  group.spawn(keep_writing());
+  world.run_for(110s);
+  longest = {};
+  const std::size_t before = files.size();
+  world.run_for(10s);
+  EXPECT_GE(files.size(), before + 20);
+  EXPECT_LE(longest, 1s);
+  EXPECT_TRUE(says(status(), "GFS_SERVERS_SLOW"));
+  group.cancel();
+  expect_all_there();
+}
+
 }  // namespace
 }  // namespace gfs::sim
