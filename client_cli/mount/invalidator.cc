@@ -186,6 +186,7 @@ void Invalidator::invalidate_inode(const bus::Event& event, Stamp stamp) {
     services_.kernel.invalidate_pages(node->id, changed ? 0 : std::min(node->record.size, event.size));
   }
   if (changed) shared->file.view().forget_size();
+  if (grown || changed) services_.note_change(event.inode);
   if (event.kind == "file.removed") files_.keep_if_removed(*shared);
 }
 
@@ -195,6 +196,7 @@ void Invalidator::invalidate_all(Stamp stamp) {
     shared.file.view().forget_layouts();
     shared.file.view().forget_size();
     services_.kernel.invalidate_pages(shared.node.id, 0);
+    services_.note_change(shared.node.record.inode);
     files_.keep_if_removed(shared);
   });
 }

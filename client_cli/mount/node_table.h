@@ -43,14 +43,15 @@ struct Node {
   Instant expires{};  // the record is fresh until then
   Instant placed{};   // the record has had its position in a pack since then
   std::uint64_t lookups = 0;
-  std::uint32_t users = 0;              // open files; the node is not evicted while it has any
-  std::vector<Names::iterator> names;   // the latest one last
-  std::optional<ContentVersion> pages;  // that the kernel has cached
-  std::uint64_t kernel_size = 0;        // an upper bound of the size that the kernel has (padding_guard.h)
-  bool padded = false;                  // the kernel may have cached the page with the end of the file
-  std::uint8_t patches = 0;             // stores in a row that changed only a small share of the file
-  bool watched = false;                 // as in the last record in which the file had a name
-  std::optional<Instant> created;       // by this mount
+  std::uint32_t users = 0;                  // open files; the node is not evicted while it has any
+  std::vector<Names::iterator> names;       // the latest one last
+  std::optional<ContentVersion> pages;      // that the kernel has cached
+  std::uint64_t kernel_size = 0;            // an upper bound of the size that the kernel has (padding_guard.h)
+  std::uint64_t kernel_floor = UINT64_MAX;  // a lower bound of it, once the kernel has a size
+  bool padded = false;                      // the kernel may have cached the page with the end of the file
+  std::uint8_t patches = 0;                 // stores in a row that changed only a small share of the file
+  bool watched = false;                     // as in the last record in which the file had a name
+  std::optional<Instant> created;           // by this mount
 };
 
 class NodeTable {

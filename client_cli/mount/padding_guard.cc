@@ -34,8 +34,14 @@ void PaddingGuard::invalidate_pages(NodeId node, std::uint64_t offset) {
 
 Future<void> PaddingGuard::pages_drained() {
   std::map<NodeId, Instant> holds;
-  for (const auto& [node, quiet] : quiet_) {
-    if (quiet.pages_held) holds[node] = quiet.held_until + kHoldTime;
+  for (auto next = quiet_.begin(); next != quiet_.end();) {
+    const auto& [node, quiet] = *next++;
+    if (!quiet.pages_held) continue;
+    if (quiet.for_lock && quiet.failed.empty() && !quiet.lowered) {
+      release(node);
+    } else {
+      holds[node] = quiet.held_until + kHoldTime;
+    }
   }
   if (holds.empty()) return kernel_.pages_drained();
   Promise<void> done;
@@ -69,6 +75,7 @@ void PaddingGuard::note_request(ThreadId thread) {
 }
 
 void PaddingGuard::show(Node& node, Status& status, ThreadId thread) {
+  node.kernel_floor = std::min(node.kernel_floor, status.size);
   const auto found = quiet_.find(node.id);
   if (found != quiet_.end() && found->second.lowered) {
     if (status.size > node.kernel_size) status.valid = {};
@@ -116,6 +123,22 @@ Task<> PaddingGuard::prepare_open(Node* node, std::uint64_t size, ThreadId threa
     quiet->opener = thread;
 }
 
+Task<> PaddingGuard::prepare_lock(Node* node, std::uint64_t size, ThreadId thread) {
+  if (size >= node->kernel_size) co_return;
+  co_await prepare_open(node, size, thread);
+  if (Quiet* quiet = held(node->id)) quiet->for_lock = true;
+}
+
+void PaddingGuard::grow(Node& node, std::uint64_t size, char last_byte) {
+  release(node.id);
+  node.padded = false;
+  node.kernel_floor = size;
+  node.kernel_size = std::max(node.kernel_size, size);
+  queued_[node.id].for_growth = true;
+  kernel_.raise_size(node.id, size, last_byte);
+  count_queued(node.id);
+}
+
 void PaddingGuard::note_closed(NodeId node) {
   truncations_.erase(node);
   release(node);
@@ -132,6 +155,7 @@ Task<> PaddingGuard::settled(NodeId node) {
 
 // A failed read has had its pages locked, so a read that begins at one of them was sent after the failure.
 Result<> PaddingGuard::check(Node& node, const ShortRead& read) {
+  node.kernel_floor = std::min(node.kernel_floor, read.end);
   const auto found = quiet_.find(node.id);
   const bool usable = found != quiet_.end() && found->second.size_shown <= read.end;
   const auto is_retried = [&read](const ShortRead& failed) {
@@ -158,6 +182,7 @@ Task<> PaddingGuard::prepare_change(NodeId node) {
 void PaddingGuard::note_written(Node& node, std::uint64_t end) {
   release(node.id);
   node.kernel_size = std::max(node.kernel_size, end);
+  node.kernel_floor = std::max(node.kernel_floor, end);
 }
 
 Task<> PaddingGuard::truncate(Node* node, std::uint64_t size, ThreadId thread, Task<> work) {
@@ -170,8 +195,10 @@ Task<> PaddingGuard::truncate(Node* node, std::uint64_t size, ThreadId thread, T
     truncations_[id] = {.thread = thread, .until = executor_.now() + kHoldTime};
     expire_later();
   });
+  if (is_growing(id)) co_await pages_dropped();
   co_await std::move(work);
-  node->kernel_size = size;
+  node->kernel_size = is_growing(id) ? std::max(node->kernel_size, size) : size;
+  node->kernel_floor = size;
   node->padded = false;
 }
 
@@ -232,6 +259,10 @@ void PaddingGuard::drop_padding(Node& node) {
 
 void PaddingGuard::send_pages(NodeId node, std::uint64_t offset) {
   kernel_.invalidate_pages(node, offset);
+  count_queued(node);
+}
+
+void PaddingGuard::count_queued(NodeId node) {
   ++queued_[node].count;
   group_.spawn(wait_until_ready(kernel_.pages_drained()), [this, node](const Result<>&) {
     if (--queued_.at(node).count == 0) queued_.erase(node);

@@ -9,6 +9,9 @@
 //                      request that has certainly begun since: one by the thread that has just opened the file, or the
 //                      kernel's retry of a read that the guard has failed. Only the reply to it lowers the bound.
 //
+// A size that is too small is harmful too: lseek() and sendfile() use it, and a write beyond it zeroes the rest of its
+// page. Each Node therefore also has a lower bound, and grow() gives the kernel a size that it cannot discard.
+//
 // The kernel applies a reply on the caller's thread. The hold ends with that thread's next request, or after kHoldTime.
 //
 // Owned by Volume, which sends all invalidations through it; one thread.
@@ -51,6 +54,10 @@ class PaddingGuard final : public Kernel {
   Task<> pages_dropped();
   // Prepares the kernel to take this size from the next request of the thread.
   Task<> prepare_open(Node* node, std::uint64_t size, ThreadId thread);
+  // The same for a thread that has got a lock, if the file has shrunk.
+  Task<> prepare_lock(Node* node, std::uint64_t size, ThreadId thread);
+  // The kernel has this size once the pages have drained. The file must have settled().
+  void grow(Node& node, std::uint64_t size, char last_byte);
   // The last handle of the file has been released.
   void note_closed(NodeId node);
 
@@ -79,6 +86,7 @@ class PaddingGuard final : public Kernel {
     std::vector<ShortRead> failed = {};
     std::uint64_t size_shown = 0;       // the largest one
     std::optional<Reply> lowered = {};  // the bound
+    bool for_lock = false;              // it does not delay pages_drained()
     bool attributes_held = false;
     std::optional<std::uint64_t> pages_held = {};  // from this offset
   };
@@ -99,6 +107,7 @@ class PaddingGuard final : public Kernel {
   void expire_later();
   void drop_padding(Node& node);
   void send_pages(NodeId node, std::uint64_t offset);
+  void count_queued(NodeId node);
   Task<> drain_after(std::map<NodeId, Instant> holds);
 
   // Set once.

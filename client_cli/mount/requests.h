@@ -86,6 +86,7 @@ struct LockRequest {
   bool unlock = false;
   bool blocking = false;
   std::uint32_t pid = 0;
+  ThreadId thread = 0;
 };
 
 struct LockConflict {

@@ -41,6 +41,11 @@ Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& 
       invalidator(services, files, settings.path) {
   services.catch_up = [this] { return invalidator.catch_up(); };
   services.flush_all = [this] { files.each([](OpenFiles::Shared& shared) { shared.file.flush_within({}); }); };
+  services.commit_written = [this] { return detached(group, files.commit_written()); };
+  services.update_sizes = [this](InodeId locked, ThreadId holder) {
+    return detached(group, sizes.update_for_lock(locked, holder));
+  };
+  services.note_change = [this](InodeId inode) { sizes.note_change(*files.find(inode)); };
   group.spawn(invalidator.run());
   group.spawn(report_open_files(&services, &files));
   group.spawn(open_session(&invalidator, &session, &executor));
@@ -207,13 +212,14 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
     if (node == kRootNode) co_await parts.glance_at_root();
     if (node != kRootNode) (void)co_await parts.look(found, 0);
   }
-  if (const std::shared_ptr<OpenFiles::Shared> shared = parts.files.find(found->record.inode);
-      shared && shared->needs_measuring()) {
+  const std::shared_ptr<OpenFiles::Shared> shared = parts.files.find(found->record.inode);
+  if (shared && shared->needs_measuring()) {
     co_await shared->file.view().update();
     co_await shared->file.view().measure();
   }
   const Status status = parts.show(*found, thread);
   if (!parts.kernel.is_growing(node)) co_return status;
+  if (shared) co_await parts.sizes.try_update(shared.get());  // the kernel discards this reply
   co_await parts.kernel.pages_dropped();  // so that the kernel can take the size from its next request
   co_return parts.show(*found, thread);
 }

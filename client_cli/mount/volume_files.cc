@@ -111,7 +111,7 @@ Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
   Task<> work = change_file(&handle.shared(), change);
   if (change.size && is_open) work = parts.kernel.truncate(found, *change.size, thread, std::move(work));
   co_await std::move(work);
-  if (change.size && !is_open) found->kernel_size = *change.size;
+  if (change.size && !is_open) found->kernel_size = found->kernel_floor = *change.size;
   // The kernel never discards this reply, so it must wait for the padding to go.
   (void)parts.show(*found);
   if (parts.kernel.is_growing(node)) co_await parts.kernel.pages_dropped();
@@ -151,19 +151,20 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
   shared.has_pages = true;
   const Opened opened{id, std::exchange(found->pages, version) == version};
+  const auto undo = [id, found](OpenFiles* files) {
+    found->pages.reset();
+    files->release(id);
+  };
+  std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
+  if (!found->record.appends && shared.file.size() > found->kernel_floor) co_await parts.sizes.try_update(&shared);
   if (writes && found->record.watched && reply->record.links > 0) {
     // No worker removes the file from now on. If one just has, the kernel looks the name up again.
-    const auto undo = [id, found](OpenFiles* files) {
-      found->pages.reset();
-      files->release(id);
-    };
-    std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
     Result<> claimed = co_await shared.file.claim().open().outcome();
     if (!claimed && claimed.error().code == Code::stale_version)
       co_await parts.check_names(node, names, UINT32_MAX, thread);
     co_await std::move(claimed);
-    std::ignore = unless_opened.release();
   }
+  std::ignore = unless_opened.release();
   co_return opened;
 }
 
@@ -238,6 +239,9 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   OpenFiles::Shared& shared = *open->shared;
   File& file = shared.file;
   if (mode.direct && mode.drops_privileges) parts_->drop_privileges(shared);
+  // A log that was truncated, as by logrotate, is no longer being rewritten once only appends follow.
+  if (mode.appends && shared.authors == 0 && file.claim().is_held() && !shared.node.record.watched)
+    (void)co_await file.claim().release().outcome();
   co_await parts_->kernel.prepare_change(shared.node.id);
   const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
   if (mode.appends) offset = file.size();

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "client_cli/mount/invalidator.h"
+#include "client_cli/mount/kernel_sizes.h"
 #include "client_cli/mount/listing.h"
 #include "client_cli/mount/padding_guard.h"
 #include "client_cli/mount/volume.h"
@@ -59,6 +60,7 @@ struct Volume::Parts final : Session::Observer {
   Session session;
   Services services;
   OpenFiles files;
+  KernelSizes sizes{services, files, kernel};
   Invalidator invalidator;
   std::map<HandleId, std::unique_ptr<Listing>> listings;
   HandleId last_handle = 0;

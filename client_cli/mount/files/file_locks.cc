@@ -1,5 +1,6 @@
 #include "client_cli/mount/files/file_locks.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gfs::mount {
@@ -9,6 +10,8 @@ namespace {
 constexpr Duration kAwaitTime = 4s;
 constexpr Duration kAfterLostRace = 5ms;
 constexpr int kRacesWithoutPause = 2;
+
+bool is_exclusive(const LockTable& table) { return std::ranges::any_of(table.locks(), &bus::FileLock::exclusive); }
 
 }  // namespace
 
@@ -63,13 +66,13 @@ Task<FileLocks::Attempt> FileLocks::attempt(HandleId handle, LockRequest request
     co_return Attempt::done;
   }
   // A shared lock may take the place of an exclusive one.
-  if (granted() && !request.lock.exclusive) (void)co_await file_.commit(File::Commit::all).outcome();
+  if (granted() && !request.lock.exclusive) co_await commit_writes();
   const InodeId inode = file_.view().inode();
   const Result<> published = co_await publish(next.locks(), !services_.session.is_contended(inode)).outcome();
   if (!published && published.error().code == Code::conflict) co_return Attempt::held_elsewhere;
   local_ = !published && published.error().code == Code::read_only;
   if (!local_) co_await Result<>(published);
-  const Result<> dropped = co_await drop_caches().outcome();
+  const Result<> dropped = co_await drop_caches(request.thread).outcome();
   const bool keeps = dropped && !caller.expired();
   co_await adopt(keeps ? std::move(next) : held_);
   co_await Result<>(dropped);
@@ -81,12 +84,19 @@ Task<> FileLocks::wait_for_lease() {
   co_await file_.check_failures(file_.failures());
 }
 
-// A failed commit is reported by the file's handles, and must not keep the lock.
+// A failed commit is reported by the file's handles, and must not keep the lock. An exclusive lock may have protected
+// any file.
+Task<> FileLocks::commit_writes() {
+  if (std::exchange(was_exclusive_, is_exclusive(held_))) (void)co_await services_.commit_written().outcome();
+  (void)co_await file_.commit(File::Commit::all).outcome();
+}
+
 Task<> FileLocks::adopt(LockTable next) {
   held_ = std::move(next);
+  was_exclusive_ = was_exclusive_ || is_exclusive(held_);
   released_.tell();
   if (token_ || is_local() || held_.locks() == published_) co_return;
-  (void)co_await file_.commit(File::Commit::all).outcome();
+  co_await commit_writes();
   co_await publish(held_.locks(), false);
 }
 
@@ -112,14 +122,14 @@ Task<> FileLocks::publish(std::vector<bus::FileLock> locks, bool wants_token) {
 }
 
 // The lock may protect other files, too, such as a database's journal.
-Task<> FileLocks::drop_caches() {
+Task<> FileLocks::drop_caches(ThreadId holder) {
   co_await services_.catch_up();
   file_.view().forget_layouts();
   file_.view().forget_size();
   co_await file_.view().update();
   services_.kernel.invalidate_pages(node_, 0);
-  co_await services_.kernel.pages_drained();
   co_await services_.kernel.names_drained();
+  co_await services_.update_sizes(file_.view().inode(), holder);
 }
 
 Task<std::optional<LockConflict>> FileLocks::await_others(LockRequest request) {
@@ -157,7 +167,7 @@ Task<> FileLocks::give_back() { return detached(group_, give_back_in_turn()); }
 Task<> FileLocks::give_back_in_turn() {
   const Semaphore::Held turn = co_await turn_.take(1);
   if (!token_ && held_.locks() == published_) co_return;
-  (void)co_await file_.commit(File::Commit::all).outcome();
+  co_await commit_writes();
   co_await publish(held_.locks(), false);
 }
 

@@ -43,10 +43,11 @@ class FileLocks {
   Task<> give_back_in_turn();
   // These need the turn.
   Task<> wait_for_lease();
+  Task<> commit_writes();
   // Makes `next` the table. The master must already have granted all of it.
   Task<> adopt(LockTable next);
   Task<> publish(std::vector<bus::FileLock> locks, bool wants_token);
-  Task<> drop_caches();
+  Task<> drop_caches(ThreadId holder);
 
   // Waits for other mounts. Returns the lock that stays in the way, if the request is not blocking.
   Task<std::optional<LockConflict>> await_others(LockRequest request);
@@ -62,6 +63,7 @@ class FileLocks {
   LockTable held_;
   std::vector<bus::FileLock> published_;
   bool token_ = false, local_ = false;
+  bool was_exclusive_ = false;  // since the last commit_writes()
   Semaphore turn_{1};
   WaitList<> released_;
   TaskGroup group_;

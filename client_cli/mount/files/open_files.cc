@@ -200,6 +200,17 @@ Result<> OpenFiles::check_not_abandoned(const Node& node) const {
   return fail(Code::refused, "this mount has lost its lock on the file; close the file first");
 }
 
+Task<> OpenFiles::commit_written() {
+  std::vector<std::shared_ptr<Shared>> written;
+  std::vector<Task<>> commits;
+  for (const auto& [inode, shared] : files_) {
+    if (shared->file.clean()) continue;
+    written.push_back(shared);
+    commits.push_back(shared->file.commit(File::Commit::all));
+  }
+  (void)co_await all_of(std::move(commits));
+}
+
 Task<> OpenFiles::commit_all() {
   std::vector<Task<>> commits;
   const std::map<InodeId, std::shared_ptr<Shared>> all = files_;

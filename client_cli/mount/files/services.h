@@ -57,6 +57,10 @@ struct Services {
   std::function<Task<>()> catch_up = {};
   // Makes all files send what they hold.
   std::function<void()> flush_all = {};
+  // These are OpenFiles::commit_written(), KernelSizes::update_for_lock() and KernelSizes::note_change().
+  std::function<Task<>()> commit_written = {};
+  std::function<Task<>(InodeId, ThreadId)> update_sizes = {};
+  std::function<void(InodeId)> note_change = {};
   // All appends of the mount have this writer, and rising sequences.
   const ClientId writer = ClientId::random(connection.context.random);
   std::uint64_t last_sequence = 0;

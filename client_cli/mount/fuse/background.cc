@@ -21,17 +21,9 @@ int await_child(pid_t child, int pipe) {
   return ::waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
-// detach() replaces the standard streams, so no other file may get the number of one that is closed.
-void open_standard_streams() {
-  int descriptor = 0;
-  while (descriptor >= 0 && descriptor <= STDERR_FILENO) descriptor = ::open("/dev/null", O_RDWR);
-  ::close(descriptor);
-}
-
 }  // namespace
 
 Result<Background> Background::enter() {
-  open_standard_streams();
   std::array<int, 2> pipe{};
   const pid_t child = ::pipe2(pipe.data(), O_CLOEXEC) == 0 ? ::fork() : -1;
   if (child < 0) return fail(Code::unavailable, "cannot start a process: {}", std::strerror(errno));

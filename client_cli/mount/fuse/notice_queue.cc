@@ -46,6 +46,14 @@ int expire_entry(fuse_session* session, NodeId directory, const std::string& nam
 #endif
 }
 
+// The padding at the old end must be gone before the size covers it. The stored page must not stay either.
+void store_last_byte(fuse_session* session, NodeId node, std::uint64_t size, char byte) {
+  fuse_bufvec data{.count = 1, .buf = {{.size = 1, .mem = &byte, .fd = -1}}};
+  fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+  fuse_lowlevel_notify_store(session, node, static_cast<off_t>(size - 1), &data, FUSE_BUF_NO_SPLICE);
+  fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
+}
+
 }  // namespace
 
 NoticeQueue::NoticeQueue(EventLoop& loop)
@@ -96,7 +104,7 @@ Future<void> NoticeQueue::drained() {
 void NoticeQueue::enqueue(Notice notice, std::uint64_t offset) {
   if (session_ == nullptr) return;
   std::unique_lock lock(mutex_);
-  if (notice.kind != Notice::Kind::pages && order_.size() >= kQueuedNamesMax) {
+  if (!notice.name.empty() && order_.size() >= kQueuedNamesMax) {
     log::write_limited(log::Level::warn, "mount_invalidation_dropped", {{"name", notice.name}});
     return;
   }
@@ -141,6 +149,8 @@ void NoticeQueue::work(fuse_session* session) {
 void NoticeQueue::send(fuse_session* session, const Notice& notice, std::uint64_t offset) {
   if (notice.kind == Notice::Kind::pages) {
     fuse_lowlevel_notify_inval_inode(session, notice.node, static_cast<off_t>(offset), 0);
+  } else if (notice.kind == Notice::Kind::size) {
+    store_last_byte(session, notice.node, notice.size, notice.last_byte);
   } else if (notice.kind == Notice::Kind::drop || expire_entry(session, notice.node, notice.name) == -ENOSYS) {
     fuse_lowlevel_notify_inval_entry(session, notice.node, notice.name.c_str(), notice.name.size());
   }

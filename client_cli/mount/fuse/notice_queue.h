@@ -24,10 +24,12 @@ namespace gfs::mount::fuse {
 class NoticeQueue {
  public:
   struct Notice {
-    enum class Kind : std::uint8_t { pages, expire, drop };
+    enum class Kind : std::uint8_t { pages, size, expire, drop };
     Kind kind = Kind::pages;
     NodeId node = 0;
     std::string name;
+    std::uint64_t size = 0;
+    char last_byte = 0;
     auto operator<=>(const Notice&) const = default;
   };
 

@@ -349,6 +349,7 @@ LockRequest lock_request_of(const fuse_file_info& file, const RangeLock& range) 
 
 void set_lock(fuse_req_t req, fuse_ino_t node, HandleId handle, LockRequest request, bool may_wait) {
   request.blocking = may_wait && !request.unlock;
+  request.thread = thread_of(req);
   answer({req, "lock", node, Call::lock, request.blocking}, volume_of(req).lock(handle, request));
 }
 

@@ -31,6 +31,10 @@ void SimKernel::invalidate_pages(mount::NodeId node, std::uint64_t offset) {
   enqueue(page_notices_, {.kind = Notice::Kind::pages, .node = node, .offset = offset});
 }
 
+void SimKernel::raise_size(mount::NodeId node, std::uint64_t size, char /*last_byte*/) {
+  enqueue(page_notices_, {.kind = Notice::Kind::pages, .node = node, .size = size});
+}
+
 void SimKernel::expire_name(mount::NodeId directory, const std::string& name) {
   enqueue(name_notices_, {.kind = Notice::Kind::expire, .node = directory, .name = name});
 }
@@ -127,6 +131,7 @@ Task<> SimKernel::deliver(const Notice& notice) {
     invalidate_attributes(notice.node);
     const Semaphore::Held idle = co_await inode->page_lock.take(kExclusive);
     inode->drop_pages(notice.offset);
+    if (notice.size > inode->status.size) set_size(*inode, notice.size);
     co_return;
   }
   const Semaphore::Held idle = co_await inode->lock.take(kExclusive);

@@ -59,6 +59,7 @@ class SimKernel final : public mount::Kernel {
 
   void invalidate_attributes(mount::NodeId node) override;
   void invalidate_pages(mount::NodeId node, std::uint64_t offset) override;
+  void raise_size(mount::NodeId node, std::uint64_t size, char last_byte) override;
   void expire_name(mount::NodeId directory, const std::string& name) override;
   void drop_name(mount::NodeId directory, const std::string& name) override;
   Future<void> names_drained() override { return drained(name_notices_); }
@@ -82,6 +83,7 @@ class SimKernel final : public mount::Kernel {
     Kind kind = Kind::marker;
     mount::NodeId node = 0;
     std::uint64_t offset = 0;
+    std::uint64_t size = 0;  // at least, after the pages are dropped
     std::string name = {};
     Promise<void> done = {};
   };
