@@ -12,6 +12,8 @@ namespace gfs::master {
 
 namespace {
 
+constexpr std::uint32_t kInheritedModeBits = 02775;  // a directory that all users share has private subdirectories
+
 bool is_small(const Namespace& names, InodeId id) {
   if (names.whole(id).names() > kRemovedAtOnce) return false;
   std::uint64_t chunks = 0;
@@ -111,6 +113,22 @@ Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view pa
   names.attach(*names.place(path), item, now);
   names.notify(&NamespaceObserver::after_graft, item);
   return item;
+}
+
+void inherit_access(Namespace& names, InodeId item, InodeId existing) {
+  const Inode model = *names.inode(existing);
+  for (InodeId at = names.inode(item)->parent; at != existing; at = names.inode(at)->parent) {
+    Inode* created = names.change(at);
+    created->has_mode = model.has_mode;
+    created->mode = model.mode & kInheritedModeBits;
+    names.inodes().set_owner(at, names.inodes().owner(model));
+  }
+}
+
+bool has_inherited_access(const Namespace& names, InodeId directory) {
+  const Inode &own = *names.inode(directory), &parent = *names.inode(own.parent);
+  return own.has_mode == parent.has_mode && own.mode == (parent.mode & kInheritedModeBits) &&
+         names.inodes().owner(own) == names.inodes().owner(parent);
 }
 
 void drop_tree(Namespace& names, InodeId id, std::string_view path, std::vector<InodeId>& files, WallMs now) {

@@ -31,6 +31,10 @@ Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until);
 // its time had ended at `due`, the master's time.
 Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
                              WallMs now);
+// Gives the directories between `existing` and a restored item the owner of `existing`, and its mode.
+void inherit_access(Namespace& names, InodeId item, InodeId existing);
+// Whether inherit_access() would give this directory the owner and mode that it has.
+bool has_inherited_access(const Namespace& names, InodeId directory);
 // Deletes a detached tree permanently, and adds the files that are gone at once to `files`.
 void drop_tree(Namespace& names, InodeId id, std::string_view path, std::vector<InodeId>& files, WallMs now);
 

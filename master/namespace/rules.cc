@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "master/namespace/hard_links.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
@@ -13,6 +14,13 @@ bool exceeds(std::int64_t quota, std::uint64_t used, std::uint64_t more, std::ui
   if (quota < 0 || more <= less) return false;
   const auto most = static_cast<std::uint64_t>(quota);
   return used > most || more - less > most - used;
+}
+
+KeepRule inherited_keep_rule(const Namespace& names, InodeId name) {
+  for (InodeId at = name; at.value != 0 && at != names.snapshots().directory(); at = names.inode(at)->parent) {
+    if (const Retention::Rule* rule = names.retention().rule(at)) return {*rule, at};
+  }
+  return {};
 }
 
 }  // namespace
@@ -34,6 +42,16 @@ bus::Policy effective_policy(const Namespace& names, InodeId directory) {
     inherit(policy.trash_ms, above->trash_ms);
   }
   return policy;
+}
+
+WallMs longest_trash_rule(const Namespace& names, InodeId top) {
+  WallMs longest = 0;
+  (void)names.policies().all([&](InodeId directory) {
+    const WallMs rule = names.policies().find(directory)->trash_ms;
+    if (rule > longest && names.is_within(directory, top)) longest = rule;
+    return true;
+  });
+  return longest;
 }
 
 Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& change) {
@@ -97,13 +115,19 @@ Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordina
   return {};
 }
 
+// A file with hard links keeps what the rule of any of its names keeps.
 KeepRule keep_rule(const Namespace& names, InodeId id) {
   if (names.retention().rules().empty()) return {};
-  for (InodeId at = id; at.value != 0 && at != names.snapshots().directory();
-       at = names.inode(names.main_name(at))->parent) {
-    if (const Retention::Rule* rule = names.retention().rule(at)) return {*rule, at};
+  if (const Retention::Rule* own = names.retention().rule(id)) return {*own, id};
+  const auto longer = [](auto one, auto other) { return one == 0 || other == 0 ? 0 : std::max(one, other); };
+  KeepRule kept = inherited_keep_rule(names, names.main_name(id));
+  for (const InodeId name : names.names_of(id)) {
+    if (name == names.main_name(id) || !is_live(names, name)) continue;
+    const KeepRule other = inherited_keep_rule(names, name);
+    const Retention::Rule both{longer(kept.rule.age, other.rule.age), longer(kept.rule.bytes, other.rule.bytes)};
+    if (both != kept.rule) kept = {both, other.holder};
   }
-  return {};
+  return kept;
 }
 
 Result<> set_retention(Namespace& names, InodeId id, std::optional<Retention::Rule> rule) {

@@ -12,6 +12,8 @@ namespace gfs::master {
 // The policy for the entries of a directory. Each field comes from the nearest directory on the way up that sets it, or
 // is kInherit. The quotas are the directory's own.
 bus::Policy effective_policy(const Namespace& names, InodeId directory);
+// Returns the longest trash period that a directory at or below `top` has set, or 0.
+WallMs longest_trash_rule(const Namespace& names, InodeId top);
 // not_a_directory, too_large, and the errors of check_policy().
 Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& change);
 

@@ -52,6 +52,14 @@ TrashPeriod StateUpdate::trash_period(InodeId directory, WallMs keep) const {
   return {now, keep > 0 ? now + std::min(keep, MasterState::kKeptMax) : 0};
 }
 
+TrashPeriod StateUpdate::trash_period_of(InodeId entry, TrashPeriod of_parent, WallMs keep) const {
+  const Inode* top = names.inode(entry);
+  if (keep <= 0 || tables.level < kLevelOfDeletionRules || top == nullptr || top->type != FileType::directory)
+    return of_parent;
+  const WallMs rule = std::min(longest_trash_rule(names, entry), MasterState::kKeptMax);
+  return rule > 0 ? TrashPeriod{now, std::max(now + rule, of_parent.until)} : of_parent;
+}
+
 Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes) {
   if (!renamed) return refusal(std::move(renamed).error());
   for (InodeId gone : renamed->dropped) (void)drop_chunks(gone, 0);

@@ -51,6 +51,8 @@ class StateUpdate : private NamespaceObserver {
   // the trash lingers there, so that they can ask to keep it.
   TrashPeriod trash_period(std::string_view path, WallMs keep) const;
   TrashPeriod trash_period(InodeId directory, WallMs keep) const;
+  // The same for an entry itself. A tree stays for as long as any policy in it demands.
+  TrashPeriod trash_period_of(InodeId entry, TrashPeriod of_parent, WallMs keep) const;
   std::int64_t shown_ns() const { return std::clamp<WallMs>(shown, 1, MasterState::kShownMax) * kNsPerMs; }
   // Completes an op that gives a name: drops the chunks of replaced files, and sets the attributes.
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});

@@ -16,7 +16,11 @@ struct ListTrash {
     std::uint64_t files = 0, directories = 0, bytes = 0;
     std::int64_t removed_ms = 0, until_ms = 0;  // by the master's time, which no setting of a clock changes
     std::int64_t written_ms = 0;                // as in FileInfo
-    GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms, written_ms);
+    std::int64_t changed_ms = 0;                // the last write or undelete, by the master's time; 0: unknown
+    bool superseded = false;                    // an older item with this path was restored after this one was removed
+    bool outdated = false;  // it has the name of a journal, and the file beside it has changed since its removal
+    GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms, written_ms, changed_ms, superseded,
+               outdated);
   };
   struct Reply {
     std::vector<Item> items;

@@ -97,10 +97,12 @@ Takes takes_at(const Command& command, std::size_t position, std::size_t count) 
 }
 
 Words patterns_in(const Words& words) {
+  // The path of a worker's job must not match other files after its own file is gone.
+  const char* const job = std::getenv("GFS_PATH");
   Words patterns;
   for (const std::string& word : words) {
     const bool special = word.find_first_of("*?[") != std::string::npos;
-    patterns.push_back(special ? word : "");
+    patterns.push_back(special && (job == nullptr || word != job) ? word : "");
   }
   return patterns;
 }

@@ -9,6 +9,15 @@
 
 namespace gfs::master {
 
+namespace {
+
+bool has_own_rules(const StateUpdate& update, InodeId directory) {
+  return update.names.policies().find(directory) != nullptr || update.tables.expiry.find(directory) != nullptr ||
+         update.names.retention().rule(directory) != nullptr;
+}
+
+}  // namespace
+
 MountBatch::Applied MountBatch::create(const Step& step) {
   Result<Entry> entry = find_entry(step.entry);
   if (!entry) return fail(std::move(entry));
@@ -60,7 +69,15 @@ MountBatch::Applied MountBatch::remove(const Step& step) {
   if (!is_directory && step.type == FileType::directory)
     return fail(Code::not_a_directory, "{} is not a directory", entry->path);
   if (is_directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", entry->path);
-  const TrashPeriod kept = is_directory ? TrashPeriod() : trash_period(step, *entry);
+  TrashPeriod kept = is_directory ? TrashPeriod() : trash_period(step, *entry);
+  // An undelete creates missing directories, so the trash keeps only those that would come back differently.
+  if (is_directory && update_.tables.level >= kLevelOfDeletionRules) {
+    if (has_own_rules(update_, entry->inode)) {
+      kept = update_.trash_period(entry->inode, op_.keep);
+    } else if (!has_inherited_access(names_, entry->inode)) {
+      kept = trash_period(step, *entry);
+    }
+  }
   for (const InodeId gone : discard_entry(names_, entry->place(), kept, time_ms_).files)
     (void)update_.drop_chunks(gone, 0);
   return bus::MountApply::StepResult{.inode = entry->inode};

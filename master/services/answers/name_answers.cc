@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/database_files.h"
 #include "master/expiry/state/write_order.h"
 #include "master/namespace/path.h"
 
@@ -11,6 +12,19 @@ namespace {
 
 constexpr std::uint32_t kPageMax = 1000;
 constexpr std::size_t kPageBytesMax = 512 << 10;  // of paths: a page must fit into a frame
+
+// Returns the inode at this path if it was written or undeleted at `time` or later, and otherwise {0}.
+InodeId changed_since(const Namespace& names, std::string_view path, WallMs time) {
+  const Result<InodeId> found = names.find(path);
+  return found && names.inode(*found)->written >= time ? *found : InodeId();
+}
+
+// Only an undelete gives an older inode, with older content, a later time.
+bool is_superseded(const Namespace& names, const TrashItem& item, const Inode& removed) {
+  const InodeId present = changed_since(names, item.path, item.removed);
+  if (present.value == 0 || present > item.inode) return false;
+  return removed.type == FileType::directory || order_of(*names.inode(present)) <= order_of(removed);
+}
 
 }  // namespace
 
@@ -75,6 +89,10 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
     shown.directories = below.directories + !file;
     shown.bytes = below.bytes;
     shown.written_ms = order_of(inode);
+    shown.changed_ms = inode.written;
+    shown.superseded = is_superseded(names, item, inode);
+    if (const std::optional<std::string> database = main_file_of(item.path))
+      shown.outdated = changed_since(names, *database, item.removed).value != 0;
     bytes += item.path.size();
     reply.items.push_back(std::move(shown));
     return true;

@@ -98,7 +98,8 @@ Decision apply_op(StateUpdate& update, const RenameOp& op) {
 Result<> precheck(const MasterState& state, const RemoveOp& op) { return state.names().check_exists(op.path); }
 
 Decision apply_op(StateUpdate& update, const RemoveOp& op) {
-  const TrashPeriod keep = update.trash_period(op.path, op.keep);
+  const InodeId top = update.names.find(op.path).value_or(InodeId());
+  const TrashPeriod keep = update.trash_period_of(top, update.trash_period(op.path, op.keep), op.keep);
   Result<RemovedTree> removed = remove_entry(update.names, op.path, op.recursive, keep, update.shown);
   if (!removed) return refusal(std::move(removed).error());
   for (InodeId gone : removed->files) (void)update.drop_chunks(gone, 0);

@@ -37,8 +37,14 @@ void note_purged_early(StateUpdate& update, const ExpireOp& op) {
 }  // namespace
 
 Decision apply_op(StateUpdate& update, const RestoreOp& op) {
+  const InodeId last_existing = update.names.inodes().last();
   Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents, update.now, update.shown);
   if (!restored) return refusal(std::move(restored).error());
+  if (update.tables.level >= kLevelOfDeletionRules) {
+    InodeId existing = update.names.inode(*restored)->parent;
+    while (existing > last_existing) existing = update.names.inode(existing)->parent;
+    inherit_access(update.names, *restored, existing);
+  }
   Decision decision;
   decision.info = update.state.info(*restored, {});
   return decision;

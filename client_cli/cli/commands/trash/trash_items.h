@@ -17,6 +17,8 @@ using TrashItem = bus::ListTrash::Item;
 using VisitTrash = std::function<bool(const TrashItem& item, std::int64_t now_ms, std::int64_t ahead)>;
 Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit);
 
+inline bool is_empty_directory(const TrashItem& item) { return item.files == 0 && item.directories == 1; }
+
 // "@1f3"
 std::string item_text(InodeId item);
 // Finds an item by id ("@1f3"), or the latest one that was removed from a path. Error: not_found.

@@ -1,6 +1,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/trash/restore_many.h"
 #include "client_cli/cli/commands/trash/trash_items.h"
+#include "client_cli/cli/commands/trash/trashed_databases.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
@@ -25,6 +26,9 @@ Result<int> run_trash_restore(Session& session, const Arguments& arguments) {
   };
   Result<FileInfo> restored = mutate<FileInfo>(session, arguments, 1, restore);
   if (!restored) return fail(std::move(restored));
+  if (Result<> whole = restore_companions(session, *item, *target); !whole) return fail(std::move(whole));
+  if (is_empty_directory(*item))
+    session.warn(fmt::format("{} was empty; `trash restore -r` also restores what was removed from it", item->path));
   print_mutation(session, arguments, file_json(*restored));
   return kOk;
 }

@@ -1,0 +1,20 @@
+// Keeps a database and its journals together when they leave the trash. The journal of another database, or of an earlier
+// state of the same one, would corrupt it.
+#pragma once
+
+#include <span>
+
+#include "client_cli/cli/commands/trash/trash_items.h"
+
+namespace gfs::cli {
+
+// Whether the file at this path has the header of a database.
+Task<bool> is_database_file(Filesystem& filesystem, std::string path);
+
+// Returns the item that was the database's companion when the database was removed, or null. All candidates have one path.
+const TrashItem* companion_among(const TrashItem& database, std::span<const TrashItem> candidates);
+
+// If the item that was restored to `target` is a database, this restores its companions beside it.
+Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target);
+
+}  // namespace gfs::cli

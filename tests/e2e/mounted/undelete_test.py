@@ -1,0 +1,81 @@
+"""Entries come back from the trash as they were, and databases with their own journals."""
+
+import os
+import shutil
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).parents[1]))
+import mounts  # noqa: E402
+from harness import ClusterTest, main  # noqa: E402
+
+HEADER = b"SQLite format 3\0"
+
+
+class Undelete(ClusterTest):
+    masters = 1
+    chunkservers = 1
+
+    def cli(self, command):
+        return self.cluster.cli(*command.split())
+
+    def put(self, text, *paths):
+        for path in paths:
+            self.cli(f"mkdir -p {os.path.dirname(path)}")
+            self.cluster.cli("put", "-f", "-", path, stdin=HEADER + text)
+
+    def files(self, directory):
+        names = self.cli(f"ls {directory}").stdout.decode().split()
+        return {name: self.cli(f"cat {directory}/{name}").stdout.removeprefix(HEADER) for name in names}
+
+    def test_a_database_comes_back_with_its_journal(self):
+        self.put(b"old", "/a/db", "/a/db-wal")
+        self.cli("rm /a/db /a/db-wal")
+        self.cli("trash restore /a/db /a/back")
+        self.assertEqual(self.files("/a"), {"back": b"old", "back-wal": b"old"})
+
+    def test_a_newer_database_gets_no_old_journal(self):
+        for top, removal in ("/a", "rm"), ("/b", "rm --now"):
+            self.put(b"old", f"{top}/db", f"{top}/db-wal")
+            self.cli(f"{removal} {top}/db")
+            self.cli(f"rm {top}/db-wal")
+            self.put(b"new", f"{top}/db")
+            self.assertIn(b"db-wal stays in the trash", self.cli(f"trash restore -r {top}").stderr)
+            self.assertEqual(self.files(top), {"db": b"new"})
+
+    def test_undoing_replacements_drops_the_newer_journal_and_can_be_repeated(self):
+        self.put(b"good", "/a/db", "/a/file")
+        self.put(b"bad", "/a/db", "/a/db-wal", "/a/file", "/a/file")
+        for _ in range(2):
+            self.cli("trash restore -f --since 1h /a")
+            self.assertEqual(self.files("/a"), {"db": b"good", "file": b"good"})
+
+    def test_a_tree_stays_for_its_longest_trash_period(self):
+        self.put(b"", "/cam/yard/evidence/file")
+        self.cli("setpolicy /cam --trash off")
+        self.cli("setpolicy /cam/yard/evidence --trash 30d")
+        self.cli("rm -r /cam/yard")
+        (item,) = self.cluster.json("trash", "ls")
+        self.assertEqual(item["until_ms"] - item["removed_ms"], 30 * 86_400_000)
+
+    def test_directories_that_a_mount_removed_keep_their_policies_and_modes(self):
+        self.put(b"", "/cam/exempt/file", "/cam/private/below/file")
+        self.cli("setpolicy /cam/exempt --replicas 2")
+        with mounts.Mount(self.cluster) as mount:
+            for name in "private", "private/below":
+                os.chmod(f"{mount.path}/cam/{name}", 0o700)
+            shutil.rmtree(f"{mount.path}/cam")
+            self.cli("trash restore -r /cam")
+            self.assertEqual(os.stat(f"{mount.path}/cam/private/below").st_mode & 0o777, 0o700)
+        self.assertRegex(self.cli("getpolicy /cam/exempt").stdout, rb"replicas\W+2")
+
+    def test_the_path_of_a_job_is_no_pattern(self):
+        self.put(b"", "/a/img[1].jpg", "/a/img1.jpg")
+        remove = " ".join(self.cluster.command("rm", "-f", '"$GFS_PATH"'))
+        self.cluster.cli("consume", "/a", "-n", "1", "--exec", f"{remove}; {remove}")
+        self.assertEqual(list(self.files("/a")), ["img1.jpg"])
+
+
+if __name__ == "__main__":
+    mounts.exit_if_impossible()
+    main()
