@@ -8,9 +8,11 @@ import random
 import shutil
 import signal
 import stat
+import subprocess
 from pathlib import Path
 
 from harness import ClusterTest, main, wait_for
+from slow_sync import SlowSync
 
 REFUSED = 9
 
@@ -51,6 +53,34 @@ class MirrorToDisk(ClusterTest):
 
     def state(self):
         return self.cluster.json("mirror", "ls")[0]["state"]
+
+    def test_the_target_of_another_mirror_is_not_removed(self):
+        self.once()
+        (self.copy / "others/inner").mkdir(parents=True)
+        (self.copy / "others/inner/.gfs-mirror").write_text("{}")
+        done = self.cluster.cli(*self.mirror, "--once", key=self.key, check=False)
+        self.assertIn(b"others/inner in the target belongs to another mirror", done.stderr)
+        self.assertTrue((self.copy / "others/inner").exists())
+
+    def test_records_are_sent_again_after_a_failed_sync(self):
+        self.once()
+        self.cluster.cli("append", "/data/log", stdin=b"x" * 500_000)
+        disk = SlowSync(self.work)
+        disk.fail_once(500_000)
+        subprocess.run(disk.prefix + self.cluster.command(*self.mirror, "--once", key=self.key), capture_output=True)
+        self.once()
+        self.assertEqual((self.copy / "log").read_bytes().count(b"x"), 500_000)
+
+    def test_an_archive_keeps_a_file_that_was_renamed_and_moved_out(self):
+        self.mirror.remove("--delete")
+        for self.key in self.key, self.cluster.key:
+            self.cluster.cli("put", "-", "/data/a", stdin=b"1")
+            self.once()
+            self.cluster.cli("put", "-f", "-", "/data/a", stdin=b"22")
+            self.cluster.cli("mv", "/data/a", "/data/b")
+            self.cluster.cli("mv", "-f", "/data/b", "/out")
+            self.once()
+            self.assertEqual((self.copy / "a").read_bytes(), b"1")
 
     def test_a_running_mirror_follows_changes_and_holds_a_mass_deletion(self):
         process = self.cluster.cli_start(*self.mirror, key=self.key)

@@ -1,10 +1,12 @@
 /* A library for LD_PRELOAD that delays fsync() and fdatasync(). slow_sync.py builds and controls it.
  *
  * The file $GFS_E2E_SYNC_DELAY holds the delay in milliseconds. A waiting sync reads it again and again, so that a test
- * can release a disk that hangs. */
+ * can release a disk that hangs. A negative delay makes the next sync of a file of that size fail, and lose a byte. */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -21,6 +23,13 @@ static long delay_ms(void) {
 }
 
 static int delayed(long call, int file) {
+  static int has_failed;
+  struct stat found;
+  if (delay_ms() < 0 && fstat(file, &found) == 0 && found.st_size == -delay_ms() && !has_failed) {
+    has_failed = pwrite(file, "", 1, found.st_size / 2) == 1;
+    errno = EIO;
+    return -1;
+  }
   for (long waited = 0, left = 0; (left = delay_ms() - waited) > 0; waited += kStepMs)
     usleep((useconds_t)(left < kStepMs ? left : kStepMs) * 1000);
   return (int)syscall(call, file);

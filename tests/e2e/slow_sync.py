@@ -19,3 +19,6 @@ class SlowSync:
 
     def hang(self):
         self.set(1_000_000_000)
+
+    def fail_once(self, file_size):
+        self.set(-file_size)

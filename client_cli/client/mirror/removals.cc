@@ -30,7 +30,7 @@ Task<> Removals::flush() {
   Semaphore slots(kConcurrentRemovals);
   std::vector<Task<std::optional<Files>>> assessments;
   assessments.reserve(all.size());
-  for (const Work& work : all) assessments.push_back(with_slot(slots, assess(work.name)));
+  for (const Work& work : all) assessments.push_back(with_slot(slots, assess(work.name, is_confirmed(work))));
   const std::vector<Result<std::optional<Files>>> sizes = co_await all_of(std::move(assessments));
   std::optional<Files> unconfirmed;
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -59,7 +59,7 @@ Task<> Removals::flush() {
 }
 
 Task<bool> Removals::make_way(Entry there, Work work) {
-  const Files files = co_await files_in(there);
+  const Files files = co_await files_in(there, is_confirmed(work));
   if (!is_confirmed(work) && !co_await admit(files)) {
     work.deep = true;
     context_.backlog.hold(std::move(work));
@@ -70,37 +70,54 @@ Task<bool> Removals::make_way(Entry there, Work work) {
 }
 
 // If the parent is missing too, its own removal covers the name. That also spares everything if the source is gone.
-Task<std::optional<Removals::Files>> Removals::assess(std::string name) {
+Task<std::optional<Removals::Files>> Removals::assess(std::string name, bool confirmed) {
   const std::optional<Entry> source = co_await context_.source.find(name);
   if (source && source->special.empty()) co_return std::nullopt;
   const std::optional<Entry> parent = co_await context_.source.find(parent_name(name));
   if (!parent || !parent->is_directory()) co_return std::nullopt;
   std::optional<Entry> there = co_await context_.target.find(std::move(name));
   if (!there) co_return std::nullopt;
-  co_return co_await files_in(*std::move(there));
+  co_return co_await files_in(*std::move(there), confirmed);
 }
 
-Task<Removals::Files> Removals::files_in(Entry there) {
+Task<Removals::Files> Removals::files_in(Entry there, bool confirmed) {
+  if (there.is_directory() && !confirmed && !context_.marker_file.marker.held)
+    co_await look_for_other_mirror(there.name);
   const std::uint64_t files = there.is_directory() ? co_await context_.target.count_files(there.name) : 1;
-  const bool is_recent = there.attributes.mtime_ms > context_.executor.wall_now() - to_ms(Turnover::kPeriod);
+  const bool is_recent = std::abs(context_.executor.wall_now() - std::max<WallMs>(there.attributes.mtime_ms, 0)) <
+                         to_ms(Turnover::kPeriod);
   co_return is_recent ? Files{.recent = files} : Files{.old = files};
 }
 
+Task<> Removals::look_for_other_mirror(std::string directory) {
+  for (auto pages = pages_of(context_.target, directory); pages.more();) {
+    for (const Entry& entry : co_await pages.next()) {
+      if (!entry.name.ends_with("/" + kMarkerName)) continue;
+      context_.options.warn(fmt::format("removals are held, because {} in the target belongs to another mirror",
+                                        parent_name(entry.name)));
+      found_other_mirror_ = true;
+      co_return;
+    }
+  }
+}
+
 Task<bool> Removals::admit(Files files) {
+  bool holds = std::exchange(found_other_mirror_, false);
   Marker& marker = context_.marker_file.marker;
   if (marker.held) co_return false;
   co_await context_.check_source_unchanged();  // or the names only seem to be missing
   Turnover& turnover = context_.totals.turnover;
   const std::uint64_t total = turnover.removals(context_.executor.now()) + files.total();
-  if (total > context_.options.free_removals) {
+  if (!holds && total > context_.options.free_removals) {
     const std::uint64_t remaining = co_await context_.source.count_files("");
-    if (total * 100 > (remaining + total) * context_.options.free_percent) {
-      PROBE("a mirror held a mass deletion");
-      marker.hold(context_.executor.wall_now());
-      turnover.forget_removals();
-      co_await context_.marker_file.save();
-      co_return false;
-    }
+    holds = total * 100 > (remaining + total) * context_.options.free_percent;
+  }
+  if (holds) {
+    PROBE("a mirror held a mass deletion");
+    marker.hold(context_.executor.wall_now());
+    turnover.forget_removals();
+    co_await context_.marker_file.save();
+    co_return false;
   }
   turnover.note_removed(files, context_.executor.now());
   co_return true;

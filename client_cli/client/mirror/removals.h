@@ -1,7 +1,8 @@
 // Removals: moves entries of the target to its trash, and stops mass deletions.
 //
 // Removals are collected and judged together. If they would bring the last hour's total (Turnover) above the limits in
-// Options, none of them is done. Marker::held then records that all removals wait for `mirror allow`.
+// Options, none of them is done. Marker::held then records that all removals wait for `mirror allow`. The same
+// happens if they include the target of another mirror.
 #pragma once
 
 #include "client_cli/client/mirror/state/context.h"
@@ -25,8 +26,9 @@ class Removals {
   using Files = Turnover::Removed;
 
   // Returns the number of files to remove, or nothing if the name is not to be removed.
-  Task<std::optional<Files>> assess(std::string name);
-  Task<Files> files_in(Entry there);
+  Task<std::optional<Files>> assess(std::string name, bool confirmed);
+  Task<Files> files_in(Entry there, bool confirmed);
+  Task<> look_for_other_mirror(std::string directory);
   // An operator has allowed the removal, or has set the policy that caused it.
   bool is_confirmed(const Work& work) const {
     const Marker& marker = context_.marker_file.marker;
@@ -38,6 +40,7 @@ class Removals {
 
   Context& context_;
   std::vector<Work> noted_;
+  bool found_other_mirror_ = false;  // among the removals that admit() judges next
 };
 
 }  // namespace gfs::mirror

@@ -66,7 +66,7 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   if (replaced && replaced->is_directory()) co_return false;
   // A database must not get the companions of another one.
   if (main_file_of(rename.to) || (replaced && co_await copiers_.databases.has_companions(rename.to))) {
-    co_await drop_old_name(old.name);
+    if (!co_await has_left_source(rename.inode)) co_await drop_old_name(old.name);
     co_return false;
   }
   bool matches = false, open = false;
@@ -92,7 +92,7 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   }
   if (!matches) {
     // The old copy must not appear under the new name. If the file is open, it may be the only whole version.
-    if (!open || old.incomplete) co_await drop_old_name(old.name);
+    if ((!open || old.incomplete) && !co_await has_left_source(rename.inode)) co_await drop_old_name(old.name);
     co_return false;
   }
   if (!co_await context_.make_directories(parent_name(rename.to))) co_return false;
@@ -101,6 +101,11 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   co_await context_.target.replace(old.name, rename.to, {.incomplete = open || (old.incomplete && !old.log)});
   PROBE("a mirror renamed a file");
   co_return true;
+}
+
+Task<bool> Renames::has_left_source(InodeId inode) {
+  const std::string path = co_await context_.source.path_of_file(inode), &top = context_.options.source;
+  co_return !path.empty() && top != "/" && !is_at_or_below(path, top);
 }
 
 // With --delete, the comparison of the name removes it. A companion stays for as long as the target has its database.

@@ -3,10 +3,12 @@
 GFS_E2E_KILLS sets how often the mirror of the databases is killed; scripts/campaign uses 200."""
 
 import contextlib
+import fcntl
 import json
 import os
 import random
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
@@ -355,6 +357,35 @@ class SmallDisk(MountedMirror):
         (self.data / "later").write_bytes(b"later")
         self.assertEqual(process.wait(60 * SLOW), 9)
         self.assertEqual(os.listdir(self.disk), [])
+
+    def test_a_file_that_cannot_fit_purges_nothing(self):
+        self.once(*self.to_disk)
+        item = self.disk / f".gfs-mirror.trash/{int(time.time())}/document"
+        item.parent.mkdir(parents=True)
+        item.write_bytes(b"removed")
+        (self.data / "too-large").write_bytes(os.urandom(20 * MIB))
+        (self.data / "zeros").write_bytes(bytes(20 * MIB) + b"end")
+        self.start(*self.to_disk)
+        wait_for("both attempts", lambda: self.warning() and (self.disk / "zeros").exists())
+        self.assertTrue(item.exists())
+
+    def test_a_disk_that_drops_out_gets_its_unsynced_files_again(self):
+        def plug_in(command, image):
+            subprocess.run(f"{command} && mount -o loop {image} {self.disk}", shell=True, cwd=self.work, check=True)
+
+        plug_in(f"umount {self.disk} && mkfs.ext4 -q first 32M", "first")
+        process = self.start(*self.to_disk)
+        for name in "abc":  # the mirror syncs the first change after a pause immediately
+            (self.data / name).write_text(name)
+            wait_for("the copy", lambda: (self.disk / name).exists())
+        time.sleep(0.3)
+        top = os.open(self.disk, os.O_RDONLY)
+        fcntl.ioctl(top, 0x8004587d, (2).to_bytes(4, sys.byteorder))  # EXT4_IOC_SHUTDOWN without a flush
+        os.close(top)
+        process.send_signal(signal.SIGSTOP)
+        plug_in(f"cp first second && umount --lazy {self.disk}", "second")
+        process.send_signal(signal.SIGCONT)
+        wait_for("all files", lambda: all(content(self.disk / name) == name.encode() for name in "abc"), 60)
 
     def test_a_purge_counts_space_that_shows_late(self):
         self.once(*self.to_disk)

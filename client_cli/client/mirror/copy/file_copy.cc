@@ -23,6 +23,25 @@ Task<> FileCopy::yield_space(Work& work) {
   if (!open_copies_.has(work.name)) co_await open_copies_.drop("", Deletion::for_space);
 }
 
+Task<bool> FileCopy::can_fit(std::string name, ClusterFile& source) {
+  std::uint64_t room = co_await context_.target.make_room(0);
+  if (source.size() <= room || source.begin() > 0) co_return true;
+  room += co_await context_.target.trashed_bytes();
+  if (const std::optional<Entry> part = co_await context_.target.find(part_name(name))) room += part->size;
+  // Blocks of zeros become holes.
+  for (std::uint64_t at = 0; at + room < source.size(); at += source.chunk_size()) {
+    const std::vector<std::uint64_t> blocks =
+        co_await source.hashes(at, std::min(source.chunk_size(), source.size() - at));
+    // The last block may be short.
+    const auto used =
+        std::ranges::count_if(blocks, [](std::uint64_t hash) { return hash != transfer::hash_of_hole(); });
+    const std::uint64_t bytes = static_cast<std::uint64_t>(std::max<std::ptrdiff_t>(used - 1, 0)) * Content::kBlock;
+    if (bytes > room) co_return false;
+    room -= bytes;
+  }
+  co_return true;
+}
+
 Task<Copied> FileCopy::attempt(Work& work) {
   const std::unique_ptr<ClusterFile> source = co_await context_.source.open(work.name);
   if (!source || source->info().appends) co_return Copied::compare_again;
@@ -41,7 +60,8 @@ Task<Copied> FileCopy::attempt(Work& work) {
   if (there && !there->is_plain_file()) co_return Copied::compare_again;
   // A file that did not fit is not sent again before there is more space.
   const std::uint64_t needs = std::min(work.needs, source->size());
-  if (needs > 0 && co_await context_.target.make_room(needs) < needs)
+  if ((!there && !co_await can_fit(work.name, *source)) ||
+      (needs > 0 && co_await context_.target.make_room(needs) < needs))
     co_await fail(Code::no_space, "the target has no space for {}", context_.shown(work.name));
 
   const bool may_be_database = open || work.has_companion || co_await has_database_header(*source);

@@ -157,6 +157,8 @@ void DiskTrash::expire(Clocks now) {
   if (::rmdir(directory_.c_str()) == 0 || errno == ENOENT) clock_.reset();
 }
 
+std::uint64_t DiskTrash::bytes() const { return space_freed_by_deleting(directory_); }
+
 std::optional<std::uint64_t> DiskTrash::purge_oldest(std::uint64_t bytes) {
   if (oldest_.empty()) oldest_ = list();
   std::optional<std::uint64_t> freed;

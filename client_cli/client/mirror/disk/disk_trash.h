@@ -26,6 +26,7 @@ class DiskTrash {
   // Renames the previous version to `path`. Returns false if there is none that may be changed.
   bool take_previous(const std::string& name, const std::string& path) const;
 
+  std::uint64_t bytes() const;
   void expire(Clocks now);
   // Deletes the oldest entries until they add up to `bytes`, and at least one. Returns their size, or nothing if there were none.
   std::optional<std::uint64_t> purge_oldest(std::uint64_t bytes);

@@ -32,10 +32,12 @@ std::string mark_of(const std::string& path) {
 
 }  // namespace
 
+// A disk that was pulled and mounted again has the same inodes, but not its unsynced changes.
 std::optional<MirrorDisk::DirectoryId> MirrorDisk::id_of_top() const {
-  struct stat found{};
-  if (::stat(top_.c_str(), &found) != 0) return std::nullopt;
-  return DirectoryId{found.st_dev, found.st_ino};
+  constexpr unsigned kUniqueMountId = 0x4000;  // STATX_MNT_ID_UNIQUE; before Linux 6.8, ids are reused
+  struct statx found{};
+  if (::statx(AT_FDCWD, top_.c_str(), 0, STATX_INO | STATX_MNT_ID | kUniqueMountId, &found) != 0) return std::nullopt;
+  return DirectoryId{std::uint64_t{found.stx_dev_major} << 32 | found.stx_dev_minor, found.stx_ino, found.stx_mnt_id};
 }
 
 Result<Target::Identity> MirrorDisk::identify() {

@@ -33,11 +33,12 @@ class MirrorDisk : public transfer::DiskTree {
   Result<> set_incomplete(const std::string& name, bool incomplete) override;
   Result<> remove(const std::string& name, Clocks now) override;
   Result<std::uint64_t> make_room(std::uint64_t bytes) override;
+  Result<std::uint64_t> trashed_bytes() override { return trash_.bytes(); }
   // Also purges the trash.
   Result<> sync(Clocks now) override;
 
  private:
-  using DirectoryId = std::pair<std::uint64_t, std::uint64_t>;  // device and inode
+  using DirectoryId = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;  // device, inode and mount
 
   Result<std::string> path(const std::string& name) const override;
   Entry describe(std::string name, transfer::Node node, const std::string& path) const override;

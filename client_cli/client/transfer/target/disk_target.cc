@@ -39,8 +39,16 @@ class DiskContent final : public Content, public LogSink {
   Task<> resize(std::uint64_t size) override {
     co_await on_worker(worker_, file_, &SparseFile::resize, size);
     size_ = size;
+    synced_ = std::min(synced_, size);
   }
-  Task<> sync() override { return on_worker(worker_, file_, &SparseFile::sync); }
+  // A copy is continued at its end, so bytes that may not be on the disk must not count.
+  Task<> sync() override {
+    const std::uint64_t written = size_;
+    Result<> done = co_await on_worker(worker_, file_, &SparseFile::sync).outcome();
+    if (done) synced_ = written;
+    if (!done && synced_ < size_) (void)co_await resize(synced_).outcome();
+    co_await std::move(done);
+  }
 
   std::uint64_t end() const override { return size_; }
   Task<> append(std::uint64_t offset, Bytes bytes) override { return write(offset, std::move(bytes)); }
@@ -50,6 +58,7 @@ class DiskContent final : public Content, public LogSink {
   const std::shared_ptr<DiskTree> tree_;
   const std::shared_ptr<SparseFile> file_;
   std::uint64_t size_;
+  std::uint64_t synced_ = size_;
 };
 
 struct NewDiskFile final : NewFile {
@@ -128,6 +137,7 @@ class DiskTarget final : public Target {
   Task<> remove(std::string name) override { return call(&DiskTree::remove, name, now()); }
   Task<> discard(std::string name) override { return call(&DiskTree::discard, name); }
   Task<std::uint64_t> make_room(std::uint64_t bytes) override { return call(&DiskTree::make_room, bytes); }
+  Task<std::uint64_t> trashed_bytes() override { return call(&DiskTree::trashed_bytes); }
   Task<> sync() override { return call(&DiskTree::sync, now()); }
 
   Executor& executor_;

@@ -65,6 +65,7 @@ class DiskTree {
   virtual Result<> remove(const std::string& name, Clocks /*now*/) { return discard(name); }
   Result<> discard(const std::string& name) const;
   virtual Result<std::uint64_t> make_room(std::uint64_t /*bytes*/) { return UINT64_MAX; }
+  virtual Result<std::uint64_t> trashed_bytes() { return 0; }
   virtual Result<> sync(Clocks /*now*/) { return {}; }
 
  protected:

@@ -112,7 +112,12 @@ Result<> SparseFile::resize(std::uint64_t size) const {
   return checked(path_, ::ftruncate(number_, static_cast<off_t>(size)));
 }
 
-Result<> SparseFile::sync() const { return checked(path_, ::fsync(number_)); }
+// Linux keeps the pages that it could not write, and marks them as clean. A comparison would find them correct.
+Result<> SparseFile::sync() const {
+  Result<> synced = checked(path_, ::fsync(number_));
+  if (!synced) (void)::posix_fadvise(number_, 0, 0, POSIX_FADV_DONTNEED);
+  return synced;
+}
 
 Result<> SparseFile::sync_file_system() const { return checked(path_, ::syncfs(number_)); }
 

@@ -169,6 +169,8 @@ class Target {
   virtual Task<> discard(std::string name) = 0;
   // Empties the trash until this many bytes are free, and returns the free bytes. A cluster returns UINT64_MAX.
   virtual Task<std::uint64_t> make_room(std::uint64_t bytes) = 0;
+  // Returns the space that emptying the whole trash would free.
+  virtual Task<std::uint64_t> trashed_bytes() { co_return 0; }
   // Makes the changes durable that were made through the functions above.
   virtual Task<> sync() = 0;
 };
