@@ -102,7 +102,6 @@ Task<> Replica::restore() {
                          {"epoch", epoch},
                          {"index", state.index()},
                          {"made_ms", state.index() > backup.about.index ? state.shown_time() : backup.about.time_ms}});
-  for (const std::string& key : describe_valid_keys(state)) log::warn("key_valid_after_restore", {{"key", key}});
 }
 
 Task<> Replica::join(Newcomer newcomer) {
@@ -149,7 +148,8 @@ Task<> Replica::open(std::function<Result<>()> listen, std::function<bus::Addres
     // The process that renamed the identity may have died before the name was durable.
     co_await environment.disk.sync_directory("");
   }
-  if (identity.grouped && !settings.recover_alone) co_await check_not_superseded(environment.disk);
+  if (identity.grouped ? !settings.recover_alone : !settings.adopt_epoch)
+    co_await check_not_superseded(environment.disk);
   if (trust) {
     settings.keys->set_cluster(identity.cluster);
     co_await trust->endorser.load();
@@ -272,11 +272,15 @@ Task<> Replica::lead_alone(std::optional<GroupPlace> lost, Checkpointer::Rest& r
   const WallMs wall = environment.executor.wall_now();
   const std::uint64_t before = log.last_index();
   const std::uint64_t epoch = co_await choose_epoch(state, identity, adopt);
+  const bool is_new_epoch = epoch > state.epoch();
   state.start_clock(now, wall);
   co_await enter_epoch(environment.disk, log, state, identity, epoch, now, wall);
   co_await leave_group(log, state, now, wall);  // a restored backup may still list the old group
+  if (is_new_epoch) {                           // the lost part of the log may have revoked some
+    for (const std::string& key : describe_valid_keys(state)) log::warn("key_valid_after_restore", {{"key", key}});
+  }
+  if (is_new_epoch || lost || identity.grouped) co_await clear_superseded(environment.disk);
   if (lost || identity.grouped) {
-    co_await clear_superseded(environment.disk);
     co_await log_end.remove();
     co_await votes.remove();
     Identity single = identity;

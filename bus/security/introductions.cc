@@ -111,7 +111,9 @@ std::optional<Endorsement> Introductions::follow(const std::vector<std::string>&
   Endorsements offered;
   (void)offered.add(keys_.cluster(), texts);
   std::optional<Endorsement> newest = offered.newest(keys_.master_keys(), keys_.version());
-  if (newest) keys_.trust(*newest);
+  if (!newest) return newest;
+  keys_.trust(*newest);
+  proven_version_ = std::max(proven_version_, newest->version);
   return newest;
 }
 

@@ -45,6 +45,9 @@ class Introductions {
   // What this node passes on. Only masters keep any.
   Endorsements& held() { return held_; }
 
+  // The version of the newest key list that introductions have proven, or 0.
+  std::uint64_t proven_version() const { return proven_version_; }
+
   Task<Introduce::Reply> introduce(Introduce ask, Caller caller);
 
  private:
@@ -64,6 +67,7 @@ class Introductions {
   Keyring& keys_;
   std::function<std::uint64_t()> epoch_;
   Endorsements held_;
+  std::uint64_t proven_version_ = 0;
   Endorsement own_;  // for Introduce::Reply::node
   std::map<Address, Attempts> attempts_;
   std::unique_ptr<Line> line_;

@@ -43,11 +43,19 @@ Task<> GroupSurvey::run() {
     co_await sleep_for_chore(endpoint_.executor(), kSurveyTick);
     const bool keyed = keys_ != nullptr && keys_->ring.used();
     const bool news = keyed && std::exchange(passed_on, keys_->endorser.texts()) != keys_->endorser.texts();
+    if (keyed && is_outgrown()) group_.note_outgrown();
     if (group_.raft().alone()) continue;
     if (group_.current()) removed_ = false;
     ask_around(news);
     watch_quorum();
   }
+}
+
+bool GroupSurvey::is_outgrown() const {
+  const std::uint64_t proven = keys_->watch.introductions().proven_version();
+  return group_.leads() && group_.current() && group_.raft().members().voters.size() <= 1 &&
+         bus::epoch_of_version(proven) == state_.epoch() &&
+         proven > bus::key_version(state_.epoch(), state_.keys().revision());
 }
 
 void GroupSurvey::watch_quorum() {

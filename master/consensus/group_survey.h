@@ -64,6 +64,8 @@ class GroupSurvey {
   Task<> ask_server(ServerId server, bus::Address address);
   Task<> ask_master(bus::Address address);
   Task<> ask_for_introduction(bus::Address address, bus::Role role, Error failure);
+  // Whether this master leads alone, although endorsements prove a change of the masters that its log lacks.
+  bool is_outgrown() const;
   void watch_quorum();
   void note_removed(const bus::Address& by);
 

@@ -128,6 +128,8 @@ class RaftDriver final : public OpLog {
   void note_address(MasterId master, const bus::Address& address);
   // If that epoch is newer, this master notes on its disk that it is superseded, and ends.
   void note_epoch(std::uint64_t epoch, const std::string& witness);
+  // The same for a master that leads alone, although other masters have joined it since.
+  void note_outgrown();
   void note_witness(ServerId server, const bus::LogPosition& seen);
   // The same from a message that the server sent of its own accord.
   void note_visit(ServerId server, const bus::LogPosition& seen);

@@ -153,6 +153,14 @@ void RaftDriver::note_epoch(std::uint64_t epoch, const std::string& witness) {
                      epoch));
 }
 
+void RaftDriver::note_outgrown() {
+  if (std::exchange(stopped_, true)) return;
+  group_.spawn(end_superseded(
+      recovery_error("this master is superseded: its directory is from before the other masters joined. Was its disk "
+                     "restored from an image? Empty its directory and let it join again"),
+      settings_.epoch));
+}
+
 Task<> RaftDriver::end_superseded(Error why, std::uint64_t epoch) {
   // The witness may be off at the next start.
   const Result<> noted = co_await note_superseded(parts_.disk, why.message, epoch).outcome();

@@ -338,7 +338,8 @@ std::string advice_on_waiting(const HealthFacts& facts) {
   for (const HealthFacts::Chunkserver& one : facts.servers) {
     if (one.state != "up") commands.push_back(fmt::format("`gfs-cli server forget {}`", one.machine));
   }
-  if (commands.empty() || facts.only_in_doubt + facts.withheld == 0) return {};
+  // Right after a start, no server has registered yet.
+  if (commands.empty() || facts.status.up == 0 || facts.only_in_doubt + facts.withheld == 0) return {};
   return fmt::format(
       "A missing machine may have newer data. The wait ends when it returns, or after `salvage_after`. To continue "
       "without that data now, run {}.",

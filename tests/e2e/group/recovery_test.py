@@ -2,8 +2,10 @@
 a recovery is refused while the group still works."""
 
 import hashlib
+import shutil
 import signal
 import sys
+import time
 import uuid
 from pathlib import Path
 
@@ -61,6 +63,7 @@ class Recovery(ClusterTest):
         cluster = self.cluster
         user = User(self, cluster.new_key("client", "app"))  # its key file lists all three masters
         self.recover_with_the_first_master()
+        self.assertRegex(cluster.master.log(), "key_valid_after_restore.*app")
         cluster.wait_up(3)
         cluster.cli("put", "-f", "-", "/file", stdin=b"new")
         self.assert_superseded(cluster.other_masters, user)
@@ -118,6 +121,26 @@ class Recovery(ClusterTest):
             self.assertEqual(user.run("cat", "/file", masters=[restored]), b"old")
             user.run("put", "-f", "-", "/new", stdin=b"new")
         self.assert_superseded(cluster.masters[:2], app)
+
+
+class EarlyImage(ClusterTest):
+    masters = 1
+    chunkservers = 0
+
+    def test_the_first_master_does_not_lead_beside_its_group(self):
+        cluster, first = self.cluster, self.cluster.master
+        shutil.copytree(first.directory, f"{self.work}/image")
+        for name in "second", "third":
+            cluster.new_master(name).start(cluster.join_options("master", name))
+        cluster.wait_voters(3)
+        time.sleep(2)  # the masters exchange their endorsements
+        first.kill()
+        shutil.rmtree(first.directory)
+        shutil.move(f"{self.work}/image", first.directory)
+        for _ in range(2):  # it remembers when no witness is left
+            self.assertEqual(first.start().wait_exit(), REFUSED, first.log())
+            self.assertIn("before the other masters joined", first.log())
+            cluster.kill_all()
 
 
 if __name__ == "__main__":

@@ -24,6 +24,7 @@ Result<int> run_promote(Session& session, const Arguments& arguments) {
   }
   out.note(fmt::format("{} is the master now; it last heard from the other one {} ago", out.name(*address),
                        format_duration(std::chrono::milliseconds(done->behind_ms))));
+  out.note(fmt::format("Point clients and mounts at it with `--master {}`.", *address));
   return kOk;
 }
 
