@@ -11,6 +11,8 @@ namespace {
 constexpr std::uint64_t kServerRoomMax = std::uint64_t{1} << 52;  // keeps the sums in range, whatever servers report
 // Only the master's memory limits the number of files, but programs take 0 free inodes for a full disk.
 constexpr std::uint64_t kFreeInodesShown = 1'000'000'000;
+// Each file gets this share of what a quota has left, because other files may be growing unseen at the same time.
+constexpr std::uint64_t kWritersOfQuota = 32;
 
 void limit_to_quota(std::int64_t quota, std::uint64_t used, std::uint64_t& total, std::uint64_t& free) {
   if (quota < 0) return;
@@ -70,11 +72,12 @@ void add_room(bus::InodeRecord& record, const MasterState& state, const ServerTa
   }
   if (full > 0 && roomy <= record.replicas / 2) record.room = 0;
   const Namespace& names = state.names();
-  std::uint64_t total = 0;
+  std::uint64_t total = 0, free = UINT64_MAX;
   for (InodeId at = record.parent; at.value != 0; at = names.inode(at)->parent) {
     if (const bus::Policy* policy = names.policies().find(at))
-      limit_to_quota(policy->quota_bytes, names.usage(at).bytes, total, record.room);
+      limit_to_quota(policy->quota_bytes, names.usage(at).bytes, total, free);
   }
+  if (free != UINT64_MAX) record.room = std::min(record.room, free / kWritersOfQuota);
 }
 
 }  // namespace gfs::master

@@ -1,5 +1,6 @@
 """What a mount does that the kernel leaves to the file system, and what writers see when there is no space."""
 
+import contextlib
 import ctypes
 import errno
 import fcntl
@@ -78,6 +79,20 @@ class Writes(ClusterTest):
             self.assertNotEqual(done.returncode, 0, redirection)
         self.cluster.cli("truncate", "/small/all", "0")
         (self.top / "small/new").write_text("fits")
+
+    def test_concurrent_writers_learn_of_the_quota_before_they_close(self):
+        self.cluster.cli("mkdir", "/small")
+        self.cluster.cli("setpolicy", "/small", "--quota-bytes", "1MiB")
+        files = [os.open(self.top / f"small/{number}", os.O_WRONLY | os.O_CREAT) for number in range(12)]
+        accepted = 0
+        for file in files:
+            with contextlib.suppress(OSError):
+                accepted += os.write(file, b"x" * 200_000)
+        for file in files:
+            with contextlib.suppress(OSError):  # as by vsftpd
+                os.close(file)
+        self.assertGreater(accepted, 0)
+        self.assertEqual(len(self.cluster.cli("cat", "/small/*").stdout), accepted)
 
     def test_holes_are_visible_and_survive_copies(self):
         with open(self.top / "image", "wb") as image:
