@@ -45,6 +45,16 @@ class Paths(ClusterTest):
                 self.assertEqual(done.stdout, b"")
         self.assertEqual(self.cluster.cli("cat", "/file").stdout, b"x")
 
+    def test_the_state_that_a_program_inherits_does_no_harm(self):
+        def shell(line):
+            return run("bash", "-c", f"cd {self.work}; " + line.replace("CLI", f"{program('gfs-cli')} --local data"))
+
+        unblocked = "python3 -c 'import os; os.set_blocking(0, False); os.set_blocking(1, False)';"
+        shell(f"(sleep 2; head -c 300000 /dev/zero) | ({unblocked} CLI put - /file)")
+        self.assertEqual(shell(f"({unblocked} CLI cat /file) | (sleep 2; wc -c)").stdout, "300000\n")
+        self.assertNotEqual(shell("CLI cat /file <&- >&-").returncode, 0)
+        self.assertEqual(shell("timeout 30 env --ignore-signal=CHLD CLI consume / -n 1 --exec echo").stdout, "\n")
+
     def test_the_size_of_a_kernel_file_is_not_believed(self):
         for path in ("/proc/version", "/sys/devices/system/cpu/online"):
             self.cluster.cli("put", "-f", path, "/kernel")

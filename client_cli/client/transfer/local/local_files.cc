@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <poll.h>
 #include <stdio.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -68,6 +69,12 @@ int open_nameless(const std::string& directory, mode_t mode) {
 int link_unnamed(int descriptor, const std::string& path) {
   const std::string open_file = fmt::format("/proc/self/fd/{}", descriptor);
   return ::linkat(AT_FDCWD, open_file.c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW);
+}
+
+// Returns whether a failed call can be repeated, and then sets errno to EINTR. An inherited pipe may be non-blocking.
+bool await_retry(int descriptor, short events) {
+  if (pollfd ready{descriptor, events, 0}; errno == EAGAIN && ::poll(&ready, 1, -1) >= 0) errno = EINTR;
+  return errno == EINTR;
 }
 
 }  // namespace
@@ -203,7 +210,7 @@ Result<> force_directories(const std::vector<std::string>& directories) {
 int write_fully(int descriptor, std::string_view bytes, const Stop& stop) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR && !(stop && stop())) continue;
+    if (written < 0 && await_retry(descriptor, POLLOUT) && !(stop && stop())) continue;
     if (written < 0) return errno;
     bytes.remove_prefix(static_cast<std::size_t>(written));
   }
@@ -278,7 +285,7 @@ Result<std::string> LocalSource::read(std::size_t size, bool all) {
   std::size_t have = 0;
   while (have < size) {
     ssize_t got = ::read(descriptor_, piece.data() + have, size - have);
-    if (got < 0 && errno == EINTR) {
+    if (got < 0 && await_retry(descriptor_, POLLIN)) {
       if (stop_ && stop_()) return fail(Code::cancelled, "interrupted");
       continue;
     }
