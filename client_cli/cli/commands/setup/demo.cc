@@ -23,6 +23,10 @@ std::string quoted_for_sh(const std::string& text) {
 // Returns the assignments that another terminal needs besides the key, and makes the programs available to !PROGRAM.
 std::string prepare_environment() {
   std::string assignments = std::getenv("GFS_MASTER") != nullptr ? " GFS_MASTER=" : "";
+  // In a source tree, scripts/run sets these for the Python package.
+  const char *const library = std::getenv("GFS_LIBRARY"), *const modules = std::getenv("PYTHONPATH");
+  if (library != nullptr && modules != nullptr)
+    assignments += fmt::format(" GFS_LIBRARY={} PYTHONPATH={}", quoted_for_sh(library), quoted_for_sh(modules));
   const std::string programs = std::filesystem::path(find_program("gfs-cli").value_or("")).parent_path();
   const char* const path = std::getenv("PATH");
   if (programs.empty() || path == nullptr || fmt::format(":{}:", path).contains(":" + programs + ":"))
