@@ -53,6 +53,10 @@ class CliTrees : public CliTest {
   }
 };
 
+TEST_F(CliTrees, AnEmptyLocalPathIsNotTheRoot) {
+  EXPECT_THAT(gfs({"get", "-r", "--dry-run", "/.", ""}).err, HasSubstr("the local path is empty"));
+}
+
 TEST_F(CliTrees, ModesTimesAndLinksComeBack) {
   const std::string tree = make_tree(), before = looks(tree);
   ok({"put", "-r", tree, remote("t")});

@@ -55,9 +55,15 @@ TEST(Words, UnfinishedLinesAreRefused) {
   }
 }
 
+TEST(Words, OperatorsOfOtherShellsAreNoArguments) {
+  for (const char* line : {"rm /a && ls /b", "rm /a&&ls /b", "rm /a & ls /b", "rm /a &", "rm /a < /b"})
+    EXPECT_FALSE(words_of(line)) << line;
+  EXPECT_EQ(words_of("ls R&D <a").value(), (Commands{{"ls", "R&D", "<a"}}));
+}
+
 TEST(Words, QuotedWordsAreReadBack) {
-  for (const std::string& word :
-       {"plain", "with space", "a'b\"c\\d", "#x", ";", "", "new\nline\"\\", "ä", "*?[a]", "~", "!a|b>c"}) {
+  for (const std::string& word : {"plain", "with space", "a'b\"c\\d", "#x", ";", "", "new\nline\"\\", "ä", "*?[a]", "~",
+                                  "!a|b>c", "a&&b", "&", "<"}) {
     Result<Commands> commands = words_of("x " + quote_word(word));
     ASSERT_TRUE(commands) << word;
     EXPECT_EQ(*commands, (Commands{{"x", word}})) << quote_word(word);

@@ -215,7 +215,8 @@ std::string advice_for_code(const Error& error, std::string_view verb) {
     case Code::malformed:
       return error.why.empty() ? see_help(verb) : "check that --master names a gfs master of a compatible version";
     case Code::cancelled:
-      return is_one_of(verb, {"put", "cp", "get"}) ? "retry; incomplete files were removed" : "retry";
+      if (verb == "cp") return "incomplete files were removed; retry, or finish a tree with `cp -rf SOURCE/. COPY`";
+      return is_one_of(verb, {"put", "get"}) ? "retry; incomplete files were removed" : "retry";
     case Code::io_error:
     case Code::internal:
       return "check the servers' logs, then retry";
@@ -239,6 +240,8 @@ std::string advice_for(const Error& error, const ErrorContext& context) {
     first = "disks are full (see `health detail`): remove files, run `trash purge` and `gc purge`, or add a disk";
   if (error.code == Code::no_space && error.text().contains("master's disk is full"))
     first = "free some space on the masters' own disks, which `health detail` names";
+  if (error.code == Code::no_space && error.text().contains("masters have no memory"))
+    first = "remove files or snapshots and run `trash purge`, or give the masters more memory";
   if (!first.empty() && (!repeats || error.code == Code::unreachable)) return first;
   if (!first.empty()) return fmt::format("{}; then retry with --req {}", first, context.request->text());
   if (repeats && error.code != Code::unreachable && error.code != Code::record_expired) {

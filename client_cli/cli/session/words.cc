@@ -108,6 +108,10 @@ class Scanner {
       if (statements.back().words.empty()) error = "no command precedes the |";
       if (statements.back().program.empty()) error = "nothing follows the |";
       if (statements.back().program.starts_with('|')) error = "|| is not supported";
+    } else if (line_.substr(at_).starts_with("&&")) {
+      error = "&& is not supported; separate commands with ;";
+    } else if ((c == '&' || c == '<') && !in_word && line_.substr(at_ + 1, 1).find_first_not_of(" \t\r\n;") != 0) {
+      error = c == '&' ? "& is not supported" : "< is not supported";
     } else if (c == '!' && !in_word && statements.back().words.empty()) {
       statements.back().local = for_shell();
       if (statements.back().local.empty()) error = "nothing follows the !";
@@ -182,7 +186,7 @@ std::string quote_word(std::string_view word) {
   }
   std::string quoted;
   for (char c : word) {
-    const bool special = std::string_view(" \t\r;'\"\\#*?[>|").find(c) != std::string_view::npos;
+    const bool special = std::string_view(" \t\r;'\"\\#*?[>|&<").find(c) != std::string_view::npos;
     if (special || (quoted.empty() && (c == '~' || c == '!'))) quoted += '\\';
     quoted += c;
   }

@@ -180,6 +180,7 @@ bool takes_bytes(const std::string& local, bool force) {
 Result<int> run_get(Session& session, const Arguments& arguments) {
   const std::string local = arguments.count() > 1 ? arguments[arguments.count() - 1] : ".";
   const std::size_t sources = std::max<std::size_t>(1, arguments.count() - 1);
+  if (local.empty()) return fail(Code::invalid_argument, "the local path is empty");
   if (local == "-" && arguments.has("salvage")) {
     return fail(Code::invalid_argument, "--salvage needs a file to write to, not -");
   }
