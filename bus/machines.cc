@@ -1,5 +1,7 @@
 #include "bus/machines.h"
 
+#include <algorithm>
+#include <cstring>
 #include <map>
 
 namespace gfs::bus {
@@ -30,6 +32,9 @@ std::vector<Machine> machines_of(const std::vector<ListMasters::Master>& masters
     machine.name = name;
     all.push_back(std::move(machine));
   }
+  std::ranges::sort(all, [](const Machine& one, const Machine& other) {
+    return ::strverscmp(one.name.c_str(), other.name.c_str()) < 0;
+  });
   return all;
 }
 

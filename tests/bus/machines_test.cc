@@ -21,6 +21,10 @@ TEST(Machines, DaemonsOfOneNameShareAMachine) {
   EXPECT_TRUE(all[2].name == "pi3" && !all[2].server && all[2].master);
 }
 
+TEST(Machines, NumbersInNamesSortByValue) {
+  EXPECT_EQ(machines_of({}, {{.name = "pi10"}, {.name = "pi2"}}).front().name, "pi2");
+}
+
 TEST(Machines, NoDaemonIsDroppedForItsName) {
   const std::vector<Machine> all = machines_of({master_on(1, "pi"), master_on(2, "pi"), master_on(3, "")}, {{}});
   ASSERT_EQ(all.size(), 4);
