@@ -14,9 +14,11 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 import uuid
+from unittest import mock
 
 BIN = os.environ.get("GFS_BIN", os.path.join(os.path.dirname(__file__), "../../build/release/bin"))
 SOURCE = os.environ.get("GFS_SOURCE", os.path.join(os.path.dirname(__file__), "../.."))
@@ -345,6 +347,9 @@ class ClusterTest(unittest.TestCase):
     chunkserver_settings = ""
 
     def setUp(self):
+        died = []  # otherwise a test would pass without the work of that thread
+        self.enterContext(mock.patch.object(threading, "excepthook", lambda thread: died.append(thread.exc_value)))
+        self.addCleanup(self.assertEqual, died, [], "threads of the test have failed")
         self.work = tempfile.mkdtemp(prefix="gfs-e2e-work-")
         self.addCleanup(shutil.rmtree, self.work, ignore_errors=True)
         self.cluster = Cluster(self.chunkservers, master_settings=self.master_settings,
