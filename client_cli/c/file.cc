@@ -232,7 +232,7 @@ Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
     }
   }
   if (gaps.empty()) co_return client::FileMap();
-  // In a copy without gaps, framed records would span chunks, and readers would skip them.
+  // In a copy without gaps, framed records would span chunks, and readers before 0.6.0 would skip them.
   if (co_await starts_with_record(file)) co_return client::FileMap();
   co_return client::FileMap(chunk_size, gaps, info.begin, 0);
 }

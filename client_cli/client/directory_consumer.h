@@ -6,7 +6,7 @@
 //     job.done();
 //   }
 //
-// The master decides which files are jobs (docs/guide/queues.md). The bytes of a job are its path, too. The consumer
+// The master decides which files are jobs (docs/reference/jobs.md). The bytes of a job are its path, too. The consumer
 // follows the directory if it is renamed, and fails with not_found if it is removed.
 //
 // Used on the Filesystem's thread. One call of begin(), jobs() and leave() at a time. The Filesystem outlives it.

@@ -117,6 +117,7 @@ class Filesystem : public Admin {
     std::uint64_t gapless_size = 0;  // as of the last sync
     FileMap gapless;                 // translates offsets without gaps to those that File::read() takes
     std::vector<bus::ExtendedAttribute> xattrs;
+    std::uint32_t links = 0;
   };
   Task<Details> details(std::string path);
   // Sets an extended attribute, whose name begins with "user.", or removes it if there is no value.

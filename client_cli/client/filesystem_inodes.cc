@@ -11,7 +11,8 @@ Task<Filesystem::Details> Filesystem::details(std::string path) {
   bus::MountLook::Reply reply =
       co_await context.master.ask(std::move(ask), "stat " + path, context.deadline(), MasterClient::AnswerFrom::master);
   co_return Details{reply.record.ctime_ns, reply.record.size,
-                    FileMap(chunk_size(), reply.gaps, reply.begin, reply.expired_gaps), std::move(reply.xattrs)};
+                    FileMap(chunk_size(), reply.gaps, reply.begin, reply.expired_gaps), std::move(reply.xattrs),
+                    static_cast<std::uint32_t>(reply.record.links)};
 }
 
 Task<> Filesystem::set_xattr(std::string path, std::string name, std::optional<std::string> value) {

@@ -8,7 +8,7 @@
 //
 // It does not poll. Two requests wait at servers and wake it: one at the primary of the chunk it has reached the end
 // of, for new bytes; one at the master, for events of the file: a new chunk, another primary, a rename, a truncation,
-// its removal. docs/guide/records.md describes what wakes a follower, and the guarantees.
+// its removal. docs/design/client.md describes what wakes a follower.
 //
 // It follows the file, not the name. A call that failed or was cancelled may be repeated: no bytes are lost or given
 // twice. One call at a time, on the Filesystem's thread. The Filesystem outlives it.

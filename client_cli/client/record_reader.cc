@@ -32,10 +32,11 @@ Task<std::optional<Record>> RecordReader::next() {
     Written piece = co_await more();
     missed_ += std::exchange(piece.missed, 0);
     const bool at_end = piece.bytes.empty();
-    const bool chunk_ended = !at_end && piece.offset / chunk_size_ != begin_ / chunk_size_;
+    const bool chunk_ended =
+        !at_end && piece.offset / chunk_size_ != begin_ / chunk_size_ && piece.offset != begin_ + buffered().size();
     if (chunk_ended && !buffered().empty()) later_ = piece;
     if (at_end || (chunk_ended && !buffered().empty())) {
-      // Appends are atomic: an unfinished record is no record if another one follows it, or if its chunk has ended.
+      // Appends are atomic: an unfinished record is no record if another one follows it, or if a gap does.
       std::size_t hidden = buffered().empty() ? 0 : co_await later_record();
       if (at_end && hidden == buffered().size()) {
         report_unframed();

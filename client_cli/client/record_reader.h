@@ -1,8 +1,8 @@
 // RecordReader: reads the records of a file in order, from an offset on, across its chunks.
 //
 // It gives exactly the committed records that a RecordWriter appended. It skips gaps after sealed chunks and bytes that
-// are no record, by searching for the next magic, and reports such bytes to on_unframed(). A record never spans two
-// chunks.
+// are no record, by searching for the next magic, and reports such bytes to on_unframed(). A record spans two
+// chunks only in a copy of the file, which has no gaps.
 //
 // At the committed end it gives nothing; a later call continues with the records that were appended since.
 //
@@ -69,7 +69,7 @@ class RecordReader {
   Executor& executor_;
   const Source source_;
   const std::uint64_t chunk_size_;
-  std::string buffer_;    // bytes of one chunk
+  std::string buffer_;    // bytes without a gap
   std::size_t used_ = 0;  // of buffer_, already dropped
   std::uint64_t begin_;   // where buffer_[used_] is in the file
   Written later_;         // bytes of a later chunk, read while some of this one are still buffered

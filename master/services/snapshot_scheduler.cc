@@ -112,7 +112,11 @@ Task<> SnapshotScheduler::maintain(Key key) {
   co_await delete_surplus(key);
   const auto is_due = [&] { return find(key) != nullptr && find(key)->due <= journal_.now(); };
   if (!is_due()) co_return;
-  if (const Result<InodeId> head = state_.names().find(key.path)) co_await writers_.yield_to(*head);
+  const Result<InodeId> head = state_.names().find(key.path);
+  if (head && state_.names().inode(*head)->type == FileType::link)
+    co_await fail(Code::refused, "{} is a symbolic link, so its snapshot would hold no data; schedule its target",
+                  key.path);
+  if (head) co_await writers_.yield_to(*head);
   if (!is_due()) co_return;
   CopyRequest request{.source = key.path, .target = unused_name(key), .named = true, .every = key.every};
   request.digest = digest_of(SnapshotOp{request.source, request.target, true, 0});
@@ -144,7 +148,9 @@ Task<> SnapshotScheduler::delete_surplus(Key key) {
       if (surplus() == head) return {};
       return fail(Code::conflict, "the schedule has changed");
     };
-    const WallMs taken = state_.names().snapshots().find(head)->time - journal_.ahead();
+    // A snapshot has a time of the wall clock, which may have been set back since.
+    const WallMs taken =
+        state_.pack_holds().backup_has(head) ? 0 : state_.names().snapshots().find(head)->time - journal_.ahead();
     const bool hold = state_.level() >= kLevelOfOrigins && state_.pack_holds().backup_needs(taken, journal_.now());
     const RemoveSnapshotOp op{name_of_snapshot(head), hold && !MUTANT("expired_snapshot_not_held"), find(key)->locked};
     Result<Decision> removed = co_await journal_.commit_if(unchanged, op).outcome();

@@ -92,6 +92,17 @@ TEST_F(Records, AreReadBackAndNewOnesMayFollow) {
   EXPECT_EQ(rest(inside), (std::vector<std::string>{"", "three", "four"}));
 }
 
+TEST_F(Records, ACopyWithoutGapsHasAllRecords) {
+  const std::string copy = framed("one") + framed("two") + framed("three");
+  for (std::size_t chunk = 1; chunk < copy.size(); ++chunk) {
+    const auto source = [&](std::uint64_t at) -> Task<Written> {
+      co_return Written{at, Bytes::of(copy.substr(at, chunk - at % chunk))};
+    };
+    RecordReader all(fs().executor(), source, chunk, 0);
+    EXPECT_EQ(rest(all), (std::vector<std::string>{"one", "two", "three"})) << chunk;
+  }
+}
+
 TEST_F(Records, SpanChunksAndSkipTheGaps) {
   std::vector<std::string> records;
   for (int i = 0; i < 9; ++i) records.push_back(some_bytes(kChunk / 2 - 100000 + random.below(50000)));

@@ -93,15 +93,20 @@ class TreeRollback {
     if (one.change == Change::changed) co_await move_to_trash(to);
     (void)co_await filesystem_.create_snapshot(from, to);
     ++totals_.restored;
+    co_await warn_of_policy(to, true);
+  }
+
+  // Snapshots do not record policies. A log can have its own retention, but no expiry.
+  Task<> warn_of_policy(std::string to, bool is_directory) {
     if (has_warned_of_policy_) co_return;
     const bus::GetPolicy::Reply policy = co_await filesystem_.policy(to);
-    has_warned_of_policy_ =
-        policy.expire_ms > 0 || policy.expire_bytes > 0 || policy.keep_ms > 0 || policy.keep_bytes > 0;
+    has_warned_of_policy_ = (is_directory && (policy.expire_ms > 0 || policy.expire_bytes > 0)) || policy.keep_ms > 0 ||
+                            policy.keep_bytes > 0;
     if (has_warned_of_policy_)
-      plan_.warn(
-          fmt::format("removed directories, such as {}, come back with the expiry and retention of their parents; if "
-                      "one had its own policy, set it again",
-                      to));
+      plan_.warn(fmt::format(
+          "removed directories and logs, such as {}, come back with the expiry and retention of their parents; if "
+          "one had its own policy, set it again",
+          to));
   }
 
   // A log that has only grown keeps its inode, and so its consumer groups. Returns false for any other file.
@@ -112,6 +117,7 @@ class TreeRollback {
     if (now->size() < then->size() || !co_await same_bytes(*then, *now, then->size(), filesystem_.chunk_size()))
       co_return false;
     if (now->size() == then->size()) co_return true;
+    if ((co_await filesystem_.details(present.name)).links > 1) co_return false;  // its other names keep their records
     const std::string longer = present.name + ".rolled-back";
     co_await cluster_->link(present.name, longer);
     co_await cluster_->remove(longer);
@@ -166,6 +172,7 @@ class TreeRollback {
     for (const Entry& file : old | std::views::reverse)
       co_await cluster_->replace(clone_of(file), to + file.name.substr(from.size()), {});
     totals_.restored += old.size();
+    if (present.empty() && old.front().log) co_await warn_of_policy(to, false);
   }
 
   Task<> check_fit(std::string path, const std::vector<Entry>& old, const std::vector<Entry>& present) {

@@ -80,7 +80,7 @@ Task<> VersionReader::confirm() {
 
 Task<> VersionReader::read_all(Sink sink) {
   constexpr std::uint64_t kReadAtOnce = 4 << 20;
-  for (std::uint64_t at = 0; at < found_.record.size; at += kReadAtOnce)
+  for (std::uint64_t at = map_.shown_size(map_.begin()); at < found_.record.size; at += kReadAtOnce)
     co_await sink(co_await read(at, std::min(kReadAtOnce, found_.record.size - at)));
   co_await confirm();
 }

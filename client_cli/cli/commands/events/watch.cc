@@ -2,6 +2,7 @@
 #include "client_cli/cli/commands/events/event_command.h"
 #include "client_cli/cli/commands/events/event_text.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/real_path.h"
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
@@ -125,6 +126,8 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!from) return fail(std::move(from));
   Result<ExecOptions> exec = exec_options(session, arguments);
   if (!exec) return fail(std::move(exec));
+  wanted.filter.path = real_path(session, wanted.filter.path);
+  exec->retries.dead_letter = real_path(session, exec->retries.dead_letter);
   if (arguments.has("exec")) watching.command.emplace(session, *std::move(exec), wanted.cursor);
   const TerminationCaught caught;
   if (!watching.command) session.end_when_unread();

@@ -5,6 +5,7 @@
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/real_path.h"
 #include "client_cli/cli/session/service.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/group_consumer.h"
@@ -143,7 +144,9 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!path) return fail(std::move(path));
   Result<JobOptions> jobs = job_options(session, arguments);
   if (!jobs) return fail(std::move(jobs));
-  if (jobs->retries.dead_letter == *path) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
+  const std::string dead = real_path(session, jobs->retries.dead_letter),
+                    queue = dead.empty() ? *path : real_path(session, *path);
+  if (dead == queue) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
   Consuming consuming{session, *path, {}, {}};
   consuming.settings.group = arguments.value("group", "default");
   consuming.settings.on_unframed = warning_of_unframed(session, *path);
@@ -156,7 +159,7 @@ Result<int> run(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> valid = read_directory_options(arguments, consuming.settings); !valid) return fail(std::move(valid));
-  if (Result<> valid = client::check_dead_letter(*path, consuming.settings, jobs->retries.dead_letter); !valid)
+  if (Result<> valid = client::check_dead_letter(queue, consuming.settings, dead); !valid)
     return fail(std::move(valid));
   consuming.settings.warn = [&session](const std::string& text) { session.warn(text); };
   Service service(session);

@@ -294,7 +294,7 @@ const Command kRappend{
         "Example: rappend /logs/today < lines.txt",
     .options = {{0, "length-prefixed", "",
                  "each record starts with a 4-byte big-endian length instead of ending with a newline"},
-                {0, "client", "ID", "id of the writer; use the same id in every run"},
+                {0, "client", "ID", "id of the writer; reuse it only to resume the same input"},
                 {0, "first", "N", "sequence number of the first record (default 1)"},
                 {0, "since", "MS",
                  "an earlier run may have sent the first records, but not before this time (default: they are new)"},

@@ -61,7 +61,7 @@ void say_what_follows_a_restore(Output& out, const MasterSettings& master,
   out.note(fmt::format("\nThe master serves at {}.", master.listen));
   out.note("Chunkservers that still run follow it within ten seconds: gfs-cli status.");
   out.note("If one is missing, its files wait ten minutes for it (salvage_after).");
-  out.note("gfs-cli orphan ls lists what was stored after the backup.");
+  out.note("`gfs-cli orphan ls` lists what was stored after the backup.");
   out.note("On a new machine, turn on the continuous backup: setup master --backup-to DIR.");
   if (!keys) return;
   (void)as_service_user([&]() -> Result<> {

@@ -1,5 +1,6 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/snapshots/snapshot_names.h"
+#include "client_cli/cli/session/real_path.h"
 #include "client_cli/cli/session/request_option.h"
 
 namespace gfs::cli {
@@ -15,7 +16,7 @@ Result<int> run_snapshot_create(Session& session, const Arguments& arguments) {
     return fail(Code::invalid_argument, "--lock needs a NAME: a writable copy cannot be locked");
   Result<std::string> target = named ? snapshot_name(text) : session.path(text);
   if (!target) return fail(std::move(target));
-  return make_snapshot(session, arguments, *source, *target);
+  return make_snapshot(session, arguments, named ? real_path(session, *source) : *source, *target);
 }
 
 }  // namespace

@@ -16,6 +16,9 @@ Result<int> restore_in_place(Session& session, const Arguments& arguments, std::
                                     [&session](const std::string& text) { session.warn(text); }};
   Result<Totals> done =
       session.run<Totals>([&rollback](Filesystem& filesystem) { return transfer::roll_back(filesystem, rollback); });
+  if (!done && exit_code(done.error().code) == kUnavailable)
+    return session.report("snapshot restore", done.error(),
+                          "the rollback may be incomplete; check `status`, and run it again");
   if (!done) return fail(std::move(done));
   if (session.out().json()) {
     session.out().object({{"path", rollback.target},

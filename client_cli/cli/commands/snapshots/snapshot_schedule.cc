@@ -3,6 +3,7 @@
 #include "client_cli/cli/commands/snapshots/snapshot_names.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/real_path.h"
 
 namespace gfs::cli {
 
@@ -59,6 +60,7 @@ Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) 
   if (has_every && *every < 1s) return fail(Code::invalid_argument, "--every: the shortest interval is 1s");
   Result<std::uint64_t> keep = arguments.number("keep", 0, 1, 999);
   if (!keep) return fail(std::move(keep));
+  if (has_keep) path = real_path(session, *path);
   auto work = [&](Filesystem& filesystem) {
     return filesystem.set_snapshot_schedule(*path, *every, static_cast<std::uint32_t>(*keep));
   };
