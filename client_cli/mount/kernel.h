@@ -23,8 +23,8 @@ class Kernel {
   virtual void invalidate_attributes(NodeId node) = 0;
   // Drops the attributes, and the pages from `offset` on.
   virtual void invalidate_pages(NodeId node, std::uint64_t offset) = 0;
-  // Drops the pages, and raises the size to at least `size`. The kernel takes a size only together with data.
-  virtual void raise_size(NodeId /*node*/, std::uint64_t /*size*/, char /*last_byte*/) {}
+  // Drops the pages, and raises the size to at least `size`.
+  virtual void raise_size(NodeId /*node*/, std::uint64_t /*size*/) {}
   // Makes the kernel look the name up again at its next use. What is mounted below it stays.
   virtual void expire_name(NodeId directory, const std::string& name) = 0;
   // Drops the name, so that the kernel can forget its inode.

@@ -13,11 +13,10 @@ namespace gfs::mount {
 
 class KernelSizes {
  public:
-  KernelSizes(Services& services, OpenFiles& files, PaddingGuard& guard)
-      : services_(services), files_(files), guard_(guard) {}
+  KernelSizes(OpenFiles& files, PaddingGuard& guard) : files_(files), guard_(guard) {}
 
-  // Never fails, and waits only briefly for chunkservers. The caller keeps the file alive.
-  Task<> try_update(OpenFiles::Shared* shared);
+  // Queues the size that the mount knows. The caller keeps the file alive.
+  Task<> raise(OpenFiles::Shared* shared);
   // The master has granted a lock on this file, which may protect the other open files too.
   Task<> update_for_lock(InodeId locked, ThreadId holder);
   // Another client has changed the file.
@@ -27,7 +26,6 @@ class KernelSizes {
   Task<> update(OpenFiles::Shared* shared);
   Task<> follow_changes(OpenFiles::Shared* shared);
 
-  Services& services_;
   OpenFiles& files_;
   PaddingGuard& guard_;
 };

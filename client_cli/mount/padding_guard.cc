@@ -86,6 +86,7 @@ void PaddingGuard::show(Node& node, Status& status, ThreadId thread) {
     Quiet& quiet = found->second;
     if (quiet.opener == thread && status.size < node.kernel_size && status.size >= quiet.size_shown)
       return lower(node, quiet, status.size, thread);
+    if (held(node.id) != nullptr) status.valid = {};  // or the opener would not ask
     quiet.size_shown = std::max(quiet.size_shown, status.size);
     if (status.size >= node.kernel_size) release(node.id);
   }
@@ -106,6 +107,15 @@ Task<> PaddingGuard::pages_dropped() {
   (void)co_await with_deadline(executor_, executor_.now() + kHoldTime, "the kernel", std::move(drained)).outcome();
 }
 
+// The kernel's queue can be empty a moment before `queued_` shows it.
+Task<> PaddingGuard::own_pages_dropped(NodeId node) {
+  (void)co_await with_deadline(executor_, executor_.now() + kHoldTime, "the kernel", dequeued(node)).outcome();
+}
+
+Task<> PaddingGuard::dequeued(NodeId node) {
+  while (queued_.contains(node)) co_await changed_.wait();
+}
+
 Task<> PaddingGuard::prepare_open(Node* node, std::uint64_t size, ThreadId thread) {
   co_await prepare_change(node->id);
   if (size >= node->kernel_size) {
@@ -116,7 +126,7 @@ Task<> PaddingGuard::prepare_open(Node* node, std::uint64_t size, ThreadId threa
     co_return;
   }
   const Instant until = begin_quiet(node->id).held_until;
-  if (queued_.contains(node->id)) co_await pages_dropped();
+  if (queued_.contains(node->id)) co_await own_pages_dropped(node->id);
   Quiet* quiet = held(node->id);
   // A request with the id 0 may be another thread's, which has begun before the open.
   if (thread != 0 && quiet != nullptr && quiet->held_until == until && !queued_.contains(node->id))
@@ -129,13 +139,13 @@ Task<> PaddingGuard::prepare_lock(Node* node, std::uint64_t size, ThreadId threa
   if (Quiet* quiet = held(node->id)) quiet->for_lock = true;
 }
 
-void PaddingGuard::grow(Node& node, std::uint64_t size, char last_byte) {
+void PaddingGuard::grow(Node& node, std::uint64_t size) {
   release(node.id);
   node.padded = false;
   node.kernel_floor = size;
   node.kernel_size = std::max(node.kernel_size, size);
   queued_[node.id].for_growth = true;
-  kernel_.raise_size(node.id, size, last_byte);
+  kernel_.raise_size(node.id, size);
   count_queued(node.id);
 }
 
@@ -195,7 +205,7 @@ Task<> PaddingGuard::truncate(Node* node, std::uint64_t size, ThreadId thread, T
     truncations_[id] = {.thread = thread, .until = executor_.now() + kHoldTime};
     expire_later();
   });
-  if (is_growing(id)) co_await pages_dropped();
+  if (is_growing(id)) co_await own_pages_dropped(id);
   co_await std::move(work);
   node->kernel_size = is_growing(id) ? std::max(node->kernel_size, size) : size;
   node->kernel_floor = size;
@@ -266,6 +276,7 @@ void PaddingGuard::count_queued(NodeId node) {
   ++queued_[node].count;
   group_.spawn(wait_until_ready(kernel_.pages_drained()), [this, node](const Result<>&) {
     if (--queued_.at(node).count == 0) queued_.erase(node);
+    changed_.tell();
   });
 }
 

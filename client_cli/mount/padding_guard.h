@@ -57,7 +57,7 @@ class PaddingGuard final : public Kernel {
   // The same for a thread that has got a lock, if the file has shrunk.
   Task<> prepare_lock(Node* node, std::uint64_t size, ThreadId thread);
   // The kernel has this size once the pages have drained. The file must have settled().
-  void grow(Node& node, std::uint64_t size, char last_byte);
+  void grow(Node& node, std::uint64_t size);
   // The last handle of the file has been released.
   void note_closed(NodeId node);
 
@@ -108,6 +108,8 @@ class PaddingGuard final : public Kernel {
   void drop_padding(Node& node);
   void send_pages(NodeId node, std::uint64_t offset);
   void count_queued(NodeId node);
+  Task<> own_pages_dropped(NodeId node);
+  Task<> dequeued(NodeId node);
   Task<> drain_after(std::map<NodeId, Instant> holds);
 
   // Set once.

@@ -41,7 +41,7 @@ Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& 
       invalidator(services, files, settings.path) {
   services.catch_up = [this] { return invalidator.catch_up(); };
   services.flush_all = [this] { files.each([](OpenFiles::Shared& shared) { shared.file.flush_within({}); }); };
-  services.commit_written = [this] { return detached(group, files.commit_written()); };
+  services.commit_written = [this](std::uint64_t after) { return detached(group, files.commit_written(after)); };
   services.update_sizes = [this](InodeId locked, ThreadId holder) {
     return detached(group, sizes.update_for_lock(locked, holder));
   };
@@ -219,8 +219,8 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
   }
   const Status status = parts.show(*found, thread);
   if (!parts.kernel.is_growing(node)) co_return status;
-  if (shared) co_await parts.sizes.try_update(shared.get());  // the kernel discards this reply
-  co_await parts.kernel.pages_dropped();  // so that the kernel can take the size from its next request
+  if (shared) co_await parts.sizes.raise(shared.get());  // the kernel discards this reply
+  co_await parts.kernel.pages_dropped();                 // so that the kernel can take the size from its next request
   co_return parts.show(*found, thread);
 }
 

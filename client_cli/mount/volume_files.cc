@@ -156,7 +156,10 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
     files->release(id);
   };
   std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
-  if (!found->record.appends && shared.file.size() > found->kernel_floor) co_await parts.sizes.try_update(&shared);
+  if (shared.file.size() > found->kernel_floor) {
+    co_await parts.sizes.raise(&shared);
+    co_await parts.kernel.pages_dropped();
+  }
   if (writes && found->record.watched && reply->record.links > 0) {
     // No worker removes the file from now on. If one just has, the kernel looks the name up again.
     Result<> claimed = co_await shared.file.claim().open().outcome();
@@ -239,9 +242,8 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   OpenFiles::Shared& shared = *open->shared;
   File& file = shared.file;
   if (mode.direct && mode.drops_privileges) parts_->drop_privileges(shared);
-  // A log that was truncated, as by logrotate, is no longer being rewritten once only appends follow.
-  if (mode.appends && shared.authors == 0 && file.claim().is_held() && !shared.node.record.watched)
-    (void)co_await file.claim().release().outcome();
+  shared.last_write = ++parts_->services.writes;
+  shared.has_appended = shared.has_appended || mode.appends;
   co_await parts_->kernel.prepare_change(shared.node.id);
   const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
   if (mode.appends) offset = file.size();
@@ -312,7 +314,12 @@ Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
   } else if (open->writes) {
     co_await open->shared->file.commit(File::Commit::flushing);
   }
-  if (open->writes) co_await open->check();
+  if (!open->writes) co_return;
+  co_await open->check();
+  // A log is no longer being rewritten when logrotate has truncated and closed it, and only appenders are left.
+  OpenFiles::Shared& shared = *open->shared;
+  if (shared.has_appended && shared.writers > 1 && shared.authors == 0 && !shared.node.record.watched)
+    (void)co_await shared.file.claim().release().outcome();
 }
 
 void Volume::release(HandleId handle) {

@@ -60,7 +60,7 @@ struct Volume::Parts final : Session::Observer {
   Session session;
   Services services;
   OpenFiles files;
-  KernelSizes sizes{services, files, kernel};
+  KernelSizes sizes{files, kernel};
   Invalidator invalidator;
   std::map<HandleId, std::unique_ptr<Listing>> listings;
   HandleId last_handle = 0;

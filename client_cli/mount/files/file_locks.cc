@@ -85,15 +85,16 @@ Task<> FileLocks::wait_for_lease() {
 }
 
 // A failed commit is reported by the file's handles, and must not keep the lock. An exclusive lock may have protected
-// any file.
+// any file that was written meanwhile.
 Task<> FileLocks::commit_writes() {
-  if (std::exchange(was_exclusive_, is_exclusive(held_))) (void)co_await services_.commit_written().outcome();
+  if (exclusive_from_) (void)co_await services_.commit_written(*exclusive_from_).outcome();
+  if (!is_exclusive(held_)) exclusive_from_.reset();
   (void)co_await file_.commit(File::Commit::all).outcome();
 }
 
 Task<> FileLocks::adopt(LockTable next) {
   held_ = std::move(next);
-  was_exclusive_ = was_exclusive_ || is_exclusive(held_);
+  if (!exclusive_from_ && is_exclusive(held_)) exclusive_from_ = services_.writes;
   released_.tell();
   if (token_ || is_local() || held_.locks() == published_) co_return;
   co_await commit_writes();

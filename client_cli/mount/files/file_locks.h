@@ -63,7 +63,7 @@ class FileLocks {
   LockTable held_;
   std::vector<bus::FileLock> published_;
   bool token_ = false, local_ = false;
-  bool was_exclusive_ = false;  // since the last commit_writes()
+  std::optional<std::uint64_t> exclusive_from_;  // Services::writes, at the first exclusive lock since commit_writes()
   Semaphore turn_{1};
   WaitList<> released_;
   TaskGroup group_;

@@ -200,11 +200,11 @@ Result<> OpenFiles::check_not_abandoned(const Node& node) const {
   return fail(Code::refused, "this mount has lost its lock on the file; close the file first");
 }
 
-Task<> OpenFiles::commit_written() {
+Task<> OpenFiles::commit_written(std::uint64_t after) {
   std::vector<std::shared_ptr<Shared>> written;
   std::vector<Task<>> commits;
   for (const auto& [inode, shared] : files_) {
-    if (shared->file.clean()) continue;
+    if (shared->last_write <= after || shared->file.clean()) continue;
     written.push_back(shared);
     commits.push_back(shared->file.commit(File::Commit::all));
   }

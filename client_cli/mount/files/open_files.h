@@ -31,6 +31,9 @@ class OpenFiles {
     std::size_t handles = 0, writers = 0;
     std::size_t authors = 0;         // the handles that have written, other than by appending
     std::size_t unseen_changes = 0;  // by other clients, after which KernelSizes has yet to look
+    std::uint64_t last_write = 0;    // a value of Services::writes
+    bool changed_elsewhere = false;
+    bool has_appended = false;
     bool keeping = false;
     bool has_pages = false;  // the kernel may have cached some since the last append
     TaskGroup group;
@@ -73,8 +76,8 @@ class OpenFiles {
   static Task<> announce_if_closed(std::shared_ptr<Shared> shared);
   // Does so for the files in a directory.
   Task<> announce_closed_in(InodeId directory);
-  // Commits what programs have written so far. The handles of each file report its errors.
-  Task<> commit_written();
+  // Commits the files that were written after this value of Services::writes. The handles of each file report its errors.
+  Task<> commit_written(std::uint64_t after);
   // Commits all files, and waits for those that are being closed.
   Task<> commit_all();
 

@@ -58,13 +58,14 @@ struct Services {
   // Makes all files send what they hold.
   std::function<void()> flush_all = {};
   // These are OpenFiles::commit_written(), KernelSizes::update_for_lock() and KernelSizes::note_change().
-  std::function<Task<>()> commit_written = {};
+  std::function<Task<>(std::uint64_t)> commit_written = {};
   std::function<Task<>(InodeId, ThreadId)> update_sizes = {};
   std::function<void(InodeId)> note_change = {};
   // All appends of the mount have this writer, and rising sequences.
   const ClientId writer = ClientId::random(connection.context.random);
   std::uint64_t last_sequence = 0;
   std::size_t read_streams = 0;  // handles that read ahead
+  std::uint64_t writes = 0;      // calls so far, on all files
   PackCache packed{connection};
 };
 

@@ -3,9 +3,11 @@
 #include <linux/fuse.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 
@@ -46,11 +48,14 @@ int expire_entry(fuse_session* session, NodeId directory, const std::string& nam
 #endif
 }
 
-// The padding at the old end must be gone before the size covers it. The stored page must not stay either.
-void store_last_byte(fuse_session* session, NodeId node, std::uint64_t size, char byte) {
-  fuse_bufvec data{.count = 1, .buf = {{.size = 1, .mem = &byte, .fd = -1}}};
-  fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
-  fuse_lowlevel_notify_store(session, node, static_cast<off_t>(size - 1), &data, FUSE_BUF_NO_SPLICE);
+// FUSE raises a size only for a store into the page cache, but a stored byte could overwrite what a program has just
+// written to a mapping. The kernel takes the size before it copies the data, so this store has none, and fails with EFAULT.
+void raise_kernel_size(fuse_session* session, NodeId node, std::uint64_t size) {
+  fuse_notify_store_out store{.nodeid = node, .offset = size - 1, .size = 1};
+  fuse_out_header header{.len = sizeof(fuse_out_header) + sizeof(store) + 1, .error = FUSE_NOTIFY_STORE};
+  const std::array<iovec, 3> parts{{{&header, sizeof(header)}, {&store, sizeof(store)}, {nullptr, 1}}};
+  fuse_lowlevel_notify_inval_inode(session, node, 0, 0);  // the padding must be gone before the size covers it
+  std::ignore = ::writev(fuse_session_fd(session), parts.data(), parts.size());
   fuse_lowlevel_notify_inval_inode(session, node, 0, 0);
 }
 
@@ -150,7 +155,7 @@ void NoticeQueue::send(fuse_session* session, const Notice& notice, std::uint64_
   if (notice.kind == Notice::Kind::pages) {
     fuse_lowlevel_notify_inval_inode(session, notice.node, static_cast<off_t>(offset), 0);
   } else if (notice.kind == Notice::Kind::size) {
-    store_last_byte(session, notice.node, notice.size, notice.last_byte);
+    raise_kernel_size(session, notice.node, notice.size);
   } else if (notice.kind == Notice::Kind::drop || expire_entry(session, notice.node, notice.name) == -ENOSYS) {
     fuse_lowlevel_notify_inval_entry(session, notice.node, notice.name.c_str(), notice.name.size());
   }

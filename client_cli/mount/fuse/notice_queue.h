@@ -29,7 +29,6 @@ class NoticeQueue {
     NodeId node = 0;
     std::string name;
     std::uint64_t size = 0;
-    char last_byte = 0;
     auto operator<=>(const Notice&) const = default;
   };
 

@@ -26,8 +26,8 @@ void Notifier::invalidate_pages(NodeId node, std::uint64_t offset) {
   pages_.enqueue({NoticeQueue::Notice::Kind::pages, node, {}}, std::min<std::uint64_t>(offset, INT64_MAX));
 }
 
-void Notifier::raise_size(NodeId node, std::uint64_t size, char last_byte) {
-  pages_.enqueue({NoticeQueue::Notice::Kind::size, node, {}, size, last_byte});
+void Notifier::raise_size(NodeId node, std::uint64_t size) {
+  pages_.enqueue({NoticeQueue::Notice::Kind::size, node, {}, size});
 }
 
 void Notifier::expire_name(NodeId directory, const std::string& name) {

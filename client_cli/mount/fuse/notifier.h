@@ -20,7 +20,7 @@ class Notifier final : public Kernel {
 
   void invalidate_attributes(NodeId node) override;
   void invalidate_pages(NodeId node, std::uint64_t offset) override;
-  void raise_size(NodeId node, std::uint64_t size, char last_byte) override;
+  void raise_size(NodeId node, std::uint64_t size) override;
   void expire_name(NodeId directory, const std::string& name) override;
   void drop_name(NodeId directory, const std::string& name) override;
   Future<void> names_drained() override { return names_.drained(); }

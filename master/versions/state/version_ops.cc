@@ -14,14 +14,12 @@ bus::WriteState write_state(const MasterState& state, InodeId file, WallMs now) 
   const std::optional<WallMs> claimed = state.claims().since(file);
   if (!claimed && (!inode.incomplete || inode.appends)) return {true, inode.revision};
   const WallMs written = inode.written, since = claimed.value_or(written);
-  // No close ends the unnamed claim that a truncation has left on a log.
-  const bool only_grows = inode.appends && !state.claims().has_named(file);
   return {true,
           inode.revision,
           true,
           now - since,
           now - std::max(since, written),
-          claimed ? state.claims().rewrites(file) && !only_grows : inode.revision != 0};
+          claimed ? state.claims().rewrites(file) : inode.revision != 0};
 }
 
 Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
@@ -29,6 +27,9 @@ Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
   if (ask.writer == WriteClaims::kUnnamed) return refusal(Code::invalid_argument, "the id of a writer cannot be 0");
   if (ask.closing) {
     update.end_claim(ask.inode, ask.writer);
+    // No close ends the unnamed claim that a truncation has left on a log.
+    const Inode* closed = update.names.inode(ask.inode);
+    if (closed != nullptr && closed->appends) update.tables.claims.end_rewrite(ask.inode);
     return {};
   }
   if (Result<> file = update.state.check_changeable_file(ask.inode); !file) return refusal(std::move(file).error());

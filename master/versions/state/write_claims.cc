@@ -35,6 +35,12 @@ void WriteClaims::note_rewrite(InodeId file) {
   }
 }
 
+void WriteClaims::end_rewrite(InodeId file) {
+  const auto unnamed = claims_.find({file, kUnnamed}), named = claims_.upper_bound({file, kUnnamed});
+  if (unnamed != claims_.end() && (named == claims_.end() || named->first.first != file))
+    unnamed->second.rewrites = false;
+}
+
 std::set<InodeId> WriteClaims::rewritten_files() const {
   std::set<InodeId> files;
   for (const auto& [key, claim] : claims_) {

@@ -26,11 +26,9 @@ class WriteClaims {
   std::optional<WallMs> since(InodeId file) const;
   // Whether existing bytes have changed in that time.
   bool rewrites(InodeId file) const { return since(file) && claims_.lower_bound({file, 0})->second.rewrites; }
-  bool has_named(InodeId file) const {
-    const auto first = claims_.upper_bound({file, kUnnamed});
-    return first != claims_.end() && first->first.first == file;
-  }
   void note_rewrite(InodeId file);
+  // This has no effect while a named writer has a claim.
+  void end_rewrite(InodeId file);
   std::set<InodeId> rewritten_files() const;
   // Rises when a writer announces a rewrite. It is not part of a checkpoint, so only its changes mean something.
   std::uint64_t rewrites_begun() const { return rewrites_begun_; }

@@ -4,6 +4,7 @@ import fcntl
 import mmap
 import os
 import sys
+import time
 from contextlib import contextmanager
 from pathlib import Path
 from random import Random
@@ -77,6 +78,27 @@ class TwoMounts(ClusterTest):
         os.pwrite(second, b"more", len(content))
         wait_for("the growth without a lock", lambda: send(first) == content + b"more")
 
+    def test_a_lock_file_protects_a_reader(self):
+        (writer, _), locks = self.open_on_both("data"), self.open_on_both("lock")
+        with open(f"{self.tops[0]}/log", "ab", 0) as log, open(f"{self.tops[1]}/log") as reader:
+            with locked(locks[0]):
+                log.write(bytes(9000))
+            with locked(locks[1]):
+                self.assertEqual(os.sendfile(writer, reader.fileno(), 0, 1 << 20), 9000)
+
+    def test_a_new_size_does_not_disturb_a_mapping(self):
+        first, second = self.open_on_both("mapped")
+        for at in range(0, 100 * mmap.PAGESIZE, mmap.PAGESIZE):
+            os.pwrite(second, b"b" * mmap.PAGESIZE, at)
+            os.fsync(second)
+            while os.fstat(first).st_size <= at:
+                pass
+            with mmap.mmap(first, mmap.PAGESIZE, offset=at) as page:
+                page[:] = b"a" * mmap.PAGESIZE
+                time.sleep(0.005)
+                page.flush()
+        self.assertEqual(self.cluster.cli("cat", "/mapped").stdout.count(b"b"), 0)
+
     def test_a_rotated_log_is_not_being_rewritten(self):
         with open(f"{self.tops[0]}/log", "ab", 0) as log:
             log.write(b"old\n")
@@ -84,6 +106,10 @@ class TwoMounts(ClusterTest):
             log.write(b"new\n")
             os.fsync(log.fileno())
             self.assertNotIn(b"being written", self.cluster.cli("get", "/log", f"{self.work}/log").stderr)
+            log.truncate(0)  # the writer itself may be rewriting it
+            log.write(b"half")
+            os.fsync(log.fileno())
+            self.assertIn(b"being written", self.cluster.cli("get", "/log", f"{self.work}/half").stderr)
 
 
 if __name__ == "__main__":

@@ -31,7 +31,7 @@ void SimKernel::invalidate_pages(mount::NodeId node, std::uint64_t offset) {
   enqueue(page_notices_, {.kind = Notice::Kind::pages, .node = node, .offset = offset});
 }
 
-void SimKernel::raise_size(mount::NodeId node, std::uint64_t size, char /*last_byte*/) {
+void SimKernel::raise_size(mount::NodeId node, std::uint64_t size) {
   enqueue(page_notices_, {.kind = Notice::Kind::pages, .node = node, .size = size});
 }
 

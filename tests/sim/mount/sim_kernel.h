@@ -59,7 +59,7 @@ class SimKernel final : public mount::Kernel {
 
   void invalidate_attributes(mount::NodeId node) override;
   void invalidate_pages(mount::NodeId node, std::uint64_t offset) override;
-  void raise_size(mount::NodeId node, std::uint64_t size, char last_byte) override;
+  void raise_size(mount::NodeId node, std::uint64_t size) override;
   void expire_name(mount::NodeId directory, const std::string& name) override;
   void drop_name(mount::NodeId directory, const std::string& name) override;
   Future<void> names_drained() override { return drained(name_notices_); }
