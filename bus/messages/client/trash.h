@@ -18,7 +18,7 @@ struct ListTrash {
     std::int64_t written_ms = 0;                // as in FileInfo
     std::int64_t changed_ms = 0;                // the last write or undelete, by the master's time; 0: unknown
     bool superseded = false;                    // an older item with this path was restored after this one was removed
-    bool outdated = false;  // it has the name of a journal, and the file beside it has changed since its removal
+    bool outdated = false;  // by their names, its database or one of its journals has changed since its removal
     GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms, written_ms, changed_ms, superseded,
                outdated);
   };

@@ -73,7 +73,7 @@ MountBatch::Applied MountBatch::remove(const Step& step) {
   // An undelete creates missing directories, so the trash keeps only those that would come back differently.
   if (is_directory && update_.tables.level >= kLevelOfDeletionRules) {
     if (has_own_rules(update_, entry->inode)) {
-      kept = update_.trash_period(entry->inode, op_.keep);
+      kept = update_.trash_period_of(entry->inode, update_.trash_period(entry->directory, op_.keep), op_.keep);
     } else if (!has_inherited_access(names_, entry->inode)) {
       kept = trash_period(step, *entry);
     }

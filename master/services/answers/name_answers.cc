@@ -26,6 +26,18 @@ bool is_superseded(const Namespace& names, const TrashItem& item, const Inode& r
   return removed.type == FileType::directory || order_of(*names.inode(present)) <= order_of(removed);
 }
 
+bool is_outdated(const MasterState& state, const TrashItem& item) {
+  const Namespace& names = state.names();
+  if (const std::optional<std::string> database = main_file_of(item.path))
+    return changed_since(names, *database, item.removed).value != 0;
+  return std::ranges::any_of(companions_of(item.path), [&](const std::string& path) {
+    const InodeId journal = changed_since(names, path, item.removed);
+    // An undeleted journal keeps its order.
+    return journal.value != 0 && is_copied_companion(path) &&
+           order_of(*names.inode(journal)) >= state.order_at(item.removed);
+  });
+}
+
 }  // namespace
 
 Result<bus::FileInfo> answer(const MasterState& state, bus::Stat ask) {
@@ -91,8 +103,7 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
     shown.written_ms = order_of(inode);
     shown.changed_ms = inode.written;
     shown.superseded = is_superseded(names, item, inode);
-    if (const std::optional<std::string> database = main_file_of(item.path))
-      shown.outdated = changed_since(names, *database, item.removed).value != 0;
+    shown.outdated = file && is_outdated(state, item);
     bytes += item.path.size();
     reply.items.push_back(std::move(shown));
     return true;

@@ -50,6 +50,24 @@ class Undelete(ClusterTest):
             self.cli("trash restore -f --since 1h /a")
             self.assertEqual(self.files("/a"), {"db": b"good", "file": b"good"})
 
+    def test_a_journal_stays_with_its_own_database(self):
+        self.put(b"old", "/own/db", "/own/db-wal", "/foreign/db", "/done/db", "/done/db-journal")
+        self.cli("rm /foreign/db /done/db-journal")
+        self.put(b"new", "/own/db", "/foreign/db-wal")
+        self.cli("trash restore -f --since 1h /own")
+        self.assertEqual(self.files("/own"), {"db": b"old", "db-wal": b"old"})
+        self.assertRaisesRegex(AssertionError, "written after", self.cli, "trash restore /foreign/db")
+        self.cli("rm /done/db")
+        self.cli("trash restore /done/db")
+        self.assertEqual(self.files("/done"), {"db": b"old"})
+
+    def test_an_empty_directory_does_not_hide_a_tree(self):
+        self.put(b"", "/a/file")
+        for restore in "trash restore /a", "trash restore -r /a":
+            for command in "rm -r /a", "mkdir /a", "rm -r /a", restore:
+                self.cli(command)
+            self.assertEqual(self.files("/a"), {"file": b""})
+
     def test_a_tree_stays_for_its_longest_trash_period(self):
         self.put(b"", "/cam/yard/evidence/file")
         self.cli("setpolicy /cam --trash off")
@@ -65,6 +83,7 @@ class Undelete(ClusterTest):
             for name in "private", "private/below":
                 os.chmod(f"{mount.path}/cam/{name}", 0o700)
             shutil.rmtree(f"{mount.path}/cam")
+            self.cli("trash restore -r /cam/private/below")
             self.cli("trash restore -r /cam")
             self.assertEqual(os.stat(f"{mount.path}/cam/private/below").st_mode & 0o777, 0o700)
         self.assertRegex(self.cli("getpolicy /cam/exempt").stdout, rb"replicas\W+2")

@@ -69,7 +69,7 @@ Result<Selection> select(Session& session, const std::string& root, std::optiona
     const bool is_later = since && (item.type == FileType::directory || item.changed_ms >= from);
     const Chosen candidate{item, is_later && item.superseded, !item.outdated};
     Chosen& chosen = selection.try_emplace({std::ranges::count(item.path, '/'), item.path}, candidate).first->second;
-    if (since ? item.removed_ms < chosen.removed_ms : item.removed_ms >= chosen.removed_ms) chosen = candidate;
+    if (since ? item.removed_ms < chosen.removed_ms : is_better_to_restore(item, chosen)) chosen = candidate;
     return true;
   });
   if (!walked) return fail(std::move(walked));
@@ -87,22 +87,12 @@ Result<Selection> select(Session& session, const std::string& root, std::optiona
   return selection;
 }
 
-// Returns the path, followed by the existing companions if it is a database.
-Task<std::vector<std::string>> with_companions(Filesystem& filesystem, std::string path) {
-  std::vector<std::string> paths{path};
-  for (const std::string& companion : companions_of(path)) {
-    if (co_await filesystem.exists(companion)) paths.push_back(companion);
-  }
-  if (paths.size() > 1 && !co_await is_database_file(filesystem, path)) paths.resize(1);
-  co_return paths;
-}
-
-Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path) {
+Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path, std::vector<std::string> in_the_way) {
   if ((co_await filesystem.policy(parent_of(path))).effective.trash_ms == 0)
     co_await fail(Code::refused, "{} was not replaced, because its directory has no trash", path);
+  if (in_the_way.empty() || co_await filesystem.exists(path)) in_the_way.insert(in_the_way.begin(), path);
   std::map<std::string, InodeId> displaced;
-  for (const std::string& one : co_await with_companions(filesystem, path))
-    displaced[one] = (co_await filesystem.remove(one, true)).item;
+  for (const std::string& one : in_the_way) displaced[one] = (co_await filesystem.remove(one, true)).item;
   const Result<FileInfo> restored = co_await filesystem.restore_trash(item, path, true).outcome();
   if (restored) co_return;
   for (const auto& [one, current] : displaced) {
@@ -114,7 +104,9 @@ Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path)
 // Counts as no file if the path exists and is not replaced.
 Task<Moved> restore_one(Filesystem& filesystem, Chosen* chosen, bool replace) {
   if (chosen->is_undone) co_return Moved{.files = 0};
-  Result<FileInfo> restored = co_await filesystem.restore_trash(chosen->item, chosen->path, true).outcome();
+  const std::vector<std::string> journals = co_await later_companions(filesystem, *chosen, replace);
+  Result<FileInfo> restored = fail(Code::already_exists, "a journal is in the way");
+  if (journals.empty()) restored = co_await filesystem.restore_trash(chosen->item, chosen->path, true).outcome();
   if (!restored && !replace && restored.error().code == Code::not_a_directory) co_return Moved{.files = 0};
   if (restored || restored.error().code != Code::already_exists) {
     co_await std::move(restored);
@@ -122,7 +114,7 @@ Task<Moved> restore_one(Filesystem& filesystem, Chosen* chosen, bool replace) {
              (is_empty_directory(*chosen) && (co_await filesystem.stat(chosen->path)).type == chosen->type)) {
     co_return Moved{.files = 0};
   } else {
-    co_await replace_with_item(filesystem, chosen->item, chosen->path);
+    co_await replace_with_item(filesystem, chosen->item, chosen->path, journals);
   }
   chosen->restored = true;
   co_return Moved{};
@@ -190,6 +182,7 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
   Result<Selection> selection = select(session, *root, since);
   if (!selection) return fail(selection.error());
   if (selection->empty()) return fail(Code::not_found, "the trash has no such items at or below {}", *root);
+  if (Result<> above = restore_parents(session, *root); !above) return fail(std::move(above));
   JobsDone done;
   if (Result<> ran = restore_all(session, *selection, arguments.has("force"), done); !ran) return fail(std::move(ran));
   if (const Chosen& top = selection->begin()->second; top.restored && top.path == *root) {

@@ -1,6 +1,7 @@
 #include "client_cli/cli/commands/trash/trash_items.h"
 
 #include <charconv>
+#include <map>
 #include <optional>
 
 namespace gfs::cli {
@@ -37,7 +38,7 @@ Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit) 
 
 std::string item_text(InodeId item) { return fmt::format("@{:x}", item.value); }
 
-Result<TrashItem> find_in_trash(Session& session, const std::string& text) {
+Result<TrashItem> find_in_trash(Session& session, const std::string& text, bool to_restore) {
   std::optional<InodeId> id = parse_item(text);
   std::string path;
   if (!id) {
@@ -48,7 +49,8 @@ Result<TrashItem> find_in_trash(Session& session, const std::string& text) {
   std::optional<TrashItem> found;
   Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t) {
     if (item.until_ms <= now_ms || (id ? item.item != *id : item.path != path)) return true;
-    if (!found || item.removed_ms >= found->removed_ms) found = item;
+    if (!found || (to_restore ? is_better_to_restore(item, *found) : item.removed_ms >= found->removed_ms))
+      found = item;
     return !id;
   });
   if (!walked) return fail(std::move(walked));
@@ -56,6 +58,21 @@ Result<TrashItem> find_in_trash(Session& session, const std::string& text) {
     return fail(Code::not_found, "{} is not in the trash", id ? "item " + item_text(*id) : path);
   }
   return *std::move(found);
+}
+
+Result<> restore_parents(Session& session, const std::string& path) {
+  std::map<std::string, TrashItem> parents;
+  Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t) {
+    if (item.until_ms <= now_ms || !is_empty_directory(item) || !path.starts_with(item.path + "/")) return true;
+    if (TrashItem& latest = parents[item.path]; item.removed_ms >= latest.removed_ms) latest = item;
+    return true;
+  });
+  for (const auto& [above, item] : parents) {
+    const Result<FileInfo> restored =
+        session.run<FileInfo>([&](Filesystem& filesystem) { return filesystem.restore_trash(item.item, above, true); });
+    if (!restored && restored.error().code != Code::already_exists) return fail(restored.error());
+  }
+  return walked;
 }
 
 bool is_at_or_below(std::string_view path, std::string_view root) {

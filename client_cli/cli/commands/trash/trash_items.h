@@ -18,11 +18,17 @@ using VisitTrash = std::function<bool(const TrashItem& item, std::int64_t now_ms
 Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit);
 
 inline bool is_empty_directory(const TrashItem& item) { return item.files == 0 && item.directories == 1; }
+// Of two items with one path, the later one is restored, unless it is an empty directory that would hide data.
+inline bool is_better_to_restore(const TrashItem& one, const TrashItem& other) {
+  return std::pair(!is_empty_directory(one), one.removed_ms) >= std::pair(!is_empty_directory(other), other.removed_ms);
+}
 
 // "@1f3"
 std::string item_text(InodeId item);
 // Finds an item by id ("@1f3"), or the latest one that was removed from a path. Error: not_found.
-Result<TrashItem> find_in_trash(Session& session, const std::string& text);
+Result<TrashItem> find_in_trash(Session& session, const std::string& text, bool to_restore = false);
+// Restores the missing directories above a path that the trash has as empty items, with their policies and modes.
+Result<> restore_parents(Session& session, const std::string& path);
 
 // Whether `path` is `root` or below it.
 bool is_at_or_below(std::string_view path, std::string_view root);

@@ -16,11 +16,18 @@ Result<int> run_trash_restore(Session& session, const Arguments& arguments) {
   }
   if (arguments.has("recursive") || arguments.has("since")) return restore_many(session, arguments);
   if (arguments.has("force")) return fail(Code::invalid_argument, "-f needs -r or --since");
-  Result<TrashItem> item = find_in_trash(session, arguments[0]);
+  Result<TrashItem> item = find_in_trash(session, arguments[0], true);
   if (!item) return fail(std::move(item));
   Result<std::string> target = arguments.count() > 1 ? session.path(arguments[1]) : Result<std::string>(item->path);
   if (!target) return fail(std::move(target));
   const bool parents = arguments.has("parents");
+  if (*target == item->path) {
+    const auto journals = session.run<std::vector<std::string>>(
+        [&](Filesystem& filesystem) { return later_companions(filesystem, *item, false); });
+    if (!journals) return fail(journals.error());
+    if (Result<> above = parents ? restore_parents(session, *target) : Result<>(); !above)
+      return fail(std::move(above));
+  }
   auto restore = [id = item->item, path = *target, parents](Filesystem& filesystem) {
     return filesystem.restore_trash(id, path, parents);
   };

@@ -11,6 +11,10 @@ namespace gfs::cli {
 // Whether the file at this path has the header of a database.
 Task<bool> is_database_file(Filesystem& filesystem, std::string path);
 
+// Returns the existing companions of the item's path if they are those of a later database. refused: there are some,
+// and `may_replace` is false.
+Task<std::vector<std::string>> later_companions(Filesystem& filesystem, TrashItem item, bool may_replace);
+
 // Returns the item that was the database's companion when the database was removed, or null. All candidates have one path.
 const TrashItem* companion_among(const TrashItem& database, std::span<const TrashItem> candidates);
 
