@@ -55,8 +55,15 @@ Task<> Mirror::attempt() {
     co_return co_await std::move(copied);
   }
   (void)co_await remove_snapshot().outcome();
+  if (has_failed_to_sync_) {  // its files may have the right sizes, but not all their blocks
+    Marker& marker = pairing.marker_file().marker;
+    marker.verified_ms = marker.scanned_ms = 0;
+    co_await pairing.marker_file().save();
+  }
   Run run(options_, pairing, target_, totals_, options_.source);
-  co_await run.follow(*start);
+  Result<> ended = co_await run.follow(*start).outcome();
+  has_failed_to_sync_ = !ended && ended.error().code == Code::io_error;
+  co_await std::move(ended);
 }
 
 // The events between `limit` and the moment of the snapshot are handled again by the next pass.

@@ -42,6 +42,7 @@ class Mirror {
   const Options options_;
   Totals totals_;
   Result<> state_ = fail(Code::unavailable, "the source and the target are being checked");
+  bool has_failed_to_sync_ = false;  // the target, in the last run
 };
 
 }  // namespace gfs::mirror

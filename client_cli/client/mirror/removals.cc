@@ -81,23 +81,23 @@ Task<std::optional<Removals::Files>> Removals::assess(std::string name, bool con
 }
 
 Task<Removals::Files> Removals::files_in(Entry there, bool confirmed) {
-  if (there.is_directory() && !confirmed && !context_.marker_file.marker.held)
-    co_await look_for_other_mirror(there.name);
+  if (!confirmed && !context_.marker_file.marker.held) co_await look_for_other_mirror(there);
   const std::uint64_t files = there.is_directory() ? co_await context_.target.count_files(there.name) : 1;
   const bool is_recent = std::abs(context_.executor.wall_now() - std::max<WallMs>(there.attributes.mtime_ms, 0)) <
                          to_ms(Turnover::kPeriod);
   co_return is_recent ? Files{.recent = files} : Files{.old = files};
 }
 
-Task<> Removals::look_for_other_mirror(std::string directory) {
-  for (auto pages = pages_of(context_.target, directory); pages.more();) {
-    for (const Entry& entry : co_await pages.next()) {
-      if (!entry.name.ends_with("/" + kMarkerName)) continue;
-      context_.options.warn(fmt::format("removals are held, because {} in the target belongs to another mirror",
-                                        parent_name(entry.name)));
-      found_other_mirror_ = true;
-      co_return;
-    }
+Task<> Removals::look_for_other_mirror(Entry there) {
+  const auto check = [this](const Entry& entry) {
+    if (!entry.name.ends_with("/" + kMarkerName) || std::exchange(found_other_mirror_, true)) return;
+    context_.options.warn(
+        fmt::format("removals are held, because {} in the target belongs to another mirror", parent_name(entry.name)));
+  };
+  check(there);
+  for (auto pages = pages_of(context_.target, there.name);
+       there.is_directory() && !found_other_mirror_ && pages.more();) {
+    for (const Entry& entry : co_await pages.next()) check(entry);
   }
 }
 

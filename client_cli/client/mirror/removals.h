@@ -28,7 +28,7 @@ class Removals {
   // Returns the number of files to remove, or nothing if the name is not to be removed.
   Task<std::optional<Files>> assess(std::string name, bool confirmed);
   Task<Files> files_in(Entry there, bool confirmed);
-  Task<> look_for_other_mirror(std::string directory);
+  Task<> look_for_other_mirror(Entry there);
   // An operator has allowed the removal, or has set the policy that caused it.
   bool is_confirmed(const Work& work) const {
     const Marker& marker = context_.marker_file.marker;

@@ -117,7 +117,7 @@ Task<> Run::checkpoint() {
   if (!synced && synced.error().code == Code::conflict) co_await std::move(synced);
   // A later sync would succeed without the changes that this one has lost, so they are repeated from the cursor.
   if (!synced && context_.continuous() && !context_.target.has_chunks() && !is_lack_of_space(synced.error().code))
-    co_await fail(Code::conflict, "the target may have lost its last changes: {}", synced.error().message);
+    co_await fail(Code::io_error, "the target may have lost its last changes: {}", synced.error().message);
   if (synced && !context_.online) context_.backlog.hurry();
   context_.online = synced.has_value();
   outage_ = synced ? "" : synced.error().message;

@@ -23,10 +23,10 @@ Task<> FileCopy::yield_space(Work& work) {
   if (!open_copies_.has(work.name)) co_await open_copies_.drop("", Deletion::for_space);
 }
 
-Task<bool> FileCopy::can_fit(std::string name, ClusterFile& source) {
+Task<bool> FileCopy::can_fit(std::string name, ClusterFile& source, std::uint64_t reusable) {
   std::uint64_t room = co_await context_.target.make_room(0);
-  if (source.size() <= room || source.begin() > 0) co_return true;
-  room += co_await context_.target.trashed_bytes();
+  if (source.size() - std::min(source.size(), reusable) <= room || source.begin() > 0) co_return true;
+  room += reusable + co_await context_.target.trashed_bytes();
   if (const std::optional<Entry> part = co_await context_.target.find(part_name(name))) room += part->size;
   // Blocks of zeros become holes.
   for (std::uint64_t at = 0; at + room < source.size(); at += source.chunk_size()) {
@@ -60,7 +60,7 @@ Task<Copied> FileCopy::attempt(Work& work) {
   if (there && !there->is_plain_file()) co_return Copied::compare_again;
   // A file that did not fit is not sent again before there is more space.
   const std::uint64_t needs = std::min(work.needs, source->size());
-  if ((!there && !co_await can_fit(work.name, *source)) ||
+  if (!co_await can_fit(work.name, *source, there ? there->size : 0) ||
       (needs > 0 && co_await context_.target.make_room(needs) < needs))
     co_await fail(Code::no_space, "the target has no space for {}", context_.shown(work.name));
 

@@ -40,8 +40,8 @@ class FileCopy {
   Task<std::optional<Staged>> stage(std::string name, std::optional<Entry> base, bool open);
   Task<std::optional<Staged>> stage_from_snapshot(std::string path, std::string name, std::optional<Entry> base,
                                                   bool open);
-  // Returns false if a new file would not fit even after the whole trash was purged for it.
-  Task<bool> can_fit(std::string name, ClusterFile& source);
+  // Returns false if a file would not fit even after the whole trash was purged for it.
+  Task<bool> can_fit(std::string name, ClusterFile& source, std::uint64_t reusable);
   // Frees what the copy has used, and notes how much space it lacked.
   Task<> yield_space(Work& work);
 

@@ -50,13 +50,13 @@ Task<std::uint64_t> LogShipper::read_revision() {
   co_return writes.revision;
 }
 
-Task<Copied> LogShipper::copy(Doubt doubt) {
+Task<Copied> LogShipper::copy(Doubt doubt, bool is_damaged) {
   Target& target = context_.target;
   const std::optional<Entry> there = co_await target.find(name_);
   if (there && !there->is_plain_file()) co_return Copied::compare_again;
-  const std::optional<bool> opened = co_await open_source(there, doubt);
+  const std::optional<bool> opened = co_await open_source(is_damaged ? std::nullopt : there, doubt);
   if (!opened) co_return Copied::compare_again;
-  const bool continues = *opened;
+  const bool continues = *opened && !(there && is_damaged);
   if (!continues) {
     PROBE("a mirror copied a log again from its start");
     co_await set_aside();

@@ -21,8 +21,8 @@ class LogShipper {
   LogShipper(Context& context, Staging& staging, Semaphore& bursts, Compared& compared, std::string name)
       : context_(context), staging_(staging), bursts_(bursts), compared_(compared), name_(std::move(name)) {}
 
-  // Copies the log up to its present end, durably.
-  Task<Copied> copy(Doubt doubt);
+  // Copies the log up to its present end, durably. `is_damaged`: the existing copy cannot be read.
+  Task<Copied> copy(Doubt doubt, bool is_damaged = false);
   // After copy(): ships new records, and does the work of Lane::log for this name. Ends when copy() is needed again.
   Task<> follow();
   // An event of this log has arrived.

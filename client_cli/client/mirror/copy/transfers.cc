@@ -47,7 +47,8 @@ Task<> Transfers::copy_file(Work work) {
 
 Task<> Transfers::copy_log(Work work) {
   LogShipper shipper(context_, copiers_.staging, bursts_, compared_logs_, work.name);
-  const Result<Copied> copied = co_await shipper.copy(work.doubt).outcome();
+  const bool is_damaged = (co_await copiers_.staging.finds_damage(work.name, work).outcome()).value_or(false);
+  const Result<Copied> copied = co_await shipper.copy(work.doubt, is_damaged).outcome();
   conclude(work, copied);
   if (copied != Copied::done || !context_.continuous() || !make_room_for(shipper)) co_return;
   active_.at(work.name).followed = &shipper;

@@ -239,7 +239,9 @@ Result<> MirrorDisk::sync(Clocks now) {
   }
   const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (number < 0) return fail(local_error(top_, errno));
-  return transfer::SparseFile(number, top_).sync_file_system();
+  Result<> synced = transfer::SparseFile(number, top_).sync_file_system();
+  has_failed_to_sync_ = has_failed_to_sync_ || !synced;
+  return synced;
 }
 
 }  // namespace gfs::mirror

@@ -40,6 +40,7 @@ class MirrorDisk : public transfer::DiskTree {
  private:
   using DirectoryId = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;  // device, inode and mount
 
+  bool has_failed_to_sync() const override { return has_failed_to_sync_; }
   Result<std::string> path(const std::string& name) const override;
   Entry describe(std::string name, transfer::Node node, const std::string& path) const override;
   bool is_own(std::string_view name) const override { return is_reserved(name); }
@@ -54,6 +55,7 @@ class MirrorDisk : public transfer::DiskTree {
   std::atomic<bool> ignores_case_ = false;  // also read on the client's thread
   mutable transfer::CaseAliases spellings_;
   std::optional<DirectoryId> identified_;
+  bool has_failed_to_sync_ = false;
   WallMs next_expiry_ = 0;  // since the boot
 };
 

@@ -162,6 +162,7 @@ Result<std::shared_ptr<SparseFile>> DiskTree::open(const std::string& name, bool
     const int flags = (write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
     const int number = ::open(at.c_str(), flags, 0666);
     if (number < 0) return fail(local_error(at, errno));
+    if (has_failed_to_sync()) (void)::posix_fadvise(number, 0, 0, POSIX_FADV_DONTNEED);
     file = std::make_shared<SparseFile>(number, at);
     return {};
   });

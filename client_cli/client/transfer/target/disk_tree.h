@@ -69,6 +69,8 @@ class DiskTree {
   virtual Result<> sync(Clocks /*now*/) { return {}; }
 
  protected:
+  // Whether the page cache may hold bytes that the disk has not taken.
+  virtual bool has_failed_to_sync() const { return false; }
   virtual Result<std::string> path(const std::string& name) const { return name; }
   virtual Entry describe(std::string name, Node node, const std::string& path) const;
   // Whether the name belongs to the target itself. Listings from above leave out what is below such a name.
