@@ -22,6 +22,9 @@ ServerId next_primary(const Situation& situation, ServerId reporter, ServerId re
   return reported;
 }
 
+// Between two members, either one can be at fault.
+bool has_third_member(const Chunk& chunk) { return chunk.configuration.members.size() > 2; }
+
 bool names(const Reason& reason, ServerId server) { return reason.server.find(server.text()) != std::string::npos; }
 
 // The member reported an error of its own, by the code at the front of its reason: another try is useless.
@@ -92,7 +95,8 @@ Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
     situation.unwanted_primary = report.server;
   } else if (!in_doubt) {
     PROBE("a failure report removes a member");
-    if (heard && !by_itself && member.counts) servers_.impaired().note_dropped(report.accused, now());
+    if (heard && !by_itself && member.counts && has_third_member(chunk))
+      servers_.impaired().note_dropped(report.accused, now());
     if (member.standing != Standing::away && member.standing != Standing::missing) member.standing = Standing::failing;
     member.why = fmt::format("reported by server {}: {}", report.server, report.reason.substr(0, kTextMax));
     // No task that activates the chunk meanwhile may take it as a member again.
@@ -210,7 +214,7 @@ Task<> MemberFailures::blame(ServerId member, ChunkHandle handle, Chunk chunk, b
   const bool counts = health_.counts(member, handle, chunk.configuration);
   if (reports_.weigh({handle, chunk.configuration.version, primary, member, !counts, heard}, now()) ==
       FailureReports::Action::remove) {
-    if (heard && counts) servers_.impaired().note_dropped(member, now());
+    if (heard && counts && has_third_member(chunk)) servers_.impaired().note_dropped(member, now());
     co_return;
   }
   PROBE("a primary that cannot reach a member is replaced");
