@@ -189,7 +189,10 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   });
   registrar_.on_heartbeat([this](const bus::Heartbeat& beat) { delays_.note(beat); });
   endpoint_.set_progress_check([&endpoint = endpoint_](ChunkHandle) { return chunkservers_advance(endpoint); });
-  registrar_.on_report([&replica](ServerId server) { replica.group->note_heard(server); });
+  registrar_.on_report([this, &replica](const bus::ReportChunks& page) {
+    replica.group->note_heard(page.server);
+    replica_search_.compare(page);
+  });
   if (replica.trust) {
     backups_.add_endorsements([&replica] { return replica.trust->endorser.texts(); });
     lead_.ask_strangers([&replica](bus::Address server) { return epoch_seen_by(*replica.trust, std::move(server)); });

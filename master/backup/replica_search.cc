@@ -49,12 +49,14 @@ Task<> ReplicaSearch::run() {
     }
     const bool enough = restores_.enough_reported(executor.now());
     const bool searched = co_await search_servers();
+    (void)co_await log_doubts().outcome();
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
     if (!co_await journals_.set_aside().outcome()) continue;
     if (!co_await adopt_copies().outcome() || !co_await repeat_truncations().outcome()) continue;
     if (!co_await objects_.drop_outdated(truncated_).outcome()) continue;
     if (!co_await overwrites_.log_changes(truncated_).outcome()) continue;
     truncated_.clear();
+    has_settled_ = true;
     restores_.note_searched();
   }
 }
@@ -67,11 +69,11 @@ Task<bool> ReplicaSearch::search_servers() {
   bool all = true;
   for (const ServerId id : due) {
     Result<> done = co_await empty_quarantine(id).outcome();
-    if (done && restores_.awaits_search() && state_.level() >= kLevelOfOrigins)
+    if (done && (restores_.awaits_search() || has_settled_) && state_.level() >= kLevelOfOrigins)
       done = co_await read_origins(id).outcome();
     if (done && state_.restored().is_unsettled()) done = co_await read_marks(id).outcome();
-    if (done || done.error().code == Code::unknown_kind) done = co_await report_newer_replicas(id).outcome();
-    if (done) {
+    if (has_settled_) note_late_copies(id);
+    if (done || done.error().code == Code::unknown_kind) {
       searched_.insert(id);
     } else {
       log::write_limited(log::Level::warn, "server_not_searched", {{"server", id}, {"why", done.error().text()}});
@@ -132,27 +134,45 @@ Task<> ReplicaSearch::read_marks(ServerId server) {
   for (const bus::MarkJournals::Mark& mark : reply.marks) journals_.note(mark);
 }
 
-// Programs may have written to the chosen replicas meanwhile, so only an operator can decide between the two.
-Task<> ReplicaSearch::report_newer_replicas(ServerId server) {
-  std::vector<ChunkHandle> outdated;
-  for (const auto& [handle, chosen] : state_.restored().chosen()) {
-    const Held* held = servers_.held(server, handle);
-    const std::optional<Chunk> chunk = state_.chunks().find(handle);
-    if (held == nullptr || !chunk || held->version <= chosen || is_of_epoch(state_.epoch(), handle, held->version))
+void ReplicaSearch::compare(const bus::ReportChunks& page) {
+  const std::map<ChunkHandle, Version>& chosen = state_.restored().chosen();
+  for (const auto& held : page.chunks) {
+    const auto found = chosen.find(held.handle);
+    if (found == chosen.end() || held.version <= found->second ||
+        is_of_epoch(state_.epoch(), held.handle, held.version))
       continue;
-    log::error("newer_replica_found",
-               {{"path", state_.check_file(chunk->inode) ? state_.names().name_of(chunk->inode) : ""},
-                {"chunk", handle},
-                {"server", server},
-                {"why", "the restore continued without this server, so the file may lack its last writes"}});
-    outdated.push_back(handle);
+    if (const std::optional<Chunk> chunk = state_.chunks().find(held.handle))
+      note_outdated(chunk->inode, held.handle, page.server);
   }
-  for (const ChunkHandle handle : outdated) co_await doubt_file_of(handle);
 }
 
-Task<> ReplicaSearch::doubt_file_of(ChunkHandle handle) {
-  const std::optional<Chunk> chunk = state_.chunks().find(handle);
-  if (chunk && state_.level() >= kLevelOfRestorePoints) (void)co_await journal_.commit(DoubtFileOp{chunk->inode});
+void ReplicaSearch::note_late_copies(ServerId server) {
+  truncated_.clear();
+  for (const auto& [place, copies] : std::exchange(copies_, {})) {
+    const ChunkHandle known = state_.chunks().at(place.first, place.second);
+    // The restore itself may have given the known chunk a version of this epoch.
+    const auto newest = [&](ChunkHandle one) { return one == known ? Version{1} : newest_version(one); };
+    const ChunkHandle copy = choose_successor(known, copies, newest);
+    if (copy.value != 0) note_outdated(place.first, copy, server);
+  }
+}
+
+// Programs may have written to the chosen replicas meanwhile, so only an operator can decide between the two.
+void ReplicaSearch::note_outdated(InodeId file, ChunkHandle newer, ServerId server) {
+  log::error("newer_replica_found",
+             {{"path", state_.check_file(file) ? state_.names().name_of(file) : ""},
+              {"chunk", newer},
+              {"server", server},
+              {"why", "the restore continued without this server, so the file may lack its last writes"}});
+  doubted_.insert(file);
+}
+
+Task<> ReplicaSearch::log_doubts() {
+  while (!doubted_.empty() && state_.level() >= kLevelOfRestorePoints) {
+    const DoubtFileOp op{*doubted_.begin()};
+    (void)co_await journal_.commit(op);
+    doubted_.erase(op.inode);
+  }
 }
 
 Task<> ReplicaSearch::adopt_copies() {
@@ -204,7 +224,7 @@ Task<> ReplicaSearch::repeat_truncations() {
     if (done) continue;
     if (done.error().code != Code::conflict && done.error().code != Code::refused) co_await std::move(done);
     log::warn("truncation_not_repeated", {{"chunk", handle}, {"why", done.error().text()}});
-    co_await doubt_file_of(handle);
+    if (const std::optional<Chunk> chunk = state_.chunks().find(handle)) doubted_.insert(chunk->inode);
   }
 }
 

@@ -45,6 +45,8 @@ class ReplicaSearch {
 
   // Ends immediately if the cluster has never been restored, and otherwise never.
   Task<> run();
+  // Notes the replicas that are newer than the chosen ones, before repair overwrites them.
+  void compare(const bus::ReportChunks& page);
 
  private:
   // Returns whether all servers that are up and have reported have been searched.
@@ -52,9 +54,10 @@ class ReplicaSearch {
   Task<> empty_quarantine(ServerId server);
   Task<> read_origins(ServerId server);
   Task<> read_marks(ServerId server);
-  Task<> report_newer_replicas(ServerId server);
-  // Makes health name the file of this chunk.
-  Task<> doubt_file_of(ChunkHandle handle);
+  void note_late_copies(ServerId server);
+  void note_outdated(InodeId file, ChunkHandle newer, ServerId server);
+  // Makes health name the files in `doubted_`.
+  Task<> log_doubts();
   Task<> adopt_copies();
   Task<> repeat_truncations();
   // Truncates the file at the end of this chunk, unless it has been written to since the restore.
@@ -73,6 +76,8 @@ class ReplicaSearch {
   RestoredOverwrites overwrites_{state_, journal_};
   StaleJournals journals_{state_, journal_};
   std::set<ServerId> searched_;
+  bool has_settled_ = false;  // this leader has ended the search, perhaps without some servers
+  std::set<InodeId> doubted_;
   std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index
   std::map<ChunkHandle, std::int64_t> truncated_;  // the ctime of the file before that
 };

@@ -201,7 +201,8 @@ class HealthFindings {
     std::map<std::string, std::vector<std::string>> by_code;
     for (const DeletionWarning& one : deletions) by_code[one.code].push_back(one.text);
     for (const auto& [code, clauses] : by_code) {
-      all_.push_back({code, {}, list_of_names(clauses)});
+      const bool names_all = code == "GFS_FILES_IN_DOUBT";  // the operator has to check each file
+      all_.push_back({code, {}, names_all ? fmt::format("{}", fmt::join(clauses, "; ")) : list_of_names(clauses)});
       first_.try_emplace(code, HealthCause{clauses.front(), cause_of_code(facts_, code).advice});
     }
   }

@@ -257,7 +257,7 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
 }
 
 Task<bus::ReportChunks::Reply> ServerService::report_chunks(bus::ReportChunks ask, bus::Caller) {
-  if (reported_) reported_(ask.server);
+  if (reported_) reported_(ask);
   bool known = co_await servers_.report(ask);
   if (known && ask.last)
     log::info("server_reported",

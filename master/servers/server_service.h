@@ -51,7 +51,7 @@ class ServerService {
   // Called with what each server has seen. Returns whether the log of the group lacks it.
   void on_seen(std::function<bool(ServerId, const bus::LogPosition&)> lacks) { lacks_ = std::move(lacks); }
   // Called for each page of a chunk report, during which the server sends no heartbeats.
-  void on_report(std::function<void(ServerId)> heard) { reported_ = std::move(heard); }
+  void on_report(std::function<void(const bus::ReportChunks&)> heard) { reported_ = std::move(heard); }
   // Called with each heartbeat of a registered server.
   void on_heartbeat(std::function<void(const bus::Heartbeat&)> observer) { beat_observer_ = std::move(observer); }
   // The addresses of the group, for Heartbeat::Reply.
@@ -99,7 +99,7 @@ class ServerService {
   std::function<void(ServerId, ChunkHandle)> damage_;
   std::function<void(const std::string&)> tell_host_;
   std::function<bool(ServerId, const bus::LogPosition&)> lacks_;
-  std::function<void(ServerId)> reported_;
+  std::function<void(const bus::ReportChunks&)> reported_;
   std::function<void(const bus::Heartbeat&)> beat_observer_;
   std::function<std::vector<std::string>()> masters_;
   std::function<Task<>(bus::Caller, std::string, bus::Address)> check_key_;

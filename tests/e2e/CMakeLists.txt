@@ -90,6 +90,7 @@ gfs_e2e(lost_master_restored_files lost_master/restored_files)
 gfs_e2e(lost_master_continuous_backup lost_master/continuous_backup)
 gfs_e2e(lost_master_restored_programs lost_master/restored_programs RestoredPrograms)
 gfs_e2e(lost_master_writes_in_place lost_master/restored_programs WritesInPlace)
+gfs_e2e(lost_master_late_servers lost_master/restored_programs LateServers)
 gfs_e2e(lost_master_shadow lost_master/lost_master Shadow)
 
 gfs_e2e(local_sharing local Sharing)

@@ -94,7 +94,7 @@ def restore(site: Site, backup: str, pause: Callable[[], None], masters: int = 3
 def confirm_databases(site: Site) -> None:
     """The runbook's last step for databases that lost their journals. The caller has checked their integrity."""
     health = site.cluster.cli("health", "detail", check=False).stdout.decode()
-    assert "without some of its last changes" not in health, health
+    assert "may lack some of its last changes" not in health, health
     if "GFS_FILES_IN_DOUBT" in health:
         site.cluster.cli("health", "mute", "GFS_FILES_IN_DOUBT", "1s")
 

@@ -65,7 +65,8 @@ void report(EventBuilder& events, const BeginEpochOp&, const Decision&) { events
 Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
   Result<> done = update.chunks.restore(op.handle, op.from, op.version, {op.held, op.members, op.primary});
   if (!done) return refusal(std::move(done).error());
-  if (!op.members.empty()) update.tables.restored.note_chosen(op.handle, op.held);
+  if (!op.members.empty() || !update.state.epoch_confirmed())
+    update.tables.restored.note_chosen(op.handle, op.members.empty() ? op.from : op.held);
   Decision decision;
   decision.handle = op.handle;
   return decision;

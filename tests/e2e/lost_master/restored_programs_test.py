@@ -313,7 +313,7 @@ class WritesInPlace(RestoreTest):
         self.cluster.master.start()
         late.start(self.cluster.join_options("chunkserver", "late"))
         self.cluster.master.wait_logged("newer_replica_found path=/d/file")
-        wait_for("the warning", lambda: b"/d/file was restored without some" in self.health())
+        wait_for("the warning", lambda: b"/d/file may lack some" in self.health())
         self.cluster.cli("health", "mute", "GFS_FILES_IN_DOUBT", "1s")
         wait_for("its end", lambda: b"GFS_FILES_IN_DOUBT" not in self.health())
 
@@ -335,6 +335,34 @@ class WritesInPlace(RestoreTest):
         self.assertIn("input_changed_after_backup path=/d/changed", self.cluster.master.log())
         work("--remove")
         wait_for("one removal", lambda: self.cluster.cli("ls", "/d").stdout == b"changed\nfirst\n")
+
+
+class LateServers(RestoreTest):
+    master_settings = 'lost_after = "3s"\nsalvage_after = "4s"\n'
+
+    def overwrite(self, *paths):
+        with self.connect() as client:
+            for path in paths:
+                with client.open(path, "r+b") as file:
+                    file.write(b"new")
+
+    def test_health_names_the_files_of_which_they_have_newer_data(self):
+        cluster, (early, *late) = self.cluster, self.cluster.chunkservers
+        cluster.cli("setpolicy", "/", "--min", "1")
+        for path in "/written", "/shared":
+            self.put(path, "old" * 500_000)
+        cluster.cli("snapshot", "create", "/shared", "kept")
+        self.back_up()
+        early.kill()
+        self.overwrite("/written", "/shared")
+        cluster.kill_all()
+        shutil.rmtree(cluster.master.directory)
+        early.start()
+        cluster.master.start(["--restore", f"{self.work}/backup", "--master-is-off"]).wait_logged("restore_settled", 60)
+        self.overwrite("/written")
+        for server in late:
+            server.start()
+        wait_for("both warnings", lambda: all(name in self.health() for name in (b"/written may", b"/shared may")))
 
 
 if __name__ == "__main__":
