@@ -54,6 +54,17 @@ Task<> VersionReader::open_now(bus::MountLook ask, Use use) {
   if (found_.writes.known) holding_.spawn(renew_hold());
 }
 
+Task<std::uint64_t> VersionReader::include_unsynced() {
+  std::shared_ptr<File> file = co_await filesystem_.open(path_, Filesystem::Open::read);
+  const std::uint64_t size = map_.shown_size(file->size());
+  if (size <= found_.record.size) co_return found_.record.size;
+  // A further chunk may follow a gap that the map lacks.
+  if (file->info().inode != found_.record.inode || file->size() > found_.record.chunks * filesystem_.chunk_size())
+    co_await fail(Code::conflict, "{} changed while it was being read", path_);
+  file_ = std::move(file);
+  co_return size;
+}
+
 Task<Bytes> VersionReader::read(std::uint64_t offset, std::uint64_t size) {
   std::string joined;
   while (joined.size() < size) {

@@ -35,6 +35,8 @@ class VersionReader {
   // With `writes.being_written`, it is only a part of a version.
   const bus::MountLook::Reply& found() const { return found_; }
 
+  // For a log: lets read() include the appends that the master has not heard of yet. Returns the size with them.
+  Task<std::uint64_t> include_unsynced();
   // Returns exactly this range. Expired bytes are zeros.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
   // Ends the read. conflict: the file has changed, other than by growing, or is gone.

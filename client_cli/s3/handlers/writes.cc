@@ -172,6 +172,8 @@ Task<Object> find_copy_source(Call& call) {
     co_await fail(Code::unavailable, "{} is being written", source.key);
   if (evaluate(call.http.headers, etag_of(source), source.mtime_ms, "x-amz-copy-source-") != Precondition::holds)
     co_await reject(kPreconditionFailed, "a condition on the source does not hold");
+  // The caller may delete or replace the source next.
+  if (source.appends) source.size = co_await source.content->include_unsynced();
   co_return source;
 }
 

@@ -110,6 +110,15 @@ class Features(BucketCase):
             self.assertEqual(self.get("copy"), data)
         self.assertEqual(len(etags), 3)
 
+    def test_a_copy_of_a_log_has_its_unsynced_records(self):
+        writer = self.enterContext(subprocess.Popen(self.cluster.command("rappend", f"{self.top}/log"),
+                                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        print("record", file=writer.stdin, flush=True)
+        wait_for("the record", lambda: self.cluster.cli("records", f"{self.top}/log", check=False).stdout)
+        self.s3.copy_object(**self.at("copy"), CopySource=self.at("log"))
+        self.assertIn(b"record", self.get("copy"))
+        writer.communicate()
+
     def test_copies_of_an_unsynced_overwrite_do_not_get_the_old_etag(self):
         writer = self.enterContext(subprocess.Popen([program("e2e_overwriter"), self.cluster.address, self.cluster.key],
                                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
