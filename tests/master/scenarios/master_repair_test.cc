@@ -96,6 +96,7 @@ TEST_F(RepairLoopTest, AJoiningMemberThatDiesIsDroppedAgain) {
   FakeServer& spare = *servers.back();
   for (const auto& one : servers) one->configure_replies_lost = one.get() == &spare ? 0 : 1;
   ASSERT_TRUE(wait([&] { return !found(layout.handle).joining.empty(); }, 20s));
+  ASSERT_TRUE(wait([&] { return server(layout.primary).configure_replies_lost == 0; }));
   spare.die();
   for (const auto& one : servers) one->configure_replies_lost = 0;
   EXPECT_EQ(call_until_ok(bus::LocateForWrite{file, 0, {}}).value().members.size(), 2u);
