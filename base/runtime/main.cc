@@ -12,7 +12,10 @@ namespace {
 // No other file may get the number of a closed standard stream. The opposite direction keeps its use an error.
 void reserve_standard_streams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    if (::fcntl(stream, F_GETFD) < 0) (void)::open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+    if (::fcntl(stream, F_GETFD) >= 0) continue;
+    // /dev/full also fails if it is reopened as /dev/stdout.
+    if (stream == STDIN_FILENO || ::open("/dev/full", O_RDONLY) < 0)
+      (void)::open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
   }
 }
 

@@ -56,7 +56,8 @@ TEST(Words, UnfinishedLinesAreRefused) {
 }
 
 TEST(Words, OperatorsOfOtherShellsAreNoArguments) {
-  for (const char* line : {"rm /a && ls /b", "rm /a&&ls /b", "rm /a & ls /b", "rm /a &", "rm /a < /b"})
+  for (const char* line :
+       {"rm /a && ls /b", "rm /a&&ls /b", "rm /a & ls /b", "rm /a& ls /b", "rm /a &ls /b", "rm /a &", "rm /a < /b"})
     EXPECT_FALSE(words_of(line)) << line;
   EXPECT_EQ(words_of("ls R&D <a").value(), (Commands{{"ls", "R&D", "<a"}}));
 }

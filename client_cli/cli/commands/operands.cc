@@ -98,7 +98,7 @@ Takes takes_at(const Command& command, std::size_t position, std::size_t count) 
 
 Words patterns_in(const Words& words) {
   // The path of a worker's job must not match other files after its own file is gone.
-  const char* const job = std::getenv("GFS_PATH");
+  const char* const job = std::getenv("GFS_JOB") != nullptr ? std::getenv("GFS_PATH") : nullptr;
   Words patterns;
   for (const std::string& word : words) {
     const bool special = word.find_first_of("*?[") != std::string::npos;

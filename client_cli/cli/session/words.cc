@@ -108,10 +108,8 @@ class Scanner {
       if (statements.back().words.empty()) error = "no command precedes the |";
       if (statements.back().program.empty()) error = "nothing follows the |";
       if (statements.back().program.starts_with('|')) error = "|| is not supported";
-    } else if (line_.substr(at_).starts_with("&&")) {
-      error = "&& is not supported; separate commands with ;";
-    } else if ((c == '&' || c == '<') && !in_word && line_.substr(at_ + 1, 1).find_first_not_of(" \t\r\n;") != 0) {
-      error = c == '&' ? "& is not supported" : "< is not supported";
+    } else if (is_foreign_operator(c)) {
+      error = c == '&' ? "& and && are not supported; separate commands with ;" : "< is not supported";
     } else if (c == '!' && !in_word && statements.back().words.empty()) {
       statements.back().local = for_shell();
       if (statements.back().local.empty()) error = "nothing follows the !";
@@ -120,6 +118,12 @@ class Scanner {
       begin();
       take(c, c == '~' && word_start != at_);
     }
+  }
+
+  // The words after an operator of sh would become arguments of this command. Names such as R&D need no quotes.
+  bool is_foreign_operator(char c) const {
+    const bool ends_word = line_.substr(at_ + 1, 1).find_first_not_of(" \t\r\n;&") != 0;
+    return c == '&' ? !in_word || ends_word : c == '<' && ends_word;
   }
 
   // Takes what sh is to run, and stops before the ; or line end.

@@ -24,6 +24,12 @@ class TreeRollback {
   TreeRollback(Filesystem& filesystem, Rollback rollback) : filesystem_(filesystem), plan_(std::move(rollback)) {}
 
   Task<Rollback::Totals> run() {
+    if (!co_await filesystem_.exists(plan_.target)) {
+      const FileInfo top = (co_await filesystem_.create_snapshot(plan_.source, plan_.target)).info;
+      const bool is_directory = top.type == FileType::directory;
+      if (is_directory || top.appends) co_await warn_of_policy(plan_.target, is_directory);
+      co_return Rollback::Totals{.restored = 1};
+    }
     // The removals come first, because they make space under a quota or a size limit.
     co_await undo_all(true);
     co_await undo_all(false);
@@ -235,10 +241,6 @@ class TreeRollback {
 }  // namespace
 
 Task<Rollback::Totals> roll_back(Filesystem& filesystem, Rollback rollback) {
-  if (!co_await filesystem.exists(rollback.target)) {
-    (void)co_await filesystem.create_snapshot(rollback.source, rollback.target);
-    co_return Rollback::Totals{.restored = 1};
-  }
   TreeRollback work(filesystem, std::move(rollback));
   co_return co_await work.run();
 }

@@ -27,13 +27,15 @@ class Links(ClusterTest):
     def test_a_snapshot_of_a_link_has_the_data_or_fails(self):
         self.cli("snapshot create /link kept")
         self.cli("snapshot schedule /link --every 1s --keep 2")
+        self.cli("snapshot schedule /link --lock")
         self.cli("rm -r /real")
         self.assertEqual(self.cli("cat /.snapshots/kept/log").stdout, b"one ")
         self.cli("ln -s /other /real")
         wait_for("the failure", lambda: b"/real is a symbolic link" in self.cli("snapshot schedule").stdout)
 
     def test_watchers_and_workers_see_through_links(self):
-        self.assertIn(b"/real/log", self.cli("watch /link --from beginning --kind file.created -n 2").stdout)
+        self.assertIn(b"/real/log", self.cli("watch /link/log --from beginning -n 1").stdout)
+        self.assertIn(b"watch /real", self.cli("watch /link --from beginning -n 1").stderr)
         self.assertIn(b"the queue itself", self.cli("consume /real/log --exec : --dead /link/log", check=False).stderr)
 
     def test_another_name_protects_a_log(self):

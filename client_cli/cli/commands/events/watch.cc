@@ -6,6 +6,7 @@
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -106,6 +107,16 @@ Result<> watch(Watching& watching, std::uint64_t count) {
   return {};
 }
 
+// Events have paths without links. A link at the end stays, because programs wait for it to be switched.
+std::string watched_path(Session& session, const std::string& path) {
+  const std::string target = real_path(session, path);
+  if (target == path) return path;
+  std::string own = transfer::join(real_path(session, transfer::parent_of(path)), transfer::base_name(path));
+  if (own != target)
+    session.warn(fmt::format("{} is a symbolic link; for the changes behind it, watch {}", path, target));
+  return own;
+}
+
 Result<int> run(Session& session, const Arguments& arguments) {
   Watching watching{session, {}, {}};
   Subscription& wanted = watching.subscription;
@@ -126,7 +137,7 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!from) return fail(std::move(from));
   Result<ExecOptions> exec = exec_options(session, arguments);
   if (!exec) return fail(std::move(exec));
-  wanted.filter.path = real_path(session, wanted.filter.path);
+  wanted.filter.path = watched_path(session, wanted.filter.path);
   exec->retries.dead_letter = real_path(session, exec->retries.dead_letter);
   if (arguments.has("exec")) watching.command.emplace(session, *std::move(exec), wanted.cursor);
   const TerminationCaught caught;

@@ -64,9 +64,17 @@ Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) 
   auto work = [&](Filesystem& filesystem) {
     return filesystem.set_snapshot_schedule(*path, *every, static_cast<std::uint32_t>(*keep));
   };
-  const bus::LockSnapshots change{
-      .locked = lock, .path = *path, .every_ms = to_ms(*every), .keep = static_cast<std::uint32_t>(*keep)};
-  Result<> done = lock || unlock ? set_lock(session, change) : session.run<void>(work);
+  const auto apply = [&] {
+    const bus::LockSnapshots change{
+        .locked = lock, .path = *path, .every_ms = to_ms(*every), .keep = static_cast<std::uint32_t>(*keep)};
+    return lock || unlock ? set_lock(session, change) : session.run<void>(work);
+  };
+  Result<> done = apply();
+  // An existing schedule may have the path of a link, or that of its target.
+  if (!done && done.error().code == Code::not_found && !has_keep) {
+    path = real_path(session, *path);
+    done = apply();
+  }
   if (!done) return fail(std::move(done));
   return kOk;
 }
