@@ -158,7 +158,8 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
   if (shared.file.size() > found->kernel_floor) {
     co_await parts.sizes.raise(&shared);
-    co_await parts.kernel.pages_dropped();
+    co_await parts.kernel.prepare_open(found, shared.file.size(),
+                                       thread);  // again, as the kernel's size may be too large
   }
   if (writes && found->record.watched && reply->record.links > 0) {
     // No worker removes the file from now on. If one just has, the kernel looks the name up again.

@@ -78,6 +78,18 @@ class TwoMounts(ClusterTest):
         os.pwrite(second, b"more", len(content))
         wait_for("the growth without a lock", lambda: send(first) == content + b"more")
 
+    def test_an_opener_takes_a_size_between_two_that_it_has_seen(self):
+        for number in range(10):
+            here, there = (Path(top, str(number)) for top in self.tops)
+            for size in 10, 600:
+                there.write_bytes(bytes(size))
+                wait_for("the size", lambda: here.stat().st_size == size)
+            os.truncate(there, 100)
+            with open(here, "r+b", 0) as file:
+                file.seek(0, os.SEEK_END)
+                file.write(b"end")
+                self.assertEqual(os.pread(file.fileno(), 1000, 0), bytes(100) + b"end")
+
     def test_a_lock_file_protects_a_reader(self):
         (writer, _), locks = self.open_on_both("data"), self.open_on_both("lock")
         with open(f"{self.tops[0]}/log", "ab", 0) as log, open(f"{self.tops[1]}/log") as reader:
