@@ -98,10 +98,10 @@ compile() {
   with_progress "Building build/$preset" "$log" "${fast_malloc[@]}" NINJA_STATUS='[%f/%t] ' \
     cmake --build --preset "$preset" --parallel "$(compile_jobs)" ${1:+--target "$@"}
 }
-# One job for each core, if the memory allows it: a batch needs up to 3 GiB, or 5 GiB with sanitizers.
+# One job for each core, if the memory allows it: a batch needs up to 3 GiB, or 6 GiB with sanitizers.
 compile_jobs() {
   local gib=3
-  [[ ! ${preset:-} =~ ^(asan|tsan|fuzz)$ ]] || gib=5
+  [[ ! ${preset:-} =~ ^(asan|tsan|fuzz)$ ]] || gib=6
   awk -v cores="$(nproc)" -v gib=$gib \
     '/^MemTotal:/ { fit = int($2 / gib / 2^20); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo
 }
