@@ -51,6 +51,7 @@ const Command kTrashRestore{
         "ITEM is an id from `trash ls`, such as @1f3. PATH is the original path; if it\n"
         "was removed several times, the latest item is restored. An existing file is\n"
         "never replaced. Give TARGET to restore the item under another name.\n"
+        "An empty directory is chosen only if no other kind of item has the path.\n"
         "-r restores all items at or below PATH. --since restores those that were removed\n"
         "or replaced since TIME, as they were at that time. TIME is an age such as 2h, or\n"
         "a UTC time such as 2026-11-24T03:00. Both skip paths that exist, unless -f is\n"
