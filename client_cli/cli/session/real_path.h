@@ -2,14 +2,18 @@
 #pragma once
 
 #include "client_cli/cli/session/session.h"
+#include "client_cli/client/cluster/retry_policy.h"
 
 namespace gfs::cli {
 
-// Returns the path itself if it cannot be resolved. The command's own request then reports the cause.
-inline std::string real_path(Session& session, const std::string& path) {
+// Fails if the master gives no answer. If it refuses the lookup, returns the path itself, and leaves the error to the
+// command's own request.
+inline Result<std::string> real_path(Session& session, const std::string& path) {
   if (path.empty()) return path;
   const auto resolve = [path](Filesystem& filesystem) { return filesystem.real_path(path, true); };
-  return session.run<std::string>(resolve).value_or(path);
+  Result<std::string> real = session.run<std::string>(resolve);
+  if (real || real.error().code == Code::cancelled || client::is_temporary(real.error().code)) return real;
+  return path;
 }
 
 }  // namespace gfs::cli

@@ -1,6 +1,7 @@
 """Symbolic and hard links, and replayed appends, meet snapshots, rollbacks, retention and workers."""
 
 import os
+import subprocess
 import sys
 import time
 import uuid
@@ -37,6 +38,15 @@ class Links(ClusterTest):
         self.assertIn(b"/real/log", self.cli("watch /link/log --from beginning -n 1").stdout)
         self.assertIn(b"watch /real", self.cli("watch /link --from beginning -n 1").stderr)
         self.assertIn(b"the queue itself", self.cli("consume /real/log --exec : --dead /link/log", check=False).stderr)
+
+    def test_a_watcher_that_starts_before_the_master_sees_through_links(self):
+        self.cluster.kill_all()
+        command = self.cluster.command(*"--timeout 1s watch /link/log --from beginning -n 1".split())
+        watcher = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        self.addCleanup(watcher.kill)
+        self.assertTrue(any(b"no event will be missed" in line for line in watcher.stderr))
+        self.cluster.restart()
+        self.assertIn(b"/real/log", watcher.communicate(timeout=30)[0])
 
     def test_another_name_protects_a_log(self):
         with mounts.Mount(self.cluster) as mount:

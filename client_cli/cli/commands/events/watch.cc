@@ -85,20 +85,24 @@ Result<> execute(Watching& watching, const Events& events, std::uint64_t& count)
   return {};
 }
 
+// Repeats `attempt` while the master is away.
+template <typename Attempt>
+auto until_answered(Session& session, const Attempt& attempt) {
+  for (bool away = false;; away = true) {
+    auto result = attempt();
+    if (result && away) session.warn("the master answers again");
+    if (result || result.error().code == Code::cancelled || !client::master_may_recover(result.error().code))
+      return result;
+    if (!away) session.warn("the master does not answer; no event will be missed: " + result.error().message);
+  }
+}
+
 // The cursor follows the events that are done a moment later, which costs the master little.
 Result<> watch(Watching& watching, std::uint64_t count) {
-  bool away = false;
   while (count > 0) {
     auto ask = [&watching](Filesystem& filesystem) { return next(watching, filesystem); };
-    Result<Events> events = watching.session.run<Events>(ask);
-    if (!events) {
-      const Code code = events.error().code;
-      if (code == Code::cancelled || !client::master_may_recover(code)) return fail(std::move(events));
-      if (!std::exchange(away, true))
-        watching.session.warn("the master does not answer; no event will be missed: " + events.error().message);
-      continue;
-    }
-    if (std::exchange(away, false)) watching.session.warn("the master answers again");
+    Result<Events> events = until_answered(watching.session, [&] { return watching.session.run<Events>(ask); });
+    if (!events) return fail(std::move(events));
     Result<> handled = watching.command ? execute(watching, *events, count) : print(watching, *events, count);
     if (!handled) return handled;
     if (count > 0) watching.done = watching.subscriber->at();
@@ -108,13 +112,25 @@ Result<> watch(Watching& watching, std::uint64_t count) {
 }
 
 // Events have paths without links. A link at the end stays, because programs wait for it to be switched.
-std::string watched_path(Session& session, const std::string& path) {
-  const std::string target = real_path(session, path);
-  if (target == path) return path;
-  std::string own = transfer::join(real_path(session, transfer::parent_of(path)), transfer::base_name(path));
-  if (own != target)
-    session.warn(fmt::format("{} is a symbolic link; for the changes behind it, watch {}", path, target));
+Result<std::string> watched_path(Session& session, const std::string& path) {
+  Result<std::string> target = real_path(session, path);
+  if (!target || *target == path) return target;
+  Result<std::string> parent = real_path(session, transfer::parent_of(path));
+  if (!parent) return parent;
+  std::string own = transfer::join(*parent, transfer::base_name(path));
+  if (own != *target)
+    session.warn(fmt::format("{} is a symbolic link; for the changes behind it, watch {}", path, *target));
   return own;
+}
+
+Result<> resolve_links(Session& session, Subscription& wanted, ExecOptions& exec) {
+  Result<std::string> dead = real_path(session, exec.retries.dead_letter);
+  if (!dead) return fail(std::move(dead));
+  Result<std::string> path = watched_path(session, wanted.filter.path);
+  if (!path) return fail(std::move(path));
+  exec.retries.dead_letter = *std::move(dead);
+  wanted.filter.path = *std::move(path);
+  return {};
 }
 
 Result<int> run(Session& session, const Arguments& arguments) {
@@ -137,12 +153,13 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!from) return fail(std::move(from));
   Result<ExecOptions> exec = exec_options(session, arguments);
   if (!exec) return fail(std::move(exec));
-  wanted.filter.path = watched_path(session, wanted.filter.path);
-  exec->retries.dead_letter = real_path(session, exec->retries.dead_letter);
-  if (arguments.has("exec")) watching.command.emplace(session, *std::move(exec), wanted.cursor);
   const TerminationCaught caught;
-  if (!watching.command) session.end_when_unread();
-  Result<> watched = watch(watching, *count);
+  if (!arguments.has("exec")) session.end_when_unread();
+  Result<> watched = until_answered(session, [&] { return resolve_links(session, wanted, *exec); });
+  if (watched) {
+    if (arguments.has("exec")) watching.command.emplace(session, *std::move(exec), wanted.cursor);
+    watched = watch(watching, *count);
+  }
   if (watching.subscriber) {
     (void)session.run_to_end<void>([&watching](Filesystem&) { return acknowledge(watching); });
     (void)session.run_to_end<void>([&watching](Filesystem&) { return drop(watching); });

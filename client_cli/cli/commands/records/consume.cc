@@ -144,8 +144,9 @@ Result<int> run(Session& session, const Arguments& arguments) {
   if (!path) return fail(std::move(path));
   Result<JobOptions> jobs = job_options(session, arguments);
   if (!jobs) return fail(std::move(jobs));
-  const std::string dead = real_path(session, jobs->retries.dead_letter),
-                    queue = dead.empty() ? *path : real_path(session, *path);
+  // A service may start before its cluster. The paths are then compared as they were given.
+  const std::string dead = real_path(session, jobs->retries.dead_letter).value_or(jobs->retries.dead_letter),
+                    queue = dead.empty() ? *path : real_path(session, *path).value_or(*path);
   if (dead == queue) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
   Consuming consuming{session, *path, {}, {}};
   consuming.settings.group = arguments.value("group", "default");

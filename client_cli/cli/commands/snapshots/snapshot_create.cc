@@ -16,7 +16,9 @@ Result<int> run_snapshot_create(Session& session, const Arguments& arguments) {
     return fail(Code::invalid_argument, "--lock needs a NAME: a writable copy cannot be locked");
   Result<std::string> target = named ? snapshot_name(text) : session.path(text);
   if (!target) return fail(std::move(target));
-  return make_snapshot(session, arguments, named ? real_path(session, *source) : *source, *target);
+  if (named) source = real_path(session, *source);
+  if (!source) return fail(std::move(source));
+  return make_snapshot(session, arguments, *source, *target);
 }
 
 }  // namespace

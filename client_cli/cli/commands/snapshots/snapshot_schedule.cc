@@ -61,6 +61,7 @@ Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) 
   Result<std::uint64_t> keep = arguments.number("keep", 0, 1, 999);
   if (!keep) return fail(std::move(keep));
   if (has_keep) path = real_path(session, *path);
+  if (!path) return fail(std::move(path));
   auto work = [&](Filesystem& filesystem) {
     return filesystem.set_snapshot_schedule(*path, *every, static_cast<std::uint32_t>(*keep));
   };
@@ -73,6 +74,7 @@ Result<int> run_snapshot_schedule(Session& session, const Arguments& arguments) 
   // An existing schedule may have the path of a link, or that of its target.
   if (!done && done.error().code == Code::not_found && !has_keep) {
     path = real_path(session, *path);
+    if (!path) return fail(std::move(path));
     done = apply();
   }
   if (!done) return fail(std::move(done));
