@@ -7,9 +7,13 @@ function(gfs_batches target variable)
   endif()
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cmake/batches.py)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  set(files 135)
+  if(GFS_SANITIZE OR target MATCHES "_test$|^gfs_sim$")  # these need more memory for each file
+    set(files 100)
+  endif()
   execute_process(
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py ${PROJECT_SOURCE_DIR}
-      ${CMAKE_BINARY_DIR}/batches/${target} 100 ${${variable}}
+      ${CMAKE_BINARY_DIR}/batches/${target} ${files} ${${variable}}
     OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
   string(REGEX REPLACE "\n" ";" batches "${batches}")
   list(FILTER batches EXCLUDE REGEX "^$")

@@ -91,6 +91,29 @@ void finish(Frame* frame) {
   }
 }
 
+void finish_with(Frame* frame, Error&& error) noexcept {
+  frame->fail_with(std::move(error));
+  finish(frame);
+}
+
+bool await_child(Frame* parent, Frame* child, bool propagates) noexcept {
+  child->waiter = parent;
+  child->propagates = propagates;
+  start(child);
+  if (!child->finished) {
+    child->armed = true;
+    return true;
+  }
+  if (!propagates || !child->failed()) return false;
+  finish_with(parent, child->take_error());
+  return true;
+}
+
+void destroy(Frame* frame) noexcept {
+  if (frame->queued) forget(frame);
+  frame->handle.destroy();
+}
+
 }  // namespace gfs::detail
 
 void gfs::keep_exceptions() { detail::keeps_exceptions = true; }

@@ -86,12 +86,23 @@ void finish(Frame* frame);
 // The exception that is being handled, as the error of a task. Ends the process, unless this thread keeps exceptions.
 Error exception_error();
 
+// Ends a frame with an error.
+void finish_with(Frame* frame, Error&& error) noexcept;
+// Starts a child within its parent's co_await. Returns whether the parent must stay suspended.
+bool await_child(Frame* parent, Frame* child, bool propagates) noexcept;
+// Destroys a coroutine where it is suspended.
+void destroy(Frame* frame) noexcept;
+
+// The argument of await_suspend(), which as a template would be compiled for each pair of result types.
+struct Suspended {
+  template <class P>
+  Suspended(std::coroutine_handle<P> handle) noexcept : frame(&handle.promise()) {}
+  Frame* frame;
+};
+
 struct FinalAwaiter {
   bool await_ready() const noexcept { return false; }
-  template <class P>
-  void await_suspend(std::coroutine_handle<P> handle) const noexcept {
-    finish(&handle.promise());
-  }
+  void await_suspend(Suspended own) const noexcept { finish(own.frame); }
   void await_resume() const noexcept {}
 };
 
@@ -102,15 +113,18 @@ template <class T>
 struct ResultAwaiter {
   Result<T> result;
   bool await_ready() const noexcept { return result.has_value(); }
-  template <class P>
-  void await_suspend(std::coroutine_handle<P> handle) {
-    Frame* frame = &handle.promise();
-    frame->fail_with(std::move(result).error());
-    finish(frame);
-  }
+  void await_suspend(Suspended own) noexcept { finish_with(own.frame, std::move(result).error()); }
   T await_resume() {
     if constexpr (!std::is_void_v<T>) return std::move(*result);
   }
+};
+
+// The error is a temporary of the awaiting expression.
+struct FailureAwaiter {
+  Error* error;
+  bool await_ready() const noexcept { return false; }
+  void await_suspend(Suspended own) const noexcept { finish_with(own.frame, std::move(*error)); }
+  void await_resume() const noexcept {}
 };
 
 template <class T>
@@ -119,7 +133,7 @@ concept Passable = !std::is_lvalue_reference_v<T>;
 template <class T>
 class PromiseBase : public Frame {
  public:
-  void fail_with(Error error) override { result = std::unexpected<Error>(std::move(error)); }
+  void fail_with(Error error) override { result.emplace(std::unexpect, std::move(error)); }
   bool failed() const override { return result.has_value() && !result->has_value(); }
   Error take_error() override { return std::move(*result).error(); }
 
@@ -136,7 +150,8 @@ class PromiseBase : public Frame {
   ResultAwaiter<U> await_transform(Result<U> awaited) {
     return {std::move(awaited)};
   }
-  ResultAwaiter<void> await_transform(std::unexpected<Error> error) { return {Result<void>(std::move(error))}; }
+  FailureAwaiter await_transform(std::unexpected<Error>&& error) noexcept { return {&error.error()}; }
+  ResultAwaiter<void> await_transform(const std::unexpected<Error>& error) { return {Result<void>(error)}; }
   template <Passable A>
     requires requires(A& a) { a.await_ready(); }
   A&& await_transform(A&& awaiter) {
@@ -178,30 +193,12 @@ struct TaskAwaiter {
   Task<T> task;
 
   bool await_ready() const noexcept { return false; }
-  template <class P>
-  bool await_suspend(std::coroutine_handle<P> handle) {
-    Frame* parent = &handle.promise();
-    Frame* child = task.frame();
-    child->waiter = parent;
-    child->propagates = kPropagates;
-    start(child);
-    if (!child->finished) {
-      child->armed = true;
-      return true;
-    }
-    if (kPropagates && child->failed()) {
-      parent->fail_with(child->take_error());
-      finish(parent);
-      return true;
-    }
-    return false;
-  }
-  auto await_resume() {
-    Result<T> result = std::move(*task.promise()->result);
+  bool await_suspend(Suspended parent) noexcept { return await_child(parent.frame, task.frame(), kPropagates); }
+  std::conditional_t<kPropagates, T, Result<T>> await_resume() {
     if constexpr (!kPropagates) {
-      return result;
+      return std::move(*task.promise()->result);
     } else if constexpr (!std::is_void_v<T>) {
-      return T(std::move(*result));
+      return std::move(**task.promise()->result);
     }
   }
 };
@@ -237,10 +234,7 @@ class [[nodiscard]] Task {
   promise_type* promise() const { return promise_; }
   // Cancels: destroys the coroutine where it is suspended.
   void reset() {
-    if (promise_ == nullptr) return;
-    promise_type* promise = std::exchange(promise_, nullptr);
-    if (promise->queued) detail::forget(promise);
-    std::coroutine_handle<promise_type>::from_promise(*promise).destroy();
+    if (promise_ != nullptr) detail::destroy(std::exchange(promise_, nullptr));
   }
 
  private:

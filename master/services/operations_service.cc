@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kExamples = 10;
 constexpr Duration kAskMaster = 2s;
 
-bool contains(const std::vector<ServerId>& servers, ServerId server) {
+bool is_among(const std::vector<ServerId>& servers, ServerId server) {
   return std::find(servers.begin(), servers.end(), server) != servers.end();
 }
 
@@ -127,7 +127,7 @@ std::size_t OperationsService::sound_besides(const std::vector<ServerId>& withou
                                              const Chunk& chunk) const {
   std::size_t sound = 0;
   for (ServerId member : chunk.configuration.members) {
-    if (contains(without, member) || !servers_.up(member, now())) continue;
+    if (is_among(without, member) || !servers_.up(member, now())) continue;
     const Held* held = servers_.held(member, handle);
     if (chunk.configuration.joins(member) && (held == nullptr || held->version != chunk.configuration.version))
       continue;
@@ -168,7 +168,7 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
   std::uint64_t draining = 0;
   std::size_t left = 0, takers = 0;  // live servers that would remain, and those of them that do not drain
   for (const auto& [id, known] : state_.servers()) {
-    if (!servers_.up(id, now()) || contains(ask.servers, id)) continue;
+    if (!servers_.up(id, now()) || is_among(ask.servers, id)) continue;
     ++left;
     takers += state_.directives().drains(id) ? 0 : 1;
   }
@@ -201,7 +201,7 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
   } else if (check_masters_) {
     std::set<std::string> hosts;
     for (const auto& [id, known] : state_.servers()) {
-      if (contains(ask.servers, id) && !bus::only_local(known.control)) hosts.emplace(bus::host_of(known.control));
+      if (is_among(ask.servers, id) && !bus::only_local(known.control)) hosts.emplace(bus::host_of(known.control));
     }
     reply.why = check_masters_(hosts);
   }

@@ -20,7 +20,7 @@ std::string_view kind_of(const Node& node) {
 }
 
 template <class... Values>
-Error error(Code code, fmt::format_string<Values...> format, Values&&... values) {
+Error plan_error(Code code, fmt::format_string<Values...> format, Values&&... values) {
   return {code, fmt::format(format, std::forward<Values>(values)...), {}};
 }
 
@@ -31,16 +31,17 @@ std::optional<Error> objection(const Step& step, const Node& there, Choice choic
     // A directory is replaced only with --delete. The target that the command names never changes its type.
     const bool allowed = !step.node.name.empty() && choice.update && (!there.is_directory() || choice.remove);
     if (!allowed) {
-      return error(there.is_directory() ? Code::is_a_directory : Code::not_a_directory,
-                   "{} is {}, and the new one is {}", step.to, kind_of(there), kind_of(step.node));
+      return plan_error(there.is_directory() ? Code::is_a_directory : Code::not_a_directory,
+                        "{} is {}, and the new one is {}", step.to, kind_of(there), kind_of(step.node));
     }
   } else if (!choice.replace && !choice.update) {
-    return error(Code::already_exists, "{} exists", step.to);
+    return plan_error(Code::already_exists, "{} exists", step.to);
   }
   if (!other_spelling) return std::nullopt;
-  return error(Code::already_exists,
-               "{}: the target ignores case, and has a different file with this name; use -f or --delete to replace it",
-               step.to);
+  return plan_error(
+      Code::already_exists,
+      "{}: the target ignores case, and has a different file with this name; use -f or --delete to replace it",
+      step.to);
 }
 
 Result<> check_lengths(const Step& step) {
@@ -90,7 +91,7 @@ Result<> TreePlanner::create(TreeCursor& source, Step step) {
   if (!step.node.special.empty()) {
     done = emit(Action::skip_special, std::move(step));
   } else if (sources_overlap_ && !taken_.insert(step.to).second) {
-    hooks_.refuse(error(Code::already_exists, "{}: another source has the same target", step.to));
+    hooks_.refuse(plan_error(Code::already_exists, "{}: another source has the same target", step.to));
   } else {
     ++source_files_;
     const Action action = step.node.type == FileType::link ? Action::make_link : Action::send;
@@ -115,7 +116,7 @@ Result<> TreePlanner::compare(TreeCursor& source, TreeCursor& target, Step step,
   if (!step.node.special.empty()) {
     done = emit(Action::skip_special, std::move(step));
   } else if (!there.special.empty()) {
-    hooks_.refuse(error(Code::refused, "{} is {}", step.to, there.special));
+    hooks_.refuse(plan_error(Code::refused, "{} is {}", step.to, there.special));
   } else if (choice_.update && same_content(step.node, there)) {
     ++source_files_;
     ++unchanged_;

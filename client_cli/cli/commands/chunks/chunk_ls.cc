@@ -7,9 +7,9 @@ namespace gfs::cli {
 
 namespace {
 
-using Chunk = bus::ListChunks::Chunk;
+using ListedChunk = bus::ListChunks::Chunk;
 
-Json as_json(const std::string& path, const Chunk& chunk) {
+Json as_json(const std::string& path, const ListedChunk& chunk) {
   Json members = Json::array();
   for (const bus::ListChunks::Holder& holder : chunk.members) {
     members.push_back({{"server", holder.server.text()},
@@ -34,11 +34,11 @@ Result<int> run_chunk_ls(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
   auto ask = [path = *path](Filesystem& filesystem) { return filesystem.chunks(path); };
-  Result<std::vector<Chunk>> chunks = session.run<std::vector<Chunk>>(ask);
+  Result<std::vector<ListedChunk>> chunks = session.run<std::vector<ListedChunk>>(ask);
   if (!chunks) return fail(std::move(chunks));
   const ServerNames names(session);
   Table table({">INDEX", "HANDLE", ">VERSION", ">LENGTH", "SEALED", "MEMBERS (* PRIMARY)"});
-  for (const Chunk& chunk : *chunks) {
+  for (const ListedChunk& chunk : *chunks) {
     if (out.json()) {
       out.object(as_json(*path, chunk));
       continue;

@@ -7,7 +7,7 @@ namespace gfs::cli {
 
 namespace {
 
-using Decision = bus::Explain::Decision;
+using ListedDecision = bus::Explain::Decision;
 
 std::string contact_text(Session& session, const bus::ServerInfo& server, WallMs now) {
   const Duration silent = std::chrono::milliseconds(server.last_seen_ms);
@@ -26,8 +26,8 @@ std::string contact_text(Session& session, const bus::ServerInfo& server, WallMs
 }
 
 // How many decisions from this one on differ only in their chunk.
-std::size_t alike_from(const std::vector<Decision>& all, std::size_t first) {
-  const auto is_alike = [&one = all[first]](const Decision& other) {
+std::size_t alike_from(const std::vector<ListedDecision>& all, std::size_t first) {
+  const auto is_alike = [&one = all[first]](const ListedDecision& other) {
     return other.handle.value != 0 && other.kind == one.kind && other.server == one.server &&
            (other.text == one.text || one.kind == "placed");
   };
@@ -61,7 +61,7 @@ void print_explanation(Session& session, const bus::Explain::Reply& reply, Json 
     out.line(about_contact ? contact_text(session, *server, reply.now_ms) : names.in(out.name(line)));
   }
   for (std::size_t at = 0; at < reply.decisions.size();) {
-    const Decision& one = reply.decisions[at];
+    const ListedDecision& one = reply.decisions[at];
     const std::size_t alike = of_server ? alike_from(reply.decisions, at) : 1;
     at += alike;
     const Duration ago = std::chrono::milliseconds(std::max<std::int64_t>(reply.now_ms - one.time_ms, 0));

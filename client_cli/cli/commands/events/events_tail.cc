@@ -39,7 +39,7 @@ Result<std::deque<bus::Event>> last_events(Session& session, std::uint64_t count
   }
 }
 
-Result<int> run(Session& session, const Arguments& arguments) {
+Result<int> run_events_tail(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> count = arguments.number("lines", 10, 1, 100'000);
   if (!count) return fail(std::move(count));
   Result<std::deque<bus::Event>> events = last_events(session, *count);
@@ -60,7 +60,7 @@ const Command kEventsTail{
         "To follow new events, use `watch`.\n"
         "Example: events tail -n 50",
     .options = {{'n', "lines", "N", "number of events (default 10)"}},
-    .run = run,
+    .run = run_events_tail,
 };
 
 }  // namespace gfs::cli

@@ -133,7 +133,7 @@ Result<> resolve_links(Session& session, Subscription& wanted, ExecOptions& exec
   return {};
 }
 
-Result<int> run(Session& session, const Arguments& arguments) {
+Result<int> run_watch(Session& session, const Arguments& arguments) {
   Watching watching{session, {}, {}};
   Subscription& wanted = watching.subscription;
   if (arguments.count() > 0) {
@@ -199,7 +199,7 @@ const Command kWatch{
                 {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"}},
     .arguments_min = 0,
     .arguments_max = 1,
-    .run = run,
+    .run = run_watch,
 };
 
 }  // namespace gfs::cli

@@ -73,7 +73,7 @@ void print_columns(Output& out, const std::vector<std::string>& names) {
   }
 }
 
-void print(const Listing& listing, const std::vector<FileInfo>& entries) {
+void print_entries(const Listing& listing, const std::vector<FileInfo>& entries) {
   Output& out = listing.session.out();
   if (out.json()) {
     for (const FileInfo& info : entries) out.object(file_json(info));
@@ -114,7 +114,7 @@ Result<> list_directory(Listing& listing, const std::string& path, const std::st
   sort(*entries, listing.arguments);
   const bool for_people = listing.for_people() && !out.json();
   if (!heading.empty() && for_people) out.line(out.name(heading) + ":");
-  print(listing, *entries);
+  print_entries(listing, *entries);
   if (!listing.arguments.has("recursive")) return {};
   for (const FileInfo& info : *entries) {
     if (info.type != FileType::directory || skip_if_too_long(listing.session, "ls", info.path, listing.exit)) continue;
@@ -192,7 +192,7 @@ Result<int> run_ls(Session& session, const Arguments& arguments) {
   Listing listing{session, arguments, {}, several || itself ? Shown::path : Shown::name};
   const bool for_people = listing.for_people() && !session.out().json();
   sort(found->files, arguments);
-  if (!found->files.empty()) print(listing, found->files);
+  if (!found->files.empty()) print_entries(listing, found->files);
   bool some = !found->files.empty();
   for (const Opened& directory : found->directories) {
     if ((&directory != &found->directories.front() || !found->files.empty()) && for_people) session.out().line("");

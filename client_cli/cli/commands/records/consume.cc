@@ -139,7 +139,7 @@ void warn_of_dead_letter(Session& session, const std::string& path) {
     session.warn("--dead cannot be written: " + usable.error().message);
 }
 
-Result<int> run(Session& session, const Arguments& arguments) {
+Result<int> run_consume(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
   Result<JobOptions> jobs = job_options(session, arguments);
@@ -238,7 +238,7 @@ const Command kConsume{
          {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
     .arguments_min = 1,
     .arguments_max = 1,
-    .run = run,
+    .run = run_consume,
     .takes = {Takes::path},
 };
 

@@ -95,7 +95,7 @@ Result<> print_rest(Session& session, Tail& tail) {
   }
 }
 
-Result<int> run(Session& session, const Arguments& arguments) {
+Result<int> run_tail(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
   Tail tail{*path, {}, {}};
@@ -136,7 +136,7 @@ const Command kTail{
                 {'f', "follow", "", "keep printing appended data"}},
     .arguments_min = 1,
     .arguments_max = 1,
-    .run = run,
+    .run = run_tail,
     .takes = {Takes::path},
 };
 
