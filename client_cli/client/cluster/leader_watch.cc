@@ -17,7 +17,25 @@ constexpr Duration kAllSilent = 3s;
 // A long poll without news may end this much before or after its time.
 constexpr Duration kPollTolerance = 1s;
 
+constexpr int kIdleLearningSlower = 20;
+
 }  // namespace
+
+void LeaderWatch::learn() {
+  const Instant now = endpoint_.executor().now();
+  if (now < learn_next_ || !learning_.empty()) return;
+  if (learn_next_ != Instant{}) learning_.spawn(ask(masters_.leader(), kAnswerTimeMax));
+  learn_next_ = now + pace_.learn_masters;
+  learn_when_idle();
+}
+
+void LeaderWatch::learn_when_idle() {
+  Executor& executor = endpoint_.executor();
+  idle_.emplace(executor, executor.now() + kIdleLearningSlower * pace_.learn_masters, [this] {
+    for (const bus::Address& one : std::vector(masters_.all())) learning_.spawn(ask(one, kAnswerTimeMax));
+    learn_when_idle();
+  });
+}
 
 LeaderWatch::Poll LeaderWatch::begin_poll(Duration wait) {
   std::erase_if(polls_, [](const auto& one) { return one.expired(); });
@@ -40,10 +58,10 @@ bool LeaderWatch::needs_probes(const bus::Peer& leader) const {
   return now < active_until_ || !endpoint_.bus().is_alive(leader.address) || std::ranges::any_of(polls_, is_overdue);
 }
 
-Task<> LeaderWatch::ask(bus::Address master) {
+Task<> LeaderWatch::ask(bus::Address master, Duration at_least) {
   Probe& probe = probes_[master];
   const bus::Hello hello{"gfs-client " GFS_VERSION};
-  const bus::CallOptions options{probe.timeout.get()};
+  const bus::CallOptions options{std::max(probe.timeout.get(), at_least)};
   const Instant sent = endpoint_.executor().now();
   const Result<bus::Hello::Reply> response = co_await endpoint_.call(bus::Peer::at(master), hello, options).outcome();
   const Instant now = endpoint_.executor().now();
@@ -51,6 +69,7 @@ Task<> LeaderWatch::ask(bus::Address master) {
     probe.timeout.answered(now - sent);
     probe.failed = 0;
     (void)masters_.learn(*response);
+    learned_();
   } else if (response.error().code == Code::deadline) {
     probe.timeout.expired();
   } else {

@@ -12,6 +12,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/runtime/scoped_timer.h"
 #include "base/runtime/task_group.h"
 #include "bus/adaptive_timeout.h"
 #include "bus/endpoint.h"
@@ -26,16 +27,12 @@ class LeaderWatch {
   static constexpr Duration kLongPollLook = 1500ms, kAnswerTime = 200ms, kAnswerTimeMax = 5s;
   static constexpr Duration kLook = 50ms;
 
-  LeaderWatch(bus::Endpoint& endpoint, MasterGroup& masters, IdlePace pace)
-      : endpoint_(endpoint), masters_(masters), pace_(pace) {}
+  // `learned` is called after each reply that may have added masters.
+  LeaderWatch(bus::Endpoint& endpoint, MasterGroup& masters, IdlePace pace, std::function<void()> learned)
+      : endpoint_(endpoint), masters_(masters), pace_(pace), learned_(std::move(learned)) {}
 
-  // Periodically asks a single master whether other masters have joined it, as long as the client is active.
-  void learn() {
-    const Instant now = endpoint_.executor().now();
-    if (now < learn_next_ || !learning_.empty()) return;
-    if (learn_next_ != Instant{}) learning_.spawn(ask(masters_.leader()));
-    learn_next_ = now + pace_.learn_masters;
-  }
+  // Called for each call. Asks from time to time whether masters have joined, also after the last call.
+  void learn();
 
   // Called when a call to the leader of a group starts.
   void note_call(bool long_poll) {
@@ -60,7 +57,8 @@ class LeaderWatch {
 
   // Runs while there are calls.
   Task<> watch_calls();
-  Task<> ask(bus::Address master);
+  void learn_when_idle();
+  Task<> ask(bus::Address master, Duration at_least = {});
   bool needs_probes(const bus::Peer& leader) const;
   void probe_followers(const bus::Peer& leader);
   // Queries `master`, and fails the calls to `leader` if the leader has changed.
@@ -69,7 +67,9 @@ class LeaderWatch {
   bus::Endpoint& endpoint_;
   MasterGroup& masters_;
   const IdlePace pace_;
+  const std::function<void()> learned_;
   Instant learn_next_{};
+  std::optional<ScopedTimer> idle_;
   Instant active_until_{};
   std::vector<std::weak_ptr<const Instant>> polls_;
   bool only_long_polls_ = false;

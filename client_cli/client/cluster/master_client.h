@@ -46,7 +46,7 @@ class MasterClient {
         settings_(settings),
         client_(ClientId::random(endpoint.random())),
         masters_(settings.master),
-        watch_(endpoint, masters_, IdlePace::of(settings)),
+        watch_(endpoint, masters_, IdlePace::of(settings), [this] { expect_masters(); }),
         choice_(masters_.leader(), settings.stale_ok ? settings.shadows : std::vector<bus::Address>()) {
     expect_masters();
   }

@@ -89,6 +89,16 @@ Task<> MachineRemoval::find() {
   Result<bus::ListKeys::Reply> listed = co_await admin_.keys().outcome();
   const bool keyless = !listed && listed.error().code == Code::refused;
   if (!keyless) keys_ = (co_await std::move(listed)).keys;
+  // A server with a new disk gets a numbered name while its predecessor is still known.
+  for (const bus::Machine& other : all) {
+    const auto is_ours = [&](const bus::KeyInfo& key) {
+      return machine_of_key(key) == options_.name && runs_node(other, key.node);
+    };
+    if (machine_.master && !other.master && other.name.starts_with(options_.name + "-") &&
+        std::ranges::any_of(keys_, is_ours))
+      co_await fail(Code::refused, "the chunkserver of {0} is listed as {1}; first run `gfs-cli machine remove {1}`",
+                    options_.name, other.name);
+  }
   std::erase_if(keys_, [&](const bus::KeyInfo& key) { return !owns(key, all); });
   if (machine_.master || machine_.server || !keys_.empty()) co_return;
   std::vector<std::string> names;

@@ -3,7 +3,9 @@
 import os
 import shutil
 import signal
+import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1]))
@@ -110,6 +112,41 @@ class Chunkservers(ClusterTest):
             self.assertNotIn(options[1], daemon.log(), "a token is a secret")
             self.assertEqual(self.keys_of(daemon), before)
         cluster.wait_whole()
+
+
+class Growth(ClusterTest):
+    masters = 1
+    chunkservers = 1
+
+    def test_a_running_client_fails_over_to_masters_that_joined_later(self):
+        cluster = self.cluster
+        shell = self.enterContext(subprocess.Popen(cluster.command(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                   bufsize=0))
+
+        def create(name):
+            shell.stdin.write(f"mkdir /{name}; pwd\n".encode())
+            self.assertEqual(shell.stdout.readline(), b"/\n")
+
+        create("first")
+        asks_again = time.monotonic() + 32
+        for name in "master-2", "master-3":
+            cluster.new_master(name).start(cluster.join_options("master", name)).wait_ready()
+        cluster.wait_voters(3)
+        time.sleep(max(0, asks_again - time.monotonic()))
+        for name in "second", "third":
+            create(name)
+        cluster.master.kill()
+        create("last")
+        shell.stdin.close()
+        self.assertEqual(shell.wait(), 0)
+
+    def test_a_machine_is_not_removed_without_its_renamed_chunkserver(self):
+        cluster = self.cluster
+        cluster.new_master("pi2").start(cluster.join_options("master", "pi2-master")).wait_ready()
+        server = cluster.new_chunkserver("disk")
+        server.start([*cluster.join_options("chunkserver", "pi2"), "--name", "pi2-2"]).wait_ready()
+        cluster.wait_up(2)
+        self.assertIn(b"listed as pi2-2", cluster.cli("machine", "remove", "pi2", check=False).stderr)
 
 
 if __name__ == "__main__":
