@@ -47,6 +47,7 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   reply.version = got->version;
   reply.sealed = held.sealed && !in_doubt;
   reply.in_doubt = in_doubt;
+  reply.unsettled = got->unsettled;
   reply.disk_us = to_us(endpoint_.executor().now() - begun);
   reply.payload = std::move(got->bytes);
   co_return reply;

@@ -22,6 +22,7 @@
 #include "chunkserver/journal/index_page.h"
 #include "chunkserver/journal/journal_record.h"
 #include "chunkserver/store/holes.h"
+#include "chunkserver/store/skipped_ranges.h"
 
 namespace gfs::chunkserver {
 
@@ -128,6 +129,7 @@ struct Chunk {
   std::uint64_t durable_length = 0;  // this much survives a power cut
   std::uint64_t hole_end = 0;        // zeros before this offset may be a gap that no record covers
   Holes holes;
+  SkippedRanges skipped;
 
   bool current = false;  // it has taken a version or a mutation from a primary since the store was opened
   bool leaving = false;  // its files are being moved into or out of quarantine

@@ -27,6 +27,7 @@ Task<ReadBytes> ChunkReads::read(ChunkHandle handle, std::uint64_t offset, std::
     out.version = chunk->version;
     if (offset >= out.length || size == 0) co_return out;
     const std::uint64_t wanted = std::min(size, out.length - offset);
+    if (!chunk->appended) out.unsettled = chunk->skipped.unsettled(offset, offset + wanted, core_.executor.now());
     const auto first = static_cast<std::uint32_t>(offset / kBlockSize);
     const auto last = static_cast<std::uint32_t>((offset + wanted - 1) / kBlockSize);
     const std::uint64_t begin = std::uint64_t{first} * kBlockSize;

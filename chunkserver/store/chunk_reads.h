@@ -18,6 +18,7 @@ struct ReadBytes {
   std::vector<std::uint32_t> checksums;  // one per piece
   std::uint64_t length = 0;
   Version version;
+  std::uint64_t unsettled = 0;  // as in bus::ReadChunk
 };
 
 // Where a read takes the bytes from: `memory` means wherever the machine has them, `disk` what is stored. `direct` is

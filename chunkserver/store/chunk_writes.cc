@@ -82,8 +82,10 @@ void ChunkWrites::commit(Chunk* chunk, InFlight& entry) {
   chunk->current = true;
   std::copy(change.checksums.begin(), change.checksums.end(), chunk->checksums.begin() + change.first);
   if (entry.what == MutationKind::write && entry.record.offset > chunk->length) chunk->hole_end = entry.record.offset;
-  if (entry.what == MutationKind::write)
+  if (entry.what == MutationKind::write) {
     chunk->holes.note_write(entry.record.offset, entry.record.size, entry.lsn, chunk->length);
+    chunk->skipped.note_write(entry.record.offset, entry.record.size, chunk->length, core_.executor.now());
+  }
   chunk->hole_end = std::min(chunk->hole_end, change.length);
   chunk->length = change.length;
   chunk->durable_length = std::min(chunk->durable_length, change.length);

@@ -12,6 +12,7 @@ namespace gfs::client {
 namespace {
 
 constexpr Duration kWait = 25s;  // of one request
+constexpr Duration kLookAtSkipped = 200ms;
 constexpr std::uint32_t kEventBytes = 64 << 10;
 
 // The events of a file and of its chunks, by its path.
@@ -66,6 +67,7 @@ Task<> Follower::begin() {
     info = co_await filesystem_.stat_at_master(path_);
   } while (info.inode != file->info().inode);  // replaced in between
   position_ = now.next;
+  size_at_begin_ = info.size;
   file_ = std::static_pointer_cast<OpenFile>(std::move(file));  // every File of a Filesystem is one
   // The offset is from before a truncation, a power cut or a restore.
   if (at_ > file_->size() && !file_->in_doubt()) cut_to_ = file_->size();
@@ -117,13 +119,14 @@ Task<std::optional<Followed>> Follower::now() {
       const bool whole = at_ % kFragmentMax == 0 || at_ % chunk_size() == 0;
       delivered_.note(offset, *got, !whole, chunk_size());
       const bool is_last = file_->size() <= (at_ / chunk_size() + 1) * chunk_size();
-      if (!whole && growing_ && is_last) settled_ = reasons;
+      if (!whole && growing_ && is_last && !awaits_write_) settled_ = reasons;
       co_return Followed{Followed::What::bytes, offset, at_, std::move(*got), std::exchange(missed_, 0)};
     }
     if (cut_to_) co_return co_await now();
     settled_ = reasons;
   }
-  if (removed_ && settled_ == reasons_) co_return Followed{Followed::What::removed, given_, given_, {}};
+  if (removed_ && settled_ == reasons_ && !awaits_write_)
+    co_return Followed{Followed::What::removed, given_, given_, {}};
   co_return std::nullopt;
 }
 
@@ -131,6 +134,7 @@ std::optional<Followed> Follower::take_cut() {
   if (!cut_to_) return std::nullopt;
   const std::uint64_t size = *std::exchange(cut_to_, std::nullopt);
   at_ = std::min(at_, size);
+  size_at_begin_ = std::min(size_at_begin_, size);
   if (size >= given_) return std::nullopt;
   given_ = size;
   gap_ = Instant::max();
@@ -163,6 +167,7 @@ Task<Bytes> Follower::read_kept() {
   Context& context = file_->context();
   ChunkReader& reader = file_->reader();
   const Instant deadline = context.deadline();
+  awaits_write_ = false;
   for (bool again = false;;) {
     co_await check_range(at_, 1, chunk_size());
     const ChunkAt at = chunk();
@@ -170,6 +175,9 @@ Task<Bytes> Follower::read_kept() {
     const std::uint64_t size = std::min(kFragmentMax - from % kFragmentMax, chunk_size() - from);
     ReadResult got = co_await reader.read_committed(at, from, size, deadline);
     growing_ = got.handle.value != 0 && !got.sealed;
+    const std::uint64_t existing = size_at_begin_ - std::min(size_at_begin_, at_);
+    const std::uint64_t settled = std::max(existing, got.bytes.size() - std::min(got.unsettled, got.bytes.size()));
+    awaits_write_ = settled < got.bytes.size();
     if (!got.bytes.empty()) {
       if (const ChunkVersion version{got.handle, got.version}; version != checked_) {
         (void)co_await look_again(context.after_progress(deadline));
@@ -177,7 +185,7 @@ Task<Bytes> Follower::read_kept() {
         checked_ = version;
       }
       gap_ = Instant::max();
-      co_return std::move(got.bytes);
+      co_return got.bytes.slice(0, settled);
     }
     // As in OpenFile::read_written: the end that was read may be out of date.
     const ChunkReader::Now now = co_await look_again(deadline);
@@ -204,7 +212,7 @@ Task<Bytes> Follower::read_kept() {
 
 Task<> Follower::wait() {
   co_await begin();
-  if (settled_ != reasons_ || cut_to_ || removed_ || error_) co_return;
+  if (settled_ != reasons_ || cut_to_ || (removed_ && !awaits_write_) || error_) co_return;
   Executor& executor = file_->context().executor;
   Future<void> woken = woken_.wait();
   struct Timer {
@@ -213,9 +221,10 @@ Task<> Follower::wait() {
     ~Timer() { executor.cancel(id); }
   };
   Timer timer{executor};
-  if (gap_ != Instant::max()) timer.id = executor.at(gap_, [this] { note(); });
+  const Instant again = awaits_write_ ? executor.now() + kLookAtSkipped : gap_;
+  if (again != Instant::max()) timer.id = executor.at(again, [this] { note(); });
   TaskGroup group;
-  if (growing_) group.spawn(watch_chunk(), [this](Result<>) { note(); });
+  if (growing_ && !awaits_write_) group.spawn(watch_chunk(), [this](Result<>) { note(); });
   co_await std::move(woken);
 }
 

@@ -51,6 +51,21 @@ TEST_F(ClientCore, TruncatedBytesAreNotReadAsZeros) {
   });
 }
 
+TEST_F(ClientCore, AFollowerWaitsForAnOvertakenWrite) {
+  with_file([](Filesystem& fs) -> Task<> {
+    Follower follower(fs, "/file", 8);
+    co_await follower.begin();
+    const auto file = co_await fs.open("/file", Filesystem::Open::write);
+    co_await file->write(14, Bytes::of("ef"));
+    EXPECT_EQ((co_await follower.next()).bytes.view(), "89");
+    EXPECT_FALSE(co_await follower.now());
+    co_await file->write(10, Bytes::of("ab"));
+    EXPECT_EQ((co_await follower.next()).bytes.view(), "ab");
+    co_await file->write(12, Bytes::of("cd"));
+    EXPECT_EQ((co_await follower.next()).bytes.view(), "cdef");
+  });
+}
+
 TEST_F(ClientCore, AFollowerBeyondTheEndIsTold) {
   with_file([](Filesystem& fs) -> Task<> {
     Follower follower(fs, "/file", 50);

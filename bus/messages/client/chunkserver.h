@@ -183,7 +183,9 @@ struct ReadChunk {
     Bytes payload;
     bool in_doubt = false;      // `length` is only the request's `synced`; more bytes may have been acknowledged
     std::uint64_t disk_us = 0;  // how long the read waited for the disk
-    GFS_FIELDS(crcs, length, version, sealed, in_doubt, disk_us);
+    // This many bytes at the end of the payload begin with zeros that a write in flight may still replace.
+    std::uint64_t unsettled = 0;
+    GFS_FIELDS(crcs, length, version, sealed, in_doubt, disk_us, unsettled);
   };
   ChunkHandle handle;
   Version version;

@@ -145,7 +145,24 @@ void FileAppender::wait_a_little(Instant until) {
 
 Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
   Result<Landed> landed = co_await context_.meter.measure(Meter::Op::append, tries(flight)).outcome();
+  if (kept_ && landed && landed->reply.repeat && landed->reply.other_size == 0) {
+    Result<> stored = co_await check_still_stored(flight, landed->reply).outcome();
+    if (!stored) landed = fail(std::move(stored));
+  }
   land(*flight, std::move(landed));
+}
+
+Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply) {
+  const Bytes& bytes = flight->batch.bytes;
+  const ChunkAt at{info_.inode, reply.index, info_.path};
+  for (const bool is_fresh : {false, true}) {
+    if (is_fresh) writer_.reader().forget(at);
+    auto crc = co_await writer_.reader().checksum(at, reply.offset, bytes.size()).outcome();
+    if (crc ? *crc == crc32c(bytes.span()) : crc.error().code == Code::not_kept) co_return;
+    if (!crc) co_await fail(after_effects(std::move(crc).error(), kAppended));
+  }
+  co_await fail(Code::record_expired, "append {} to {}: a truncation has removed it; append it with a new writer id",
+                flight->id.text(), info_.path);
 }
 
 void FileAppender::land(Flight& flight, Result<Landed> result) {

@@ -91,6 +91,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<> fly(std::shared_ptr<Flight> flight);
   Task<Landed> tries(std::shared_ptr<Flight> flight);
+  // Fails with record_expired if the batch is no longer where an earlier run has appended it.
+  Task<> check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply);
   // One try at the primary. Ends early if the chunk gets a newer version meanwhile.
   Task<bus::AppendChunk::Reply> ask(std::shared_ptr<Flight> flight, bus::Member primary, bus::AppendChunk question);
   Task<> replaced(std::shared_ptr<Flight> flight, bus::Member primary);

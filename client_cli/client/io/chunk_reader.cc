@@ -321,7 +321,8 @@ Task<ReadResult> ChunkReader::read_from(bus::Member member, ChunkAt at, bus::Chu
       .handle = layout.handle,
       .version = std::max(layout.version, reply->version),
       .in_doubt = reply->in_doubt,
-      .completion = Pace::Completion{took, context_.endpoint.bus().distance(member.control), {reply->disk_us}}};
+      .completion = Pace::Completion{took, context_.endpoint.bus().distance(member.control), {reply->disk_us}},
+      .unsettled = layout.packed ? 0 : reply->unsettled};
 }
 
 Task<Bytes> ChunkReader::read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size) {

@@ -31,6 +31,7 @@ struct ReadResult {
   Kind kind = Kind::data;
   bus::Stamp loss_stamp = 0;                        // of the file, if read_filled() has found its end
   std::optional<Pace::Completion> completion = {};  // if a replica was asked
+  std::uint64_t unsettled = 0;                      // as in bus::ReadChunk
 };
 
 // Returns the length below which a replica has lost bytes. For a packed file, it counts from the start of the file.

@@ -3,7 +3,6 @@
 import os
 import subprocess
 import sys
-import time
 import uuid
 from pathlib import Path
 
@@ -66,8 +65,9 @@ class Links(ClusterTest):
         self.cli("snapshot create /real before")
         self.cli(append, stdin=b"two\n")
         self.cli("snapshot restore -f before /real")
-        time.sleep(1)  # clients only estimate the master's time
-        self.assertIn(b"a truncation has removed it", self.cli(append, stdin=b"two\n", check=False).stderr)
+        for _ in "shorter", "grown again":
+            self.assertIn(b"a truncation has removed it", self.cli(append, stdin=b"two\n", check=False).stderr)
+            self.cli("rappend /real/log", stdin=b"a longer record\n")
 
 
 if __name__ == "__main__":
