@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/database_files.h"
 #include "client_cli/mount/files/open_report.h"
 #include "client_cli/mount/status.h"
 #include "client_cli/mount/volume_parts.h"
@@ -119,7 +120,17 @@ void Volume::Parts::describe_victim(const DirectoryEntry& name, MountStep& step)
   const Node* victim = nodes.find(name);
   if (victim == nullptr) return;
   step.inode = victim->record.inode;
-  if (victim->created && connection.now() - *victim->created < kTemporaryAge) step.flags |= MountStep::kTemporary;
+  const auto is_temporary = [this](const Node& node) {
+    return node.created && connection.now() - *node.created < kTemporaryAge;
+  };
+  // A young journal has commits of its old database, unless the program that has the database open removes it.
+  if (const auto main = main_file_of(name.name); main && is_copied_companion(name.name)) {
+    const Node* database = nodes.find({name.directory, *main});
+    const bool may_have_gone_first = database == nullptr && !name.name.ends_with(".wal");  // that suffix has many uses
+    if (may_have_gone_first || (database != nullptr && !is_temporary(*database) && !files.find(database->record.inode)))
+      return;
+  }
+  if (is_temporary(*victim)) step.flags |= MountStep::kTemporary;
 }
 
 Task<> Volume::Parts::glance_at_root() {

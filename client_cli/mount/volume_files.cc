@@ -274,11 +274,14 @@ void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {
 }
 
 Task<std::optional<std::uint64_t>> Volume::seek(HandleId handle, std::uint64_t offset, bool hole) {
-  File& file = (co_await parts_->files.handle(handle))->shared->file;
+  OpenFiles::Shared& shared = *(co_await parts_->files.handle(handle))->shared;
+  File& file = shared.file;
   co_await file.commit(File::Commit::data);
   co_await file.view().update();
   co_await file.view().measure();
   if (offset >= file.view().size()) co_return std::nullopt;
+  // A writer may have filled a hole through a mapping, which only the kernel knows.
+  if (shared.writers > 0 && !shared.node.record.appends) co_return hole ? file.view().size() : offset;
   const std::uint64_t found = co_await file.view().seek(offset, hole);
   co_return hole || found < file.view().size() ? std::optional(found) : std::nullopt;
 }

@@ -503,6 +503,8 @@ class Program(MountTest):
         mount = self.new_mount()
         Path(mount.path, "f").write_text("closed")
         mount.kill()
+        failed = subprocess.run([program("gfs-mount"), "-o", "key=/missing", "/", mount.path], capture_output=True)
+        self.assertIn(b"/missing", failed.stderr)
         self.assert_fails(errno.ENOTCONN, os.listdir, mount.path)
         self.assertEqual(Path(mount.start().path, "f").read_text(), "closed")
 

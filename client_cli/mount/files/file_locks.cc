@@ -10,6 +10,7 @@ namespace {
 constexpr Duration kAwaitTime = 4s;
 constexpr Duration kAfterLostRace = 5ms;
 constexpr int kRacesWithoutPause = 2;
+constexpr std::uint64_t kWalUserByte = 128;  // each connection of SQLite has a shared lock on this byte of NAME-shm
 
 bool is_exclusive(const LockTable& table) { return std::ranges::any_of(table.locks(), &bus::FileLock::exclusive); }
 
@@ -61,14 +62,14 @@ Task<FileLocks::Attempt> FileLocks::attempt(HandleId handle, LockRequest request
   next.apply(handle, request);
   if (next.size() > MountStep::kLocksMax)
     co_await fail(Code::too_large, "a mount can hold at most {} locks on a file", MountStep::kLocksMax);
-  if (request.unlock || token_ || is_local() || next.locks() == published_) {
+  if (request.unlock || token_ || is_local() || for_master(next) == published_) {
     co_await adopt(std::move(next));
     co_return Attempt::done;
   }
   // A shared lock may take the place of an exclusive one.
   if (granted() && !request.lock.exclusive) co_await commit_writes();
   const InodeId inode = file_.view().inode();
-  const Result<> published = co_await publish(next.locks(), !services_.session.is_contended(inode)).outcome();
+  const Result<> published = co_await publish(for_master(next), !services_.session.is_contended(inode)).outcome();
   if (!published && published.error().code == Code::conflict) co_return Attempt::held_elsewhere;
   local_ = !published && published.error().code == Code::read_only;
   if (!local_) co_await Result<>(published);
@@ -77,6 +78,17 @@ Task<FileLocks::Attempt> FileLocks::attempt(HandleId handle, LockRequest request
   co_await adopt(keeps ? std::move(next) : held_);
   co_await Result<>(dropped);
   co_return Attempt::done;
+}
+
+bool FileLocks::attaches_to_wal(const bus::FileLock& lock) const {
+  return !lock.flock && !lock.exclusive && lock.end == kWalUserByte + 1 && file_.view().info().path.ends_with("-shm");
+}
+
+// Two kernels do not share their mapped pages, so connections on two mounts would overwrite each other's commits.
+std::vector<bus::FileLock> FileLocks::for_master(const LockTable& table) const {
+  std::vector<bus::FileLock> locks = table.locks();
+  for (bus::FileLock& lock : locks) lock.exclusive = lock.exclusive || attaches_to_wal(lock);
+  return locks;
 }
 
 Task<> FileLocks::wait_for_lease() {
@@ -96,9 +108,9 @@ Task<> FileLocks::adopt(LockTable next) {
   held_ = std::move(next);
   if (!exclusive_from_ && is_exclusive(held_)) exclusive_from_ = services_.writes;
   released_.tell();
-  if (token_ || is_local() || held_.locks() == published_) co_return;
+  if (token_ || is_local() || for_master(held_) == published_) co_return;
   co_await commit_writes();
-  co_await publish(held_.locks(), false);
+  co_await publish(for_master(held_), false);
 }
 
 Task<> FileLocks::publish(std::vector<bus::FileLock> locks, bool wants_token) {
@@ -135,6 +147,7 @@ Task<> FileLocks::drop_caches(ThreadId holder) {
 
 Task<std::optional<LockConflict>> FileLocks::await_others(LockRequest request) {
   co_await services_.session.open();
+  request.lock.exclusive = request.lock.exclusive || attaches_to_wal(request.lock);
   while (true) {
     bus::MountAwaitLock ask{services_.session.holder().mount, file_.view().inode(), request.lock, request.blocking,
                             static_cast<std::uint32_t>(to_ms(kAwaitTime))};
@@ -167,9 +180,9 @@ Task<> FileLocks::give_back() { return detached(group_, give_back_in_turn()); }
 
 Task<> FileLocks::give_back_in_turn() {
   const Semaphore::Held turn = co_await turn_.take(1);
-  if (!token_ && held_.locks() == published_) co_return;
+  if (!token_ && for_master(held_) == published_) co_return;
   co_await commit_writes();
-  co_await publish(held_.locks(), false);
+  co_await publish(for_master(held_), false);
 }
 
 void FileLocks::note_lost() {

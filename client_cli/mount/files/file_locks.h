@@ -44,6 +44,9 @@ class FileLocks {
   // These need the turn.
   Task<> wait_for_lease();
   Task<> commit_writes();
+  bool attaches_to_wal(const bus::FileLock& lock) const;
+  // Returns the locks that other mounts must respect.
+  std::vector<bus::FileLock> for_master(const LockTable& table) const;
   // Makes `next` the table. The master must already have granted all of it.
   Task<> adopt(LockTable next);
   Task<> publish(std::vector<bus::FileLock> locks, bool wants_token);

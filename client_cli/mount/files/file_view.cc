@@ -104,6 +104,8 @@ Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {
 }
 
 Task<std::uint64_t> FileView::seek(std::uint64_t offset, bool hole) {
+  if (const std::uint64_t retained = map_.shown_size(map_.begin()); offset < retained)
+    co_return hole ? offset : retained;
   if (record().appends || record().pack.value != 0) co_return hole ? size() : offset;
   Connection& connection = services_.connection;
   const auto attempt = [&] { return connection.reader.find_data(inode_, info().path, offset); };

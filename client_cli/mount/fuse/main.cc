@@ -159,7 +159,8 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
   Result<> mounted;
   {
     Session session(loop, volume, notifier, options);
-    mounted = session.mount();
+    const Result<std::string> cleared = prepare_mountpoint(options.mountpoint, DeadMount::detach);
+    mounted = cleared ? session.mount() : fail(cleared.error());
     if (mounted) {
       [[maybe_unused]] const int moved = ::chdir("/");  // so that no other file system stays busy
       if (background) background->detach();
@@ -181,7 +182,7 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
 }
 
 int start_mount(Options options) {
-  const Result<std::string> mountpoint = prepare_mountpoint(options.mountpoint);
+  const Result<std::string> mountpoint = prepare_mountpoint(options.mountpoint, DeadMount::keep);
   if (!mountpoint) return refuse_mount(options, mountpoint.error());
   options.mountpoint = *mountpoint;
   Settings settings{.path = options.path,

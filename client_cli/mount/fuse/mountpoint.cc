@@ -66,7 +66,7 @@ std::optional<MountEntry> mounted_on(const std::string& path) {
   return topmost;
 }
 
-Result<std::string> prepare_mountpoint(std::string path) {
+Result<std::string> prepare_mountpoint(std::string path, DeadMount dead) {
   // With a slash at the end, realpath() would ask the dead mount whether it is a directory.
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   std::array<char, PATH_MAX> canonical{};
@@ -74,6 +74,7 @@ Result<std::string> prepare_mountpoint(std::string path) {
   path = canonical.data();
   while (mounted_on(path).value_or(MountEntry{}).type == "fuse.gfs") {
     Result<> cleared = check_dead(path);
+    if (cleared && dead == DeadMount::keep) return path;
     if (cleared) cleared = detach_mount(path);
     if (!cleared) return fail(std::move(cleared));
   }

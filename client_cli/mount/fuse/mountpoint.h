@@ -12,9 +12,11 @@ namespace gfs::mount::fuse {
 // The topmost mount on a canonical path. It sends no request to any file system.
 std::optional<MountEntry> mounted_on(const std::string& path);
 
-// Returns the canonical path of a directory to mount on, and detaches a gfs mount there whose process has died. It forks,
-// so it must be called before any thread starts.
+// A gfs mount whose process has died keeps programs from writing to the directory below it, so it is detached last.
+enum class DeadMount : bool { keep, detach };
+
+// Returns the canonical path of a directory to mount on.
 //   not_found · not_a_directory · not_allowed · already_exists: a running gfs mount is there
-Result<std::string> prepare_mountpoint(std::string path);
+Result<std::string> prepare_mountpoint(std::string path, DeadMount dead);
 
 }  // namespace gfs::mount::fuse

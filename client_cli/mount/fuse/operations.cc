@@ -63,6 +63,8 @@ FileStat stat_of(const Status& status) {
   result.st_size = static_cast<off_t>(status.size);
   result.st_blksize = kPreferredIo;
   result.st_blocks = static_cast<blkcnt_t>((status.stored + kStatBlock - 1) / kStatBlock);
+  // tar does not read a file without blocks, although the kernel may have mapped pages of it.
+  if (S_ISREG(status.mode) && status.size > 0) result.st_blocks = std::max<blkcnt_t>(result.st_blocks, 1);
   result.st_atim = status.atime;
   result.st_mtim = status.mtime;
   result.st_ctim = status.ctime;

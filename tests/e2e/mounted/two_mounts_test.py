@@ -3,6 +3,8 @@
 import fcntl
 import mmap
 import os
+import sqlite3
+import subprocess
 import sys
 import time
 from contextlib import contextmanager
@@ -44,6 +46,25 @@ class TwoMounts(ClusterTest):
                     expected = expected[:len(expected) // 3]
                     os.ftruncate(file, len(expected))
                 self.assertEqual(os.pread(file, 1 << 20, 0), expected, turn)
+
+    def test_a_wal_database_is_open_on_one_mount_at_a_time(self):
+        first, second = (sqlite3.connect(f"{top}/db", isolation_level=None, timeout=0) for top in self.tops)
+        self.addCleanup(second.close)
+        first.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")
+        insert = f"import sqlite3; sqlite3.connect('{self.tops[0]}/db').executescript('insert into t values(2)')"
+        subprocess.run([sys.executable, "-c", insert], check=True)
+        self.assertRaisesRegex(sqlite3.OperationalError, "lock", second.execute, "insert into t values(4)")
+        first.close()
+        self.assertEqual(second.execute("select sum(n) from t").fetchall(), [(3,)])
+
+    def test_mapped_pages_are_not_copied_as_holes(self):
+        file, _ = self.open_on_both("sparse")
+        os.ftruncate(file, 4 << 20)
+        os.fsync(file)
+        with mmap.mmap(file, 0) as pages:
+            pages[-4:] = b"data"
+            for copy in f"cp sparse {self.work}/copy; cat {self.work}/copy", "tar -cS sparse | tar -xO":
+                self.assertEqual(subprocess.check_output(copy, shell=True, cwd=self.tops[0])[-4:], b"data", copy)
 
     def test_each_holder_of_a_lock_finds_the_end(self):
         files = self.open_on_both("locked")
