@@ -1,5 +1,6 @@
 #include "client_cli/s3/handlers/lists.h"
 
+#include "base/log.h"
 #include "bus/codec/base64.h"
 #include "client_cli/s3/protocol/description.h"
 #include "client_cli/s3/protocol/text.h"
@@ -29,7 +30,11 @@ Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string 
     for (bus::ListObjects::Entry& entry : page.entries) {
       const std::string common = query.group_of(entry.key);
       if (!common.empty()) entry.key = common;
-      if (entry.key <= found.last || !is_utf8(entry.key)) continue;
+      if (entry.key <= found.last) continue;
+      if (!query.url_encoded && !is_utf8(entry.key)) {
+        log::write_limited(log::Level::warn, "name_not_listed", {{"key", entry.key}, {"why", "it is not UTF-8"}});
+        continue;
+      }
       if (found.size() == query.limit) {
         found.truncated = query.limit > 0;
         co_return found;

@@ -95,8 +95,13 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
     InodeId parent = names.inode(name)->parent;
     path_bytes += discard_name(update, name, update.trash_period(parent, op.keep), decision);
     while (names.inode(parent)->size == 0 && path_bytes < kPathBytesMax && !is_referenced(update.state, parent) &&
-           !awaits_upload(names, parent))
-      path_bytes += discard_name(update, std::exchange(parent, names.inode(parent)->parent), {update.now, 0}, decision);
+           !awaits_upload(names, parent)) {
+      const InodeId emptied = std::exchange(parent, names.inode(parent)->parent);
+      // An undelete would create it with the access of its parent.
+      const bool is_kept = update.tables.level >= kLevelOfDeletionRules && !has_inherited_access(names, emptied);
+      path_bytes += discard_name(update, emptied,
+                                 is_kept ? update.trash_period(parent, op.keep) : TrashPeriod{update.now, 0}, decision);
+    }
   }
   update.events.give_reason(bus::kExpiredReason);
   return decision;

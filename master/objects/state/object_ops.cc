@@ -192,6 +192,13 @@ Decision name_content(StateUpdate& update, const CommitFileOp& op, const std::st
   return create_sharing(update, op, path, ask.content == copy ? ask.source_version.inode : InodeId{}, size);
 }
 
+// Whether the next PUT would create the directory with the same mode and owner.
+bool has_default_access(const StateUpdate& update, std::string_view path, InodeId directory) {
+  const bus::Attributes usual = inherited_attributes(update, path, FileType::directory);
+  const bus::FileInfo own = update.state.info(directory, {});
+  return own.mode == usual.mode && own.uid == usual.uid && own.gid == usual.gid;
+}
+
 // Removes the directory at `path` and then its parents below `top`, for as long as they are implicit and empty.
 void prune_directories(StateUpdate& update, std::string_view top, std::string_view path) {
   Namespace& names = update.names;
@@ -200,6 +207,7 @@ void prune_directories(StateUpdate& update, std::string_view top, std::string_vi
     if (names.inode(directory)->size > 0 || find_xattr(names, directory, bus::kImplicitXattr).empty() ||
         !find_xattr(names, directory, bus::kObjectXattr).empty() || is_referenced(update.state, directory))
       return;
+    if (update.tables.level >= kLevelOfDeletionRules && !has_default_access(update, path, directory)) return;
     (void)discard_entry(names, *names.place(path), {update.now, 0}, update.shown);
   }
 }

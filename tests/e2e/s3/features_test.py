@@ -33,6 +33,16 @@ class Mounted(BucketCase):
         self.s3.delete_object(**self.at("a/b/c"))
         wait_for("the removal of the parents", lambda: not (top / "a").exists() and not os.listdir(top), 10)
 
+    def test_a_directory_with_its_own_mode_outlives_its_objects(self):
+        self.put("private/file", b"1")
+        self.seen("private").chmod(0o700)
+        self.s3.delete_object(**self.at("private/file"))
+        self.cluster.cli("stat", f"/s3/{self.bucket}/private")
+
+    def test_a_name_that_is_not_utf8_is_not_hidden(self):
+        (self.seen("") / os.fsdecode(b"caf\xe9")).write_bytes(b"1")
+        self.assertEqual(self.s3.list_objects_v2(Bucket=self.bucket)["KeyCount"], 1)
+
     def test_a_change_of_the_content_drops_the_etag(self):
         for size in (100, MIB):
             for mode in ("r+b", "ab", "wb", "truncate"):
