@@ -27,8 +27,8 @@ struct Bound {
 struct Condition {
   std::optional<std::string> name;
   std::string type;
-  std::optional<Bound> size;
-  std::optional<Bound> age;  // in milliseconds
+  std::vector<Bound> sizes;
+  std::vector<Bound> ages;  // in milliseconds
   std::optional<std::int64_t> newer_than_ms;
   std::optional<client::FilesAtRisk::Risk> risk;  // decided by the master, not by holds()
   std::int64_t now_ms = 0;
@@ -37,8 +37,12 @@ struct Condition {
     if (name && !fits(*name, base_name(info.path))) return false;
     const bool directory = info.type == FileType::directory;
     if (!type.empty() && type[0] != type_letter(info)) return false;
-    if (size && (directory || !size->allows(static_cast<std::int64_t>(info.size)))) return false;
-    if (age && !age->allows(now_ms - info.mtime_ms)) return false;
+    for (const Bound& size : sizes) {
+      if (directory || !size.allows(static_cast<std::int64_t>(info.size))) return false;
+    }
+    for (const Bound& age : ages) {
+      if (!age.allows(now_ms - info.mtime_ms)) return false;
+    }
     return !newer_than_ms || info.mtime_ms > *newer_than_ms;
   }
 };
@@ -51,20 +55,16 @@ char take_sign(std::string& text) {
   return sign;
 }
 
-Result<std::optional<Bound>> size_bound(const Arguments& arguments) {
-  std::string text = arguments.value("size");
+Result<Bound> size_bound(std::string text) {
   const char sign = take_sign(text);
-  if (!arguments.has("size")) return std::nullopt;
   Result<std::uint64_t> size = parse_size(text);
   if (!size) return fail(std::move(size));
   return Bound{sign, static_cast<std::int64_t>(std::min<std::uint64_t>(*size, INT64_MAX))};
 }
 
 // A number without a unit means days, as in find(1).
-Result<std::optional<Bound>> age_bound(const Arguments& arguments) {
-  std::string text = arguments.value("mtime");
+Result<Bound> age_bound(std::string text) {
   const char sign = take_sign(text);
-  if (!arguments.has("mtime")) return std::nullopt;
   if (sign == 0) {
     return fail(Code::invalid_argument, "--mtime {}: begin with + (changed longer ago) or - (changed since)",
                 escape_for_terminal(text.substr(0, 100)));
@@ -89,11 +89,14 @@ Result<Condition> condition_of(Session& session, const Arguments& arguments) {
   if (arguments.has("health") && !condition.risk)
     return fail(Code::invalid_argument, "--health {}: use unreadable or endangered",
                 escape_for_terminal(health.substr(0, 100)));
-  Result<std::optional<Bound>> size = size_bound(arguments), age = age_bound(arguments);
-  if (!size || !age) return fail(std::move(size ? age : size));
-  condition.size = *size;
-  condition.age = *age;
-  if (age->has_value()) {
+  for (const bool is_size : {true, false}) {
+    for (const std::string& text : arguments.values(is_size ? "size" : "mtime")) {
+      const Result<Bound> bound = is_size ? size_bound(text) : age_bound(text);
+      if (!bound) return fail(bound.error());
+      (is_size ? condition.sizes : condition.ages).push_back(*bound);
+    }
+  }
+  if (!condition.ages.empty()) {
     auto ask = [](Filesystem& filesystem) -> Task<WallMs> { co_return filesystem.executor().wall_now(); };
     Result<WallMs> now = session.run<WallMs>(ask);
     if (!now) return fail(std::move(now));
@@ -160,8 +163,8 @@ const Command kFind{
     .options = {{0, "name", "PATTERN", "the name matches this pattern: * ? [a-z]"},
                 {0, "type", "f|d|l|p|s|c|b",
                  "the entry is a file, directory, link, FIFO, socket, or character or block device"},
-                {0, "size", "SIZE", "the file is larger (+), smaller (-) or exactly this size"},
-                {0, "mtime", "TIME", "modified more (+) or less (-) than this long ago"},
+                {0, "size", "SIZE", "the file is larger (+), smaller (-) or exactly this size", false, true},
+                {0, "mtime", "TIME", "modified more (+) or less (-) than this long ago", false, true},
                 {0, "newer", "PATH", "modified more recently than this file"},
                 {0, "health", "unreadable|endangered",
                  "the file has a chunk with no readable replica, or with only one"},
