@@ -62,6 +62,45 @@ class MirrorToDisk(ClusterTest):
         self.assertIn(b"others/inner in the target belongs to another mirror", done.stderr)
         self.assertTrue((self.copy / "others/inner").exists())
 
+    def start(self, *command):
+        process = self.cluster.cli_start(*map(str, command))
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def test_a_second_process_does_not_write_to_the_same_disk(self):
+        first = self.start(*self.mirror)
+        wait_for("the first copy", (self.copy / "large").exists)
+        self.assertIn(b"already mirroring", self.cluster.cli(*self.mirror, "--once", check=False).stderr)
+        first.kill()
+        first.wait()
+        self.cluster.cli(*self.mirror, "--once")
+
+    def test_the_earlier_of_two_processes_stops_copying_to_a_cluster(self):
+        command = "mirror", "/data", "/copy", "--to", self.cluster.key, "--due", "8s"
+        first = self.start(*command)
+        wait_for("the first copy", lambda: self.cluster.cli("stat", "/copy/large", check=False).returncode == 0)
+        self.start(*command)
+        self.assertTrue(any(b"waiting until that process stops" in line for line in first.stderr))
+        self.cluster.cli("put", "-", "/data/later", stdin=b"later")
+        wait_for("the next file", lambda: self.cluster.cli("cat", "/copy/later", check=False).stdout == b"later")
+
+    def test_a_fetch_names_a_directory_that_it_cannot_read(self):
+        self.once()
+        (self.copy / "many").chmod(0)
+        self.addCleanup((self.copy / "many").chmod, 0o700)
+        as_user = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+        fetch = self.cluster.command("mirror", "/back", str(self.copy), "--to", "local", "--fetch")
+        done = subprocess.run(as_user + fetch, capture_output=True)
+        self.assertEqual(done.returncode, 7)
+        self.assertIn(b"many: Permission denied", done.stderr)
+
+    def test_the_removals_of_several_passes_add_up(self):
+        self.once()
+        for first, status in (0, 0), (80, REFUSED):
+            self.cluster.cli("rm", *(f"/data/many/{number}" for number in range(first, first + 80)))
+            self.once(status=status)
+
     def test_records_are_sent_again_after_a_failed_sync(self):
         self.once()
         self.cluster.cli("append", "/data/log", stdin=b"x" * 500_000)

@@ -36,7 +36,7 @@ Task<> Mirror::run() {
 }
 
 Task<> Mirror::attempt() {
-  Pairing pairing(options_, source_, target_);
+  Pairing pairing(options_, source_, target_, process_);
   Result<bus::EventPosition> start = co_await pairing.establish(random_).outcome();
   if (!start) {
     const Error& error = start.error();
@@ -48,21 +48,18 @@ Task<> Mirror::attempt() {
     co_await fail(std::move(start));
   }
   state_ = {};
+  pairing.load_removals(totals_.turnover);
   options_.started();
   if (options_.once || options_.every > Duration::zero()) {
     Result<> copied = co_await copy_once(pairing, *start).outcome();
+    if (!copied) co_await pairing.note_failure(copied.error());
     if (options_.every > Duration::zero()) (void)co_await remove_snapshot().outcome();
     co_return co_await std::move(copied);
   }
   (void)co_await remove_snapshot().outcome();
-  if (has_failed_to_sync_) {  // its files may have the right sizes, but not all their blocks
-    Marker& marker = pairing.marker_file().marker;
-    marker.verified_ms = marker.scanned_ms = 0;
-    co_await pairing.marker_file().save();
-  }
   Run run(options_, pairing, target_, totals_, options_.source);
   Result<> ended = co_await run.follow(*start).outcome();
-  has_failed_to_sync_ = !ended && ended.error().code == Code::io_error;
+  if (!ended) co_await pairing.note_failure(ended.error());
   co_await std::move(ended);
 }
 

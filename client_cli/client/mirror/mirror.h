@@ -12,11 +12,10 @@
 
 #include "base/random.h"
 #include "client_cli/client/mirror/options.h"
+#include "client_cli/client/mirror/pairing.h"
 #include "client_cli/client/mirror/state/names.h"
 
 namespace gfs::mirror {
-
-class Pairing;
 
 class Mirror {
  public:
@@ -42,7 +41,7 @@ class Mirror {
   const Options options_;
   Totals totals_;
   Result<> state_ = fail(Code::unavailable, "the source and the target are being checked");
-  bool has_failed_to_sync_ = false;  // the target, in the last run
+  ProcessMemory process_;
 };
 
 }  // namespace gfs::mirror

@@ -4,6 +4,9 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "client_cli/client/cluster/idle_pace.h"
+#include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/mirror/state/backlog.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::mirror {
@@ -60,6 +63,8 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
                                 problem, options_.name));
 
   Marker& marker = marker_file_.marker;
+  if (process_.target != marker.id) process_.number = 0;
+  if (process_.number != 0 && marker.process > process_.number) co_await stand_by();
   const bool has_new_epoch = has_marker && (marker.source_epoch != now.epoch || marker.target_epoch != identity_.epoch);
   const bool adopted = !has_marker || !problem.empty();
   if (adopted) {
@@ -84,14 +89,29 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   // A restored cursor may have a confirmation that the mirror had already acted on.
   const bool releases = allowed && !restored && (marker.held || marker.emptied_ms != 0);
   if (releases) confirm(now);
+  const bool lost_writes = process_.lost_writes || report_.lost_writes;
+  needs_scan = needs_scan || lost_writes;
   if (needs_scan) marker.scanned_ms = 0;
   // A file that was overwritten in place after the backup has its new bytes with its old mtime.
-  if (has_new_epoch) marker.verified_ms = 0;
+  if (has_new_epoch || lost_writes) marker.verified_ms = 0;
+  if (marker.verified_ms == 0) target_.distrust_cache();
   marker.gapless = true;
   marker.source_epoch = now.epoch;
   marker.target_epoch = identity_.epoch;
+  if (process_.number == 0) process_.number = marker.process + 1;
+  process_.target = marker.id;
+  marker.name = options_.name;
+  const client::IdlePace pace = client::IdlePace::of(source_.filesystem().parts().context.settings);
+  marker.reports_ms = to_ms(pace.mirror_report + (options_.once ? Duration() : options_.every));
+  const bool takes_over = std::exchange(marker.process, process_.number) != process_.number;
   // The marker must demand the scan before the cursor skips any events.
-  if (needs_scan || releases) co_await marker_file_.save();
+  if (needs_scan || releases || takes_over) {
+    Result<> saved = co_await marker_file_.save().outcome();
+    if (!saved && cursor_) co_await note_failure(saved.error());
+    // A full target may only get space from this mirror's removals.
+    if (!saved && (needs_scan || releases || !is_lack_of_space(saved.error().code))) co_await std::move(saved);
+  }
+  process_.lost_writes = report_.lost_writes = false;
 
   report_.id = marker.id;
   report_.allowed_ms = cursor_ ? cursor_->allowed_ms : 0;
@@ -99,6 +119,51 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   Status status{.state = "copying", .done = start};
   (void)co_await write_cursor(std::move(status));
   co_return start;
+}
+
+// The new marker makes the other process compare the tree, in which this one may have overwritten a newer version.
+Task<> Pairing::stand_by() {
+  marker_file_.marker.scanned_ms = marker_file_.marker.verified_ms = 0;
+  co_await marker_file_.save();
+  const std::string news = fmt::format("another process has started to mirror to {}", options_.target);
+  if (options_.once) co_await fail(Code::unavailable, "{}", news);
+  options_.warn(news + "; waiting until that process stops");
+  Filesystem& source = source_.filesystem();
+  const Marker& other = marker_file_.marker;
+  const Duration silence = 2 * std::chrono::milliseconds(std::clamp<WallMs>(other.reports_ms, 1000, to_ms(24h)));
+  Executor& executor = source.executor();
+  WallMs seen = 0;
+  for (Instant heard = executor.now(); executor.now() < heard + silence;) {
+    co_await executor.sleep(silence / 4);
+    const auto cursor = co_await find_cursor(source, other.name).outcome();
+    const Report report = cursor && *cursor ? Report::parse((*cursor)->note) : Report();
+    if (!cursor || (std::exchange(seen, report.reported_ms) != report.reported_ms && report.state != "offline"))
+      heard = executor.now();
+  }
+  process_.number = 0;
+  co_await fail(Code::conflict, "the other process has stopped");
+}
+
+Task<> Pairing::note_failure(Error error) {
+  if (error.code != Code::io_error || target_.has_chunks()) co_return;
+  process_.lost_writes = report_.lost_writes = true;
+  Status status{.state = "failing", .why = std::move(error.message), .warning = "the target has had an I/O error"};
+  (void)co_await write_cursor(std::move(status)).outcome();
+}
+
+void Pairing::load_removals(Turnover& turnover) {
+  const Executor& executor = source_.filesystem().executor();
+  const std::chrono::milliseconds age(executor.wall_now() -
+                                      std::clamp<WallMs>(report_.removed_ms, 0, executor.wall_now()));
+  if (age < Turnover::kPeriod && turnover.removals(executor.now()) == 0 && !marker_file_.marker.held)
+    turnover.note_removed(report_.removed, executor.now() - age);
+}
+
+void Pairing::note_removals(Turnover& turnover) {
+  const Executor& executor = source_.filesystem().executor();
+  const auto [removed, age] = turnover.summary(executor.now());
+  report_.removed = removed;
+  report_.removed_ms = executor.wall_now() - to_ms(age);
 }
 
 void Pairing::confirm(bus::EventPosition position) {

@@ -18,10 +18,17 @@ using transfer::ClusterTree;
 // failure `may_pass`, it is a warning.
 Task<> report_failed_start(const Options& options, Filesystem& source, std::string why, bool may_pass);
 
+// What a process knows from its earlier runs.
+struct ProcessMemory {
+  std::string target;        // Marker::id
+  std::uint64_t number = 0;  // as in Marker::process; 0: it has none yet
+  bool lost_writes = false;  // as in Report
+};
+
 class Pairing {
  public:
-  Pairing(const Options& options, Filesystem& source, Target& target)
-      : options_(options), source_(source, options.source), target_(target), marker_file_(target) {}
+  Pairing(const Options& options, Filesystem& source, Target& target, ProcessMemory& process)
+      : options_(options), source_(source, options.source), target_(target), process_(process), marker_file_(target) {}
 
   // Checks both sides, and returns the position after which events must be read. Marker::scanned_ms then says whether
   // the whole tree must be compared.
@@ -40,6 +47,13 @@ class Pairing {
   // Updates the cursor. Returns true if an operator has confirmed the held removals.
   Task<bool> report(Status status);
 
+  // After an I/O error of a disk, this makes the next run compare block hashes, also in another process.
+  Task<> note_failure(Error error);
+
+  // The removals of the last hour are stored with each report, so that short runs add up.
+  void load_removals(Turnover& turnover);
+  void note_removals(Turnover& turnover);
+
   bool has_source() const { return inode_.value != 0; }
   MarkerFile& marker_file() { return marker_file_; }
   ClusterTree& source() { return source_; }
@@ -49,6 +63,8 @@ class Pairing {
   void confirm(bus::EventPosition position);
   Task<> read_cursor();
   Task<> check_sides();
+  // Waits while a later process uses the target, and then fails with Code::conflict.
+  Task<> stand_by();
   Result<> check_no_overlap(const std::string& target) const;
   // Prepares the target, and refuses one that is a mount of the source.
   Task<> prepare_target();
@@ -62,6 +78,7 @@ class Pairing {
   const Options& options_;
   ClusterTree source_;
   Target& target_;
+  ProcessMemory& process_;
   MarkerFile marker_file_;
   std::optional<bus::ListCursors::Cursor> cursor_;  // as establish() found it
   Report report_;

@@ -116,7 +116,7 @@ Task<> Run::checkpoint() {
   Result<> synced = co_await sync_target(summary).outcome();
   if (!synced && synced.error().code == Code::conflict) co_await std::move(synced);
   // A later sync would succeed without the changes that this one has lost, so they are repeated from the cursor.
-  if (!synced && context_.continuous() && !context_.target.has_chunks() && !is_lack_of_space(synced.error().code))
+  if (!synced && !context_.target.has_chunks() && !is_lack_of_space(synced.error().code))
     co_await fail(Code::io_error, "the target may have lost its last changes: {}", synced.error().message);
   if (synced && !context_.online) context_.backlog.hurry();
   context_.online = synced.has_value();
@@ -134,6 +134,7 @@ Task<> Run::checkpoint() {
     if (state_ == "offline" || state_ == "held") context_.options.warn(status.why);
   }
   const bool caught_up = status.caught_up;
+  pairing_.note_removals(context_.totals.turnover);
   if (co_await pairing_.report(std::move(status))) context_.backlog.release_held();
   if (caught_up && context_.continuous()) {
     goal_ = context_.backlog.position();

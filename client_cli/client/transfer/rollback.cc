@@ -9,6 +9,7 @@
 #include "base/encoding/hash64.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/transfer/comparison.h"
+#include "client_cli/client/transfer/file_policy.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/size_limits.h"
@@ -124,21 +125,14 @@ class TreeRollback {
       co_return false;
     if (now->size() == then->size()) co_return true;
     if ((co_await filesystem_.details(present.name)).links > 1) co_return false;  // its other names keep their records
-    const std::string longer = present.name + ".rolled-back";
+    std::string longer = present.name + ".rolled-back";
+    for (int number = 2; co_await filesystem_.exists(longer); ++number)
+      longer = fmt::format("{}.rolled-back-{}", present.name, number);
     co_await cluster_->link(present.name, longer);
     co_await cluster_->remove(longer);
     (void)co_await filesystem_.truncate(present.name, then->size());
     ++totals_.restored;
     co_return true;
-  }
-
-  Task<> pass_on_retention(std::string present, std::string clone) {
-    const bus::GetPolicy::Reply policy = co_await filesystem_.policy(present);
-    if (policy.keep_from == present)
-      (void)co_await filesystem_.set_retention({clone, policy.keep_ms, policy.keep_bytes});
-    plan_.warn(fmt::format(
-        "the log {} no longer continues its snapshot, so it is replaced, and any consumer groups start again",
-        present));
   }
 
   // Returns the file and its companions, as far as they exist.
@@ -171,9 +165,18 @@ class TreeRollback {
       if (co_await filesystem_.exists(clone_of(file))) co_await cluster_->discard(clone_of(file));
       co_await cluster_->link(file.name, clone_of(file));
     }
-    if (is_log) co_await pass_on_retention(to, clone_of(old.front()));
+    if (!present.empty() && present.front().is_plain_file() && old.front().is_plain_file()) {
+      const FilePolicy policy = co_await FilePolicy::of(filesystem_, present.front().name);
+      co_await policy.apply(filesystem_, clone_of(old.front()));
+    }
+    if (is_log)
+      plan_.warn(fmt::format(
+          "the log {} no longer continues its snapshot, so it is replaced, and any consumer groups start again", to));
     for (const Entry& file : present) {
-      if (is_database) co_await cluster_->remove(file.name);
+      if (!is_database) continue;
+      co_await cluster_->remove(file.name);
+      if (std::ranges::count(old, from + file.name.substr(to.size()), &Entry::name) == 0)
+        plan_.warn(fmt::format("{} was moved to the trash, because it has the name of a journal of {}", file.name, to));
     }
     for (const Entry& file : old | std::views::reverse)
       co_await cluster_->replace(clone_of(file), to + file.name.substr(from.size()), {});

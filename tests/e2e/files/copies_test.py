@@ -186,10 +186,10 @@ class Copies(ClusterTest):
         self.run_seeds("get")
 
     def test_get_to_a_disk_that_ignores_case(self):
-        self.run_seeds("get", self.mount_exfat())
+        self.run_seeds("get", self.mount_disk())
 
     def test_a_mirror_on_exfat_keeps_names_apart(self):
-        disk, cli = self.mount_exfat() / "copy", self.cluster.cli
+        disk, cli = self.mount_disk() / "copy", self.cluster.cli
         mirror = ("mirror", "/m", str(disk), "--to", "local", "--once")
         cli("mkdir", "-p", "/m/dir")
         for name in ("a", "dir/b"):
@@ -209,11 +209,21 @@ class Copies(ClusterTest):
         cli(*mirror, "--delete")
         self.assertEqual((disk / "A").read_bytes(), b"a")
 
-    def mount_exfat(self):
+    def test_a_mirror_on_a_disk_without_modes_does_not_invent_any(self):
+        mirror = "mirror", "/m", str(self.mount_disk("mkfs.ntfs -QF", "ntfs-3g") / "m"), "--to", "local"
+        self.cluster.cli("mkdir", "/m")
+        self.cluster.cli("put", "-", "/m/file", stdin=b"1")
+        self.cluster.cli(*mirror, "--once")
+        self.cluster.cli("rm", "/m/file")
+        self.cluster.cli(*mirror, "--fetch")
+        self.cluster.cli("get", "/m/file", f"{self.work}/back")
+        self.assertEqual(os.stat(f"{self.work}/back").st_mode & 0o111, 0)
+
+    def mount_disk(self, format_with="mkfs.exfat", mount_with="mount.exfat-fuse"):
         image, disk = Path(self.work, "image"), Path(self.work, "usb")
         disk.mkdir()
-        script = ('truncate -s 1G "$1" && mkfs.exfat "$1" && loop=$(losetup -f --show "$1") || exit; '
-                  'mount.exfat-fuse "$loop" "$2"; mounted=$?; losetup -d "$loop"; exit $mounted')
+        script = (f'truncate -s 1G "$1" && {format_with} "$1" && loop=$(losetup -f --show "$1") || exit; '
+                  f'{mount_with} "$loop" "$2"; mounted=$?; losetup -d "$loop"; exit $mounted')
         if not all(os.access(device, os.W_OK) for device in ("/dev/fuse", "/dev/loop-control")):
             self.skipTest("needs root, FUSE and loop devices")
         mounted = subprocess.run(["sh", "-c", script, "sh", image, disk], capture_output=True, text=True)

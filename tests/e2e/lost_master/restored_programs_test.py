@@ -53,6 +53,35 @@ class RestoreTest(ClusterTest):
 
 class RestoredPrograms(RestoreTest):
 
+    def test_a_fetch_brings_back_a_shortened_log_with_its_policy(self):
+        cli = self.cluster.cli
+        mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"
+        cli("mkdir", "/d")
+        cli("append", "/d/users", stdin=b"alice bob")
+        cli("setpolicy", "/d/users", "--keep", "365d")
+        cli("setpolicy", "/d", "--replicas", "1")
+        self.back_up()
+        cli("put", "-f", "-", "/d/users", stdin=b"alice")
+        cli(*mirror, "--once")
+        self.restore()
+        self.assertIn(b"replacing /d/users", cli(*mirror, "--fetch").stderr)
+        self.assertEqual(cli("cat", "/d/users").stdout, b"alice")
+        with self.connect() as client:
+            self.assertEqual(client.get_policy("/d/users").effective.keep, 365 * 86400)
+            self.assertEqual(client.stat("/d/users").replicas, 3)
+
+    def test_a_fetch_names_changed_and_unreadable_files_without_a_restore(self):
+        mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"
+        self.cluster.cli("mkdir", "/d")
+        self.put("/d/file", "good")
+        self.cluster.cli(*mirror, "--once")
+        self.put("/d/file", "damaged", mtime=2000)
+        self.assertIn(b"keeping /d/file", self.cluster.cli(*mirror, "--fetch").stderr)
+        self.cluster.cli(*mirror, "--once")
+        for server in self.cluster.chunkservers:
+            server.kill()
+        wait_for("the report", lambda: b"cannot be read" in self.cluster.cli(*mirror, "--fetch", check=False).stderr)
+
     def test_a_repeated_job_is_recognized_or_refused(self):
         def work(client, source, *logs):
             """Returns the outcome of each append."""

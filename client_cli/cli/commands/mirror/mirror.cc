@@ -1,9 +1,13 @@
 #include "client_cli/client/mirror/mirror.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 #include "base/runtime/event_loop.h"
+#include "base/runtime/machine_lock.h"
 #include "base/runtime/service_manager.h"
 #include "base/units.h"
 #include "bus/address.h"
@@ -167,6 +171,15 @@ Result<> parse_mirror_options(const Arguments& arguments, MirrorJob& job) {
   return arguments.has("max-delete") ? parse_max_delete(arguments.value("max-delete"), options) : Result<>();
 }
 
+// The directory may not exist yet. Containers can have different directories under one path.
+std::string identity_of_directory(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path real = std::filesystem::weakly_canonical(path, error);
+  struct stat parent{};
+  if (error || ::stat(real.parent_path().c_str(), &parent) != 0) return path;
+  return fmt::format("{} {} {}", parent.st_dev, parent.st_ino, real.filename().string());
+}
+
 Result<int> start_mirror(Session& session, const Arguments& arguments) {
   MirrorJob job;
   Result<std::string> source = session.path(arguments[0]);
@@ -187,6 +200,11 @@ Result<int> start_mirror(Session& session, const Arguments& arguments) {
     return fail(*job.unusable_key);
   }
 
+  std::optional<MachineLock> lock;
+  if (!job.fetch && !job.cluster) {
+    if (lock.emplace(identity_of_directory(job.path)).is_held_elsewhere())
+      return fail(Code::unavailable, "another process is already mirroring to {}; stop it first", job.path);
+  }
   const TerminationCaught caught;
   Service service(session);
   Result<> ran = session.run<void>([&](Filesystem& filesystem) { return run_mirror(job, service, filesystem); });

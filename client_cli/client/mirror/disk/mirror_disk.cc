@@ -30,18 +30,33 @@ std::string mark_of(const std::string& path) {
   return join(transfer::parent_of(path), kMarkPrefix) += transfer::base_name(part_name(transfer::base_name(path)));
 }
 
+// If the mode cannot be changed, only such a file system shows the mirror's own file as executable.
+bool ignores_chmod(const std::string& path) {
+  struct stat before{}, after{};
+  if (::lstat(path.c_str(), &before) != 0 || S_ISLNK(before.st_mode)) return false;
+  if (::chmod(path.c_str(), before.st_mode | S_ISVTX) != 0)
+    return S_ISREG(before.st_mode) && (before.st_mode & S_IXUSR) != 0;
+  const bool ignored = ::lstat(path.c_str(), &after) == 0 && (after.st_mode & S_ISVTX) == 0;
+  (void)::chmod(path.c_str(), before.st_mode & ~S_ISVTX);
+  return ignored;
+}
+
 }  // namespace
 
 // A disk that was pulled and mounted again has the same inodes, but not its unsynced changes.
 std::optional<MirrorDisk::DirectoryId> MirrorDisk::id_of_top() const {
-  constexpr unsigned kUniqueMountId = 0x4000;  // STATX_MNT_ID_UNIQUE; before Linux 6.8, ids are reused
+  constexpr unsigned kUniqueMountId = 0x4000;  // STATX_MNT_ID_UNIQUE
   struct statx found{};
   if (::statx(AT_FDCWD, top_.c_str(), 0, STATX_INO | STATX_MNT_ID | kUniqueMountId, &found) != 0) return std::nullopt;
+  has_unique_mount_id_ = (found.stx_mask & kUniqueMountId) != 0;
   return DirectoryId{std::uint64_t{found.stx_dev_major} << 32 | found.stx_dev_minor, found.stx_ino, found.stx_mnt_id};
 }
 
 Result<Target::Identity> MirrorDisk::identify() {
-  identified_ = id_of_top();
+  if (const auto before = std::exchange(identified_, id_of_top()); before != identified_) {
+    pinned_mount_.reset();
+    ignores_chmod_ = ignores_chmod(join(top_, kMarkerName));
+  }
   struct statfs found{};
   spellings_.forget();
   ignores_case_ = ignores_case_ || (::access(join(top_, ".GFS-MIRROR").c_str(), F_OK) == 0 &&
@@ -54,6 +69,9 @@ Result<std::string> MirrorDisk::path(const std::string& name) const {
   if (!name.empty() && !transfer::stays_below(name)) return fail(Code::malformed, "a name leads out of {}", top_);
   if (id_of_top() != identified_)
     return fail(Code::conflict, "{} is no longer the same directory; its disk may have been removed", top_);
+  if (!has_unique_mount_id_ && !pinned_mount_ && !name.empty() && !is_reserved(name)) {
+    if (const int number = ::open(top_.c_str(), O_PATH | O_CLOEXEC); number >= 0) pinned_mount_.emplace(number, top_);
+  }
   for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
     const std::string above = join(top_, name.substr(0, slash));
     struct stat found{};
@@ -65,6 +83,7 @@ Result<std::string> MirrorDisk::path(const std::string& name) const {
     if (!exact) return fail(std::move(exact));
     if (!*exact) return fail(Code::not_found, "the target ignores case, and has {} in another spelling", at);
   }
+  if (!name.empty()) used_directories_.insert(parent_name(name));
   return join(top_, name);
 }
 
@@ -79,10 +98,10 @@ Entry MirrorDisk::describe(std::string name, transfer::Node node, const std::str
   entry.has_xattrs = keys > 0;
   entry.incomplete = entry.is_plain_file() && (entry.attributes.mode & S_ISVTX) != 0;
   if (entry.incomplete) entry.attributes.mode &= ~std::int64_t{S_ISVTX};
-  if (ignores_case_) {
+  if (lacks_modes()) {
     entry.incomplete = entry.is_plain_file() &&
                        (transfer::is_below(entry.name, kOpenName) || ::access(mark_of(path).c_str(), F_OK) == 0);
-    entry.rounding_ms = kFatTick - 1;
+    if (ignores_case_) entry.rounding_ms = kFatTick - 1;
     entry.attributes = {.mtime_ms = entry.attributes.mtime_ms};
   }
   if (struct stat found{}; entry.name == kPartsName && ::lstat(path.c_str(), &found) == 0) entry.inode = {found.st_ino};
@@ -95,13 +114,14 @@ Result<> MirrorDisk::prepare() {
   if (!identified_) identified_ = id_of_top();
   if (Result<> made = make_directory({kPartsName}); !made) return made;
   ignores_case_ = ::access(join(top_, ".GFS-MIRROR.PARTS").c_str(), F_OK) == 0;
+  ignores_chmod_ = ignores_chmod(join(top_, kPartsName));
   (void)::rmdir(join(top_, kPartsName).c_str());  // fails if it holds unfinished copies
   return {};
 }
 
 Result<> MirrorDisk::rename(const std::string& from, const std::string& to) {
-  if (!ignores_case_) return DiskTree::rename(from, to);
-  const std::string aside = transfer::folded(from) == transfer::folded(to)
+  if (!lacks_modes()) return DiskTree::rename(from, to);
+  const std::string aside = ignores_case_ && transfer::folded(from) == transfer::folded(to)
                                 ? std::string(transfer::base_name(transfer::temporary_beside(to)))
                                 : to;
   Result<> moved = DiskTree::rename(from, aside);
@@ -114,15 +134,16 @@ Result<> MirrorDisk::rename(const std::string& from, const std::string& to) {
 
 Result<> MirrorDisk::replace(const std::string& from, const std::string& to, transfer::Replacement how, Clocks now) {
   const bool changes_case = ignores_case_ && transfer::folded(from) == transfer::folded(to);
-  Result<> done = ignores_case_ && how.incomplete && !changes_case ? set_incomplete(to, true) : Result<>();
+  Result<> done = lacks_modes() && how.incomplete && !changes_case ? set_incomplete(to, true) : Result<>();
   if (done) done = changes_case ? rename(from, to) : DiskTree::replace(from, to, how, now);
-  if (done && ignores_case_) done = set_incomplete(from, false);
-  return done && ignores_case_ ? set_incomplete(to, how.incomplete) : done;
+  if (done && lacks_modes()) done = set_incomplete(from, false);
+  return done && lacks_modes() ? set_incomplete(to, how.incomplete) : done;
 }
 
 // The owner keeps the permissions that the mirror needs for later changes.
 bus::Attributes MirrorDisk::storable(const Entry& entry) const {
   if (ignores_case_) return {.mtime_ms = std::max(entry.attributes.mtime_ms, kFatEpoch) / kFatTick * kFatTick};
+  if (ignores_chmod_) return {.mtime_ms = entry.attributes.mtime_ms};
   bus::Attributes attributes = transfer::attributes_here(entry.attributes, entry.type);
   if (entry.size_limited && !entry.log) attributes.written_ms = entry.written_ms;
   if (entry.type == FileType::link) attributes.mode = bus::Attributes::kKeep;
@@ -174,7 +195,7 @@ Result<> MirrorDisk::set_attributes(const Entry& entry) {
 }
 
 Result<> MirrorDisk::set_incomplete(const std::string& name, bool incomplete) {
-  if (ignores_case_) {
+  if (lacks_modes()) {
     const std::string mark = mark_of(join(top_, name));
     if (!incomplete || is_reserved(name))
       return ::unlink(mark.c_str()) == 0 || errno == ENOENT ? Result<>() : fail(local_error(mark, errno));
@@ -210,7 +231,7 @@ Result<> MirrorDisk::remove(const std::string& name, Clocks now) {
   if (!there) return fail(std::move(there));
   if (!*there) return {};
   forget_listing();
-  if (ignores_case_) (void)set_incomplete(name, false);
+  if (lacks_modes()) (void)set_incomplete(name, false);
   Result<> moved = with_room(name, 0, [&](const std::string& at) { return trash_.move_in(at, name, now); });
   return !moved && moved.error().code == Code::no_space ? discard(name) : moved;
 }
@@ -220,7 +241,7 @@ Result<std::uint64_t> MirrorDisk::make_room(std::uint64_t bytes) {
   struct statfs disk{};
   if (::statfs(top_.c_str(), &disk) != 0) return fail(local_error(top_, errno));
   if (disk.f_blocks == 0) return UINT64_MAX;  // the file system does not report its size
-  std::uint64_t free = (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * static_cast<std::uint64_t>(disk.f_bsize);
+  std::uint64_t free = (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * static_cast<std::uint64_t>(disk.f_frsize);
   // The freed space is counted, because a file system may show it late.
   while (bytes > 0 && free < bytes + kMarkerReserve) {
     const std::optional<std::uint64_t> freed = trash_.purge_oldest(bytes + kMarkerReserve - free);
@@ -234,14 +255,25 @@ Result<> MirrorDisk::sync(Clocks now) {
   if (Result<std::string> at = path(""); !at) return fail(std::move(at));
   if (struct statfs disk{}; now.since_boot >= next_expiry_ && ::statfs(top_.c_str(), &disk) == 0) {
     next_expiry_ = now.since_boot + to_ms(kExpireEvery);
-    (void)make_room(disk.f_blocks * static_cast<std::uint64_t>(disk.f_bsize) / kFreeShare);
+    (void)make_room(disk.f_blocks * static_cast<std::uint64_t>(disk.f_frsize) / kFreeShare);
     trash_.expire(now);
   }
   const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (number < 0) return fail(local_error(top_, errno));
-  Result<> synced = transfer::SparseFile(number, top_).sync_file_system();
-  has_failed_to_sync_ = has_failed_to_sync_ || !synced;
+  const transfer::SparseFile top(number, top_);
+  Result<> synced = top.sync_file_system();
+  const std::set<std::string> used = std::exchange(used_directories_, {});
+  if (synced && !transfer::syncs_as_a_whole(number)) synced = sync_directories(used);
+  pinned_mount_.reset();
   return synced;
+}
+
+Result<> MirrorDisk::sync_directories(const std::set<std::string>& names) const {
+  std::vector<std::string> paths;
+  for (const std::string& name : names) {
+    if (std::string at = join(top_, name) + "/."; ::access(at.c_str(), R_OK) == 0) paths.push_back(std::move(at));
+  }
+  return transfer::force_directories(paths);
 }
 
 }  // namespace gfs::mirror

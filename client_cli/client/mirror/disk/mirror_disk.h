@@ -4,12 +4,13 @@
 // write. None reaches the directory that an unmounted disk has uncovered. Removed and replaced files go to a DiskTrash,
 // which is purged when space is needed. The sticky bit marks an incomplete file, because it moves with the file.
 //
-// A file system that ignores case is treated like exFAT, which has coarse times and no modes, so an empty file is the
-// mark. A name exists there only in its exact spelling, because removing "a" after a rename to "A" would
+// On a file system without modes, such as NTFS, an empty file is the mark. One that ignores case is treated like exFAT,
+// which also has coarse times. A name exists there only in its exact spelling, because removing "a" after a rename to "A" would
 // remove the only copy.
 #pragma once
 
 #include <atomic>
+#include <set>
 
 #include "client_cli/client/mirror/disk/disk_trash.h"
 #include "client_cli/client/transfer/local/case_aliases.h"
@@ -40,22 +41,27 @@ class MirrorDisk : public transfer::DiskTree {
  private:
   using DirectoryId = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;  // device, inode and mount
 
-  bool has_failed_to_sync() const override { return has_failed_to_sync_; }
   Result<std::string> path(const std::string& name) const override;
   Entry describe(std::string name, transfer::Node node, const std::string& path) const override;
   bool is_own(std::string_view name) const override { return is_reserved(name); }
   void keep_replaced(const std::string& name, transfer::Replacement how, Clocks now) override;
   bool take_similar(const std::string& name, const std::string& to) override;
   bool purge_oldest() override { return trash_.purge_oldest(0).has_value(); }
+  bool lacks_modes() const { return ignores_case_ || ignores_chmod_; }
+  Result<> sync_directories(const std::set<std::string>& names) const;
   void store_order(const std::string& name, WallMs written_ms);
   std::optional<DirectoryId> id_of_top() const;
 
   const std::string top_;
   DiskTrash trash_;
-  std::atomic<bool> ignores_case_ = false;  // also read on the client's thread
+  std::atomic<bool> ignores_case_ = false;          // also read on the client's thread
+  std::atomic<bool> ignores_chmod_ = false;         // likewise
+  mutable std::set<std::string> used_directories_;  // since the last sync
   mutable transfer::CaseAliases spellings_;
   std::optional<DirectoryId> identified_;
-  bool has_failed_to_sync_ = false;
+  // Before Linux 6.8, a new mount gets the id of an old one unless that is still open. Held from a change to its sync.
+  mutable std::optional<transfer::SparseFile> pinned_mount_;
+  mutable bool has_unique_mount_id_ = false;
   WallMs next_expiry_ = 0;  // since the boot
 };
 

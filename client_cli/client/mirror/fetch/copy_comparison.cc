@@ -38,16 +38,27 @@ bool has_similar_time(const Entry& copy, const std::optional<Entry>& present) {
 Task<bool> CopyComparison::replaces(Entry copy, Entry present) {
   const std::optional<bool> longer = co_await compared(continues_source(copy, present));
   // Unlike a file in chunks, a packed one cannot have later bytes than the backup, so any difference counts.
-  const bool may_differ = order_.has_restore()
-                              ? !transfer::same_content(copy, present) || (present.packed && order_.is_ahead())
-                              : is_newer(copy, present);
-  if (!longer.value_or(may_differ) || co_await compared(is_contained(copy))) co_return false;
+  const bool may_differ = !transfer::same_content(copy, present) || (present.packed && order_.is_ahead());
+  if (!longer.value_or(may_differ) || co_await compared(is_contained(copy)))
+    co_return copy.size < present.size&& co_await was_shortened(copy, present);
   if (!longer && predates_writes(copy, present, order_.restored_ms()))
     co_return decide(copy.name, Later::source, false);
   const Later later = co_await order_.compare(present);
   if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
   if (!is_newer(copy, present)) warn_of_replacement(copy.name);
   co_return true;
+}
+
+// A mirror that is ahead of the backup had all bytes of a file that has not grown since.
+Task<bool> CopyComparison::was_shortened(Entry copy, Entry present) {
+  if (copy.size >= (co_await source_.filesystem().details(source_.path(copy.name))).gapless_size) co_return false;
+  if (!has_surviving_writes(present, order_.restored_ms()) && !order_.has_earlier_restore() && !copy.incomplete &&
+      is_newer(copy, present) && co_await order_.compare(present) == Later::copy) {
+    const std::unique_ptr<ClusterFile> file = co_await source_.open(copy.name);
+    if (file && file->size() == present.size) co_return decide(copy.name, Later::copy, true);
+  }
+  options_.warn(fmt::format("keeping {}, which differs from its copy: it is longer", source_.path(copy.name)));
+  co_return false;
 }
 
 Task<bool> CopyComparison::replaces_link(Entry copy, Entry present) {
@@ -115,7 +126,7 @@ Task<bool> CopyComparison::differs_by_surviving_writes(std::string name) {
 }
 
 bool CopyComparison::decide(const std::string& name, Later later, bool is_newer_by_mtime) const {
-  if (!order_.has_restore()) return is_newer_by_mtime;
+  if (!order_.has_restore() && is_newer_by_mtime) return true;
   if (later == Later::copy || (later == Later::unknown && is_newer_by_mtime)) {
     options_.warn(fmt::format("replacing {}: its copy is newer by {}", source_.path(name),
                               later == Later::copy ? "log position" : "mtime"));

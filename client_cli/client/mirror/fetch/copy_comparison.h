@@ -27,6 +27,8 @@ class CopyComparison {
   Task<bool> may_have_later_writes(std::string name);
 
  private:
+  // Whether a copy that is the beginning of the source's file is nevertheless the later version.
+  Task<bool> was_shortened(Entry copy, Entry present);
   // The log position does not date the bytes in a file's own chunks, because those survive a restore.
   Task<bool> differs_by_surviving_writes(std::string name);
   // Returns whether a copy replaces the different file of the source.

@@ -9,6 +9,8 @@
 #include "client_cli/client/mirror/fetch/copy_comparison.h"
 #include "client_cli/client/mirror/fetch/fetch_order.h"
 #include "client_cli/client/mirror/fetch/set_aside.h"
+#include "client_cli/client/operations/files_at_risk.h"
+#include "client_cli/client/transfer/file_policy.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/size_limits.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
@@ -43,7 +45,7 @@ class FetchBack {
     if (order_.is_ahead()) co_await name_moved_files();
     co_await find_groups();
     if (order_.has_restore()) co_await versions_.include_open();
-    for (auto pages = pages_of(from_); pages.more();) {
+    for (client::Pages<Page> pages(std::bind_front(&FetchBack::list_copies, this)); pages.more();) {
       std::vector<Entry> entries = co_await pages.next();
       std::erase_if(entries, [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
       co_await fetch_page(std::move(entries), false);
@@ -51,6 +53,7 @@ class FetchBack {
     }
     co_await order_.end();
     co_await into_->discard(kPartsName);
+    co_await name_unreadable_files();
     for (const std::string& name : {kKeptName, kOpenName}) {
       if ((name == kKeptName || !versions_.includes_open()) && co_await from_.find(name))
         options_.warn(fmt::format("{} of the target has {} further versions, which were not fetched", name,
@@ -68,6 +71,16 @@ class FetchBack {
 
   using Later = FetchOrder::Later;
 
+  Task<Page> list_copies(std::string after) {
+    Page page = co_await from_.list("", std::move(after));
+    for (const std::string& why : page.unreadable) {
+      if (why.starts_with(fmt::format("{}/{}:", options_.target, kLostAndFound))) continue;
+      options_.warn("cannot fetch " + why);
+      ++totals_.failed;
+    }
+    co_return page;
+  }
+
   Task<> name_moved_files() {
     std::string missing;
     for (auto pages = pages_of(source_); pages.more();) {
@@ -78,6 +91,21 @@ class FetchBack {
         missing = entry.name;
         options_.warn(fmt::format("keeping {}, which was moved or removed after the backup", source_.path(missing)));
       }
+    }
+  }
+
+  // Their sizes and times equal those of their copies. Only an operator knows whether their servers will return.
+  Task<> name_unreadable_files() {
+    client::FilesAtRisk files(options_.source, client::FilesAtRisk::Risk::unreadable);
+    while (true) {
+      auto next = co_await files.next(source_.filesystem()).outcome();
+      if (!next && next.error().code == Code::wrong_version) co_return;
+      const std::optional<bus::FileInfo> file = co_await std::move(next);
+      if (!file) co_return;
+      const std::string name = file->path.substr(options_.source.size() + (options_.source == "/" ? 0 : 1));
+      if (!co_await from_.find(name)) continue;
+      options_.warn(fmt::format("{} cannot be read; if its data is lost, remove it and fetch again", file->path));
+      ++totals_.failed;
     }
   }
 
@@ -188,9 +216,12 @@ class FetchBack {
     copy = co_await versions_.latest(std::move(copy));
     if (present && !co_await comparison_.replaces(copy, *present))
       co_return co_await fetch_mode(std::move(copy), *present);
-    if (present && co_await comparison_.may_have_later_writes(copy.name))
-      co_return co_await fetch_beside({copy}, {copy.name});
-    co_await fetch_file(std::move(copy));
+    if (!present) co_return co_await fetch_file(std::move(copy));
+    const std::string path = source_.path(copy.name);
+    const auto policy = co_await transfer::FilePolicy::of(source_.filesystem(), path);
+    const bool keeps_both = co_await comparison_.may_have_later_writes(copy.name);
+    co_await (keeps_both ? fetch_beside({copy}, {copy.name}) : fetch_file(copy));
+    co_await policy.apply(source_.filesystem(), path);
   }
 
   // `copies` begins with the main file.
@@ -248,9 +279,16 @@ class FetchBack {
     for (const std::string& name : outdated) {
       if (!may_be_later && is_copied_companion(name)) may_be_later = co_await comparison_.may_have_later_writes(name);
     }
-    if (may_be_later) co_return co_await fetch_beside(std::move(copies), std::move(outdated));
-    for (const std::string& name : outdated) co_await into_->remove(name);
-    co_await fetch_all(std::move(copies));
+    transfer::FilePolicy policy;
+    if (!outdated.empty())
+      policy = co_await transfer::FilePolicy::of(source_.filesystem(), source_.path(outdated.front()));
+    if (may_be_later) {
+      co_await fetch_beside(std::move(copies), std::move(outdated));
+    } else {
+      for (const std::string& name : outdated) co_await into_->remove(name);
+      co_await fetch_all(std::move(copies));
+    }
+    co_await policy.apply(source_.filesystem(), source_.path(main.name));
   }
 
   Task<> fetch_file(Entry copy) {

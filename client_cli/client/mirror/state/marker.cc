@@ -57,6 +57,9 @@ Task<bool> MarkerFile::load() {
   read_field(json, "restored", marker.restored);
   read_field(json, "has_kept", marker.has_kept);
   read_field(json, "emptied_ms", marker.emptied_ms);
+  read_field(json, "process", marker.process);
+  read_field(json, "name", marker.name);
+  read_field(json, "reports_ms", marker.reports_ms);
   marker.gapless = false;
   read_field(json, "gapless", marker.gapless);
   read_field(json, "allowed", allowed);
@@ -86,6 +89,9 @@ Task<> MarkerFile::save() {
                           {"has_kept", marker.has_kept},
                           {"emptied_ms", marker.emptied_ms},
                           {"gapless", marker.gapless},
+                          {"process", marker.process},
+                          {"name", marker.name},
+                          {"reports_ms", marker.reports_ms},
                           {"allowed", marker.allowed.text()}};
   std::vector<Filesystem::SmallFile> files{{kMarkerName, Bytes::of(json_line(json) + "\n"), {.replace = true}}};
   std::vector<Result<>> stored = co_await target_.store(std::move(files));
@@ -121,6 +127,10 @@ Report Report::parse(const std::string& note) {
   read_field(json, "missed", report.missed);
   read_field(json, "reported_ms", report.reported_ms);
   read_field(json, "allowed_ms", report.allowed_ms);
+  read_field(json, "lost_writes", report.lost_writes);
+  read_field(json, "removed_old", report.removed.old);
+  read_field(json, "removed_recent", report.removed.recent);
+  read_field(json, "removed_ms", report.removed_ms);
   report.lag_ms = 0;
   read_field(json, "lag_ms", report.lag_ms);
   return report;
@@ -138,6 +148,12 @@ std::string Report::note() const {
                        {"reported_ms", reported_ms},
                        {"allowed_ms", allowed_ms},
                        {"lag_ms", lag_ms}});
+    if (removed.total() > 0) {
+      json["removed_old"] = removed.old;
+      json["removed_recent"] = removed.recent;
+      json["removed_ms"] = removed_ms;
+    }
+    if (lost_writes) json["lost_writes"] = true;
     if (!warning.empty()) json["warning"] = warning.substr(0, std::max<std::size_t>(most, 1));
     std::string text = json_line(json);
     if (text.size() <= kNoteSizeMax || most == 0) return text;

@@ -3,6 +3,7 @@
 
 #include "base/runtime/task_group.h"
 #include "client_cli/client/mirror/state/names.h"
+#include "client_cli/client/mirror/state/turnover.h"
 
 namespace gfs::mirror {
 
@@ -21,6 +22,9 @@ struct Marker {
   bus::EventPosition allowed;  // removals that were caused up to this position are confirmed
   WallMs emptied_ms = 0;       // when most files were found emptied; 0: never, or an operator has seen it
   bool gapless = true;         // logs without records have lost the gaps that 0.4.0 copied to a disk
+  std::uint64_t process = 0;   // counts the processes that have used the target; only the latest may change it
+  std::string name = {};       // of that process's mirror
+  WallMs reports_ms = 0;       // the longest pause between its reports
   // The target has the source's changes up to `done`, and hardly any after `read`. Epoch 0: unknown. These change often,
   // so they are in an extended attribute.
   bus::EventPosition done = {}, read = {};
@@ -64,6 +68,10 @@ struct Report {
   std::uint64_t waiting = 0, missed = 0;
   WallMs reported_ms = 0;       // by the mirror's clock
   std::int64_t allowed_ms = 0;  // the last `mirror allow` that the mirror has acted on
+
+  Turnover::Removed removed;  // these count towards a mass deletion ...
+  WallMs removed_ms = 0;      // ... for an hour from this time
+  bool lost_writes = false;   // the target has failed a sync, so files of the right size may lack blocks
 
   // When the mirror last reported that it had caught up, it had the files from this long before. -1: it never has.
   WallMs lag_ms = -1;

@@ -25,6 +25,13 @@ void Turnover::note_removed(Removed files, Instant now) {
   minutes_.back().second.recent += files.recent;
 }
 
+std::pair<Turnover::Removed, Duration> Turnover::summary(Instant now) {
+  if (removals(now) == 0) return {};
+  Removed all;
+  for (const auto& [start, files] : minutes_) all = {all.old + files.old, all.recent + files.recent};
+  return {all, now - minutes_.front().first};
+}
+
 void Turnover::note_created() {
   const auto found = std::ranges::find_if(minutes_, [](const auto& minute) { return minute.second.recent > 0; });
   if (found != minutes_.end()) --found->second.recent;

@@ -26,6 +26,8 @@ class Turnover {
   std::uint64_t removals(Instant now);
   void note_removed(Removed files, Instant now);
   void note_created();
+  // For the next process: all counted removals, and the age of the oldest.
+  std::pair<Removed, Duration> summary(Instant now);
   void forget_removals() { minutes_.clear(); }
   // Returns the number of different files that have been emptied lately.
   std::uint64_t note_emptied(std::string_view name, Instant now);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstdlib>
@@ -38,7 +39,7 @@ class FileSyncer {
   // Returns 0 or the errno.
   int operator()(int descriptor) {
     int result = 0;
-    if (one_by_one_) {
+    if (one_by_one_ || !syncs_as_a_whole(descriptor)) {
       result = ::fsync(descriptor);
     } else {
       struct stat found{};
@@ -78,6 +79,14 @@ bool await_retry(int descriptor, short events) {
 }
 
 }  // namespace
+
+bool syncs_as_a_whole(int descriptor) {
+  constexpr std::array<std::uint32_t, 5> kServed{FUSE_SUPER_MAGIC, NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
+                                                 V9FS_MAGIC};
+  struct statfs found{};
+  return ::fstatfs(descriptor, &found) == 0 &&
+         std::ranges::count(kServed, static_cast<std::uint32_t>(found.f_type)) == 0;
+}
 
 Result<NewLocalFile> NewLocalFile::begin(std::string path, Onto onto, const Attributes& attributes) {
   Attributes wanted = attributes;

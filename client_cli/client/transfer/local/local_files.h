@@ -116,4 +116,7 @@ int rename_to_new(const std::string& from, const std::string& to);
 // Syncs the names, links and attributes in these directories to disk.
 Result<> force_directories(const std::vector<std::string>& directories);
 
+// Whether syncfs() can replace fsync() there. It does not reliably reach the server of a FUSE or network file system.
+bool syncs_as_a_whole(int descriptor);
+
 }  // namespace gfs::transfer

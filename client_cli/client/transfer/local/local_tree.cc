@@ -175,11 +175,12 @@ Result<Tree> local_tree(const std::string& top, std::function<void(const Error&)
   return std::make_unique<LocalCursor>(top, std::move(*node), std::move(unreadable), std::move(stop));
 }
 
-Result<Tree> local_target(const std::string& top, bool follow, Stop stop) {
+Result<Tree> local_target(const std::string& top, bool follow, Stop stop,
+                          std::function<void(const Error&)> unreadable) {
   Result<Node> node = local_node(top, follow);
   if (!node && node.error().code != Code::not_found) return fail(std::move(node));
-  return std::make_unique<LocalCursor>(
-      top, node ? std::optional(std::move(*node)) : std::nullopt, [](const Error&) {}, std::move(stop));
+  return std::make_unique<LocalCursor>(top, node ? std::optional(std::move(*node)) : std::nullopt,
+                                       std::move(unreadable), std::move(stop));
 }
 
 Result<> for_each_local_name(const std::string& directory, const std::function<void(std::string_view)>& visit) {

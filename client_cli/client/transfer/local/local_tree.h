@@ -17,7 +17,9 @@ Result<Node> local_node(const std::string& path, bool follow);
 // cannot be read is passed to `unreadable`; an unreadable directory then appears to be empty.
 Result<Tree> local_tree(const std::string& top, std::function<void(const Error&)> unreadable, Stop stop = {});
 // Opens the target of a copy. The tree is empty if `top` does not exist, and unreadable entries are left out.
-Result<Tree> local_target(const std::string& top, bool follow = true, Stop stop = {});
+Result<Tree> local_target(
+    const std::string& top, bool follow = true, Stop stop = {},
+    std::function<void(const Error&)> unreadable = [](const Error&) {});
 
 // Calls `visit` for each name in a directory, in no particular order.
 Result<> for_each_local_name(const std::string& directory, const std::function<void(std::string_view)>& visit);

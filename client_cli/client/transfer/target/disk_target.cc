@@ -101,6 +101,7 @@ class DiskTarget final : public Target {
   Task<Xattrs> xattrs(std::string name) override { return call(&DiskTree::xattrs, name); }
   Task<Identity> identify() override { return call(&DiskTree::identify); }
   Task<> prepare() override { return call(&DiskTree::prepare); }
+  void distrust_cache() override { tree_->distrust_cache(); }
   bool has_chunks() const override { return false; }
   bus::Attributes storable(const Entry& entry) const override { return tree_->storable(entry); }
 

@@ -67,8 +67,12 @@ Result<std::optional<Entry>> DiskTree::find(const std::string& name) const {
 }
 
 Result<DiskTree::Listing> DiskTree::start_listing(const std::string& directory, const std::string& after) const {
+  auto unreadable = std::make_shared<std::vector<std::string>>();
+  const auto note = [unreadable](const Error& error) {
+    if (error.code != Code::not_found && unreadable->size() < kDiskPage) unreadable->push_back(error.message);
+  };
   Result<Tree> tree =
-      if_ok(path(directory), [&](const std::string& at) { return local_target(at, directory.empty(), stop_); });
+      if_ok(path(directory), [&](const std::string& at) { return local_target(at, directory.empty(), stop_, note); });
   if (!tree) return fail(std::move(tree));
   TreeCursor& cursor = **tree;
   if (cursor.current() == nullptr || !cursor.current()->is_directory()) return fail(local_error(cursor.top(), ENOENT));
@@ -79,7 +83,7 @@ Result<DiskTree::Listing> DiskTree::start_listing(const std::string& directory, 
     moved = is_at_or_below(after, name) ? cursor.next() : cursor.skip();
   }
   if (!moved) return fail(std::move(moved));
-  return Listing{directory, after, std::move(*tree)};
+  return Listing{directory, after, std::move(*tree), std::move(unreadable)};
 }
 
 Result<Page> DiskTree::list(const std::string& directory, const std::string& after) {
@@ -98,7 +102,7 @@ Result<Page> DiskTree::list(const std::string& directory, const std::string& aft
     if (Result<> moved = skipped ? cursor.skip() : cursor.next(); !moved) return fail(std::move(moved));
     if (is_new(entry)) listing->ahead.push_back(std::move(entry));
   }
-  Page page{{listing->ahead.begin(), listing->ahead.end()}, {}};
+  Page page{{listing->ahead.begin(), listing->ahead.end()}, {}, std::exchange(*listing->unreadable, {})};
   if (cursor.current() != nullptr) {
     page.next = page.entries.back().name;
     listing_ = std::move(*listing);
@@ -162,7 +166,7 @@ Result<std::shared_ptr<SparseFile>> DiskTree::open(const std::string& name, bool
     const int flags = (write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
     const int number = ::open(at.c_str(), flags, 0666);
     if (number < 0) return fail(local_error(at, errno));
-    if (has_failed_to_sync()) (void)::posix_fadvise(number, 0, 0, POSIX_FADV_DONTNEED);
+    if (distrusts_cache_) (void)::posix_fadvise(number, 0, 0, POSIX_FADV_DONTNEED);
     file = std::make_shared<SparseFile>(number, at);
     return {};
   });

@@ -4,6 +4,7 @@
 // one thread at a time.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 
@@ -67,10 +68,10 @@ class DiskTree {
   virtual Result<std::uint64_t> make_room(std::uint64_t /*bytes*/) { return UINT64_MAX; }
   virtual Result<std::uint64_t> trashed_bytes() { return 0; }
   virtual Result<> sync(Clocks /*now*/) { return {}; }
+  // May be called on any thread.
+  void distrust_cache() { distrusts_cache_ = true; }
 
  protected:
-  // Whether the page cache may hold bytes that the disk has not taken.
-  virtual bool has_failed_to_sync() const { return false; }
   virtual Result<std::string> path(const std::string& name) const { return name; }
   virtual Entry describe(std::string name, Node node, const std::string& path) const;
   // Whether the name belongs to the target itself. Listings from above leave out what is below such a name.
@@ -93,11 +94,13 @@ class DiskTree {
   struct Listing {
     std::string directory, after;
     Tree cursor;
+    std::shared_ptr<std::vector<std::string>> unreadable;  // since the last page
     std::deque<Entry> ahead = {};
   };
   Result<Listing> start_listing(const std::string& directory, const std::string& after) const;
   Result<> check_room(const std::string& path, std::uint64_t bytes);
 
+  std::atomic<bool> distrusts_cache_ = false;
   const Stop stop_;
   LocalArrivals arrivals_;
   std::optional<Listing> listing_;

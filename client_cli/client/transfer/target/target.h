@@ -37,7 +37,8 @@ struct Entry : Node {
 
 struct Page {
   std::vector<Entry> entries;
-  std::string next;  // the page covers the names up to this one; empty: it is the last page
+  std::string next;                          // the page covers the names up to this one; empty: it is the last page
+  std::vector<std::string> unreadable = {};  // why entries of a disk are missing from it
 };
 
 // `tree` is a Target or a ClusterTree, and outlives the result.
@@ -173,6 +174,8 @@ class Target {
   virtual Task<std::uint64_t> trashed_bytes() { co_return 0; }
   // Makes the changes durable that were made through the functions above.
   virtual Task<> sync() = 0;
+  // After a failed sync, the page cache may hold bytes that the disk has not taken. Later reads then bypass them.
+  virtual void distrust_cache() {}
 };
 
 // Returns the Fingerprint of the file or tree with this name, or nothing if it does not exist.
