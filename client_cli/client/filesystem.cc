@@ -327,8 +327,8 @@ Task<bus::Remove::Reply> Filesystem::remove_now(std::string path, bool recursive
   co_return co_await change_path(parts_->context.master, std::move(ask), "remove " + path, parts_->context.deadline());
 }
 
-Task<bus::ListTrash::Reply> Filesystem::trash_page(bus::ListTrash::Item after, bool for_change) {
-  bus::ListTrash ask{after.until_ms, after.item};
+Task<bus::ListTrash::Reply> Filesystem::trash_page(bus::ListTrash::Item after, bool for_change, bool undeleted) {
+  bus::ListTrash ask{.after_ms = after.until_ms, .after = after.item, .undeleted = undeleted};
   co_return co_await parts_->context.master.ask(
       std::move(ask), "list the trash", parts_->context.deadline(),
       for_change ? MasterClient::AnswerFrom::master : MasterClient::AnswerFrom::any);

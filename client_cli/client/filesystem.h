@@ -140,7 +140,8 @@ class Filesystem : public Admin {
   Task<bus::Remove::Reply> remove_now(std::string path, bool recursive = false);
   // One page of the trash, in the order in which items will be purged; pass its last item as `after` for the next one.
   // `for_change`: the caller will change the trash, so only the master is asked.
-  Task<bus::ListTrash::Reply> trash_page(bus::ListTrash::Item after = {}, bool for_change = false);
+  Task<bus::ListTrash::Reply> trash_page(bus::ListTrash::Item after = {}, bool for_change = false,
+                                         bool undeleted = false);
   Task<FileInfo> restore_trash(InodeId item, std::string path, bool parents = false);
   // At most 1000 items at once. Gives how many of them were in the trash.
   Task<std::uint64_t> purge_trash(std::vector<InodeId> items);

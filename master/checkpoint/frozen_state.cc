@@ -43,7 +43,8 @@ FrozenState::FrozenState(const MasterState& state)
       snapshot_locks_(state.names().snapshots().freeze_locks()),
       schedule_locks_(state.schedules().freeze_locks()),
       restored_(state.restored().freeze()),
-      claims_(state.claims().freeze()) {
+      claims_(state.claims().freeze()),
+      undeletes_(frozen_if_used(state.undeletes())) {
   if (state.tables_.order_lead > 0) put(order_lead_, static_cast<std::uint64_t>(state.tables_.order_lead));
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
@@ -196,6 +197,8 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::order_lead:
       piece = std::exchange(order_lead_, {});
       return !piece.empty();
+    case PieceKind::undeletes:
+      return undeletes_.next(piece);
     case PieceKind::claims:
       if (claims_.empty()) return false;
       piece = std::move(claims_.back());
@@ -315,6 +318,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.expiry.load(piece);
     case PieceKind::order_lead:
       return add_order_lead(piece);
+    case PieceKind::undeletes:
+      return state_.tables_.undeletes.load(piece);
     case PieceKind::claims:
       return state_.tables_.claims.load(piece);
     case PieceKind::restored:
@@ -436,6 +441,7 @@ Result<> StateLoader::add_confirmed_epoch(std::string_view piece) {
 Result<MasterState> StateLoader::finish() {
   if (at_ == PieceKind{}) return fail(Code::malformed, "it is empty");
   Result<> whole = check_loaded(state_.tables_.names);
+  if (whole) whole = state_.tables_.undeletes.check_loaded();
   if (!whole) return fail(std::move(whole));
   if (state_.tables_.chunks.size() != chunks_)
     return fail(Code::malformed, "it has {} chunks of {}", state_.tables_.chunks.size(), chunks_);

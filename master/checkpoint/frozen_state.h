@@ -59,9 +59,10 @@ enum class PieceKind : std::uint8_t {
   snapshot_locks = 39,
   schedule_locks = 40,
   restored = 41,
-  claims = 42
+  claims = 42,
+  undeletes = 43
 };
-inline constexpr PieceKind kLastPiece = PieceKind::claims;
+inline constexpr PieceKind kLastPiece = PieceKind::undeletes;
 
 class FrozenState {
  public:
@@ -101,6 +102,7 @@ class FrozenState {
   std::size_t next_of_directory_groups_ = 0;
   std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_, restored_;
   std::vector<std::string> claims_;
+  EntryMap::Frozen undeletes_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

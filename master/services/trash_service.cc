@@ -207,6 +207,8 @@ Task<> TrashService::free_memory() {
 }
 
 Task<> TrashService::delete_due() {
+  if (held_back_().empty() && state_.undeletes().has_expired(journal_.now()))
+    (void)co_await journal_.commit(PurgeOp{kPerOp});
   for (int ops = 0; ops < kOpsPerTick; ++ops) {
     if (!held_back_().empty()) co_return;
     const Trash& trash = state_.names().trash();

@@ -73,6 +73,7 @@ class MasterState {
   const DeletionRecords& deletions() const { return tables_.deletions; }
   const RestorePoint& restored() const { return tables_.restored; }
   const WriteClaims& claims() const { return tables_.claims; }
+  const Undeletes& undeletes() const { return tables_.undeletes; }
   // The order of a file that is written at this time of the master.
   WallMs order_at(WallMs time) const { return time + tables_.order_lead; }
   // Positions of event consumers.

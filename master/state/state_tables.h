@@ -15,6 +15,7 @@
 #include "master/keys/state/key_table.h"
 #include "master/mounts/state/mount_sessions.h"
 #include "master/namespace/namespace.h"
+#include "master/namespace/undeletes.h"
 #include "master/packs/state/pack_holds.h"
 #include "master/queues/state/consumer_groups.h"
 #include "master/queues/state/directory_groups.h"
@@ -61,6 +62,7 @@ struct StateTables {
   DeletionRecords deletions;
   RestorePoint restored;
   WriteClaims claims;
+  Undeletes undeletes;
   WallMs order_lead = 0;              // of the order clock over the master's time (write_order.h)
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };

@@ -17,9 +17,9 @@ struct ListTrash {
     std::int64_t removed_ms = 0, until_ms = 0;  // by the master's time, which no setting of a clock changes
     std::int64_t written_ms = 0;                // as in FileInfo
     std::int64_t changed_ms = 0;                // the last write or undelete, by the master's time; 0: unknown
-    bool superseded = false;                    // an older item with this path was restored after this one was removed
+    InodeId restored = {};  // with `undeleted`: the id that the item had; `item` then only numbers the record
     bool outdated = false;  // by their names, its database or one of its journals has changed since its removal
-    GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms, written_ms, changed_ms, superseded,
+    GFS_FIELDS(item, path, type, files, directories, bytes, removed_ms, until_ms, written_ms, changed_ms, restored,
                outdated);
   };
   struct Reply {
@@ -33,7 +33,8 @@ struct ListTrash {
   std::int64_t after_ms = 0;
   InodeId after;
   std::uint32_t limit = 1000;  // at most 1000
-  GFS_FIELDS(after_ms, after, limit);
+  bool undeleted = false;      // instead, lists the paths and removal times of items that were restored to their paths
+  GFS_FIELDS(after_ms, after, limit, undeleted);
 };
 
 // Moves an item back to a path. already_exists; not_found: the item is gone, or (without `parents`) the parent

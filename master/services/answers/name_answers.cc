@@ -19,13 +19,6 @@ InodeId changed_since(const Namespace& names, std::string_view path, WallMs time
   return found && names.inode(*found)->written >= time ? *found : InodeId();
 }
 
-// Only an undelete gives an older inode, with older content, a later time.
-bool is_superseded(const Namespace& names, const TrashItem& item, const Inode& removed) {
-  const InodeId present = changed_since(names, item.path, item.removed);
-  if (present.value == 0 || present > item.inode) return false;
-  return removed.type == FileType::directory || order_of(*names.inode(present)) <= order_of(removed);
-}
-
 bool is_outdated(const MasterState& state, const TrashItem& item) {
   const Namespace& names = state.names();
   if (const std::optional<std::string> database = main_file_of(item.path))
@@ -86,12 +79,27 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
   const std::uint32_t limit = std::clamp<std::uint32_t>(ask.limit, 1, kPageMax);
   const Namespace& names = state.names();
   std::size_t bytes = 0;
+  const auto fits = [&](const TrashItem& item) {
+    reply.more = reply.items.size() == limit || bytes > kPageBytesMax;
+    bytes += item.path.size();
+    return !reply.more;
+  };
+  if (ask.undeleted) {
+    state.undeletes().walk(ask.after_ms, ask.after, [&](const Undeletes::Record& item) {
+      if (!fits(item)) return false;
+      reply.items.push_back({.item = item.id,
+                             .path = item.path,
+                             .removed_ms = item.removed,
+                             .until_ms = item.until,
+                             .changed_ms = item.returned,
+                             .restored = item.inode});
+      return true;
+    });
+    return reply;
+  }
   names.trash().walk(ask.after_ms, ask.after, [&](const TrashItem& item) {
     if (item.removed == kLingering) return true;
-    if (reply.items.size() == limit || bytes > kPageBytesMax) {
-      reply.more = true;
-      return false;
-    }
+    if (!fits(item)) return false;
     const Inode& inode = *names.inode(names.resolve(item.inode));
     bus::ListTrash::Item shown{
         .item = item.inode, .path = item.path, .type = inode.type, .removed_ms = item.removed, .until_ms = item.until};
@@ -102,9 +110,7 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
     shown.bytes = below.bytes;
     shown.written_ms = order_of(inode);
     shown.changed_ms = inode.written;
-    shown.superseded = is_superseded(names, item, inode);
     shown.outdated = file && is_outdated(state, item);
-    bytes += item.path.size();
     reply.items.push_back(std::move(shown));
     return true;
   });

@@ -38,12 +38,14 @@ void note_purged_early(StateUpdate& update, const ExpireOp& op) {
 
 Decision apply_op(StateUpdate& update, const RestoreOp& op) {
   const InodeId last_existing = update.names.inodes().last();
+  const TrashItem item = update.names.trash().find(op.item).value_or(TrashItem());
   Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents, update.now, update.shown);
   if (!restored) return refusal(std::move(restored).error());
   if (update.tables.level >= kLevelOfDeletionRules) {
     InodeId existing = update.names.inode(*restored)->parent;
     while (existing > last_existing) existing = update.names.inode(existing)->parent;
     inherit_access(update.names, *restored, existing);
+    if (item.path == op.path) update.tables.undeletes.note(update.state.index(), item, update.now);
   }
   Decision decision;
   decision.info = update.state.info(*restored, {});
@@ -87,6 +89,7 @@ void report(EventBuilder& events, const ExpireOp& op, const Decision&) {
 Decision apply_op(StateUpdate& update, const PurgeOp& op) {
   constexpr std::uint64_t kLevelsForOne = 8;
   Decision decision;
+  update.tables.undeletes.drop_expired(update.now, op.limit);
   std::uint64_t done = 0;
   while (done < op.limit) {
     const std::optional<UnfinishedFile> given_up = update.names.unfinished().first();

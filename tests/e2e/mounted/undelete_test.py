@@ -50,6 +50,20 @@ class Undelete(ClusterTest):
             self.cli("trash restore -f --since 1h /a")
             self.assertEqual(self.files("/a"), {"db": b"good", "file": b"good"})
 
+    def test_a_repeated_undelete_never_brings_the_damage_back(self):
+        self.put(b"bad", "/older")
+        self.put(b"good", "/a/file", "/a/tree/file")
+        self.cli("mv -f /older /a/file")
+        self.cli("rm -r /a/tree")
+        self.put(b"bad", "/a/tree/file", "/a/tree/file")
+        for damaged_again in [], [], ["/a/file", "/a/tree/file"], []:
+            self.put(b"worse", *damaged_again)
+            self.cli("trash restore -f --since 1h /a")
+            self.assertEqual(self.cli("cat /a/file /a/tree/file").stdout, (HEADER + b"good") * 2)
+            self.cli("checkpoint now")
+            self.cluster.master.kill()
+            self.cluster.master.start()
+
     def test_a_journal_stays_with_its_own_database(self):
         self.put(b"old", "/own/db", "/own/db-wal", "/foreign/db", "/done/db", "/done/db-journal")
         self.cli("rm /foreign/db /done/db-journal")
@@ -60,6 +74,33 @@ class Undelete(ClusterTest):
         self.cli("rm /done/db")
         self.cli("trash restore /done/db")
         self.assertEqual(self.files("/done"), {"db": b"old"})
+
+    def test_the_last_version_wins_between_a_tree_and_a_file(self):
+        for text in b"old", b"new":
+            self.put(text, "/tree/file")
+        self.put(b"old", "/single/file", "/single/file-wal")
+        self.cli("rm -r /tree /single")
+        self.put(b"new", "/single/file")
+        self.cli("rm /single/file")
+        self.cli("rm -r --now /single")
+        self.cli("trash restore -f -r /tree")
+        self.cli("trash restore -r /single")
+        self.assertEqual([self.files("/tree"), self.files("/single")], [{"file": b"new"}] * 2)
+        self.cli("rm -r /tree")
+        self.assertIn(b"inside the removed directory /tree", self.cli("trash restore -p /tree/file").stderr)
+
+    def test_a_young_journal_goes_to_the_trash_with_its_old_database(self):
+        self.put(b"old", "/a/db")
+        with mounts.Mount(self.cluster) as mount:
+            Path(mount.path, "a/db-wal").write_bytes(b"commits")
+            shutil.rmtree(f"{mount.path}/a")
+        self.cli("trash restore -r /a")
+        self.assertEqual(self.files("/a"), {"db": b"old", "db-wal": b"commits"})
+
+    def test_a_rollback_does_not_empty_the_parent_of_its_directory(self):
+        self.put(b"", "/logs/file", "/photos/file")
+        self.cli("snapshot create /logs monday")
+        self.assertRaisesRegex(AssertionError, "a snapshot of /logs", self.cli, "snapshot restore -f --delete monday /")
 
     def test_an_empty_directory_does_not_hide_a_tree(self):
         self.put(b"", "/a/file")

@@ -82,6 +82,11 @@ Result<int> invite(Session& session, const Arguments& arguments) {
                              ? "sudo gfs-cli setup join TOKEN, or gfs-chunkserver --data DIR --listen ADDR --join TOKEN"
                          : *role == bus::kMaster ? "gfs-master --data DIR --listen ADDR --join TOKEN"
                                                  : "gfs-cli join TOKEN"));
+    const auto keys = session.run<bus::ListKeys::Reply>([](Filesystem& filesystem) { return filesystem.keys(); });
+    const auto is_replaced = [&](const bus::KeyInfo& one) { return one.name == name && one.role != bus::kGuest; };
+    if (keys && std::ranges::any_of(keys->keys, is_replaced))
+      out.note(
+          fmt::format("the new key will replace the present key of {}; a second computer needs its own name", name));
   }
   return kOk;
 }

@@ -45,6 +45,13 @@ Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
   if (!source) return fail(std::move(source));
   Result<std::string> target = session.path(arguments[1]);
   if (!target) return fail(std::move(target));
+  if (const Result<Snapshot> snapshot = arguments.has("delete") ? find_snapshot(session, *name) : Snapshot();
+      snapshot && !snapshot->source.empty()) {
+    const std::string origin = session.path(snapshot->source + std::string(inside)).value_or(*target);
+    if (origin != *target && (*target == "/" || origin.starts_with(*target + "/")))
+      return fail(Code::invalid_argument, "this is a snapshot of {}, so --delete would remove the rest of {}", origin,
+                  *target);
+  }
   if (arguments.has("force")) return restore_in_place(session, arguments, *source, *target);
   if (arguments.has("delete")) return fail(Code::invalid_argument, "--delete needs -f");
   return make_snapshot(session, arguments, *source, *target);

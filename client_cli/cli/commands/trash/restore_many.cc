@@ -9,7 +9,7 @@
 
 #include "base/database_files.h"
 #include "base/units.h"
-#include "client_cli/cli/commands/trash/trash_items.h"
+#include "client_cli/cli/commands/trash/selection.h"
 #include "client_cli/cli/commands/trash/trashed_databases.h"
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/shown_copy.h"
@@ -21,70 +21,11 @@ namespace {
 
 constexpr std::string_view kCommand = "trash restore";
 
-// The value of --since: either an age or a time of the wall clock.
-struct Since {
-  std::int64_t ms = 0;
-  bool is_age = false;
-};
-
 Result<Since> since_of(const std::string& text) {
   if (const Result<Duration> age = parse_duration(text)) return Since{to_ms(*age), true};
   const Result<std::int64_t> seconds = parse_time("since", text);
   if (!seconds) return fail(seconds.error().code, "{}, or is an age such as 2h", seconds.error().message);
   return Since{*seconds * 1000};
-}
-
-struct Chosen : TrashItem {
-  bool is_undone = false;  // an earlier run has put an older item in its place
-  bool fits = true;        // it can be the companion of the file that will be beside it
-  bool restored = false;
-  bool misfit = false;  // it stayed, because that file is a database
-};
-// Ordered by depth, so that a directory is restored before items that were removed from it earlier.
-using Selection = std::map<std::pair<std::ptrdiff_t, std::string>, Chosen>;
-
-// Whether a directory above the item was removed before it. The item then comes from a new directory with that path.
-bool is_of_later_directory(const Selection& selection, const std::string& path, const Chosen& item) {
-  for (std::string above = parent_of(path); above != "/"; above = parent_of(above)) {
-    const auto found = selection.find({std::ranges::count(above, '/'), above});
-    if (found != selection.end() && found->second.removed_ms < item.removed_ms) return true;
-  }
-  return false;
-}
-
-// Returns the chosen item to which an item with this path would be a companion, or null.
-const Chosen* main_item_of(const Selection& selection, const std::string& path) {
-  const auto found = selection.find({std::ranges::count(path, '/'), main_file_of(path).value_or("")});
-  return found == selection.end() ? nullptr : &found->second;
-}
-
-// Of several items with one path, this takes the latest, or with `since` the one that existed at that time.
-Result<Selection> select(Session& session, const std::string& root, std::optional<Since> since) {
-  Selection selection;
-  std::map<std::string, std::vector<TrashItem>> companions;
-  Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t ahead) {
-    const std::int64_t from = !since ? 0 : since->is_age ? now_ms - since->ms : since->ms - ahead;
-    if (item.until_ms <= now_ms || item.removed_ms < from || !is_at_or_below(item.path, root)) return true;
-    if (main_file_of(item.path)) companions[item.path].push_back(item);
-    const bool is_later = since && (item.type == FileType::directory || item.changed_ms >= from);
-    const Chosen candidate{item, is_later && item.superseded, !item.outdated};
-    Chosen& chosen = selection.try_emplace({std::ranges::count(item.path, '/'), item.path}, candidate).first->second;
-    if (since ? item.removed_ms < chosen.removed_ms : is_better_to_restore(item, chosen)) chosen = candidate;
-    return true;
-  });
-  if (!walked) return fail(std::move(walked));
-  for (const auto& [path, candidates] : companions) {
-    const Chosen* main = main_item_of(selection, path);
-    if (main == nullptr) continue;
-    Chosen& chosen = selection.at({std::ranges::count(path, '/'), path});
-    const TrashItem* own = companion_among(*main, candidates);
-    if (own != nullptr) static_cast<TrashItem&>(chosen) = *own;
-    chosen.fits = own != nullptr;
-  }
-  if (since)
-    std::erase_if(selection,
-                  [&](const auto& one) { return is_of_later_directory(selection, one.first.second, one.second); });
-  return selection;
 }
 
 Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path, std::vector<std::string> in_the_way) {
@@ -102,8 +43,17 @@ Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path,
 }
 
 // Counts as no file if the path exists and is not replaced.
-Task<Moved> restore_one(Filesystem& filesystem, Chosen* chosen, bool replace) {
-  if (chosen->is_undone) co_return Moved{.files = 0};
+Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace) {
+  if (chosen->is_undone) {
+    if (!chosen->successor || co_await filesystem.exists(chosen->path)) co_return Moved{.files = 0};
+    static_cast<TrashItem&>(*chosen) = *chosen->successor;
+  }
+  if (chosen->tree != nullptr && chosen->tree->is_back) {
+    const bool is_later = chosen->removed_ms > chosen->tree->removed_ms;
+    const Result<FileInfo> there = co_await filesystem.stat_at_master(chosen->path).outcome();
+    replace = is_later && (replace || (there && there->type == FileType::file && chosen->type == FileType::file));
+    chosen->outdated = is_later && chosen->type == FileType::file;  // the journals there are those of the tree
+  }
   const std::vector<std::string> journals = co_await later_companions(filesystem, *chosen, replace);
   Result<FileInfo> restored = fail(Code::already_exists, "a journal is in the way");
   if (journals.empty()) restored = co_await filesystem.restore_trash(chosen->item, chosen->path, true).outcome();
@@ -116,25 +66,26 @@ Task<Moved> restore_one(Filesystem& filesystem, Chosen* chosen, bool replace) {
   } else {
     co_await replace_with_item(filesystem, chosen->item, chosen->path, journals);
   }
-  chosen->restored = true;
+  chosen->is_back = true;
   co_return Moved{};
 }
 
 // `main` is null if no item with the path of its database was chosen.
-Task<Moved> restore_companion(Filesystem& filesystem, Chosen* chosen, const Chosen* main, bool replace) {
+Task<Moved> restore_companion(Filesystem& filesystem, ChosenItem* chosen, const ChosenItem* main, bool replace) {
+  if (chosen->is_undone) co_return Moved{.files = 0};
   const std::string database = main_file_of(chosen->path).value_or("");
   if (!co_await filesystem.exists(database)) {
     if (main != nullptr) co_await fail(Code::refused, "{} stays in the trash with its database", chosen->path);
-  } else if (!chosen->fits || (main != nullptr ? !main->restored : co_await filesystem.exists(chosen->path))) {
+  } else if (!chosen->fits || (main != nullptr ? !main->is_back : co_await filesystem.exists(chosen->path))) {
     chosen->misfit = co_await is_database_file(filesystem, database);
     if (chosen->misfit) co_return Moved{.files = 0};
   }
   co_return co_await restore_one(filesystem, chosen, replace);
 }
 
-Result<> restore_all(Session& session, Selection& selection, bool replace, JobsDone& done) {
+Result<> restore_all(Session& session, ChosenItems& selection, bool replace, JobsDone& done) {
   constexpr std::size_t kBatch = 4096;
-  using Item = Selection::value_type*;
+  using Item = ChosenItems::value_type*;
   // Items with others below them come by depth. The rest follows with the newest first, which a size limit prefers.
   std::set<std::string> parents;
   for (const auto& [place, chosen] : selection) {
@@ -179,13 +130,14 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
     if (!given) return fail(given.error());
     since = *given;
   }
-  Result<Selection> selection = select(session, *root, since);
+  Result<ChosenItems> selection = select_items(session, *root, since);
   if (!selection) return fail(selection.error());
+  if (Result<> checked = warn_of_enclosing_tree(session, *root); !checked) return fail(std::move(checked));
   if (selection->empty()) return fail(Code::not_found, "the trash has no such items at or below {}", *root);
   if (Result<> above = restore_parents(session, *root); !above) return fail(std::move(above));
   JobsDone done;
   if (Result<> ran = restore_all(session, *selection, arguments.has("force"), done); !ran) return fail(std::move(ran));
-  if (const Chosen& top = selection->begin()->second; top.restored && top.path == *root) {
+  if (const ChosenItem& top = selection->begin()->second; top.is_back && top.path == *root) {
     if (Result<> whole = restore_companions(session, top, top.path); !whole) return fail(std::move(whole));
   }
   std::uint64_t misfits = 0;

@@ -19,10 +19,10 @@ std::optional<InodeId> parse_item(std::string_view text) {
 
 }  // namespace
 
-Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit) {
+Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit, bool undeleted) {
   TrashItem after;
   while (true) {
-    auto ask = [after, for_change](Filesystem& filesystem) { return filesystem.trash_page(after, for_change); };
+    auto ask = [=](Filesystem& filesystem) { return filesystem.trash_page(after, for_change, undeleted); };
     Result<bus::ListTrash::Reply> page = session.run<bus::ListTrash::Reply>(ask);
     if (!page) return fail(std::move(page));
     for (const TrashItem& item : page->items) {
@@ -58,6 +58,21 @@ Result<TrashItem> find_in_trash(Session& session, const std::string& text, bool 
     return fail(Code::not_found, "{} is not in the trash", id ? "item " + item_text(*id) : path);
   }
   return *std::move(found);
+}
+
+Result<> warn_of_enclosing_tree(Session& session, const std::string& path) {
+  TrashItem latest{.path = path};
+  Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t) {
+    const bool encloses = item.type == FileType::directory && item.files > 0 && is_at_or_below(path, item.path);
+    if (item.until_ms > now_ms && item.removed_ms >= latest.removed_ms && (encloses || is_at_or_below(item.path, path)))
+      latest = item;
+    return true;
+  });
+  if (!walked || is_at_or_below(latest.path, path)) return walked;
+  session.warn(
+      fmt::format("the last version of {} may be inside the removed directory {}; run `trash restore {} TARGET`", path,
+                  latest.path, item_text(latest.item)));
+  return {};
 }
 
 Result<> restore_parents(Session& session, const std::string& path) {

@@ -13,9 +13,9 @@ using TrashItem = bus::ListTrash::Item;
 
 // Visits the items in the order in which they will be purged, until `visit` returns false. `now_ms`: the master's time,
 // as that of the items; `ahead`: what to add to both for people.
-// `for_change`: the caller will change the trash, so only the master is asked.
+// `for_change`: the caller will change the trash, so only the master is asked. `undeleted`: as in bus::ListTrash.
 using VisitTrash = std::function<bool(const TrashItem& item, std::int64_t now_ms, std::int64_t ahead)>;
-Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit);
+Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit, bool undeleted = false);
 
 inline bool is_empty_directory(const TrashItem& item) { return item.files == 0 && item.directories == 1; }
 // Of two items with one path, the later one is restored, unless it is an empty directory that would hide data.
@@ -27,6 +27,8 @@ inline bool is_better_to_restore(const TrashItem& one, const TrashItem& other) {
 std::string item_text(InodeId item);
 // Finds an item by id ("@1f3"), or the latest one that was removed from a path. Error: not_found.
 Result<TrashItem> find_in_trash(Session& session, const std::string& text, bool to_restore = false);
+// Warns if a directory above the path was removed after the last item at or below it.
+Result<> warn_of_enclosing_tree(Session& session, const std::string& path);
 // Restores the missing directories above a path that the trash has as empty items, with their policies and modes.
 Result<> restore_parents(Session& session, const std::string& path);
 

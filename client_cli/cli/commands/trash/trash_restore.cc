@@ -16,6 +16,9 @@ Result<int> run_trash_restore(Session& session, const Arguments& arguments) {
   }
   if (arguments.has("recursive") || arguments.has("since")) return restore_many(session, arguments);
   if (arguments.has("force")) return fail(Code::invalid_argument, "-f needs -r or --since");
+  if (const Result<std::string> path = session.path(arguments[0]); path && !arguments[0].starts_with('@')) {
+    if (Result<> checked = warn_of_enclosing_tree(session, *path); !checked) return fail(std::move(checked));
+  }
   Result<TrashItem> item = find_in_trash(session, arguments[0], true);
   if (!item) return fail(std::move(item));
   Result<std::string> target = arguments.count() > 1 ? session.path(arguments[1]) : Result<std::string>(item->path);
@@ -57,7 +60,7 @@ const Command kTrashRestore{
         "a UTC time such as 2026-11-24T03:00. Both skip paths that exist, unless -f is\n"
         "given, which moves the current entries to the trash.\n"
         "Files that would expire immediately under `--expire SIZE` stay in the trash.\n"
-        "Example: trash restore /logs/today /logs/yesterday\n"
+        "Example: trash restore /logs/today /logs/today.restored\n"
         "Example: trash restore -f --since 2h /photos",
     .options = with_request_options({{'p', "parents", "", "create missing parents"},
                                      {'r', "recursive", "", "restore all items at or below PATH"},

@@ -1,0 +1,111 @@
+#include "client_cli/cli/commands/trash/selection.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/database_files.h"
+#include "client_cli/cli/commands/trash/trashed_databases.h"
+#include "client_cli/cli/transfer/shown_copy.h"
+#include "client_cli/client/transfer/paths.h"
+
+namespace gfs::cli {
+
+namespace {
+
+bool was_undeleted(const TrashItem& item) { return item.restored.value != 0; }
+
+// Whether a directory above the item was in the trash when the item was removed. The item then comes from a new directory
+// with that path.
+bool is_of_later_directory(const ChosenItems& selection, const TrashItem& item) {
+  for (std::string above = parent_of(item.path); above != "/"; above = parent_of(above)) {
+    const auto found = selection.find({std::ranges::count(above, '/'), above});
+    if (found == selection.end() || found->second.left_ms >= item.removed_ms) continue;
+    const ChosenItem& directory = found->second;
+    const bool had_returned = directory.returned_ms != 0 && directory.returned_ms <= item.removed_ms;
+    if (!had_returned || (!directory.is_undone && directory.removed_ms < item.removed_ms)) return true;
+  }
+  return false;
+}
+
+// `items` are those of one path, in the order of their removal.
+ChosenItem choose_earliest(const std::vector<TrashItem>& items) {
+  const TrashItem& first = items.front();
+  if (!was_undeleted(first)) return {first, first.removed_ms, 0, false, !first.outdated};
+  const auto is_removed_again = [&](const TrashItem& one) { return !was_undeleted(one) && one.item == first.restored; };
+  if (const auto again = std::ranges::find_if(items, is_removed_again); again != items.end())
+    return {*again, first.removed_ms, first.changed_ms, false, !again->outdated};
+  ChosenItem undone{first, first.removed_ms, first.changed_ms, true};
+  if (const auto next = std::ranges::find_if_not(items, was_undeleted); next != items.end())
+    undone.successor = std::make_shared<TrashItem>(*next);
+  return undone;
+}
+
+ChosenItem choose_latest(const std::vector<TrashItem>& items) {
+  const TrashItem* best = &items.front();
+  for (const TrashItem& item : items) best = is_better_to_restore(item, *best) ? &item : best;
+  return {*best, best->removed_ms, 0, false, !best->outdated};
+}
+
+void pair_with_database(ChosenItem& chosen, const ChosenItem& database, std::vector<TrashItem> items) {
+  std::erase_if(items, was_undeleted);
+  const TrashItem* own = companion_among(database, items);
+  if (own != nullptr) static_cast<TrashItem&>(chosen) = *own;
+  chosen.fits = own != nullptr;
+  chosen.is_undone = chosen.is_undone && !chosen.fits;
+}
+
+// Without --since, the version that was removed last wins, also if one of them is inside a removed tree.
+void relate_to_trees(ChosenItems& selection) {
+  std::set<ChosenItems::key_type> in_the_way;
+  for (auto& [place, chosen] : selection) {
+    for (std::string above = parent_of(chosen.path); above != "/"; above = parent_of(above)) {
+      const auto found = selection.find({std::ranges::count(above, '/'), above});
+      if (found == selection.end() || is_empty_directory(found->second)) continue;
+      const ChosenItem& outer = found->second;
+      if (outer.type != FileType::directory) {
+        if (outer.removed_ms < chosen.removed_ms) in_the_way.insert(found->first);
+      } else if (chosen.tree == nullptr || outer.removed_ms > chosen.tree->removed_ms) {
+        chosen.tree = &outer;
+      }
+    }
+  }
+  for (const auto& place : in_the_way) selection.erase(place);
+}
+
+}  // namespace
+
+Result<ChosenItems> select_items(Session& session, const std::string& root, std::optional<Since> since) {
+  std::map<ChosenItems::key_type, std::vector<TrashItem>> by_path;
+  // In this order, an item that is restored meanwhile is not missed.
+  for (const bool undeleted : {false, true}) {
+    const auto collect = [&](const TrashItem& item, std::int64_t now_ms, std::int64_t ahead) {
+      if (undeleted != was_undeleted(item)) return false;  // the master is older, and lists its trash again
+      const std::int64_t from = !since ? 0 : since->is_age ? now_ms - since->ms : since->ms - ahead;
+      if (item.until_ms > now_ms && item.removed_ms >= from && is_at_or_below(item.path, root))
+        by_path[{std::ranges::count(item.path, '/'), item.path}].push_back(item);
+      return true;
+    };
+    if (Result<> walked = walk_trash(session, true, collect, undeleted); !walked) return fail(std::move(walked));
+    if (!since) break;
+  }
+  ChosenItems selection;
+  // Directories come before their entries, and databases before their companions.
+  for (; !by_path.empty(); by_path.erase(by_path.begin())) {
+    auto& [place, items] = *by_path.begin();
+    if (since) std::erase_if(items, [&](const TrashItem& item) { return is_of_later_directory(selection, item); });
+    if (items.empty()) continue;
+    std::ranges::sort(items, {}, [](const TrashItem& item) { return std::pair(item.removed_ms, item.item); });
+    ChosenItem& chosen = selection[place] = since ? choose_earliest(items) : choose_latest(items);
+    const ChosenItem* database = main_item_of(selection, chosen.path);
+    if (database != nullptr && !database->is_undone) pair_with_database(chosen, *database, std::move(items));
+  }
+  if (!since) relate_to_trees(selection);
+  return selection;
+}
+
+const ChosenItem* main_item_of(const ChosenItems& selection, const std::string& path) {
+  const auto found = selection.find({std::ranges::count(path, '/'), main_file_of(path).value_or("")});
+  return found == selection.end() ? nullptr : &found->second;
+}
+
+}  // namespace gfs::cli

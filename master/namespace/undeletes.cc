@@ -1,0 +1,30 @@
+#include "master/namespace/undeletes.h"
+
+#include <cstdlib>
+
+#include "master/namespace/path.h"
+
+namespace gfs::master {
+
+void Undeletes::note(std::uint64_t index, const TrashItem& item, WallMs now) {
+  std::string path = fmt::format("{}/{} {}", item.path, item.inode.value, now);
+  if (!split_path(path)) return;  // it is too long for a row
+  if (size() >= kRecordsMax) erase(first()->inode);
+  add({{index}, std::move(path), item.removed, now + item.until - item.removed});
+}
+
+void Undeletes::drop_expired(WallMs now, std::uint64_t limit) {
+  for (; limit > 0 && has_expired(now); --limit) erase(first()->inode);
+}
+
+void Undeletes::walk(WallMs until, InodeId after, const std::function<bool(const Record&)>& visit) const {
+  DetachedRows::walk(until, after, [&](const Row& row) {
+    const std::size_t slash = row.path.rfind('/');
+    char* rest = nullptr;
+    const InodeId inode{std::strtoull(row.path.c_str() + slash + 1, &rest, 10)};
+    return visit(
+        {{inode, row.path.substr(0, slash), row.since, row.order}, row.inode, std::strtoll(rest, nullptr, 10)});
+  });
+}
+
+}  // namespace gfs::master
