@@ -138,6 +138,13 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
       PROBE("a repeated append was answered from its record");
       const AppendRecord& record = **known;
       std::uint64_t length = chunk->end;
+      // Clients before 0.6.0 do not read a repeated record back.
+      // The retry of a running append may count as done before the truncation, but a later replay expects its records.
+      if (record.index == chunk->configuration.index && record.offset + record.size > length &&
+          ask.asked_ms > record.time_ms) {
+        co_await fail(Code::record_expired, "append {}: a truncation has removed it; append it with a new writer id",
+                      id.text());
+      }
       const bool differs = record.size != question.size || record.digest != question.digest;
       co_return bus::AppendChunk::Reply{record.index, record.offset, length, true, differs ? record.size : 0};
     }

@@ -67,7 +67,7 @@ Task<> Follower::begin() {
     info = co_await filesystem_.stat_at_master(path_);
   } while (info.inode != file->info().inode);  // replaced in between
   position_ = now.next;
-  size_at_begin_ = info.size;
+  size_at_begin_ = info.incomplete ? 0 : info.size;
   file_ = std::static_pointer_cast<OpenFile>(std::move(file));  // every File of a Filesystem is one
   // The offset is from before a truncation, a power cut or a restore.
   if (at_ > file_->size() && !file_->in_doubt()) cut_to_ = file_->size();

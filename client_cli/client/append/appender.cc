@@ -161,7 +161,8 @@ Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::App
     if (crc ? *crc == crc32c(bytes.span()) : crc.error().code == Code::not_kept) co_return;
     if (!crc) co_await fail(after_effects(std::move(crc).error(), kAppended));
   }
-  co_await fail(Code::record_expired, "append {} to {}: a truncation has removed it; append it with a new writer id",
+  co_await fail(Code::record_expired,
+                "append {} to {}: an overwrite or a truncation has removed it; append it with a new writer id",
                 flight->id.text(), info_.path);
 }
 

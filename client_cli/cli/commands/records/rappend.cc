@@ -193,6 +193,8 @@ std::string advice(const Done& done, const Error& error, const client::AppendOpt
   if (error.code == Code::conflict) {
     return fmt::format("check --first: this client used sequence {} for another record", sequence);
   }
+  if (error.code == Code::record_expired && error.text().contains("a new writer id"))
+    return fmt::format("continue with a new --client and the input from record {}", next);
   if (error.code == Code::record_expired && sequence <= options.repeats_to) {
     return fmt::format(
         "run `records` to count how many from record {} on are there (an earlier run appended them in order, without "
