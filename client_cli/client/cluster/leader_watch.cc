@@ -68,7 +68,7 @@ Task<> LeaderWatch::ask(bus::Address master, Duration at_least) {
   if (response) {
     probe.timeout.answered(now - sent);
     probe.failed = 0;
-    (void)masters_.learn(*response);
+    if (endpoint_.cluster().nil() || response->cluster == endpoint_.cluster()) (void)masters_.learn(*response);
     learned_();
   } else if (response.error().code == Code::deadline) {
     probe.timeout.expired();

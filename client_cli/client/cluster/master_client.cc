@@ -50,6 +50,11 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
   if (space_wait_ && space_wait_->is_over(error, endpoint_.executor().now()))
     return fail(Error{Code::no_space, error.message, error.why});
   Error last = error;
+  // The address of a removed master may have been given to another cluster.
+  if (error.code == Code::wrong_cluster && masters_.several()) {
+    tries.foreign.insert(from);
+    if (tries.foreign.size() < masters_.all().size()) last.code = Code::unreachable;
+  }
   if (masters_.several() && is_handshake_refusal(error)) {
     last.code = Code::unreachable;
     if (bus::is_key_refused(error))

@@ -133,6 +133,7 @@ class MasterClient {
     InARow in_a_row = {};
     int moved = 0;
     KeyVerdict key = {};
+    std::set<bus::Address> foreign = {};  // addresses at which another cluster has answered
     std::optional<Error> no_quorum = {};  // the latest answer, if it said so; it explains the silence of the others
   };
   // Returns the pause before the next try, or the call's final error.

@@ -94,9 +94,10 @@ Task<> MachineRemoval::find() {
     const auto is_ours = [&](const bus::KeyInfo& key) {
       return machine_of_key(key) == options_.name && runs_node(other, key.node);
     };
-    if (machine_.master && !other.master && other.name.starts_with(options_.name + "-") &&
-        std::ranges::any_of(keys_, is_ours))
-      co_await fail(Code::refused, "the chunkserver of {0} is listed as {1}; first run `gfs-cli machine remove {1}`",
+    if (!other.master && other.name.starts_with(options_.name + "-") && std::ranges::any_of(keys_, is_ours))
+      co_await fail(Code::refused,
+                    "the chunkserver of {0} is listed as {1}; first run `gfs-cli machine remove {1}`, or remove only "
+                    "its old disk with `server forget`",
                     options_.name, other.name);
   }
   std::erase_if(keys_, [&](const bus::KeyInfo& key) { return !owns(key, all); });

@@ -149,5 +149,21 @@ class Growth(ClusterTest):
         self.assertIn(b"listed as pi2-2", cluster.cli("machine", "remove", "pi2", check=False).stderr)
 
 
+class ReusedAddress(ClusterTest):
+    keys = False
+    chunkservers = 1
+
+    def test_a_client_passes_a_master_of_another_cluster(self):
+        cluster = self.cluster
+        leader = cluster.leader()
+        shell = self.enterContext(subprocess.Popen(cluster.command(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                   bufsize=0))
+        shell.stdin.write(b"mkdir /first; pwd\n")
+        shell.stdout.readline()
+        leader.kill()
+        cluster.new_master("stranger", leader.address).start(["--format"]).wait_ready()
+        self.assertEqual(shell.communicate(b"ls /\n")[0], b"first\n")
+
+
 if __name__ == "__main__":
     main()

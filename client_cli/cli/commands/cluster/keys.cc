@@ -149,7 +149,8 @@ Result<int> renew(Session& session, const Arguments&) {
   if (!saved) return fail(std::move(saved));
   std::error_code ignored;
   std::filesystem::remove(next, ignored);
-  session.out().note("the old key stays valid for ten more minutes");
+  session.out().note(
+      "the old key stays valid for ten more minutes; restart the mounts and services that use it before then");
   return kOk;
 }
 
