@@ -61,11 +61,13 @@ def written_by(pid: int) -> int:
     return int(re.findall(r"^write_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text(), re.M)[0])
 
 
-def sent_to(cluster: Cluster) -> int:
-    """Returns the bytes that the chunkserver has received on its connections."""
+def sent_to(cluster: Cluster, seen: dict[str, int]) -> int:
+    """Returns the bytes that the chunkserver has received. `seen` keeps the counts of connections that have ended."""
     port = cluster.chunkservers[0].port
-    sockets = subprocess.check_output(["ss", "-tni", f"sport >= :{port} and sport <= :{port + 9}"], text=True)
-    return sum(map(int, re.findall(r"bytes_received:(\d+)", sockets)))
+    sockets = subprocess.check_output(["ss", "-tniO", f"sport >= :{port} and sport <= :{port + 9}"], text=True)
+    for near, far, count in re.findall(r"([\d.]+:\d+) +([\d.]+:\d+) .*bytes_received:(\d+)", sockets):
+        seen[f"{near} {far}"] = int(count)
+    return sum(seen.values())
 
 
 def measure(name: str, create: Callable[[Path], None] | None, change: Callable[[Path], None]) -> None:
@@ -79,13 +81,15 @@ def measure(name: str, create: Callable[[Path], None] | None, change: Callable[[
                    for target in ([str(disk), "--to", "local"], ["/copy", "--to", centre.address])]
         for mirror in mirrors:
             stack.callback(mirror.kill)
+        seen: dict[str, int] = {}
 
         def counters() -> list[int]:
             if path.exists():
                 data = path.read_bytes()
                 wait_for("the copies", lambda: (disk / "file").exists() and (disk / "file").read_bytes() == data ==
                          centre.cli("cat", "/copy/file", check=False).stdout, 600)
-            return [sent_to(centre), written_by(centre.chunkservers[0].process.pid), written_by(mirrors[0].pid)]
+            return [sent_to(centre, seen), written_by(centre.chunkservers[0].process.pid),
+                    written_by(mirrors[0].pid)]
 
         if create:
             create(path)

@@ -14,7 +14,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1]))
 import mounts  # noqa: E402
-from harness import BIN, SOURCE, ClusterTest, main, wait_for  # noqa: E402
+from harness import BIN, SOURCE, Cluster, ClusterTest, main, wait_for  # noqa: E402
 
 os.environ.setdefault("GFS_LIBRARY", str(Path(BIN).resolve().parent / "lib/libgfs.so.0"))
 sys.path.append(f"{SOURCE}/client_cli/python")
@@ -69,6 +69,36 @@ class RestoredPrograms(RestoreTest):
         with self.connect() as client:
             self.assertEqual(client.get_policy("/d/users").effective.keep, 365 * 86400)
             self.assertEqual(client.stat("/d/users").replicas, 3)
+
+    def test_an_older_mirror_does_not_undo_a_fetch_of_contents_and_owners(self):
+        cli = self.cluster.cli
+        cli("mkdir", "-p", "/d/home")
+        cli("append", "/d/users", stdin=b"alice bob")
+        self.back_up()
+        other = self.enterContext(contextlib.closing(Cluster(1, masters=1, keys=True))).format_and_start()
+        older, newer = (("mirror", "/d", target, "--to", other.key) for target in ("/older", "/newer"))
+        cli(*older, "--once")
+        cli("put", "-f", "-", "/d/users", stdin=b"alice")
+        cli("chown", "1234:1234", "/d/home")
+        cli(*newer, "--once")
+        self.restore()
+        for mirror in newer, older:
+            cli(*mirror, "--fetch")
+        self.assertEqual(cli("cat", "/d/users").stdout, b"alice")
+        self.assertEqual(self.cluster.json("stat", "/d/home")[0]["uid"], 1234)
+
+    def test_a_damaged_copy_does_not_displace_an_intact_file(self):
+        mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"
+        self.cluster.cli("mkdir", "/d")
+        self.put("/d/file", "good")
+        self.back_up()
+        self.put("/d/later", "later")
+        self.cluster.cli(*mirror, "--once")
+        Path(self.work, "usb/file").write_bytes(bytes(4))
+        os.utime(f"{self.work}/usb/file", (1000, 1000))
+        self.restore()
+        self.assertIn(b"it may be damaged", self.cluster.cli(*mirror, "--fetch").stderr)
+        self.assertEqual(self.cluster.cli("cat", "/d/file.restored-1").stdout, b"good")
 
     def test_a_fetch_names_changed_and_unreadable_files_without_a_restore(self):
         mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"

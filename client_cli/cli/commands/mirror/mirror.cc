@@ -203,7 +203,8 @@ Result<int> start_mirror(Session& session, const Arguments& arguments) {
   std::optional<MachineLock> lock;
   if (!job.fetch && !job.cluster) {
     if (lock.emplace(identity_of_directory(job.path)).is_held_elsewhere())
-      return fail(Code::unavailable, "another process is already mirroring to {}; stop it first", job.path);
+      return session.report("mirror", {Code::unavailable, "another process is already mirroring to " + job.path, {}},
+                            "stop that process, or wait until it has finished");
   }
   const TerminationCaught caught;
   Service service(session);

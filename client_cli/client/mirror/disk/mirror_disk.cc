@@ -30,12 +30,10 @@ std::string mark_of(const std::string& path) {
   return join(transfer::parent_of(path), kMarkPrefix) += transfer::base_name(part_name(transfer::base_name(path)));
 }
 
-// If the mode cannot be changed, only such a file system shows the mirror's own file as executable.
 bool ignores_chmod(const std::string& path) {
   struct stat before{}, after{};
   if (::lstat(path.c_str(), &before) != 0 || S_ISLNK(before.st_mode)) return false;
-  if (::chmod(path.c_str(), before.st_mode | S_ISVTX) != 0)
-    return S_ISREG(before.st_mode) && (before.st_mode & S_IXUSR) != 0;
+  if (::chmod(path.c_str(), before.st_mode | S_ISVTX) != 0) return false;
   const bool ignored = ::lstat(path.c_str(), &after) == 0 && (after.st_mode & S_ISVTX) == 0;
   (void)::chmod(path.c_str(), before.st_mode & ~S_ISVTX);
   return ignored;
@@ -55,7 +53,8 @@ std::optional<MirrorDisk::DirectoryId> MirrorDisk::id_of_top() const {
 Result<Target::Identity> MirrorDisk::identify() {
   if (const auto before = std::exchange(identified_, id_of_top()); before != identified_) {
     pinned_mount_.reset();
-    ignores_chmod_ = ignores_chmod(join(top_, kMarkerName));
+    const std::string marker = join(top_, kMarkerName);
+    ignores_chmod_ = ::access(mark_of(marker).c_str(), F_OK) == 0 || ignores_chmod(marker);
   }
   struct statfs found{};
   spellings_.forget();
@@ -120,6 +119,7 @@ Result<> MirrorDisk::prepare() {
 }
 
 Result<> MirrorDisk::rename(const std::string& from, const std::string& to) {
+  renamed_.insert(to);
   if (!lacks_modes()) return DiskTree::rename(from, to);
   const std::string aside = ignores_case_ && transfer::folded(from) == transfer::folded(to)
                                 ? std::string(transfer::base_name(transfer::temporary_beside(to)))
@@ -133,6 +133,7 @@ Result<> MirrorDisk::rename(const std::string& from, const std::string& to) {
 }
 
 Result<> MirrorDisk::replace(const std::string& from, const std::string& to, transfer::Replacement how, Clocks now) {
+  renamed_.insert(to);
   const bool changes_case = ignores_case_ && transfer::folded(from) == transfer::folded(to);
   Result<> done = lacks_modes() && how.incomplete && !changes_case ? set_incomplete(to, true) : Result<>();
   if (done) done = changes_case ? rename(from, to) : DiskTree::replace(from, to, how, now);
@@ -258,19 +259,30 @@ Result<> MirrorDisk::sync(Clocks now) {
     (void)make_room(disk.f_blocks * static_cast<std::uint64_t>(disk.f_frsize) / kFreeShare);
     trash_.expire(now);
   }
+  // A mark for the marker shows that the copies have no modes, also on a read-only mount or in a copy of the disk.
+  if (ignores_chmod_ && !ignores_case_) (void)::mknod(mark_of(join(top_, kMarkerName)).c_str(), S_IFREG | 0600, 0);
   const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (number < 0) return fail(local_error(top_, errno));
   const transfer::SparseFile top(number, top_);
   Result<> synced = top.sync_file_system();
-  const std::set<std::string> used = std::exchange(used_directories_, {});
-  if (synced && !transfer::syncs_as_a_whole(number)) synced = sync_directories(used);
+  if (synced && !transfer::syncs_as_a_whole(number)) synced = sync_names();
+  used_directories_.clear();
+  renamed_.clear();
   pinned_mount_.reset();
   return synced;
 }
 
-Result<> MirrorDisk::sync_directories(const std::set<std::string>& names) const {
+// mergerfs cannot sync a directory, so a new name is durable there only after a sync of its file.
+Result<> MirrorDisk::sync_names() const {
+  for (const std::string& name : renamed_) {
+    const std::string at = join(top_, name);
+    if (struct stat found{}; ::lstat(at.c_str(), &found) != 0 || !S_ISREG(found.st_mode)) continue;
+    const int number = ::open(at.c_str(), O_RDONLY | O_CLOEXEC);
+    if (number < 0) return fail(local_error(at, errno));
+    if (Result<> synced = transfer::SparseFile(number, at).sync(); !synced) return synced;
+  }
   std::vector<std::string> paths;
-  for (const std::string& name : names) {
+  for (const std::string& name : used_directories_) {
     if (std::string at = join(top_, name) + "/."; ::access(at.c_str(), R_OK) == 0) paths.push_back(std::move(at));
   }
   return transfer::force_directories(paths);

@@ -48,7 +48,7 @@ class MirrorDisk : public transfer::DiskTree {
   bool take_similar(const std::string& name, const std::string& to) override;
   bool purge_oldest() override { return trash_.purge_oldest(0).has_value(); }
   bool lacks_modes() const { return ignores_case_ || ignores_chmod_; }
-  Result<> sync_directories(const std::set<std::string>& names) const;
+  Result<> sync_names() const;
   void store_order(const std::string& name, WallMs written_ms);
   std::optional<DirectoryId> id_of_top() const;
 
@@ -57,6 +57,7 @@ class MirrorDisk : public transfer::DiskTree {
   std::atomic<bool> ignores_case_ = false;          // also read on the client's thread
   std::atomic<bool> ignores_chmod_ = false;         // likewise
   mutable std::set<std::string> used_directories_;  // since the last sync
+  std::set<std::string> renamed_;                   // the new names, since the last sync
   mutable transfer::CaseAliases spellings_;
   std::optional<DirectoryId> identified_;
   // Before Linux 6.8, a new mount gets the id of an old one unless that is still open. Held from a change to its sync.

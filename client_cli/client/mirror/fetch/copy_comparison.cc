@@ -44,7 +44,9 @@ Task<bool> CopyComparison::replaces(Entry copy, Entry present) {
   if (!longer && predates_writes(copy, present, order_.restored_ms()))
     co_return decide(copy.name, Later::source, false);
   const Later later = co_await order_.compare(present);
-  if (!longer || later == Later::after_restore) co_return decide(copy.name, later, is_newer(copy, present));
+  const bool is_from_before = later == Later::source && copy.attributes.mtime_ms < present.attributes.mtime_ms;
+  if (!longer || later == Later::after_restore || is_from_before)
+    co_return decide(copy.name, later, is_newer(copy, present));
   if (!is_newer(copy, present)) warn_of_replacement(copy.name);
   co_return true;
 }
@@ -115,7 +117,8 @@ Task<bool> CopyComparison::may_have_later_writes(std::string name) {
 
 Task<bool> CopyComparison::differs_by_surviving_writes(std::string name) {
   const std::optional<Entry> present = co_await source_.find(name);
-  if (!present || present->log || present->packed) co_return false;
+  if (!present || present->log) co_return false;
+  if (present->packed) co_return co_await may_have_damaged_copy(*present);
   // Only the findings of the latest restore can be recognized.
   if (!has_surviving_writes(*present, order_.restored_ms()) && !order_.has_earlier_restore()) co_return false;
   const std::unique_ptr<ClusterFile> file = co_await source_.open(name);
@@ -123,6 +126,15 @@ Task<bool> CopyComparison::differs_by_surviving_writes(std::string name) {
   if (!co_await from_.find(versions_.origin(name))) co_return true;
   const std::unique_ptr<Content> copy = co_await from_.open(versions_.origin(name), false);
   co_return file->size() > copy->size() || !co_await same_bytes(*file, *copy, file->size(), file->chunk_size());
+}
+
+Task<bool> CopyComparison::may_have_damaged_copy(Entry present) {
+  const std::optional<Entry> copy = co_await from_.find(versions_.origin(present.name));
+  if (from_.has_chunks() || !copy || !transfer::same_content(*copy, present) || co_await is_contained(present))
+    co_return false;
+  options_.warn(fmt::format("the copy of {} has its size and mtime, but other bytes; it may be damaged",
+                            source_.path(present.name)));
+  co_return true;
 }
 
 bool CopyComparison::decide(const std::string& name, Later later, bool is_newer_by_mtime) const {

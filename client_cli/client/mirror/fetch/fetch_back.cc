@@ -33,8 +33,9 @@ class FetchBack {
         totals_(totals) {}
 
   Task<> run() {
-    if (!co_await from_.find(kMarkerName))
-      co_await fail(Code::not_found, "{} is not the target of a mirror", options_.target);
+    const std::optional<Entry> marker = co_await from_.find(kMarkerName);
+    if (!marker) co_await fail(Code::not_found, "{} is not the target of a mirror", options_.target);
+    of_mirror_ = marker.value_or(Entry()).attributes;
     if (co_await from_.find(kNextName)) {
       co_await fail(Code::refused,
                     "the update of a database was interrupted; first move the files in {} to their places", kNextName);
@@ -87,9 +88,11 @@ class FetchBack {
       for (const Entry& entry : co_await pages.next()) {
         if (is_reserved(entry.name) || main_file_of(entry.name) || !entry.special.empty()) continue;
         if (!missing.empty() && is_at_or_below(entry.name, missing)) continue;
-        if (co_await from_.find(entry.name) || co_await order_.compare(entry) != Later::copy) continue;
+        const auto copy = co_await from_.find(entry.name).outcome();  // the listing reports an error
+        if (!copy || *copy || co_await order_.compare(entry) != Later::copy) continue;
         missing = entry.name;
-        options_.warn(fmt::format("keeping {}, which was moved or removed after the backup", source_.path(missing)));
+        options_.warn(fmt::format("keeping {}, which was moved or removed after the backup, or lost by the target",
+                                  source_.path(missing)));
       }
     }
   }
@@ -200,7 +203,7 @@ class FetchBack {
     if (present && present->type != copy.type)
       co_await fail(Code::already_exists, "the source has an entry of another type");
     if (copy.is_directory()) {
-      if (present) co_return co_await fetch_mode(std::move(copy), *present);
+      if (present) co_return co_await fetch_access(std::move(copy), *present);
       co_await into_->make_directory({copy.name});
       co_return co_await describe(copy.name, copy);
     }
@@ -215,7 +218,7 @@ class FetchBack {
     if (co_await comparison_.is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
     copy = co_await versions_.latest(std::move(copy));
     if (present && !co_await comparison_.replaces(copy, *present))
-      co_return co_await fetch_mode(std::move(copy), *present);
+      co_return co_await fetch_access(std::move(copy), *present);
     if (!present) co_return co_await fetch_file(std::move(copy));
     const std::string path = source_.path(copy.name);
     const auto policy = co_await transfer::FilePolicy::of(source_.filesystem(), path);
@@ -243,13 +246,22 @@ class FetchBack {
     co_await std::move(fetched);
   }
 
-  Task<> fetch_mode(Entry copy, Entry present) {
-    const std::int64_t mode = copy.attributes.mode;
+  Task<> fetch_access(Entry copy, Entry present) {
     present.incomplete = copy.incomplete;
-    if (mode == bus::Attributes::kKeep || mode == present.attributes.mode || mode == from_.storable(present).mode)
-      co_return;
+    constexpr std::int64_t kKeep = bus::Attributes::kKeep;
+    // A mirror that cannot store a value leaves its own there.
+    const auto changed = [](std::int64_t copied, std::int64_t ours, std::int64_t unstored) {
+      return copied == ours || copied == unstored ? kKeep : copied;
+    };
+    if (!from_.has_chunks() && of_mirror_.uid != 0)
+      copy.attributes.uid = copy.attributes.gid = kKeep;  // only root can chown
+    const bus::Attributes wanted{
+        .mode = changed(copy.attributes.mode, present.attributes.mode, from_.storable(present).mode),
+        .uid = changed(copy.attributes.uid, present.attributes.uid, of_mirror_.uid),
+        .gid = changed(copy.attributes.gid, present.attributes.gid, of_mirror_.gid)};
+    if (wanted.mode == kKeep && wanted.uid == kKeep && wanted.gid == kKeep) co_return;
     if (!order_.is_ahead() || co_await order_.compare(present) != Later::copy) co_return;
-    present.attributes = {.mode = mode};
+    present.attributes = wanted;
     co_await into_->set_attributes(std::move(present));
   }
 
@@ -272,7 +284,7 @@ class FetchBack {
     }
     if (!outdated.empty() && outdated.front() == main.name &&
         !co_await comparison_.is_newer_database(copies, newest, later)) {
-      if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_mode(main, *kept);
+      if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_access(main, *kept);
       co_return;
     }
     bool may_be_later = false;
@@ -285,10 +297,19 @@ class FetchBack {
     if (may_be_later) {
       co_await fetch_beside(std::move(copies), std::move(outdated));
     } else {
+      if (!outdated.empty() && !from_.has_chunks()) co_await check_readable(copies);
       for (const std::string& name : outdated) co_await into_->remove(name);
       co_await fetch_all(std::move(copies));
     }
     co_await policy.apply(source_.filesystem(), source_.path(main.name));
+  }
+
+  Task<> check_readable(std::vector<Entry> copies) {
+    constexpr std::uint64_t kPiece = 1 << 20;
+    for (const Entry& copy : copies) {
+      const std::unique_ptr<Content> content = co_await from_.open(versions_.origin(copy.name), false);
+      for (std::uint64_t at = 0; at < content->size(); at += kPiece) (void)co_await content->read(at, kPiece);
+    }
   }
 
   Task<> fetch_file(Entry copy) {
@@ -335,6 +356,7 @@ class FetchBack {
   const std::unique_ptr<Target> into_;
   Target& from_;
   Totals& totals_;
+  bus::Attributes of_mirror_;  // of its marker
   FetchOrder order_{source_, *into_};
   LatestVersions versions_{from_};
   CopyComparison comparison_{options_, source_, from_, order_, versions_};

@@ -188,6 +188,9 @@ std::vector<std::pair<std::string, Error>> LocalArrivals::appear() {
   }
   for (NewLocalFile& target : targets_) {
     Result<> done = number == 0 ? target.appear() : failed(target.path(), number);
+    // mergerfs cannot sync a directory, so only this makes the new name durable there.
+    if (done && !syncs_as_a_whole(target.descriptor()) && sync_one(target.descriptor()) != 0)
+      done = failed(target.path(), errno);
     if (!done) errors.emplace_back(target.path(), std::move(done).error());
   }
   targets_.clear();
