@@ -19,6 +19,8 @@ struct Listing {
 };
 
 Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string after) {
+  // In the other listings, a client would continue from its own decoding of such a name.
+  const bool takes_any_name = query.url_encoded && call.parameter("list-type") == "2";
   Listing found{.last = std::move(after)};
   bus::ListObjects ask{.top = std::move(top), .prefix = query.prefix, .shallow = query.delimiter == "/"};
   do {
@@ -31,7 +33,7 @@ Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string 
       const std::string common = query.group_of(entry.key);
       if (!common.empty()) entry.key = common;
       if (entry.key <= found.last) continue;
-      if (!query.url_encoded && !is_utf8(entry.key)) {
+      if (!takes_any_name && !is_utf8(entry.key)) {
         log::write_limited(log::Level::warn, "name_not_listed", {{"key", entry.key}, {"why", "it is not UTF-8"}});
         continue;
       }

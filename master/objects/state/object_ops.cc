@@ -192,11 +192,12 @@ Decision name_content(StateUpdate& update, const CommitFileOp& op, const std::st
   return create_sharing(update, op, path, ask.content == copy ? ask.source_version.inode : InodeId{}, size);
 }
 
-// Whether the next PUT would create the directory with the same mode and owner.
+// Whether the directory has no mode or owner that the next PUT would not give it again.
 bool has_default_access(const StateUpdate& update, std::string_view path, InodeId directory) {
   const bus::Attributes usual = inherited_attributes(update, path, FileType::directory);
   const bus::FileInfo own = update.state.info(directory, {});
-  return own.mode == usual.mode && own.uid == usual.uid && own.gid == usual.gid;
+  const auto is_default = [](std::int64_t value, std::int64_t given) { return value < 0 || value == given; };
+  return is_default(own.mode, usual.mode) && is_default(own.uid, usual.uid) && is_default(own.gid, usual.gid);
 }
 
 // Removes the directory at `path` and then its parents below `top`, for as long as they are implicit and empty.

@@ -42,6 +42,7 @@ class Mounted(BucketCase):
     def test_a_name_that_is_not_utf8_is_not_hidden(self):
         (self.seen("") / os.fsdecode(b"caf\xe9")).write_bytes(b"1")
         self.assertEqual(self.s3.list_objects_v2(Bucket=self.bucket)["KeyCount"], 1)
+        self.assertNotIn("Contents", self.s3.list_objects(Bucket=self.bucket))  # it could become a marker
 
     def test_a_change_of_the_content_drops_the_etag(self):
         for size in (100, MIB):
