@@ -140,6 +140,7 @@ TEST_F(ShellVerbsTest, FindSearchesBelow) {
   EXPECT_EQ(ok({"find", top_, "-mtime", "+1"}), "");
   EXPECT_EQ(ok({"find", top_, "-mtime", "+30", "-mtime", "-60"}), "");
   EXPECT_EQ(ok({"find", top_, "-size", "+1K", "-size", "-1G"}), big);
+  EXPECT_EQ(ok({"find", top_, "-name", "big*", "-name", "*.log"}), big);
   EXPECT_EQ(ok({"find", top_, "-mtime", "-2h", "-type", "f"}), big + small);
   EXPECT_EQ(ok({"find", top_, "-newer", remote("d/e/small.log"), "-type", "f"}), "");
   EXPECT_EQ(ok({"find", remote("d/e"), "-0"}), remote("d/e") + '\0' + remote("d/e/small.log") + '\0');

@@ -65,10 +65,11 @@ Result<int> run_command(Session& session, const Command& command, Arguments& arg
   return run_traced(session, command.name, [&] { return command.run(session, arguments); });
 }
 
-// Overriding a number is common, but a second path or pattern is usually meant as an addition.
+// Overriding a number is common, but a second path, pattern or interval is usually meant as an addition.
 void warn_of_dropped_values(Session& session, const Command& command, const Arguments& arguments) {
   for (const Option& option : command.options) {
-    if (option.repeats || option.value == "N" || option.value == "TIME" || option.value == "SIZE") continue;
+    const bool is_number = option.value == "N" || option.value == "TIME" || option.value == "SIZE";
+    if (option.repeats || (is_number && option.name != "every")) continue;
     const Words values = arguments.values(option.name);
     if (std::ranges::adjacent_find(values, std::not_equal_to()) != values.end())
       session.warn(fmt::format("--{} was given {} times, and only the last value counts", option.name, values.size()));

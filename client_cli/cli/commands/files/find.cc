@@ -25,7 +25,7 @@ struct Bound {
 };
 
 struct Condition {
-  std::optional<std::string> name;
+  Words names;
   std::string type;
   std::vector<Bound> sizes;
   std::vector<Bound> ages;  // in milliseconds
@@ -34,7 +34,9 @@ struct Condition {
   std::int64_t now_ms = 0;
 
   bool holds(const FileInfo& info) const {
-    if (name && !fits(*name, base_name(info.path))) return false;
+    for (const std::string& name : names) {
+      if (!fits(name, base_name(info.path))) return false;
+    }
     const bool directory = info.type == FileType::directory;
     if (!type.empty() && type[0] != type_letter(info)) return false;
     for (const Bound& size : sizes) {
@@ -62,7 +64,7 @@ Result<Bound> size_bound(std::string text) {
   return Bound{sign, static_cast<std::int64_t>(std::min<std::uint64_t>(*size, INT64_MAX))};
 }
 
-// A number without a unit means days, as in find(1).
+// A number without a unit means days. Unlike find(1), this does not round the age down.
 Result<Bound> age_bound(std::string text) {
   const char sign = take_sign(text);
   if (sign == 0) {
@@ -77,7 +79,7 @@ Result<Bound> age_bound(std::string text) {
 
 Result<Condition> condition_of(Session& session, const Arguments& arguments) {
   Condition condition;
-  if (arguments.has("name")) condition.name = arguments.value("name");
+  condition.names = arguments.values("name");
   condition.type = arguments.value("type");
   if (arguments.has("type") && (condition.type.size() != 1 || !std::string_view("fdlpscb").contains(condition.type)))
     return fail(Code::invalid_argument,
@@ -127,6 +129,7 @@ Result<int> run_find(Session& session, const Arguments& arguments) {
   Output& out = session.out();
   const bool zeros = arguments.has("print0");
   Words paths = arguments.rest();
+  if (std::ranges::count(paths, "!") > 0) return fail(Code::invalid_argument, "conditions cannot be negated with !");
   if (paths.empty()) paths.push_back(session.in_shell() ? "." : "/");
   const auto print = [&](const FileInfo& info) -> Result<> {
     if (!condition->holds(info)) return {};
@@ -159,8 +162,9 @@ const Command kFind{
         "and a leading - means less: -size +10M matches files over 10 MiB, and -mtime -2h\n"
         "matches entries modified in the last two hours. Without a unit, sizes are in\n"
         "bytes and times are in days.\n"
+        "Ages are exact: -mtime +1 means older than 24 hours, not 48 as in find(1).\n"
         "Example: find /logs -name '*.old' -type f -mtime +30",
-    .options = {{0, "name", "PATTERN", "the name matches this pattern: * ? [a-z]"},
+    .options = {{0, "name", "PATTERN", "the name matches this pattern: * ? [a-z]", false, true},
                 {0, "type", "f|d|l|p|s|c|b",
                  "the entry is a file, directory, link, FIFO, socket, or character or block device"},
                 {0, "size", "SIZE", "the file is larger (+), smaller (-) or exactly this size", false, true},
