@@ -6,11 +6,12 @@
 
 namespace gfs::master {
 
-void Undeletes::note(std::uint64_t index, const TrashItem& item, WallMs now) {
-  std::string path = fmt::format("{}/{} {}", item.path, item.inode.value, now);
+void Undeletes::note(const Record& item, WallMs now) {
+  std::string path =
+      fmt::format("{}/{} {}{}", item.path, item.inode.value, item.returned, item.is_empty_directory ? "e" : "");
   if (!split_path(path)) return;  // it is too long for a row
   if (size() >= kRecordsMax) erase(first()->inode);
-  add({{index}, std::move(path), item.removed, now + item.until - item.removed});
+  add({item.id, std::move(path), item.removed, now + item.until - item.removed});
 }
 
 void Undeletes::drop_expired(WallMs now, std::uint64_t limit) {
@@ -22,8 +23,10 @@ void Undeletes::walk(WallMs until, InodeId after, const std::function<bool(const
     const std::size_t slash = row.path.rfind('/');
     char* rest = nullptr;
     const InodeId inode{std::strtoull(row.path.c_str() + slash + 1, &rest, 10)};
-    return visit(
-        {{inode, row.path.substr(0, slash), row.since, row.order}, row.inode, std::strtoll(rest, nullptr, 10)});
+    return visit({{inode, row.path.substr(0, slash), row.since, row.order},
+                  row.inode,
+                  std::strtoll(rest, nullptr, 10),
+                  row.path.ends_with('e')});
   });
 }
 

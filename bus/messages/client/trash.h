@@ -33,7 +33,7 @@ struct ListTrash {
   std::int64_t after_ms = 0;
   InodeId after;
   std::uint32_t limit = 1000;  // at most 1000
-  bool undeleted = false;      // instead, lists the paths and removal times of items that were restored to their paths
+  bool undeleted = false;      // instead, lists the paths and removal times of items that were restored
   GFS_FIELDS(after_ms, after, limit, undeleted);
 };
 

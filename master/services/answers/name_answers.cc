@@ -89,6 +89,7 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
       if (!fits(item)) return false;
       reply.items.push_back({.item = item.id,
                              .path = item.path,
+                             .directories = item.is_empty_directory ? 1u : 0u,
                              .removed_ms = item.removed,
                              .until_ms = item.until,
                              .changed_ms = item.returned,

@@ -45,7 +45,10 @@ Decision apply_op(StateUpdate& update, const RestoreOp& op) {
     InodeId existing = update.names.inode(*restored)->parent;
     while (existing > last_existing) existing = update.names.inode(existing)->parent;
     inherit_access(update.names, *restored, existing);
-    if (item.path == op.path) update.tables.undeletes.note(update.state.index(), item, update.now);
+    const Inode& top = *update.names.inode(*restored);
+    const bool is_empty = top.type == FileType::directory && top.size == 0;
+    update.tables.undeletes.note({item, {update.state.index()}, item.path == op.path ? update.now : 0, is_empty},
+                                 update.now);
   }
   Decision decision;
   decision.info = update.state.info(*restored, {});

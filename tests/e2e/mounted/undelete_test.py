@@ -89,6 +89,28 @@ class Undelete(ClusterTest):
         self.cli("rm -r /tree")
         self.assertIn(b"inside the removed directory /tree", self.cli("trash restore -p /tree/file").stderr)
 
+    def test_adding_force_to_an_undelete_keeps_what_it_has_restored(self):
+        for top, option in ("/a", "-r"), ("/b", "--since 1h"):
+            self.put(b"good", f"{top}/first", f"{top}/second")
+            for command in f"rm {top}/first", f"rm -r {top}", f"mkdir {top}":
+                self.cli(command)
+            for force in "", "-f", "-f":
+                self.cli(f"trash restore {force} {option} {top}")
+            self.assertEqual(self.files(top), {"first": b"good", "second": b"good"})
+        for text in b"old", b"new":
+            self.put(text, "/c/file")
+        for command in "rm /c/file", "trash restore -r /c", "trash restore -f -r /c":
+            self.cli(command)
+        self.assertEqual(self.files("/c"), {"file": b"new"})
+
+    def test_an_empty_directory_does_not_hide_later_files(self):
+        self.cli("mkdir /a")
+        self.cli("rm -r /a")
+        self.put(b"later", "/a/file")
+        self.cli("rm /a/file")
+        self.cli("trash restore --since 1h /a")
+        self.assertEqual(self.files("/a"), {"file": b"later"})
+
     def test_a_young_journal_goes_to_the_trash_with_its_old_database(self):
         self.put(b"old", "/a/db")
         with mounts.Mount(self.cluster) as mount:
@@ -100,7 +122,9 @@ class Undelete(ClusterTest):
     def test_a_rollback_does_not_empty_the_parent_of_its_directory(self):
         self.put(b"", "/logs/file", "/photos/file")
         self.cli("snapshot create /logs monday")
-        self.assertRaisesRegex(AssertionError, "a snapshot of /logs", self.cli, "snapshot restore -f --delete monday /")
+        for target in "/", "/logs/below":
+            with self.assertRaisesRegex(AssertionError, "a snapshot of /logs"):
+                self.cli(f"snapshot restore -f --delete monday {target}")
 
     def test_an_empty_directory_does_not_hide_a_tree(self):
         self.put(b"", "/a/file")

@@ -48,7 +48,8 @@ Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
   if (const Result<Snapshot> snapshot = arguments.has("delete") ? find_snapshot(session, *name) : Snapshot();
       snapshot && !snapshot->source.empty()) {
     const std::string origin = session.path(snapshot->source + std::string(inside)).value_or(*target);
-    if (origin != *target && (*target == "/" || origin.starts_with(*target + "/")))
+    if (origin != *target &&
+        (*target == "/" || origin == "/" || origin.starts_with(*target + "/") || target->starts_with(origin + "/")))
       return fail(Code::invalid_argument, "this is a snapshot of {}, so --delete would remove the rest of {}", origin,
                   *target);
   }

@@ -48,12 +48,16 @@ Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace
     if (!chosen->successor || co_await filesystem.exists(chosen->path)) co_return Moved{.files = 0};
     static_cast<TrashItem&>(*chosen) = *chosen->successor;
   }
-  if (chosen->tree != nullptr && chosen->tree->is_back) {
-    const bool is_later = chosen->removed_ms > chosen->tree->removed_ms;
+  const ChosenItem* tree = chosen->tree;
+  const bool is_later = tree != nullptr && chosen->removed_ms > tree->removed_ms;
+  // It belongs in that tree, which would displace it when it comes back.
+  if (tree != nullptr && !is_later && !tree->is_back && !tree->is_superseded) co_return Moved{.files = 0};
+  if (is_later && tree->is_back && chosen->type == FileType::file) {
     const Result<FileInfo> there = co_await filesystem.stat_at_master(chosen->path).outcome();
-    replace = is_later && (replace || (there && there->type == FileType::file && chosen->type == FileType::file));
-    chosen->outdated = is_later && chosen->type == FileType::file;  // the journals there are those of the tree
+    replace = replace || (there && there->type == FileType::file);
+    chosen->outdated = true;  // the journals there are those of the tree
   }
+  replace = replace && !chosen->is_superseded;
   const std::vector<std::string> journals = co_await later_companions(filesystem, *chosen, replace);
   Result<FileInfo> restored = fail(Code::already_exists, "a journal is in the way");
   if (journals.empty()) restored = co_await filesystem.restore_trash(chosen->item, chosen->path, true).outcome();
@@ -142,6 +146,13 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
   }
   std::uint64_t misfits = 0;
   for (const auto& [place, chosen] : *selection) {
+    if (chosen.is_undone && !chosen.is_back && chosen.returned_ms == 0)
+      session.warn(fmt::format("{} was left as it is, because its item was restored under another name", chosen.path));
+    if (chosen.type == FileType::directory && chosen.files > 0 && !chosen.is_back && !chosen.is_superseded &&
+        !arguments.has("force"))
+      session.warn(
+          fmt::format("-f would move the whole present {} to the trash; to keep both, run `trash restore {} TARGET`",
+                      chosen.path, item_text(chosen.item)));
     if (!chosen.misfit) continue;
     ++misfits;
     session.warn(fmt::format("{} stays in the trash, because it does not belong to the present database", chosen.path));

@@ -19,7 +19,8 @@ bool was_undeleted(const TrashItem& item) { return item.restored.value != 0; }
 bool is_of_later_directory(const ChosenItems& selection, const TrashItem& item) {
   for (std::string above = parent_of(item.path); above != "/"; above = parent_of(above)) {
     const auto found = selection.find({std::ranges::count(above, '/'), above});
-    if (found == selection.end() || found->second.left_ms >= item.removed_ms) continue;
+    if (found == selection.end() || is_empty_directory(found->second) || found->second.left_ms >= item.removed_ms)
+      continue;
     const ChosenItem& directory = found->second;
     const bool had_returned = directory.returned_ms != 0 && directory.returned_ms <= item.removed_ms;
     if (!had_returned || (!directory.is_undone && directory.removed_ms < item.removed_ms)) return true;
@@ -54,18 +55,19 @@ void pair_with_database(ChosenItem& chosen, const ChosenItem& database, std::vec
   chosen.is_undone = chosen.is_undone && !chosen.fits;
 }
 
-// Without --since, the version that was removed last wins, also if one of them is inside a removed tree.
-void relate_to_trees(ChosenItems& selection) {
+// A removed tree may hold another version of each item below it.
+void relate_to_trees(ChosenItems& selection, bool latest_wins) {
   std::set<ChosenItems::key_type> in_the_way;
   for (auto& [place, chosen] : selection) {
     for (std::string above = parent_of(chosen.path); above != "/"; above = parent_of(above)) {
       const auto found = selection.find({std::ranges::count(above, '/'), above});
-      if (found == selection.end() || is_empty_directory(found->second)) continue;
+      if (found == selection.end() || is_empty_directory(found->second) || found->second.is_undone) continue;
       const ChosenItem& outer = found->second;
       if (outer.type != FileType::directory) {
-        if (outer.removed_ms < chosen.removed_ms) in_the_way.insert(found->first);
+        if (latest_wins && outer.removed_ms < chosen.removed_ms) in_the_way.insert(found->first);
       } else if (chosen.tree == nullptr || outer.removed_ms > chosen.tree->removed_ms) {
         chosen.tree = &outer;
+        chosen.is_superseded = chosen.is_superseded || (latest_wins && outer.removed_ms >= chosen.removed_ms);
       }
     }
   }
@@ -76,17 +78,24 @@ void relate_to_trees(ChosenItems& selection) {
 
 Result<ChosenItems> select_items(Session& session, const std::string& root, std::optional<Since> since) {
   std::map<ChosenItems::key_type, std::vector<TrashItem>> by_path;
+  std::map<std::string, std::int64_t> returns;  // without `since`: when an item last came back to each path
   // In this order, an item that is restored meanwhile is not missed.
   for (const bool undeleted : {false, true}) {
     const auto collect = [&](const TrashItem& item, std::int64_t now_ms, std::int64_t ahead) {
       if (undeleted != was_undeleted(item)) return false;  // the master is older, and lists its trash again
       const std::int64_t from = !since ? 0 : since->is_age ? now_ms - since->ms : since->ms - ahead;
-      if (item.until_ms > now_ms && item.removed_ms >= from && is_at_or_below(item.path, root))
+      const bool matters =
+          is_at_or_below(item.path, root) || (undeleted && item.changed_ms != 0 && is_at_or_below(root, item.path));
+      if (!matters || item.until_ms <= now_ms || item.removed_ms < from) return true;
+      if (undeleted && !since) {
+        if (!is_empty_directory(item))
+          returns[item.path] = std::max({returns[item.path], item.removed_ms, item.changed_ms});
+      } else {
         by_path[{std::ranges::count(item.path, '/'), item.path}].push_back(item);
+      }
       return true;
     };
     if (Result<> walked = walk_trash(session, true, collect, undeleted); !walked) return fail(std::move(walked));
-    if (!since) break;
   }
   ChosenItems selection;
   // Directories come before their entries, and databases before their companions.
@@ -96,10 +105,13 @@ Result<ChosenItems> select_items(Session& session, const std::string& root, std:
     if (items.empty()) continue;
     std::ranges::sort(items, {}, [](const TrashItem& item) { return std::pair(item.removed_ms, item.item); });
     ChosenItem& chosen = selection[place] = since ? choose_earliest(items) : choose_latest(items);
+    for (std::string at = chosen.path; at != "/" && !chosen.is_superseded; at = parent_of(at))
+      chosen.is_superseded = returns.contains(at) && returns[at] >= chosen.removed_ms;
     const ChosenItem* database = main_item_of(selection, chosen.path);
     if (database != nullptr && !database->is_undone) pair_with_database(chosen, *database, std::move(items));
   }
-  if (!since) relate_to_trees(selection);
+  std::erase_if(selection, [&](const auto& one) { return !is_at_or_below(one.second.path, root); });
+  relate_to_trees(selection, !since);
   return selection;
 }
 

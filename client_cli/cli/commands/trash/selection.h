@@ -16,12 +16,13 @@ struct Since {
 };
 
 struct ChosenItem : TrashItem {
-  std::int64_t left_ms = 0;          // when it first left its path in the selected period
-  std::int64_t returned_ms = 0;      // when it was restored after that; 0: never
-  bool is_undone = false;            // it has been restored before
-  bool fits = true;                  // it can be the companion of the file that will be beside it
-  const ChosenItem* tree = nullptr;  // without --since: the chosen item that may have another version of its path
+  std::int64_t left_ms = 0;                         // when it first left its path in the selected period
+  std::int64_t returned_ms = 0;                     // when it was restored after that; 0: never
+  bool is_undone = false;                           // it has been restored before
+  bool fits = true;                                 // it can be the companion of the file that will be beside it
+  const ChosenItem* tree = nullptr;                 // the chosen item that may have another version of its path
   std::shared_ptr<const TrashItem> successor = {};  // if it is undone: the next item, in case its path is missing again
+  bool is_superseded = false;                       // by a later version, so it is restored only if its path is missing
   bool is_back = false;
   bool misfit = false;  // it stayed, because that file is a database
 };
