@@ -21,7 +21,7 @@ class Expiry(ClusterTest):
     def test_the_oldest_files_go_to_the_trash_and_leave_the_mirror_without_a_hold(self):
         cluster, disk = self.cluster, Path(self.work, "disk")
         for day, count in (("monday", 150), ("tuesday", 10)):
-            (self.top / day).mkdir()
+            (self.top / day).mkdir(0o700)
             for number in range(count):
                 (self.top / day / f"{day}{number}.jpg").write_bytes(bytes(1000))
         os.utime(self.top / "tuesday/tuesday0.jpg", (0, 0))
@@ -39,7 +39,9 @@ class Expiry(ClusterTest):
         kept = [f"tuesday{number}.jpg" for number in range(10)]
         wait_for("the expiry", lambda: os.listdir(self.top) == ["tuesday"] and self.names(disk) == kept, 60)
         self.assertEqual(self.names(self.top), kept)
-        self.assertEqual(len(cluster.json("trash", "ls", "/cam")), 150)
+        trashed = {item["path"] for item in cluster.json("trash", "ls", "/cam")}
+        files = {f"/cam/monday/monday{number}.jpg" for number in range(150)}
+        self.assertEqual(trashed, files | {"/cam/monday"})  # an undelete needs the mode of the directory
 
     def test_an_open_file_stays_until_it_is_closed(self):
         self.cluster.cli("setpolicy", "/cam", "--expire", "1s")
