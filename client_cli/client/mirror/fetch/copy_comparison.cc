@@ -130,7 +130,9 @@ Task<bool> CopyComparison::differs_by_surviving_writes(std::string name) {
 
 Task<bool> CopyComparison::may_have_damaged_copy(Entry present) {
   const std::optional<Entry> copy = co_await from_.find(versions_.origin(present.name));
-  if (from_.has_chunks() || !copy || !transfer::same_content(*copy, present) || co_await is_contained(present))
+  // An open file never counts as contained, and its bytes can change before its mtime does.
+  if (from_.has_chunks() || !copy || present.incomplete || copy->incomplete ||
+      !transfer::same_content(*copy, present) || co_await is_contained(present))
     co_return false;
   options_.warn(fmt::format("the copy of {} has its size and mtime, but other bytes; it may be damaged",
                             source_.path(present.name)));
