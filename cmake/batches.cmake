@@ -10,6 +10,8 @@ function(gfs_batches target variable)
   set(files 135)
   if(GFS_SANITIZE OR target MATCHES "_test$|^gfs_sim$")  # these need more memory for each file
     set(files 100)
+  elseif(target STREQUAL "gfs_cli_commands")  # its files are small
+    set(files 175)
   endif()
   execute_process(
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/batches.py ${PROJECT_SOURCE_DIR}

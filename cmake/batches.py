@@ -71,13 +71,13 @@ class Source:
 
     def clashes(self, other: "Source") -> set[str]:
         """Private names of this source that mean something in the other one."""
-        return self.private & (other.mentioned | other.included - self.included)
+        return (self.private & other.mentioned) | ((self.private & other.included) - self.included)
 
     def can_follow(self, earlier: "Source") -> bool:
         """The earlier source does not see this one's names, but the headers of both come first."""
         if self.alone or earlier.alone:
             return False
-        return not (earlier.clashes(self) & earlier.fixed or self.fixed & (earlier.included - self.included))
+        return not (earlier.clashes(self) & earlier.fixed or (self.fixed & earlier.included) - self.included)
 
 
 def batches(root: pathlib.Path, paths: list[pathlib.Path], files: int) -> list[list[Source]]:

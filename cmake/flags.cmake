@@ -38,7 +38,7 @@ endif()
 # gfs_inline_less(TARGET): for layers that consist of coroutines. The default thresholds copy destructors into each exit of
 # each coroutine, which doubles the time of the build (docs/design/toolchain.md).
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  set(GFS_INLINE_LESS -mllvm=-inline-threshold=25 -mllvm=-inlinehint-threshold=50)
+  set(GFS_INLINE_LESS -mllvm=-inline-threshold=25 -mllvm=-inlinehint-threshold=50 -fno-slp-vectorize -fno-unroll-loops)
 endif()
 function(gfs_inline_less name)
   target_compile_options(${name} PRIVATE ${GFS_INLINE_LESS})
@@ -91,7 +91,7 @@ function(gfs_precompile name)
   if(type STREQUAL "EXECUTABLE")
     target_compile_options(${name} PRIVATE -fPIC)  # as the headers are compiled
   endif()
-  if(name MATCHES "^gfs_(base|http|monitoring)$")
+  if(name MATCHES "^gfs_(base|http|simulated)$")
     return()
   elseif(name STREQUAL "gfs_bus")
     target_precompile_headers(${name} PRIVATE <msgpack.hpp>)
