@@ -173,6 +173,11 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
   if (!fences_first) co_await fence(shared);
   const std::optional<Chunk> chunk = state_.chunks().find(shared);
   if (!chunk || chunk->frozen != frozen || (together && together->references != chunk->references)) co_return;
+  // An unfinished snapshot would stay in the old pack, and so differ from its unchanged source.
+  const auto is_being_copied = [this](InodeId one) {
+    return state_.chunks().part(one) && awaits_copy(state_.names(), one);
+  };
+  if (together && (is_being_copied(file) || std::ranges::any_of(sharers, is_being_copied))) co_return;
   const bool leads = std::ranges::find(members, chunk->configuration.primary) != members.end();
   const ServerId primary = leads ? chunk->configuration.primary : members.front();
   // Before this level, MovePackedOp would drop their further chunks. They move in a later round.
