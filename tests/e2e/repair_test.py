@@ -237,6 +237,7 @@ class ThreeServers(Operators):
         self.wait_whole()
 
     def flip(self, server, block):
+        self.cluster.cli("scrub", "pause")  # the next pass would not count what this one finds
         (path,) = glob.glob(os.path.join(self.cluster.root, server.name, "chunks", "*", "*.data"))
         with open(path, "r+b") as file:
             file.seek(block * 65536 + 17)
