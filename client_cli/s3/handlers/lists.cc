@@ -19,8 +19,6 @@ struct Listing {
 };
 
 Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string after) {
-  // In the other listings, a client would continue from its own decoding of such a name.
-  const bool takes_any_name = query.url_encoded && call.parameter("list-type") == "2";
   Listing found{.last = std::move(after)};
   bus::ListObjects ask{.top = std::move(top), .prefix = query.prefix, .shallow = query.delimiter == "/"};
   do {
@@ -33,7 +31,8 @@ Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string 
       const std::string common = query.group_of(entry.key);
       if (!common.empty()) entry.key = common;
       if (entry.key <= found.last) continue;
-      if (!takes_any_name && !is_utf8(entry.key)) {
+      // Clients decode such a name to one that sorts elsewhere, and then skip or delete its neighbours.
+      if (!is_utf8(entry.key)) {
         log::write_limited(log::Level::warn, "name_not_listed", {{"key", entry.key}, {"why", "it is not UTF-8"}});
         continue;
       }

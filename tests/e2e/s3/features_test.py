@@ -39,10 +39,11 @@ class Mounted(BucketCase):
         self.s3.delete_object(**self.at("private/file"))
         self.cluster.cli("stat", f"/s3/{self.bucket}/private")
 
-    def test_a_name_that_is_not_utf8_is_not_hidden(self):
-        (self.seen("") / os.fsdecode(b"caf\xe9")).write_bytes(b"1")
-        self.assertEqual(self.s3.list_objects_v2(Bucket=self.bucket)["KeyCount"], 1)
-        self.assertNotIn("Contents", self.s3.list_objects(Bucket=self.bucket))  # it could become a marker
+    def test_a_name_that_is_not_utf8_does_not_disturb_the_order_of_a_listing(self):
+        (self.seen("") / os.fsdecode(b"caf\x81")).write_bytes(b"1")
+        self.put("caf\xe9", b"1")
+        for listing in self.s3.list_objects, self.s3.list_objects_v2:
+            self.assertEqual([one["Key"] for one in listing(Bucket=self.bucket)["Contents"]], ["caf\xe9"])
 
     def test_a_change_of_the_content_drops_the_etag(self):
         for size in (100, MIB):
