@@ -62,6 +62,12 @@ TEST(Words, OperatorsOfOtherShellsAreNoArguments) {
   EXPECT_EQ(words_of("ls R&D <a").value(), (Commands{{"ls", "R&D", "<a"}}));
 }
 
+TEST(Words, ACommentAfterAPipeEndsWithItsLine) {
+  EXPECT_EQ(words_of("ls | wc # off; rm /a").value(), (Commands{{"ls"}}));
+  EXPECT_EQ(words_of("ls | wc # let's count\nrm /a").value(), (Commands{{"ls"}, {"rm", "/a"}}));
+  EXPECT_EQ(words_of("ls | grep a#b; rm /a").value(), (Commands{{"ls"}, {"rm", "/a"}}));
+}
+
 TEST(Words, QuotedWordsAreReadBack) {
   for (const std::string& word : {"plain", "with space", "a'b\"c\\d", "#x", ";", "", "new\nline\"\\", "ä", "*?[a]", "~",
                                   "!a|b>c", "a&&b", "&", "<"}) {

@@ -74,6 +74,14 @@ class Load(LocalTest):
 
 class Sharing(LocalTest):
 
+    def test_a_download_does_not_overwrite_its_own_cluster(self):
+        self.cli("mkdir", "/copy")
+        self.cli("get", "-r", "--update", "/copy/.", self.work)
+        self.cli("mkdir", "/copy/data")
+        for options in [], ["--delete"]:
+            refusal = self.cli("get", "-r", "--update", *options, "/copy/.", self.work, status=9)
+            self.assertIn("the cluster of --local", refusal)
+
     def test_a_worker_continues_when_the_host_exits(self):
         host, worker = self.shell(), self.shell()
         host.run("mkdir /in")

@@ -26,6 +26,7 @@ class DemoCluster {
   Result<> start(const std::string& name);
   bool has_quorum();
 
+  const std::string& path() const { return directory_.path(); }
   std::string key() const { return directory_.key(); }
   const std::string& page() const { return page_; }  // a link that includes a reader's token
 

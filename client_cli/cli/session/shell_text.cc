@@ -46,6 +46,8 @@ std::size_t end_of_shell_text(std::string_view line, std::size_t from) {
     } else if (c == '\'' || c == '"' || c == '`') {
       quote = c;
       nesting.word += c;  // a quoted word is no keyword
+    } else if (c == '#' && nesting.word.empty() && (i == from || line[i - 1] != ')')) {
+      i = std::min(line.find('\n', i), line.size()) - 1;
     } else if (c == ' ' || c == '\t') {
       nesting.end_word();
     } else if (std::string_view(";\n|&()").find(c) != std::string_view::npos) {

@@ -8,6 +8,7 @@
 
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/files/update_options.h"
+#include "client_cli/cli/demo/demo_cluster.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/transfer/copy_target.h"
 #include "client_cli/cli/transfer/remote_stream.h"
@@ -101,9 +102,7 @@ class Get {
     Result<CopyTarget> target =
         choose_target(destination_, named, several_, choice_, [&] { return sides(given, *info); });
     if (!target) return fail(on_this_machine(std::move(target).error()));
-    if (choice_.remove && holds_cluster(target->path)) {
-      return fail(Code::refused, "{} holds the cluster of --local: --delete would delete it", target->path);
-    }
+    if (Result<> safe = check_spares_cluster(*source, target->path); !safe) return safe;
     Result<Tree> tree = remote_tree(session_, *info, true);
     if (!tree) return fail(std::move(tree));
     Result<Tree> there = local_target(target->path, true, interrupted);
@@ -129,14 +128,23 @@ class Get {
             .contents = update_command("get", choice_, join(given, "."))};
   }
 
-  // Whether the cluster in this process keeps its files there.
-  bool holds_cluster(const std::string& directory) const {
-    const std::string& cluster = session_.options().local;
-    if (cluster.empty()) return false;
+  // Refuses a copy that would change the files of the cluster that this process runs.
+  Result<> check_spares_cluster(const std::string& source, const std::string& directory) {
+    const std::string& cluster = session_.demo() ? session_.demo()->path() : session_.options().local;
+    if (cluster.empty()) return {};
     std::error_code error;
-    const std::filesystem::path above = std::filesystem::weakly_canonical(directory, error);
-    const std::filesystem::path below = std::filesystem::weakly_canonical(cluster, error);
-    return error || std::mismatch(above.begin(), above.end(), below.begin(), below.end()).first == above.end();
+    const std::filesystem::path inside =
+        std::filesystem::relative(absolute_path(cluster), absolute_path(directory), error);
+    if (!inside.empty() && *inside.begin() == "..") return {};
+    const char* owner = session_.demo() ? "the demo" : "--local";
+    if (choice_.remove)
+      return fail(Code::refused, "{} holds the cluster of {}: --delete would delete it", directory, owner);
+    if (inside.empty()) return {};
+    const std::string copy = inside == "." ? source : join(source, inside.native());
+    const Result<bool> exists = session_.run<bool>([&](Filesystem& filesystem) { return filesystem.exists(copy); });
+    if (!exists) return fail(exists.error());
+    if (!*exists) return {};
+    return fail(Code::refused, "{} would overwrite the cluster of {}; choose another directory", copy, owner);
   }
 
   // Returns kPartly if anything is lost.
