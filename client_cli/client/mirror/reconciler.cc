@@ -150,6 +150,8 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
     there.reset();
   }
   source->attributes = context_.target.storable(*source);
+  const bool is_held = context_.marker_file.marker.restored && co_await context_.awaits_fetch(*source, there);
+  if (is_held && !source->is_directory()) co_return context_.backlog.hold(std::move(work));
   if (source->type == FileType::file)
     co_return co_await reconcile_file(*std::move(source), std::move(there), std::move(work), listed);
   if (source->type == FileType::link) {
@@ -167,6 +169,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
   }
   directories_[work.name] = true;
   if (!listed && (work.deep || !there)) context_.backlog.add(Lane::walk, work.derive(work.name));
+  if (is_held) co_return context_.backlog.hold(std::move(work));
   source->attributes.mtime_ms = bus::Attributes::kKeepTime;  // it changes with every entry
   source->attributes.mtime_ns = 0;
   co_await context_.update_attributes(*std::move(source), std::move(there));

@@ -91,14 +91,65 @@ class RestoredPrograms(RestoreTest):
         mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"
         self.cluster.cli("mkdir", "/d")
         self.put("/d/file", "good")
+        self.put("/d/db", "SQLite format 3\0")
+        self.put("/d/db-wal", "good", 2000)
+        self.cluster.cli("append", "/d/log", stdin=b"go")
         self.back_up()
+        self.cluster.cli("append", "/d/log", stdin=b"od")
         self.put("/d/later", "later")
         self.cluster.cli(*mirror, "--once")
-        Path(self.work, "usb/file").write_bytes(bytes(4))
+        for name in "file", "log":
+            Path(self.work, "usb", name).write_bytes(bytes(4))
+        os.remove(f"{self.work}/usb/db-wal")
         os.utime(f"{self.work}/usb/file", (1000, 1000))
         self.restore()
         self.assertIn(b"it may be damaged", self.cluster.cli(*mirror, "--fetch").stderr)
-        self.assertEqual(self.cluster.cli("cat", "/d/file.restored-1").stdout, b"good")
+        for name in "file.restored-1", "log.restored-1", "db.restored-1-wal":
+            self.assertEqual(self.cluster.cli("cat", f"/d/{name}").stdout, b"good")
+
+    def test_a_fetch_writes_through_no_link_and_keeps_what_its_mirror_lacks(self):
+        cli = self.cluster.cli
+        mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"
+        cli("mkdir", "/d", "/other")
+        for path in "/other/file", "/d/cut", "/d/owned":
+            self.put(path, "old")
+        cli("chown", "1234:1234", "/d/owned")
+        cli("ln", "-s", "../other", "/d/link")
+        self.back_up()
+        cli("rm", "/d/link")
+        cli("mkdir", "/d/link")
+        for path in "/d/link/file", "/d/owned":
+            self.put(path, "new", 2000)
+        cli(*mirror, "--once")
+        os.truncate(f"{self.work}/usb/cut", 1)
+        os.utime(f"{self.work}/usb/cut", (1000, 1000))
+        subprocess.check_call(["chown", "-R", str(os.geteuid() or 999), f"{self.work}/usb"])
+        self.restore()
+        self.assertEqual(cli(*mirror, "--fetch", check=False).returncode, 7)
+        self.assertEqual(cli("cat", "/other/file", "/d/cut.restored-1", "/d/owned").stdout, b"oldoldnew")
+        self.assertEqual(self.cluster.json("stat", "/d/owned")[0]["uid"], 1234)
+
+    def test_mirrors_of_any_age_are_fetched_after_one_has_kept_running(self):
+        cli = self.cluster.cli
+        oldest, older, newer = (("mirror", "/d", f"{self.work}/{name}", "--to", "local") for name in "abc")
+        cli("mkdir", "/d")
+        for name in "early", "late", "private", "edited":
+            self.put(f"/d/{name}", "old")
+        cli(*oldest, "--once")
+        cli("rm", "/d/early")
+        self.back_up()
+        cli("rm", "/d/late")
+        cli("chmod", "600", "/d/private", "/d/edited")
+        cli(*older, "--once")
+        self.put("/d/edited", "new", 2000)
+        cli(*newer, "--once")
+        self.restore()
+        cli(*older, "--once", check=False)
+        self.assertIn(b"keeping /d/late", cli(*older, "--fetch").stderr)
+        self.assertEqual(Path(self.work, "b/private").stat().st_mode & 0o777, 0o600)
+        cli(*newer, "--fetch")
+        self.assertIn(b"bringing back /d/early", cli(*oldest, "--fetch").stderr)
+        self.assertEqual(cli("cat", "/d/edited").stdout, b"new")
 
     def test_a_fetch_names_changed_and_unreadable_files_without_a_restore(self):
         mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"

@@ -30,6 +30,11 @@ std::string mark_of(const std::string& path) {
   return join(transfer::parent_of(path), kMarkPrefix) += transfer::base_name(part_name(transfer::base_name(path)));
 }
 
+Result<> create_mark(const std::string& mark) {
+  const int number = ::creat(mark.c_str(), 0600);
+  return transfer::checked(mark, number < 0 ? number : ::close(number));
+}
+
 bool ignores_chmod(const std::string& path) {
   struct stat before{}, after{};
   if (::lstat(path.c_str(), &before) != 0 || S_ISLNK(before.st_mode)) return false;
@@ -61,7 +66,8 @@ Result<Target::Identity> MirrorDisk::identify() {
   ignores_case_ = ignores_case_ || (::access(join(top_, ".GFS-MIRROR").c_str(), F_OK) == 0 &&
                                     spellings_.is_spelled_as(join(top_, ".GFS-MIRROR")) == false);
   const bool known = ::statfs((identified_ ? top_ : transfer::parent_of(top_)).c_str(), &found) == 0;
-  return Target::Identity{.path = top_, .may_be_mount = known && found.f_type == FUSE_SUPER_MAGIC};
+  return Target::Identity{
+      .path = top_, .may_be_mount = known && found.f_type == FUSE_SUPER_MAGIC, .lacks_modes = lacks_modes()};
 }
 
 Result<std::string> MirrorDisk::path(const std::string& name) const {
@@ -114,7 +120,12 @@ Result<> MirrorDisk::prepare() {
   if (Result<> made = make_directory({kPartsName}); !made) return made;
   ignores_case_ = ::access(join(top_, ".GFS-MIRROR.PARTS").c_str(), F_OK) == 0;
   ignores_chmod_ = ignores_chmod(join(top_, kPartsName));
+  const std::array<timespec, 2> times{{{0, UTIME_NOW}, {kFatEpoch / 1000, 0}}};
+  const bool is_foreign = ::utimensat(AT_FDCWD, join(top_, kPartsName).c_str(), times.data(), 0) != 0 && errno == EPERM;
   (void)::rmdir(join(top_, kPartsName).c_str());  // fails if it holds unfinished copies
+  if (is_foreign)
+    return fail(Code::refused, "this user cannot set times in {}; mount the disk with the option uid={}", top_,
+                ::geteuid());
   return {};
 }
 
@@ -200,8 +211,7 @@ Result<> MirrorDisk::set_incomplete(const std::string& name, bool incomplete) {
     const std::string mark = mark_of(join(top_, name));
     if (!incomplete || is_reserved(name))
       return ::unlink(mark.c_str()) == 0 || errno == ENOENT ? Result<>() : fail(local_error(mark, errno));
-    const int number = ::creat(mark.c_str(), 0600);
-    return transfer::checked(mark, number < 0 ? number : ::close(number));
+    return create_mark(mark);
   }
   Result<std::optional<Entry>> there = find(name);
   if (!there) return fail(std::move(there));
@@ -260,7 +270,8 @@ Result<> MirrorDisk::sync(Clocks now) {
     trash_.expire(now);
   }
   // A mark for the marker shows that the copies have no modes, also on a read-only mount or in a copy of the disk.
-  if (ignores_chmod_ && !ignores_case_) (void)::mknod(mark_of(join(top_, kMarkerName)).c_str(), S_IFREG | 0600, 0);
+  if (const std::string mark = mark_of(join(top_, kMarkerName)); lacks_modes() && ::access(mark.c_str(), F_OK) != 0)
+    (void)create_mark(mark);
   const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (number < 0) return fail(local_error(top_, errno));
   const transfer::SparseFile top(number, top_);

@@ -117,8 +117,13 @@ Task<bool> CopyComparison::may_have_later_writes(std::string name) {
 
 Task<bool> CopyComparison::differs_by_surviving_writes(std::string name) {
   const std::optional<Entry> present = co_await source_.find(name);
-  if (!present || present->log) co_return false;
-  if (present->packed) co_return co_await may_have_damaged_copy(*present);
+  if (!present) co_return false;
+  if (!from_.has_chunks() && co_await may_have_damaged_copy(*present)) {
+    options_.warn(
+        fmt::format("the copy of {} differs although the file seems unchanged; it may be damaged", source_.path(name)));
+    co_return true;
+  }
+  if (present->packed || present->log) co_return false;
   // Only the findings of the latest restore can be recognized.
   if (!has_surviving_writes(*present, order_.restored_ms()) && !order_.has_earlier_restore()) co_return false;
   const std::unique_ptr<ClusterFile> file = co_await source_.open(name);
@@ -130,13 +135,23 @@ Task<bool> CopyComparison::differs_by_surviving_writes(std::string name) {
 
 Task<bool> CopyComparison::may_have_damaged_copy(Entry present) {
   const std::optional<Entry> copy = co_await from_.find(versions_.origin(present.name));
-  // An open file never counts as contained, and its bytes can change before its mtime does.
-  if (from_.has_chunks() || !copy || present.incomplete || copy->incomplete ||
-      !transfer::same_content(*copy, present) || co_await is_contained(present))
+  if (!copy) {  // a database changes before its write-ahead log is removed
+    if (!present.name.ends_with("-wal") || present.size == 0) co_return false;
+    const std::string main = main_file_of(present.name).value_or("");
+    const std::optional<Entry> ours = co_await source_.find(main), theirs = co_await from_.find(main);
+    co_return ours&& theirs&& transfer::same_content(*theirs, *ours);
+  }
+  if (!present.log && !copy->has_mtime(present.attributes.mtime_ms)) co_return false;
+  const std::unique_ptr<ClusterFile> file = co_await source_.open(present.name);
+  if (!file || copy->size > file->size()) co_return false;
+  const bool is_shorter = copy->size < file->size();
+  if (present.log) co_return !is_shorter && !co_await is_contained(present);
+  // The size of an open file can change before its mtime does.
+  if (is_shorter ? present.incomplete || copy->incomplete || has_surviving_writes(present, order_.restored_ms())
+                 : !present.packed)
     co_return false;
-  options_.warn(fmt::format("the copy of {} has its size and mtime, but other bytes; it may be damaged",
-                            source_.path(present.name)));
-  co_return true;
+  const std::unique_ptr<Content> content = co_await from_.open(copy->name, false);
+  co_return is_shorter == co_await same_bytes(*file, *content, content->size(), file->chunk_size());
 }
 
 bool CopyComparison::decide(const std::string& name, Later later, bool is_newer_by_mtime) const {

@@ -33,7 +33,7 @@ class CopyComparison {
   Task<bool> was_shortened(Entry copy, Entry present);
   // The log position does not date the bytes in a file's own chunks, because those survive a restore.
   Task<bool> differs_by_surviving_writes(std::string name);
-  // A disk has no checksums, so damage looks like a version with the same size and mtime.
+  // A disk has no checksums, so damage looks like another version of a file that seems unchanged.
   Task<bool> may_have_damaged_copy(Entry present);
   // Returns whether a copy replaces the different file of the source.
   bool decide(const std::string& name, Later later, bool is_newer_by_mtime) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <set>
 
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/mirror/copy/database_copy.h"
@@ -22,6 +23,13 @@ namespace gfs::mirror {
 namespace {
 
 constexpr std::size_t kSortedMax = 1 << 19;  // files, of about 100 bytes each
+
+bool is_below_any(const std::string& name, const std::set<std::string>& directories) {
+  for (std::string above = parent_name(name); !above.empty(); above = parent_name(above)) {
+    if (directories.contains(above)) return true;
+  }
+  return false;
+}
 
 class FetchBack {
  public:
@@ -130,6 +138,14 @@ class FetchBack {
     });
   }
 
+  // The operator may have removed it in order to fetch it.
+  void warn_of_revival(const Entry& copy) {
+    if (!order_.is_behind() || main_file_of(copy.name) || is_below_any(copy.name, revived_)) return;
+    if (copy.is_directory()) revived_.insert(copy.name);
+    options_.warn(fmt::format("bringing back {}, which was moved or removed after this mirror had copied it",
+                              source_.path(copy.name)));
+  }
+
   static WallMs order_of(const Entry& copy) {
     return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
   }
@@ -198,14 +214,16 @@ class FetchBack {
   }
 
   Task<> fetch(Entry copy, bool fits) {
+    if (!copy.special.empty() || is_below_any(copy.name, unusable_)) co_return;
+    if (copy.is_directory()) unusable_.insert(copy.name);  // until it is known not to be a link
     const std::optional<Entry> present = co_await source_.find(copy.name);
-    if (!copy.special.empty()) co_return;
     if (present && present->type != copy.type)
       co_await fail(Code::already_exists, "the source has an entry of another type");
+    if (!present && !fits) warn_of_revival(copy);
     if (copy.is_directory()) {
+      unusable_.erase(copy.name);
       if (present) co_return co_await fetch_access(std::move(copy), *present);
-      co_await into_->make_directory({copy.name});
-      co_return co_await describe(copy.name, copy);
+      co_return co_await fetch_directory(std::move(copy));
     }
     if (copy.type == FileType::link) {
       if (!present || co_await comparison_.replaces_link(copy, *present)) co_await into_->make_link(copy, true);
@@ -222,9 +240,22 @@ class FetchBack {
     if (!present) co_return co_await fetch_file(std::move(copy));
     const std::string path = source_.path(copy.name);
     const auto policy = co_await transfer::FilePolicy::of(source_.filesystem(), path);
+    inherit_access(copy, *present);
     const bool keeps_both = co_await comparison_.may_have_later_writes(copy.name);
     co_await (keeps_both ? fetch_beside({copy}, {copy.name}) : fetch_file(copy));
     co_await policy.apply(source_.filesystem(), path);
+  }
+
+  // It gets its name last, because a repeated fetch leaves the access of an existing directory alone.
+  Task<> fetch_directory(Entry copy) {
+    const std::string part = part_name(copy.name);
+    co_await into_->make_directory({part});
+    co_await describe(part, copy);
+    Result<> moved = co_await into_->rename(part, copy.name).outcome();
+    if (moved || moved.error().code == Code::already_exists) co_return;
+    if (moved.error().code != Code::not_found) co_await std::move(moved);
+    co_await into_->make_directory({parent_name(copy.name)});  // expiry has removed it
+    co_await into_->rename(part, copy.name);
   }
 
   // `copies` begins with the main file.
@@ -246,6 +277,16 @@ class FetchBack {
     co_await std::move(fetched);
   }
 
+  // What the mirror could not store stays as it is in the source.
+  void inherit_access(Entry& copy, const Entry& present) const {
+    constexpr std::int64_t kKeep = bus::Attributes::kKeep;
+    const bool lacks_modes = present.attributes.mode != kKeep && from_.storable(present).mode == kKeep;
+    if (lacks_modes) copy.attributes.mode = present.attributes.mode;
+    if (from_.has_chunks() || (of_mirror_.uid == 0 && !lacks_modes)) return;  // only root can chown
+    copy.attributes.uid = present.attributes.uid;
+    copy.attributes.gid = present.attributes.gid;
+  }
+
   Task<> fetch_access(Entry copy, Entry present) {
     present.incomplete = copy.incomplete;
     constexpr std::int64_t kKeep = bus::Attributes::kKeep;
@@ -253,8 +294,7 @@ class FetchBack {
     const auto changed = [](std::int64_t copied, std::int64_t ours, std::int64_t unstored) {
       return copied == ours || copied == unstored ? kKeep : copied;
     };
-    if (!from_.has_chunks() && of_mirror_.uid != 0)
-      copy.attributes.uid = copy.attributes.gid = kKeep;  // only root can chown
+    inherit_access(copy, present);
     const bus::Attributes wanted{
         .mode = changed(copy.attributes.mode, present.attributes.mode, from_.storable(present).mode),
         .uid = changed(copy.attributes.uid, present.attributes.uid, of_mirror_.uid),
@@ -287,6 +327,9 @@ class FetchBack {
       if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_access(main, *kept);
       co_return;
     }
+    if (const std::optional<Entry> present = co_await source_.find(main.name)) {
+      for (Entry& copy : copies) inherit_access(copy, *present);
+    }
     bool may_be_later = false;
     for (const std::string& name : outdated) {
       if (!may_be_later && is_copied_companion(name)) may_be_later = co_await comparison_.may_have_later_writes(name);
@@ -297,9 +340,12 @@ class FetchBack {
     if (may_be_later) {
       co_await fetch_beside(std::move(copies), std::move(outdated));
     } else {
-      if (!outdated.empty() && !from_.has_chunks()) co_await check_readable(copies);
+      if (!outdated.empty()) co_await check_readable(copies);
       for (const std::string& name : outdated) co_await into_->remove(name);
-      co_await fetch_all(std::move(copies));
+      Result<> fetched = co_await fetch_all(std::move(copies)).outcome();
+      if (!fetched && !outdated.empty())
+        fetched.error().message += "; its older version was removed, so fetch again or run `trash restore`";
+      co_await std::move(fetched);
     }
     co_await policy.apply(source_.filesystem(), source_.path(main.name));
   }
@@ -363,6 +409,7 @@ class FetchBack {
   std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
   transfer::SizeLimits limits_{source_.filesystem()};
   std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
+  std::set<std::string> unusable_, revived_;             // directories
   std::size_t waiting_ = 0;
   Instant last_progress_{};
 };

@@ -1,5 +1,6 @@
 #include "client_cli/client/mirror/fetch/fetch_order.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include "client_cli/client/mirror/state/surviving_writes.h"
@@ -9,7 +10,6 @@ namespace gfs::mirror {
 
 namespace {
 
-const std::string kFetchesKey = "gfs.fetches";
 constexpr std::size_t kFetchesMax = 16;
 
 }  // namespace
@@ -26,21 +26,27 @@ Task<> FetchOrder::begin(Target& mirror) {
   restored_to_ = log.restored_to;
   restored_ms_ = log.restored_ms;
   co_await find_moves(log.last);
-  const std::uint64_t now = co_await moment();
+  const Entry now = co_await moment();
   std::istringstream in((co_await source_.xattrs(""))[kFetchesKey]);
   WallMs of_restore = 0;
   in >> of_restore;
-  for (Fetch one; of_restore == restored_ms_ && in >> one.first >> one.end >> one.done.epoch >> one.done.index;)
-    fetches_.push_back(
-        {one.first, std::min(one.end, now), {one.done.epoch, one.done.index, bus::EventPosition::kWhole}});
+  for (Fetch one; of_restore == restored_ms_ &&
+                  in >> one.first >> one.end >> one.done.epoch >> one.done.index >> one.began_ms >> one.ended_ms;)
+    fetches_.push_back({one.first,
+                        std::min(one.end, now.inode.value),
+                        {one.done.epoch, one.done.index, bus::EventPosition::kWhole},
+                        one.began_ms,
+                        one.ended_ms});
   if (fetches_.size() >= kFetchesMax) fetches_.erase(fetches_.begin());
-  fetches_.push_back({.first = now, .done = marker_.done});
+  fetches_.push_back({.first = now.inode.value, .done = marker_.done, .began_ms = now.attributes.mtime_ms});
   co_await save();
 }
 
 Task<> FetchOrder::end() {
   if (restored_ms_ == 0) co_return;
-  fetches_.back().end = co_await moment();
+  const Entry now = co_await moment();
+  fetches_.back().end = now.inode.value;
+  fetches_.back().ended_ms = now.attributes.mtime_ms;
   co_await save();
 }
 
@@ -58,9 +64,21 @@ Task<FetchOrder::Later> FetchOrder::compare(Entry present) {
   // The restored master itself changes the ctimes of such files.
   if (!has_surviving_writes(present, restored_ms_)) {
     const Filesystem::Details details = co_await source_.filesystem().details(source_.path(present.name));
-    if (to_ms(std::chrono::nanoseconds(details.ctime_ns)) >= restored_ms_) co_return Later::after_restore;
+    const WallMs changed = to_ms(std::chrono::nanoseconds(details.ctime_ns));
+    const auto has_set_access = [&](const Fetch& one) {
+      return changed >= one.began_ms && changed <= one.ended_ms && compare_with(one.done) == Later::copy;
+    };
+    if (changed >= restored_ms_ && (present.is_directory() || std::ranges::none_of(fetches_, has_set_access)))
+      co_return Later::after_restore;
   }
   co_return compare_with(restored_to_);
+}
+
+bool FetchOrder::is_behind() const {
+  const auto is_later = [this](const Fetch& one) {
+    return one.ended_ms != 0 && one.done.index > marker_.done.index && compare_with(one.done) == Later::source;
+  };
+  return compare_with(restored_to_) == Later::source || std::ranges::any_of(fetches_, is_later);
 }
 
 FetchOrder::Later FetchOrder::compare_with(bus::EventPosition source) const {
@@ -87,18 +105,19 @@ Task<> FetchOrder::find_moves(bus::EventPosition end) {
   }
 }
 
-Task<std::uint64_t> FetchOrder::moment() {
+Task<Entry> FetchOrder::moment() {
   co_await into_.discard(kPartsName);
   co_await into_.make_directory({kPartsName});
   const std::optional<Entry> parts = co_await source_.find(kPartsName);
   if (!parts) co_await fail(Code::conflict, "another fetch is running");
-  co_return parts->inode.value;
+  co_return parts.value_or(Entry());
 }
 
 Task<> FetchOrder::save() {
   std::string text = std::to_string(restored_ms_);
   for (const Fetch& one : fetches_)
-    text += fmt::format(" {} {} {} {}", one.first, one.end, one.done.epoch, one.done.index);
+    text += fmt::format(" {} {} {} {} {} {}", one.first, one.end, one.done.epoch, one.done.index, one.began_ms,
+                        one.ended_ms);
   return into_.set_xattr("", kFetchesKey, std::move(text));
 }
 

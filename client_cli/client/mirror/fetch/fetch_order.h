@@ -34,6 +34,8 @@ class FetchOrder {
   bool has_earlier_restore() const { return marker_.read.epoch != 0 && marker_.read.epoch < restored_to_.epoch; }
   // Whether the mirror had all changes that the backup has.
   bool is_ahead() const { return restored_ms_ != 0 && compare_with(restored_to_) == Later::copy; }
+  // Whether the backup, or a mirror that was fetched earlier, had all changes that this mirror has.
+  bool is_behind() const;
   // Returns the write order for a fetched file, which must not count as written after the restore.
   WallMs before_restore(WallMs order) const { return restored_ms_ == 0 ? order : std::min(order, restored_ms_ - 2); }
 
@@ -41,11 +43,12 @@ class FetchOrder {
   struct Fetch {
     std::uint64_t first = 0, end = UINT64_MAX;  // inodes
     bus::EventPosition done = {};
+    WallMs began_ms = 0, ended_ms = 0;
   };
 
   Later compare_with(bus::EventPosition source) const;
   Task<> find_moves(bus::EventPosition end);
-  Task<std::uint64_t> moment();
+  Task<Entry> moment();
   Task<> save();
 
   transfer::ClusterTree& source_;

@@ -17,15 +17,38 @@ Task<> Context::check_source_unchanged() const {
     co_await fail(Code::unavailable, "the source was restored or replaced");
 }
 
-Task<bool> Context::is_from_lost_log(std::optional<Entry> copy) const {
+Task<WallMs> Context::restored_behind_target() const {
   const Marker& marker = marker_file.marker;
-  if (!marker.restored || !copy || copy->incomplete) co_return false;
+  if (!marker.restored) co_return 0;
   const bus::ListCursors::Reply log = co_await source.filesystem().cursors();
-  if (marker.done.epoch != log.restored_to.epoch || marker.done <= log.restored_to) co_return false;
+  co_return marker.done.epoch == log.restored_to.epoch&& marker.done > log.restored_to ? log.restored_ms : 0;
+}
+
+Task<bool> Context::is_from_lost_log(std::optional<Entry> copy) const {
+  if (!copy || copy->incomplete) co_return false;
+  const WallMs restored_ms = co_await restored_behind_target();
+  if (restored_ms == 0) co_return false;
   ClusterTree live(source.filesystem(), options.source);
   const std::optional<Entry> present = co_await live.find(copy->name);
-  co_return present && present->written_ms < log.restored_ms && !transfer::same_content(*present, *copy) &&
-      !predates_writes(*copy, *present, log.restored_ms);
+  co_return present && present->written_ms < restored_ms && !transfer::same_content(*present, *copy) &&
+      !predates_writes(*copy, *present, restored_ms);
+}
+
+Task<bool> Context::awaits_fetch(Entry wanted, std::optional<Entry> there) const {
+  wanted.attributes.mtime_ms = bus::Attributes::kKeepTime;
+  if (wanted.log || wanted.incomplete ||
+      (there ? transfer::same_attributes(wanted.attributes, there->attributes) : wanted.is_directory()))
+    co_return false;
+  const WallMs restored_ms = co_await restored_behind_target();
+  if (restored_ms == 0 || wanted.written_ms >= restored_ms) co_return false;
+  ClusterTree live(source.filesystem(), options.source);
+  if ((co_await live.xattrs(""))[kFetchesKey].starts_with(std::to_string(restored_ms))) co_return false;
+  // A file keeps its ctime when its directory moves, so a new name shows only further up.
+  for (std::string name = wanted.name; !name.empty(); name = there ? "" : parent_name(name)) {
+    const Filesystem::Details details = co_await live.filesystem().details(live.path(name));
+    if (to_ms(std::chrono::nanoseconds(details.ctime_ns)) >= restored_ms) co_return false;
+  }
+  co_return !wanted.name.empty();
 }
 
 Task<bool> Context::make_directories(std::string name) const {

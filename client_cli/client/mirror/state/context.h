@@ -48,6 +48,10 @@ struct Context {
   Task<> check_source_unchanged() const;
   // Whether the source was restored to a version of the file from before the one that this whole copy has.
   Task<bool> is_from_lost_log(std::optional<Entry> copy) const;
+  // Whether copying this entry would undo a removal or a change of access that a restore has lost, before a fetch has seen it.
+  Task<bool> awaits_fetch(Entry wanted, std::optional<Entry> there) const;
+  // Returns the time of the source's restore if the target is ahead of that backup, and otherwise 0.
+  Task<WallMs> restored_behind_target() const;
   // Creates a directory of the target with its parents. Returns false if something else is in the way.
   Task<bool> make_directories(std::string name) const;
   // Gives the copy `there`, whose content is right, the attributes of `wanted`, and completes it if its source was closed.

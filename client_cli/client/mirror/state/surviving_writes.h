@@ -6,6 +6,9 @@
 
 namespace gfs::mirror {
 
+// The attribute of the source directory that lists the fetches since a restore. It begins with `restored_ms`.
+inline const std::string kFetchesKey = "gfs.fetches";
+
 inline bool has_surviving_writes(const Entry& present, WallMs restored_ms) {
   return restored_ms != 0 && present.written_ms == restored_ms - 1;
 }

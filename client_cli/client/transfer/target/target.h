@@ -124,6 +124,7 @@ class Target {
     std::uint64_t epoch = 0;  // changes when the cluster is restored from a backup
     std::uint64_t chunk_size = 0;
     bool may_be_mount = false;  // the disk may be a mount of a cluster
+    bool lacks_modes = false;   // the disk, or the one that it was copied from, has no modes and owners
   };
   // A disk that has a top refuses all calls once another directory has the top's path, until this is called again.
   virtual Task<Identity> identify() = 0;
