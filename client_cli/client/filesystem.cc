@@ -334,8 +334,8 @@ Task<bus::ListTrash::Reply> Filesystem::trash_page(bus::ListTrash::Item after, b
       for_change ? MasterClient::AnswerFrom::master : MasterClient::AnswerFrom::any);
 }
 
-Task<FileInfo> Filesystem::restore_trash(InodeId item, std::string path, bool parents) {
-  bus::RestoreTrash ask{item, path, parents};
+Task<FileInfo> Filesystem::restore_trash(InodeId item, std::string path, bool parents, bool puts_back) {
+  bus::RestoreTrash ask{item, path, parents, puts_back};
   co_return co_await parts_->context.master.change(std::move(ask), "restore " + path, parts_->context.deadline());
 }
 

@@ -142,7 +142,7 @@ class Filesystem : public Admin {
   // `for_change`: the caller will change the trash, so only the master is asked.
   Task<bus::ListTrash::Reply> trash_page(bus::ListTrash::Item after = {}, bool for_change = false,
                                          bool undeleted = false);
-  Task<FileInfo> restore_trash(InodeId item, std::string path, bool parents = false);
+  Task<FileInfo> restore_trash(InodeId item, std::string path, bool parents = false, bool puts_back = false);
   // At most 1000 items at once. Gives how many of them were in the trash.
   Task<std::uint64_t> purge_trash(std::vector<InodeId> items);
 

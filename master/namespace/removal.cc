@@ -83,7 +83,7 @@ Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until) {
 }
 
 Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
-                             WallMs now) {
+                             WallMs now, bool ignores_quotas) {
   const std::optional<TrashItem> found = names.trash().find(item);
   if (!found || found->removed == kLingering) return fail(Code::not_found, "nothing in the trash has the id {}", item);
   if (found->until <= std::max(due, Trash::kNow))
@@ -103,7 +103,7 @@ Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view pa
   Result<> changeable = names.check_changeable(near.directory);
   if (!changeable) return fail(std::move(changeable));
   Result<> room = check_quota(names, near.directory, more);
-  if (!room) return fail(std::move(room));
+  if (!room && !ignores_quotas) return fail(std::move(room));
   if (near.missing > 0) {
     Result<InodeId> made = make_directory(names, above, true, now);
     CHECK(made, "the quota and the path were checked");

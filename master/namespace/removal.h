@@ -30,7 +30,7 @@ Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until);
 // Moves an item out of the trash to a free path. `parents`: creates missing directories. not_found: the item is gone, or
 // its time had ended at `due`, the master's time.
 Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
-                             WallMs now);
+                             WallMs now, bool ignores_quotas);
 // Gives the directories between `existing` and a restored item the owner of `existing`, and its mode.
 void inherit_access(Namespace& names, InodeId item, InodeId existing);
 // Whether inherit_access() would give this directory the owner and mode that it has.

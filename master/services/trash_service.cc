@@ -34,13 +34,18 @@ Task<bus::ListTrash::Reply> TrashService::list(bus::ListTrash ask, bus::Caller) 
 }
 
 Task<bus::FileInfo> TrashService::restore(bus::RestoreTrash ask, bus::Caller caller) {
+  constexpr Duration kPutBackWithin = 10min;
+  RestoreOp op{ask.item, ask.path, ask.parents, ask.puts_back && state_.has_level(kLevelOfDeletionRules)};
   std::unique_ptr<ExpiryService::Admission> admitted;
   if (const auto item = state_.names().trash().find(ask.item)) {
     co_await check_path_lengths(state_.names(), ask.item, item->path, ask.path);
     const bool is_repeat = state_.repeated({caller.request, 0, 0}).has_value();
-    if (!is_repeat && state_.names().trash().contains(ask.item)) admitted = co_await expiry_.admit(ask.item, ask.path);
+    if (!is_repeat && op.puts_back &&
+        (item->path != ask.path || item->removed + to_ms(kPutBackWithin) < journal_.now()))
+      co_await fail(Code::refused, "the item was not removed from {} in the last ten minutes", ask.path);
+    if (!is_repeat && !op.puts_back && state_.names().trash().contains(ask.item))
+      admitted = co_await expiry_.admit(ask.item, ask.path);
   }
-  RestoreOp op{ask.item, ask.path, ask.parents};
   Decision restored = co_await journal_.commit(std::move(op), caller.request, 0, caller.index);
   restored.info.path = std::move(ask.path);
   co_return std::move(restored.info);

@@ -46,7 +46,8 @@ struct RestoreTrash {
   InodeId item;
   std::string path;
   bool parents = false;
-  GFS_FIELDS(item, path, parents);
+  bool puts_back = false;  // cancels a recent removal: no limit applies, and it does not count as an undelete
+  GFS_FIELDS(item, path, parents, puts_back);
 };
 
 // Deletes items for good. Items that do not exist are skipped.

@@ -25,7 +25,9 @@ class TreeRollback {
   TreeRollback(Filesystem& filesystem, Rollback rollback) : filesystem_(filesystem), plan_(std::move(rollback)) {}
 
   Task<Rollback::Totals> run() {
-    if (!co_await filesystem_.exists(plan_.target)) {
+    if (co_await names_database()) {
+      co_await restore_file(plan_.source, plan_.target);
+    } else if (!co_await filesystem_.exists(plan_.target)) {
       const FileInfo top = (co_await filesystem_.create_snapshot(plan_.source, plan_.target)).info;
       const bool is_directory = top.type == FileType::directory;
       if (is_directory || top.appends) co_await warn_of_policy(plan_.target, is_directory);
@@ -145,6 +147,14 @@ class TreeRollback {
       if (file && !file->is_directory()) family.push_back(*file);
     }
     co_return family;
+  }
+
+  // Whether the rollback is that of one file with companions. These may differ although the file does not.
+  Task<bool> names_database() {
+    const std::optional<Entry> old = co_await source_->find(""), present = co_await target_->find("");
+    if (!old || !old->is_plain_file() || (present && present->is_directory())) co_return false;
+    co_return (co_await family_of(plan_.source)).size() > 1 ||
+        (co_await family_of(plan_.target)).size() > (present ? 1 : 0);
   }
 
   // A database is missing while its companions change, so that it is never beside the wrong journal.

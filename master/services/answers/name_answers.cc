@@ -93,7 +93,9 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
                              .removed_ms = item.removed,
                              .until_ms = item.until,
                              .changed_ms = item.returned,
-                             .restored = item.inode});
+                             .restored = item.inode,
+                             .outdated = names.find(item.path).value_or(InodeId()) != item.inode ||
+                                         names.inode(item.inode)->written > item.returned});
       return true;
     });
     return reply;

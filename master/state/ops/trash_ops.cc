@@ -39,7 +39,8 @@ void note_purged_early(StateUpdate& update, const ExpireOp& op) {
 Decision apply_op(StateUpdate& update, const RestoreOp& op) {
   const InodeId last_existing = update.names.inodes().last();
   const TrashItem item = update.names.trash().find(op.item).value_or(TrashItem());
-  Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents, update.now, update.shown);
+  Result<InodeId> restored =
+      restore_item(update.names, op.item, op.path, op.parents && !op.puts_back, update.now, update.shown, op.puts_back);
   if (!restored) return refusal(std::move(restored).error());
   if (update.tables.level >= kLevelOfDeletionRules) {
     InodeId existing = update.names.inode(*restored)->parent;
@@ -47,8 +48,9 @@ Decision apply_op(StateUpdate& update, const RestoreOp& op) {
     inherit_access(update.names, *restored, existing);
     const Inode& top = *update.names.inode(*restored);
     const bool is_empty = top.type == FileType::directory && top.size == 0;
-    update.tables.undeletes.note({item, {update.state.index()}, item.path == op.path ? update.now : 0, is_empty},
-                                 update.now);
+    if (!op.puts_back)
+      update.tables.undeletes.note({item, {update.state.index()}, item.path == op.path ? update.now : 0, is_empty},
+                                   update.now);
   }
   Decision decision;
   decision.info = update.state.info(*restored, {});

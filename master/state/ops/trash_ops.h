@@ -10,7 +10,9 @@ struct RestoreOp {
   InodeId item;  // of the trash
   std::string path;
   bool parents = false;
-  GFS_FIELDS(item, path, parents);
+  bool puts_back = false;  // as in bus::RestoreTrash; from log level 8 on
+  std::size_t unused_fields() const { return puts_back ? 0 : 1; }
+  GFS_FIELDS(item, path, parents, puts_back);
 };
 Decision apply_op(StateUpdate& update, const RestoreOp& op);
 void remember(EventBuilder& events, const RestoreOp& op);

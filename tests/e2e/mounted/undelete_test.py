@@ -3,6 +3,7 @@
 import os
 import shutil
 import sys
+import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1]))
@@ -120,11 +121,62 @@ class Undelete(ClusterTest):
         self.assertEqual(self.files("/a"), {"db": b"old", "db-wal": b"commits"})
 
     def test_a_rollback_does_not_empty_the_parent_of_its_directory(self):
-        self.put(b"", "/logs/file", "/photos/file")
+        self.put(b"", "/logs/below/file", "/photos/file")
         self.cli("snapshot create /logs monday")
-        for target in "/", "/logs/below":
+        for target in "--delete /", "/", "--delete /logs/below":
             with self.assertRaisesRegex(AssertionError, "a snapshot of /logs"):
-                self.cli(f"snapshot restore -f --delete monday {target}")
+                self.cli(f"snapshot restore -f monday {target}")
+
+    def test_a_refused_undelete_keeps_the_present_file_and_can_be_repeated(self):
+        self.put(b"old", "/a/file")
+        self.put(b"new", "/a/file")
+        self.cli("setpolicy /a --quota-bytes 1")
+        self.assertEqual(self.cluster.cli("trash", "restore", "-f", "-r", "/a", check=False).returncode, 5)
+        self.assertEqual(self.files("/a"), {"file": b"new"})
+        self.cli("setpolicy /a --quota-bytes 1MiB")
+        self.cli("trash restore -f -r /a")
+        self.assertEqual(self.files("/a"), {"file": b"old"})
+
+    def test_a_resumed_undelete_adds_the_journal(self):
+        for top, option in ("/a", "-r"), ("/b", "--since=1h"):
+            self.put(b"old", f"{top}/db", f"{top}/db-wal")
+            self.cli(f"rm {top}/db {top}/db-wal")
+            self.cli(f"setpolicy {top} --quota-files 1")
+            self.assertEqual(self.cluster.cli("trash", "restore", option, top, check=False).returncode, 7)
+            self.cli(f"setpolicy {top} --quota-files 2")
+            self.cli(f"trash restore {option} {top}")
+            self.assertEqual(self.files(top), {"db": b"old", "db-wal": b"old"})
+
+    def test_a_reverted_undelete_is_reported_with_the_time_to_use(self):
+        self.put(b"good", "/a/file")
+        self.put(b"bad", "/a/file")
+        time.sleep(1.1)  # times are whole seconds
+        later = int(time.time())
+        self.cli("trash restore -f --since 1h /a")
+        advice = self.cli(f"trash restore -f --since @{later} /a").stderr.decode().split("run this again with ")[1]
+        self.cli(f"trash restore -f {advice.splitlines()[0]} /a")
+        self.assertEqual(self.files("/a"), {"file": b"good"})
+
+    def test_files_return_into_moved_and_nested_trees(self):
+        self.put(b"", "/a/file", "/b/in/file", "/b/in/other")
+        self.cluster.cli(stdin=b"rm -r /a\ntrash restore /a /check\nmv /check /a\nrm /a/file\n")
+        self.cli("rm /b/in/file")
+        self.cli("rm -r /b/in")
+        self.put(b"", "/b/in/new")
+        self.cli("rm -r /b")
+        for force in "", "-f":
+            self.cli(f"trash restore {force} --since 1h")
+        self.cli("cat /a/file /b/in/file /b/in/other")
+
+    def test_a_rollback_of_one_database_includes_its_journal(self):
+        self.put(b"old", "/a/db", "/a/db-wal")
+        self.cli("snapshot create / all")
+        for damage in "truncate /a/db-wal 1", "rm /a/db /a/db-wal":
+            self.cli(damage)
+            self.cli("snapshot restore -f all/a/db /a/db")
+            self.assertEqual(self.files("/a"), {"db": b"old", "db-wal": b"old"})
+        self.cli("snapshot restore all /trial")
+        self.cli("snapshot restore -f --delete all /trial")
 
     def test_an_empty_directory_does_not_hide_a_tree(self):
         self.put(b"", "/a/file")

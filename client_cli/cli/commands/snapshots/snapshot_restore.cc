@@ -1,6 +1,8 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/snapshots/snapshot_names.h"
+#include "client_cli/cli/commands/trash/trash_items.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/real_path.h"
 #include "client_cli/cli/session/request_option.h"
 #include "client_cli/client/transfer/rollback.h"
 
@@ -33,6 +35,27 @@ Result<int> restore_in_place(Session& session, const Arguments& arguments, std::
   return done->failed > 0 ? kPartly : kOk;
 }
 
+// Follows a link to the path that the snapshot was taken of, and refuses a target above or below that path.
+Result<std::string> rollback_target(Session& session, const std::string& name, const std::string& inside,
+                                    const std::string& target) {
+  const Result<Snapshot> snapshot = find_snapshot(session, name);
+  if (!snapshot && client::is_temporary(snapshot.error().code)) return fail(snapshot.error());
+  if (!snapshot || snapshot->source.empty()) return target;
+  const std::string origin = session.path(snapshot->source + inside).value_or(target);
+  if (origin == target) return target;
+  if (Result<std::string> real = real_path(session, target); !real || *real == origin) return real;
+  Result<bool> is_mistake = is_at_or_below(origin, target);
+  if (is_at_or_below(target, origin)) {  // a path that the snapshot lacks may be a writable copy of it
+    const Result<std::string> then = session.path(snapshot_path(name) + inside + "/" + target.substr(origin.size()));
+    if (!then) return fail(then.error());
+    is_mistake = session.run<bool>([&](Filesystem& filesystem) { return filesystem.exists(*then); });
+  }
+  if (!is_mistake) return fail(std::move(is_mistake));
+  if (!*is_mistake) return target;
+  return fail(Code::invalid_argument, "this is a snapshot of {}, so it would replace other files in {}", origin,
+              target);
+}
+
 Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
   // NAME, or something in it.
   std::string_view text = arguments[0];
@@ -45,15 +68,11 @@ Result<int> run_snapshot_restore(Session& session, const Arguments& arguments) {
   if (!source) return fail(std::move(source));
   Result<std::string> target = session.path(arguments[1]);
   if (!target) return fail(std::move(target));
-  if (const Result<Snapshot> snapshot = arguments.has("delete") ? find_snapshot(session, *name) : Snapshot();
-      snapshot && !snapshot->source.empty()) {
-    const std::string origin = session.path(snapshot->source + std::string(inside)).value_or(*target);
-    if (origin != *target &&
-        (*target == "/" || origin == "/" || origin.starts_with(*target + "/") || target->starts_with(origin + "/")))
-      return fail(Code::invalid_argument, "this is a snapshot of {}, so --delete would remove the rest of {}", origin,
-                  *target);
+  if (arguments.has("force")) {
+    target = rollback_target(session, *name, std::string(inside), *target);
+    if (!target) return fail(std::move(target));
+    return restore_in_place(session, arguments, *source, *target);
   }
-  if (arguments.has("force")) return restore_in_place(session, arguments, *source, *target);
   if (arguments.has("delete")) return fail(Code::invalid_argument, "--delete needs -f");
   return make_snapshot(session, arguments, *source, *target);
 }

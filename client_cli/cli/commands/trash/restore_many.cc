@@ -33,13 +33,19 @@ Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path,
     co_await fail(Code::refused, "{} was not replaced, because its directory has no trash", path);
   if (in_the_way.empty() || co_await filesystem.exists(path)) in_the_way.insert(in_the_way.begin(), path);
   std::map<std::string, InodeId> displaced;
-  for (const std::string& one : in_the_way) displaced[one] = (co_await filesystem.remove(one, true)).item;
-  const Result<FileInfo> restored = co_await filesystem.restore_trash(item, path, true).outcome();
-  if (restored) co_return;
+  const auto exchange = [&]() -> Task<> {
+    for (const std::string& one : in_the_way) displaced.emplace(one, (co_await filesystem.remove(one, true)).item);
+    (void)co_await filesystem.restore_trash(item, path, true);
+  };
+  Result<> done = co_await exchange().outcome();
+  if (done) co_return;
+  bool is_back = true;  // no journal returns without its database
   for (const auto& [one, current] : displaced) {
-    if (!co_await filesystem.restore_trash(current, one, true).outcome()) break;
+    is_back = is_back && co_await filesystem.restore_trash(current, one, false, true).outcome();
+    if (!is_back)
+      done.error().message += fmt::format("; the previous {} is now in the trash as {}", one, item_text(current));
   }
-  co_await fail(restored.error());
+  co_await std::move(done);
 }
 
 // Counts as no file if the path exists and is not replaced.
@@ -50,8 +56,11 @@ Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace
   }
   const ChosenItem* tree = chosen->tree;
   const bool is_later = tree != nullptr && chosen->removed_ms > tree->removed_ms;
-  // It belongs in that tree, which would displace it when it comes back.
-  if (tree != nullptr && !is_later && !tree->is_back && !tree->is_superseded) co_return Moved{.files = 0};
+  // A tree that it belongs in would displace it when it comes back.
+  for (const ChosenItem* outer = chosen->nearest_tree; outer != nullptr; outer = outer->nearest_tree) {
+    if (chosen->removed_ms <= outer->removed_ms && !outer->is_back && !outer->is_superseded)
+      co_return Moved{.files = 0};
+  }
   if (is_later && tree->is_back && chosen->type == FileType::file) {
     const Result<FileInfo> there = co_await filesystem.stat_at_master(chosen->path).outcome();
     replace = replace || (there && there->type == FileType::file);
@@ -68,6 +77,7 @@ Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace
              (is_empty_directory(*chosen) && (co_await filesystem.stat(chosen->path)).type == chosen->type)) {
     co_return Moved{.files = 0};
   } else {
+    chosen->is_replacing = true;
     co_await replace_with_item(filesystem, chosen->item, chosen->path, journals);
   }
   chosen->is_back = true;
@@ -77,6 +87,7 @@ Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace
 // `main` is null if no item with the path of its database was chosen.
 Task<Moved> restore_companion(Filesystem& filesystem, ChosenItem* chosen, const ChosenItem* main, bool replace) {
   if (chosen->is_undone) co_return Moved{.files = 0};
+  if (chosen->is_left_behind) main = nullptr;
   const std::string database = main_file_of(chosen->path).value_or("");
   if (!co_await filesystem.exists(database)) {
     if (main != nullptr) co_await fail(Code::refused, "{} stays in the trash with its database", chosen->path);
@@ -120,6 +131,40 @@ Result<> restore_all(Session& session, ChosenItems& selection, bool replace, Job
   return {};
 }
 
+void warn_of_unfinished(Session& session, const ChosenItems& selection) {
+  for (const auto& [place, chosen] : selection) {
+    if (!chosen.is_replacing || chosen.is_back) continue;
+    session.warn(fmt::format("if {} is missing now, run `trash restore {}` before you repeat this command", chosen.path,
+                             item_text(chosen.item)));
+  }
+}
+
+// Returns the number of journals that stayed in the trash.
+std::uint64_t warn_of_items(Session& session, const ChosenItems& selection, bool replace) {
+  std::uint64_t misfits = 0;
+  WallMs reverted = INT64_MAX;
+  for (const auto& [place, chosen] : selection) {
+    if (chosen.is_back && chosen.reverts_ms != 0) reverted = std::min(reverted, chosen.reverts_ms);
+    if (chosen.is_undone && !chosen.is_back && chosen.returned_ms == 0)
+      session.warn(fmt::format("{} was left as it is, because its item was restored under another name", chosen.path));
+    if (chosen.type == FileType::directory && chosen.files > 0 && !chosen.is_back && !chosen.is_superseded && !replace)
+      session.warn(
+          fmt::format("-f would move the whole present {} to the trash; to keep both, run `trash restore {} TARGET`",
+                      chosen.path, item_text(chosen.item)));
+    if (chosen.later_tree.value != 0)
+      session.warn(fmt::format("a later directory {} stays in the trash; to get it, run `trash restore {} TARGET`",
+                               chosen.path, item_text(chosen.later_tree)));
+    if (!chosen.misfit) continue;
+    ++misfits;
+    session.warn(fmt::format("{} stays in the trash, because it does not belong to the present database", chosen.path));
+  }
+  if (reverted != INT64_MAX)
+    session.warn(
+        fmt::format("this has reverted an earlier undelete; if you meant to repeat it, run this again with --since {}",
+                    format_wall(reverted)));
+  return misfits;
+}
+
 }  // namespace
 
 Result<int> restore_many(Session& session, const Arguments& arguments) {
@@ -140,23 +185,13 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
   if (selection->empty()) return fail(Code::not_found, "the trash has no such items at or below {}", *root);
   if (Result<> above = restore_parents(session, *root); !above) return fail(std::move(above));
   JobsDone done;
-  if (Result<> ran = restore_all(session, *selection, arguments.has("force"), done); !ran) return fail(std::move(ran));
+  Result<> ran = restore_all(session, *selection, arguments.has("force"), done);
+  if (!since && (!ran || done.halted())) warn_of_unfinished(session, *selection);
+  if (!ran) return fail(std::move(ran));
   if (const ChosenItem& top = selection->begin()->second; top.is_back && top.path == *root) {
     if (Result<> whole = restore_companions(session, top, top.path); !whole) return fail(std::move(whole));
   }
-  std::uint64_t misfits = 0;
-  for (const auto& [place, chosen] : *selection) {
-    if (chosen.is_undone && !chosen.is_back && chosen.returned_ms == 0)
-      session.warn(fmt::format("{} was left as it is, because its item was restored under another name", chosen.path));
-    if (chosen.type == FileType::directory && chosen.files > 0 && !chosen.is_back && !chosen.is_superseded &&
-        !arguments.has("force"))
-      session.warn(
-          fmt::format("-f would move the whole present {} to the trash; to keep both, run `trash restore {} TARGET`",
-                      chosen.path, item_text(chosen.item)));
-    if (!chosen.misfit) continue;
-    ++misfits;
-    session.warn(fmt::format("{} stays in the trash, because it does not belong to the present database", chosen.path));
-  }
+  const std::uint64_t misfits = warn_of_items(session, *selection, arguments.has("force"));
   const std::uint64_t skipped = done.halted() ? 0 : selection->size() - done.files - done.failed;
   if (session.out().json()) {
     session.out().object({{"path", *root}, {"restored", done.files}, {"skipped", skipped}});

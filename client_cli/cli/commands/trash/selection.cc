@@ -22,6 +22,7 @@ bool is_of_later_directory(const ChosenItems& selection, const TrashItem& item) 
     if (found == selection.end() || is_empty_directory(found->second) || found->second.left_ms >= item.removed_ms)
       continue;
     const ChosenItem& directory = found->second;
+    if (directory.is_undone && directory.returned_ms == 0) continue;  // it may have been moved back
     const bool had_returned = directory.returned_ms != 0 && directory.returned_ms <= item.removed_ms;
     if (!had_returned || (!directory.is_undone && directory.removed_ms < item.removed_ms)) return true;
   }
@@ -31,7 +32,13 @@ bool is_of_later_directory(const ChosenItems& selection, const TrashItem& item) 
 // `items` are those of one path, in the order of their removal.
 ChosenItem choose_earliest(const std::vector<TrashItem>& items) {
   const TrashItem& first = items.front();
-  if (!was_undeleted(first)) return {first, first.removed_ms, 0, false, !first.outdated};
+  if (!was_undeleted(first)) {
+    ChosenItem chosen{first, first.removed_ms, 0, false, !first.outdated};
+    for (const TrashItem& one : items) {
+      if (is_empty_directory(first) && one.type == FileType::directory && one.files > 0) chosen.later_tree = one.item;
+    }
+    return chosen;
+  }
   const auto is_removed_again = [&](const TrashItem& one) { return !was_undeleted(one) && one.item == first.restored; };
   if (const auto again = std::ranges::find_if(items, is_removed_again); again != items.end())
     return {*again, first.removed_ms, first.changed_ms, false, !again->outdated};
@@ -55,6 +62,17 @@ void pair_with_database(ChosenItem& chosen, const ChosenItem& database, std::vec
   chosen.is_undone = chosen.is_undone && !chosen.fits;
 }
 
+// `database` is the record of an undelete that may have been interrupted before the journals.
+void pair_with_returned(ChosenItem& chosen, const TrashItem& database, std::vector<TrashItem> items) {
+  if (database.outdated || chosen.is_undone || chosen.is_superseded) return;
+  std::erase_if(items,
+                [&](const TrashItem& one) { return was_undeleted(one) || one.changed_ms > database.removed_ms; });
+  const TrashItem* own = companion_among(database, items);
+  if (own == nullptr) return;
+  static_cast<TrashItem&>(chosen) = *own;
+  chosen.fits = chosen.is_left_behind = true;
+}
+
 // A removed tree may hold another version of each item below it.
 void relate_to_trees(ChosenItems& selection, bool latest_wins) {
   std::set<ChosenItems::key_type> in_the_way;
@@ -63,6 +81,7 @@ void relate_to_trees(ChosenItems& selection, bool latest_wins) {
       const auto found = selection.find({std::ranges::count(above, '/'), above});
       if (found == selection.end() || is_empty_directory(found->second) || found->second.is_undone) continue;
       const ChosenItem& outer = found->second;
+      if (outer.type == FileType::directory && chosen.nearest_tree == nullptr) chosen.nearest_tree = &outer;
       if (outer.type != FileType::directory) {
         if (latest_wins && outer.removed_ms < chosen.removed_ms) in_the_way.insert(found->first);
       } else if (chosen.tree == nullptr || outer.removed_ms > chosen.tree->removed_ms) {
@@ -78,7 +97,9 @@ void relate_to_trees(ChosenItems& selection, bool latest_wins) {
 
 Result<ChosenItems> select_items(Session& session, const std::string& root, std::optional<Since> since) {
   std::map<ChosenItems::key_type, std::vector<TrashItem>> by_path;
-  std::map<std::string, std::int64_t> returns;  // without `since`: when an item last came back to each path
+  std::map<std::string, std::int64_t> returns;      // without `since`: when an item last came back to each path
+  std::map<std::string, TrashItem> last_undeletes;  // to their own paths
+  std::int64_t wall_ahead = 0;
   // In this order, an item that is restored meanwhile is not missed.
   for (const bool undeleted : {false, true}) {
     const auto collect = [&](const TrashItem& item, std::int64_t now_ms, std::int64_t ahead) {
@@ -86,6 +107,9 @@ Result<ChosenItems> select_items(Session& session, const std::string& root, std:
       const std::int64_t from = !since ? 0 : since->is_age ? now_ms - since->ms : since->ms - ahead;
       const bool matters =
           is_at_or_below(item.path, root) || (undeleted && item.changed_ms != 0 && is_at_or_below(root, item.path));
+      wall_ahead = ahead;
+      if (matters && undeleted && item.changed_ms > from && item.changed_ms >= last_undeletes[item.path].changed_ms)
+        last_undeletes[item.path] = item;
       if (!matters || item.until_ms <= now_ms || item.removed_ms < from) return true;
       if (undeleted && !since) {
         if (!is_empty_directory(item))
@@ -108,7 +132,14 @@ Result<ChosenItems> select_items(Session& session, const std::string& root, std:
     for (std::string at = chosen.path; at != "/" && !chosen.is_superseded; at = parent_of(at))
       chosen.is_superseded = returns.contains(at) && returns[at] >= chosen.removed_ms;
     const ChosenItem* database = main_item_of(selection, chosen.path);
-    if (database != nullptr && !database->is_undone) pair_with_database(chosen, *database, std::move(items));
+    if (database != nullptr && !database->is_undone) pair_with_database(chosen, *database, items);
+    if (const auto back = last_undeletes.find(main_file_of(chosen.path).value_or(""));
+        back != last_undeletes.end() && (database == nullptr || database->is_undone || database->is_superseded))
+      pair_with_returned(chosen, back->second, std::move(items));
+    if (const auto back = last_undeletes.find(chosen.path); since && back != last_undeletes.end() &&
+                                                            back->second.removed_ms < chosen.left_ms &&
+                                                            chosen.left_ms <= back->second.changed_ms)
+      chosen.reverts_ms = back->second.removed_ms + wall_ahead;
   }
   std::erase_if(selection, [&](const auto& one) { return !is_at_or_below(one.second.path, root); });
   relate_to_trees(selection, !since);

@@ -23,6 +23,11 @@ struct ChosenItem : TrashItem {
   const ChosenItem* tree = nullptr;                 // the chosen item that may have another version of its path
   std::shared_ptr<const TrashItem> successor = {};  // if it is undone: the next item, in case its path is missing again
   bool is_superseded = false;                       // by a later version, so it is restored only if its path is missing
+  const ChosenItem* nearest_tree = nullptr;         // of the chosen trees above it
+  InodeId later_tree = {};                          // with the path of this empty directory
+  WallMs reverts_ms = 0;        // if an undelete displaced it: the wall-clock time at which that item had been removed
+  bool is_left_behind = false;  // its database is back from an earlier run
+  bool is_replacing = false;    // its path may be empty, with the displaced entry as its latest item
   bool is_back = false;
   bool misfit = false;  // it stayed, because that file is a database
 };
