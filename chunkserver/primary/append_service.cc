@@ -145,8 +145,12 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
         co_await fail(Code::record_expired, "append {}: a truncation has removed it; append it with a new writer id",
                       id.text());
       }
-      const bool differs = record.size != question.size || record.digest != question.digest;
-      co_return bus::AppendChunk::Reply{record.index, record.offset, length, true, differs ? record.size : 0};
+      bus::AppendChunk::Reply reply{record.index, record.offset, length, true};
+      if (record.size != question.size || record.digest != question.digest) {
+        reply.other_size = record.size;
+        reply.other_digest = record.digest;
+      }
+      co_return reply;
     }
     if (ask.size > 0) co_await check_end(*chunk, order_.settings().chunk_size, ask.at);
     const Result<> readable = co_await order_.readable_around(chunk, chunk->end, question.size).outcome();

@@ -34,6 +34,8 @@ class File {
   // Whether the size or a read came from a replica that vouches only for synced bytes, while a server that may have later
   // writes is down.
   virtual bool in_doubt() const { return false; }
+  // The lowest offset at which a read has returned zeros that a write in flight may still replace.
+  virtual std::uint64_t first_unsettled() const { return UINT64_MAX; }
   virtual Executor& executor() const = 0;  // the Filesystem's
 
   // Up to `size` bytes; fewer only at the end of the file. Holes read as zeros. Checksums are verified end to end.

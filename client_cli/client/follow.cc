@@ -16,11 +16,12 @@ constexpr Duration kLookAtSkipped = 200ms;
 constexpr std::uint32_t kEventBytes = 64 << 10;
 
 // The events of a file and of its chunks, by its path.
-bus::EventFilter events_of_file(std::string path) {
+bus::EventFilter events_of_file(std::string path, bool is_log) {
   bus::EventFilter filter;
   filter.path = std::move(path);
   filter.kinds = {"chunk.created", "chunk.version", "file.truncated", "file.removed",
                   "file.renamed",  "dir.removed",   "dir.renamed"};
+  if (!is_log) filter.kinds.emplace_back("file.grown");  // a file that is stored in a pack has no chunk events
   return filter;
 }
 
@@ -67,7 +68,6 @@ Task<> Follower::begin() {
     info = co_await filesystem_.stat_at_master(path_);
   } while (info.inode != file->info().inode);  // replaced in between
   position_ = now.next;
-  size_at_begin_ = info.incomplete ? 0 : info.size;
   file_ = std::static_pointer_cast<OpenFile>(std::move(file));  // every File of a Filesystem is one
   // The offset is from before a truncation, a power cut or a restore.
   if (at_ > file_->size() && !file_->in_doubt()) cut_to_ = file_->size();
@@ -134,7 +134,6 @@ std::optional<Followed> Follower::take_cut() {
   if (!cut_to_) return std::nullopt;
   const std::uint64_t size = *std::exchange(cut_to_, std::nullopt);
   at_ = std::min(at_, size);
-  size_at_begin_ = std::min(size_at_begin_, size);
   if (size >= given_) return std::nullopt;
   given_ = size;
   gap_ = Instant::max();
@@ -175,8 +174,7 @@ Task<Bytes> Follower::read_kept() {
     const std::uint64_t size = std::min(kFragmentMax - from % kFragmentMax, chunk_size() - from);
     ReadResult got = co_await reader.read_committed(at, from, size, deadline);
     growing_ = got.handle.value != 0 && !got.sealed;
-    const std::uint64_t existing = size_at_begin_ - std::min(size_at_begin_, at_);
-    const std::uint64_t settled = std::max(existing, got.bytes.size() - std::min(got.unsettled, got.bytes.size()));
+    const std::uint64_t settled = got.bytes.size() - std::min(got.unsettled, got.bytes.size());
     awaits_write_ = settled < got.bytes.size();
     if (!got.bytes.empty()) {
       if (const ChunkVersion version{got.handle, got.version}; version != checked_) {
@@ -276,7 +274,8 @@ Task<> Follower::watch_file() {
 
 Task<std::vector<bus::Event>> Follower::next_events() {
   if (lost_) co_await resume_events();
-  bus::ReadEvents ask{bus::ReadFrom::position, position_, {}, events_of_file(path_), kEventBytes};
+  bus::ReadEvents ask{
+      bus::ReadFrom::position, position_, {}, events_of_file(path_, file_->info().appends), kEventBytes};
   ask.wait_ms = static_cast<std::uint32_t>(to_ms(kWait));
   const bus::ReadEvents::Reply reply = co_await filesystem_.read_events(std::move(ask));
   std::vector<bus::Event> events = co_await events_of(reply);
@@ -302,6 +301,7 @@ bool Follower::take(const bus::Event& event) {
   const InodeId inode = file_->info().inode;
   const bool itself = event.inode == inode;
   const bool above = is_below(path_, event.path);
+  if (event.kind == "file.grown" && growing_ && settled_ == reasons_) return false;  // watch_chunk() notices that
   // A rename from before the file was opened by its new name is ignored.
   if ((event.kind == "file.renamed" && itself && path_ == event.path) || (event.kind == "dir.renamed" && above)) {
     path_ = event.target + path_.substr(event.path.size());

@@ -109,8 +109,7 @@ class Follower {
   bool doubted_ = false;          // the file may be gone: look it up once all events are handled
   bool lost_ = false;             // the events after position_ cannot be read
   std::optional<std::uint64_t> cut_to_;
-  std::uint64_t size_at_begin_ = 0;  // if the file was closed then; holes before it are real
-  bool awaits_write_ = false;        // the last read ended at zeros that a write in flight may replace
+  bool awaits_write_ = false;  // the last read ended at zeros that a write in flight may replace
   DeliveredBytes delivered_;
   ChunkVersion checked_;  // bytes of this version continue those that were delivered
   bool removed_ = false;

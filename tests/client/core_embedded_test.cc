@@ -53,10 +53,12 @@ TEST_F(ClientCore, TruncatedBytesAreNotReadAsZeros) {
 
 TEST_F(ClientCore, AFollowerWaitsForAnOvertakenWrite) {
   with_file([](Filesystem& fs) -> Task<> {
-    Follower follower(fs, "/file", 8);
-    co_await follower.begin();
     const auto file = co_await fs.open("/file", Filesystem::Open::write);
     co_await file->write(14, Bytes::of("ef"));
+    co_await file->sync();
+    (void)co_await file->read_gapless(0, 16);
+    EXPECT_EQ(file->first_unsettled(), 10u);
+    Follower follower(fs, "/file", 8);
     EXPECT_EQ((co_await follower.next()).bytes.view(), "89");
     EXPECT_FALSE(co_await follower.now());
     co_await file->write(10, Bytes::of("ab"));

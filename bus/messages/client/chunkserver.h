@@ -121,7 +121,8 @@ struct AppendChunk {
     std::uint32_t other_size = 0;  // of a file job's first result, if this repeat has other content
     Serial synced = {};            // with `sync`: the serial of this append, if it is on every member's disk; else 0
     WriteLoad load = {};
-    GFS_FIELDS(index, offset, length, repeat, other_size, synced, load);
+    std::uint32_t other_digest = 0;  // of that first result; 0: unknown
+    GFS_FIELDS(index, offset, length, repeat, other_size, synced, load, other_digest);
   };
   ChunkHandle handle;
   Version version;

@@ -145,7 +145,7 @@ void FileAppender::wait_a_little(Instant until) {
 
 Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
   Result<Landed> landed = co_await context_.meter.measure(Meter::Op::append, tries(flight)).outcome();
-  if (kept_ && landed && landed->reply.repeat && landed->reply.other_size == 0) {
+  if (kept_ && landed && landed->reply.repeat) {
     Result<> stored = co_await check_still_stored(flight, landed->reply).outcome();
     if (!stored) landed = fail(std::move(stored));
   }
@@ -153,13 +153,15 @@ Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
 }
 
 Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply) {
-  const Bytes& bytes = flight->batch.bytes;
+  const bool is_other = reply.other_size != 0;
+  const std::uint64_t size = is_other ? reply.other_size : flight->batch.bytes.size();
+  const std::uint32_t digest = is_other ? reply.other_digest : flight->batch.digest;
   const ChunkAt at{info_.inode, reply.index, info_.path};
   for (const bool is_fresh : {false, true}) {
     if (is_fresh) writer_.reader().forget(at);
-    auto crc = co_await writer_.reader().checksum(at, reply.offset, bytes.size()).outcome();
-    if (crc ? *crc == crc32c(bytes.span()) : crc.error().code == Code::not_kept) co_return;
-    if (!crc) co_await fail(after_effects(std::move(crc).error(), kAppended));
+    auto stored = co_await writer_.reader().digest(at, reply.offset, size).outcome();
+    if (stored ? *stored && (digest == 0 || **stored == digest) : stored.error().code == Code::not_kept) co_return;
+    if (!stored) co_await fail(after_effects(std::move(stored).error(), kAppended));
   }
   co_await fail(Code::record_expired,
                 "append {} to {}: an overwrite or a truncation has removed it; append it with a new writer id",

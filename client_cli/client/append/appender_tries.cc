@@ -63,9 +63,10 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
     const Instant asked = context_.executor.now();
     Result<bus::AppendChunk::Reply> reply = co_await ask(flight, *primary, std::move(question)).outcome();
     if (reply) {
-      if (reply->offset > context_.master.chunk_size() - batch.bytes.size()) {
+      const std::uint64_t size = reply->other_size != 0 ? reply->other_size : batch.bytes.size();
+      if (size > context_.master.chunk_size() || reply->offset > context_.master.chunk_size() - size) {
         co_await fail(Code::internal, "chunk {}: the primary says that it appended {} bytes at {}",
-                      flight->at->layout.handle, batch.bytes.size(), reply->offset);
+                      flight->at->layout.handle, size, reply->offset);
       }
       const Instant now = context_.executor.now();
       const Duration round_trip = context_.endpoint.bus().distance(primary->control);

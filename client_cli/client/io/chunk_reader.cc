@@ -567,12 +567,14 @@ Task<bool> ChunkReader::wait_for_more(ChunkAt at, std::uint64_t known, Duration 
   const bus::ChunkLayout layout = co_await locate(at, deadline);
   if (layout.handle.value == 0 || layout.sealed) co_return true;
   if (layout.packed) {
-    // Nobody can tell but the master: a file that is written to gets another chunk.
+    // Nobody can tell but the master: a file that is written to gets another chunk, or another part of this one.
     const Instant end = context_.executor.now() + wait;
     while (context_.executor.now() < end) {
       co_await context_.executor.sleep(kLookAgain);
       const Now now = co_await look_again(at, deadline);
-      if (now.handle != layout.handle) co_return true;
+      if (now.handle == layout.handle && now.size <= known) continue;
+      forget(at);
+      co_return true;
     }
     co_return false;
   }

@@ -50,6 +50,8 @@ class ChunkReader {
   Task<ReadResult> read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // The CRC32C of a range of any size; nothing if the chunk ends before.
   Task<std::optional<std::uint32_t>> checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size);
+  // The same for the digest of an append with these bytes.
+  Task<std::optional<std::uint32_t>> digest(ChunkAt at, std::uint64_t offset, std::uint64_t size);
   // The first stored bytes at or after `offset`, up to the end of their chunk; nothing if only holes follow.
   struct Extent {
     std::uint64_t begin = 0, end = 0;
@@ -102,6 +104,9 @@ class ChunkReader {
   Task<End> find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose, Instant deadline);
 
  private:
+  // Visits a committed range in pieces. Returns false if the chunk is shorter.
+  Task<bool> scan(ChunkAt at, std::uint64_t offset, std::uint64_t size, std::function<void(const Bytes&)> visit);
+
   Task<ReadResult> try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // The whole range from one replica. corrupt: some replicas are damaged, and no other one has the whole range now; for
   // a single block, only when no replica is left to ask.

@@ -19,8 +19,11 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
   std::uint64_t covered = size;
   for (Backoff backoff;;) {
     ReadResult got = co_await read_committed(at, offset, size, deadline);
-    if (got.kind == ReadResult::Kind::hole || (!got.sealed && MUTANT("missing_bytes_are_zeros")))
-      got.bytes = extended(std::move(got.bytes), size);
+    const auto fill = [&got](std::uint64_t to) {
+      if (got.unsettled > 0) got.unsettled += to - got.bytes.size();
+      got.bytes = extended(std::move(got.bytes), to);
+    };
+    if (got.kind == ReadResult::Kind::hole || (!got.sealed && MUTANT("missing_bytes_are_zeros"))) fill(size);
     got.loss_stamp = end.loss_stamp;
     if (got.bytes.size() >= covered || got.kind == ReadResult::Kind::gap) co_return got;
     if (!before) deadline = context_.after_progress(deadline);
@@ -29,7 +32,7 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
     const bool truncating = now.truncation == bus::LocateForRead::Reply::kTruncating;
     if (before && !truncating && !got.in_doubt && now.handle == got.handle && now.truncation == before->truncation &&
         now.loss_stamp == before->loss_stamp) {
-      got.bytes = extended(std::move(got.bytes), covered);
+      fill(covered);
       got.kind = ReadResult::Kind::hole;
       co_return got;
     }
@@ -48,18 +51,34 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
   }
 }
 
-Task<std::optional<std::uint32_t>> ChunkReader::checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size) {
-  std::uint32_t crc = 0;
+Task<bool> ChunkReader::scan(ChunkAt at, std::uint64_t offset, std::uint64_t size,
+                             std::function<void(const Bytes&)> visit) {
   for (const std::uint64_t end = offset + size; offset < end;) {
     const std::uint64_t piece = std::min(end - offset, kFragmentMax);
     const ReadResult got = co_await read_committed(at, offset, piece, context_.deadline());
     if (got.bytes.size() < piece && got.in_doubt)
       co_await fail(Code::unavailable, "a server that has {} is down", at.text());
-    if (got.bytes.size() < piece) co_return std::nullopt;
-    crc = crc32c(got.bytes.data(), piece, crc);
+    if (got.bytes.size() < piece) co_return false;
+    visit(got.bytes.slice(0, piece));
     offset += piece;
   }
+  co_return true;
+}
+
+Task<std::optional<std::uint32_t>> ChunkReader::checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size) {
+  std::uint32_t crc = 0;
+  const auto add = [&crc](const Bytes& piece) { crc = crc32c(piece.span(), crc); };
+  if (!co_await scan(std::move(at), offset, size, add)) co_return std::nullopt;
   co_return crc;
+}
+
+Task<std::optional<std::uint32_t>> ChunkReader::digest(ChunkAt at, std::uint64_t offset, std::uint64_t size) {
+  std::vector<std::uint32_t> crcs;
+  const auto add = [&crcs](const Bytes& piece) {
+    std::ranges::copy(piece_checksums(0, piece), std::back_inserter(crcs));
+  };
+  if (!co_await scan(std::move(at), offset, size, add)) co_return std::nullopt;
+  co_return digest_of(crcs);
 }
 
 // Whatever is uncertain counts as data, so that a read decides.

@@ -47,6 +47,7 @@ class OpenFile final : public File {
   const FileInfo& info() const override { return info_; }
   std::uint64_t size() const override { return size_; }
   bool in_doubt() const override { return in_doubt_; }
+  std::uint64_t first_unsettled() const override { return first_unsettled_; }
   Executor& executor() const override { return context_.executor; }
 
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override;
@@ -160,6 +161,7 @@ class OpenFile final : public File {
   std::uint64_t writes_ = 0;                             // acknowledged
   Instant advanced_{};                                   // when a read or write last succeeded
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
+  std::uint64_t first_unsettled_ = UINT64_MAX;
   bool in_doubt_;
   const bool has_lost_end_;
   bus::Stamp loss_stamp_;  // when the size was found; 0: unknown

@@ -36,6 +36,19 @@ class Commands(unittest.TestCase):
         self.assertEqual(done.returncode, status, f"{words}: {done.stderr.decode()}")
         return done.stdout.decode(), done.stderr.decode()
 
+    def test_tail_follows_a_small_file_that_is_stored_in_packs(self):
+        seen, log = self.work / "seen", Path(self.mount.path, "followed")
+        with log.open("wb", buffering=0) as file, seen.open("wb") as output:
+            os.fsync(file)
+            tail = self.enterContext(subprocess.Popen(self.cluster.command("tail", "-f", "/followed"), stdout=output))
+            self.addCleanup(tail.kill)
+            for line in b"one\n", b"two\n":
+                file.write(line)
+                os.fsync(file)
+                wait_for("the line", lambda: seen.read_bytes().endswith(line))
+        log.write_bytes(b"new\n")
+        wait_for("the new content", lambda: seen.read_bytes() == b"one\ntwo\nnew\n")
+
     def test_mounts_lists_sessions_and_evict_releases_their_locks(self):
         with mounts.Mount(self.cluster) as other, open(f"{other.path}/locked", "wb", buffering=0) as held:
             fcntl.flock(held, fcntl.LOCK_EX)

@@ -33,6 +33,12 @@ class Links(ClusterTest):
         self.cli("ln -s /other /real")
         wait_for("the failure", lambda: b"/real is a symbolic link" in self.cli("snapshot schedule").stdout)
 
+    def test_a_rollback_follows_the_link_that_its_snapshot_followed(self):
+        self.cli("snapshot create /link kept")
+        self.cli("rm /real/log")
+        self.cli("snapshot restore -f kept /link")
+        self.assertEqual(self.cli("cat /real/log").stdout, b"one ")
+
     def test_watchers_and_workers_see_through_links(self):
         self.assertIn(b"/real/log", self.cli("watch /link/log --from beginning -n 1").stdout)
         self.assertIn(b"watch /real", self.cli("watch /link --from beginning -n 1").stderr)
@@ -68,6 +74,17 @@ class Links(ClusterTest):
         for _ in "shorter", "grown again":
             self.assertIn(b"a truncation has removed it", self.cli(append, stdin=b"two\n", check=False).stderr)
             self.cli("rappend /real/log", stdin=b"a longer record\n")
+
+    def test_a_changed_result_of_a_file_job_is_a_duplicate_only_while_the_first_is_stored(self):
+        append = f"rappend /results --client {str(uuid.uuid4())[:-10]}f11e10b501"
+        start = (64 << 20) - 20  # the longer result would not fit into this chunk
+        self.cli("touch /results")
+        self.cli(f"truncate /results {start}")
+        for result in b"one\n", b"a longer one\n":
+            self.assertEqual(int(self.cli(append, stdin=result).stdout), start)
+        self.cli(f"truncate /results {start}")
+        self.cli("rappend /results", stdin=b"six\n")
+        self.assertIn(b"a truncation has removed it", self.cli(append, stdin=b"two\n", check=False).stderr)
 
 
 if __name__ == "__main__":

@@ -193,8 +193,13 @@ std::string advice(const Done& done, const Error& error, const client::AppendOpt
   if (error.code == Code::conflict) {
     return fmt::format("check --first: this client used sequence {} for another record", sequence);
   }
-  if (error.code == Code::record_expired && error.text().contains("a new writer id"))
-    return fmt::format("continue with a new --client and the input from record {}", next);
+  if (error.code == Code::record_expired && error.text().contains("a new writer id")) {
+    if (done.behind == 0 && !done.unknown)
+      return fmt::format("continue with a new --client and the input from record {}", next);
+    return fmt::format(
+        "run `records` to see which records from record {} on are missing, and append only those with a new --client",
+        next);
+  }
   if (error.code == Code::record_expired && sequence <= options.repeats_to) {
     return fmt::format(
         "run `records` to count how many from record {} on are there (an earlier run appended them in order, without "

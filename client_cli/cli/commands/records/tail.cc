@@ -59,6 +59,7 @@ struct Tail {
   Wanted wanted;
   std::shared_ptr<File> file;
   std::uint64_t at = 0;
+  bool follow = false;
 };
 
 Task<> begin(Tail& tail, Filesystem& filesystem) {
@@ -67,13 +68,15 @@ Task<> begin(Tail& tail, Filesystem& filesystem) {
   tail.at = co_await find_begin(tail.file, tail.wanted);
 }
 
-// Empty at the end of the file.
+// Empty at the end of the file, or where the follower has to wait for a write.
 Task<Bytes> next_piece(Tail& tail) {
   const std::uint64_t size = tail.file->size();
   Bytes piece;
   while (piece.empty() && tail.at < size) {
     const std::uint64_t end = std::min(size, (tail.at / kPiece + 1) * kPiece);
     piece = co_await tail.file->read_gapless(tail.at, end - tail.at);
+    if (const std::uint64_t settled = std::max(tail.at, tail.file->first_unsettled()); tail.follow && settled < end)
+      co_return piece.slice(0, std::min(piece.size(), settled - std::exchange(tail.at, settled)));
     tail.at = end;
   }
   co_return piece;
@@ -106,11 +109,11 @@ Result<int> run_tail(Session& session, const Arguments& arguments) {
       tail.wanted.bytes ? parse_size(arguments.value("bytes")) : arguments.number("lines", kLines, 0, UINT64_MAX / 2);
   if (!count) return fail(std::move(count));
   tail.wanted.count = *count;
-  const bool follow = arguments.has("follow");
+  tail.follow = arguments.has("follow");
   Result<> done = session.run<void>([&tail](Filesystem& filesystem) { return begin(tail, filesystem); });
   if (done) done = print_rest(session, tail);
   if (tail.file) (void)session.run_to_end<void>([&tail](Filesystem&) { return drop(tail); });
-  if (done && follow) {
+  if (done && tail.follow) {
     Following<client::Follower> following(session, *path, tail.at);
     done = following.print_all([&session](const Followed& news) { session.out().data(news.bytes.view()); });
   }
