@@ -307,7 +307,7 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
 }
 
 // A write of one zero byte at the new end fills the gap before it with zeros.
-Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller) {
+Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller caller) {
   if (ask.length == 0 || ask.length > order_.settings().chunk_size)
     co_await fail(Code::invalid_argument, "chunk {}: extension to {} bytes", ask.handle, ask.length);
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
@@ -330,6 +330,9 @@ Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller) {
   const std::shared_ptr<OrderedWrite> write =
       co_await order_.order(chunk, std::move(mutation), std::move(wire), Delivery::attached);
   co_await order_.done(chunk, write);
+  // The master counts the padding as synced.
+  const bus::SyncChunk all{ask.handle, chunk->version};
+  (void)co_await sync(all, std::move(caller));
   co_return bus::Done{};
 }
 

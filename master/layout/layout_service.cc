@@ -141,6 +141,8 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   if (!inode->appends) {
     co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, kChunksMax);
     co_await mark_for_appends(ask.inode);
+  } else if (inode->unpadded) {
+    co_await pad_log(ask.inode);
   }
   if (ask.first > 0) co_await advance_towards(ask.inode, ask.first);
   for (int round = 0; round < kEndRoundsMax; ++round) {
@@ -303,7 +305,7 @@ Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
 Task<bus::FileInfo> LayoutService::after_truncation(bus::FileInfo info) {
   const Inode* file = state_.names().inode(info.inode);
   if (file == nullptr || !file->appends) co_return info;
-  Result<> padded = co_await pad_to_size(info.inode).outcome();
+  Result<> padded = co_await pad_log(info.inode).outcome();
   if (!padded && padded.error().code != Code::not_found) {
     co_await fail(
         after_effects(std::move(padded).error(), "the file has its new size, but appends may not start there yet"));
@@ -417,6 +419,18 @@ Task<> LayoutService::pad_to_size(InodeId file) {
     if (round >= kEndRoundsMax) co_await fail(Code::unavailable, "file {}: its end moves too fast", file);
     if (!complete) co_await endpoint_.executor().sleep(kPadAgain);
   }
+}
+
+Task<> LayoutService::pad_log(InodeId file) {
+  const Inode before = *co_await state_.names().file(file);
+  co_await pad_to_size(file);
+  if (!before.unpadded) co_return;
+  const Journal::Condition is_padded = [&]() -> Result<> {
+    const Inode* now = state_.names().inode(file);
+    if (now != nullptr && now->unpadded && now->size == before.size && now->revision == before.revision) return {};
+    return fail(Code::conflict, "file {} has changed meanwhile", file);
+  };
+  (void)co_await journal_.commit_if(is_padded, MarkAppendOp{file}).outcome();  // or the next appender does it
 }
 
 Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {

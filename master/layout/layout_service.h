@@ -59,6 +59,8 @@ class LayoutService {
   // A truncation that extends a file changes only its size, but an append goes to the end of the last chunk. This pads that
   // chunk to the size of the file.
   Task<> pad_to_size(InodeId file);
+  // The same for a file that takes appends. Then logs that a shorter chunk means a loss again.
+  Task<> pad_log(InodeId file);
   Task<> mark_for_appends(InodeId file);
   // One step of bus::LocateForAppend::first.
   Task<> advance_towards(InodeId file, std::uint32_t first);

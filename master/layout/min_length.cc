@@ -12,7 +12,8 @@ std::uint64_t min_length_of(const MasterState& state, InodeId file, const Chunk&
   // A replica that has lost bytes is readable only after a salvage. Without one, a short chunk is the result of an
   // interrupted truncation. A salvage is noted for the chunk's owner, so it is unknown once the owner is gone.
   if (chunk.inode.value != 0 && !was_salvaged(state, chunk.inode) && !was_salvaged(state, file)) return 0;
-  const bool is_padded = inode->appends && inode->size <= (chunk.index + std::uint64_t{1}) * state.chunk_size();
+  const bool is_padded =
+      inode->appends && !inode->unpadded && inode->size <= (chunk.index + std::uint64_t{1}) * state.chunk_size();
   return chunk.sealed || is_padded ? state.synced_length(*inode, chunk) : 0;
 }
 

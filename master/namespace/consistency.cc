@@ -257,6 +257,7 @@ std::string dump_names(const Namespace& names) {
         fmt::format("{}/{} -> {} {} {} {} {} {} {} {}\n", directory, name, id, static_cast<int>(found.type), found.size,
                     found.replicas, found.chunks, found.mtime, found.appends, static_cast<int>(found.ack));
     text += attributes_text(id);
+    if (found.unpadded) text += "unpadded\n";
     if (found.type == FileType::directory) text += usage_text(names.usage(id));
     return true;
   });

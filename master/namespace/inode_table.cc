@@ -9,6 +9,7 @@ namespace gfs::master {
 
 namespace {
 
+constexpr std::uint8_t kUnpaddedLog = 2;  // in place of the flag `appends`
 constexpr std::uint16_t kNoMode = 0xffff;
 constexpr std::uint32_t kTimed = 1u << 31;
 constexpr std::uint8_t kHasAtime = 0x80, kIncomplete = 0x40, kHasWritten = 0x20, kHasOrder = 0x10, kHasRevision = 0x08;
@@ -147,7 +148,7 @@ bool InodeTable::Frozen::next(std::string& piece) {
     put(piece, number * kPage + i);
     put(piece, static_cast<std::uint8_t>(inode.type));
     put(piece, inode.replicas);
-    put(piece, static_cast<std::uint8_t>(inode.appends));
+    put(piece, inode.unpadded ? kUnpaddedLog : static_cast<std::uint8_t>(inode.appends));
     put(piece, static_cast<std::uint8_t>(inode.ack));
     put(piece, inode.chunks);
     put(piece, inode.size);
@@ -270,7 +271,9 @@ Result<> InodeTable::load(std::string_view piece, InodeId last) {
     Inode inode;
     const auto type = static_cast<FileType>(taker.number<std::uint8_t>());
     inode.replicas = taker.number<std::uint8_t>();
-    inode.appends = taker.number<std::uint8_t>() != 0;
+    const auto appends = taker.number<std::uint8_t>();
+    inode.appends = appends != 0;
+    inode.unpadded = appends == kUnpaddedLog;
     const auto ack = static_cast<bus::AckMode>(taker.number<std::uint8_t>());
     inode.chunks = taker.number<std::uint32_t>();
     inode.size = taker.number<std::uint64_t>();

@@ -43,10 +43,11 @@ struct Inode {
   Special special : 3 = Special::none;  // `size` is then the device number, or the inode that a further name refers to
   std::uint8_t replicas = 0;            // files: goal
   std::uint32_t chunks = 0;             // files: highest chunk index + 1
-  std::uint32_t page = 0;               // of the entry map, with its name; derived from the entries
-  std::uint64_t size = 0;  // files: as of the last fsync or close; directories: entries; links: of the target
-  InodeId parent;          // the directory with its name; {0}: the root, the head of a tree in the trash, or a file
-                           // that has no name yet
+  std::uint32_t page : 31 = 0;          // of the entry map, with its name; derived from the entries
+  bool unpadded : 1 = false;  // with `appends`, from log level 8 on: a truncation has extended it beyond its chunks
+  std::uint64_t size = 0;     // files: as of the last fsync or close; directories: entries; links: of the target
+  InodeId parent;             // the directory with its name; {0}: the root, the head of a tree in the trash, or a file
+                              // that has no name yet
   std::uint32_t mtime_ns : 20 = 0;  // after the millisecond
   std::uint32_t mode : 12 = 0;      // if has_mode
   std::uint32_t owner = 0;          // InodeTable::owner()

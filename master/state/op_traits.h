@@ -56,6 +56,8 @@ inline constexpr std::uint32_t kLevelOfVersions = 8;
 inline constexpr std::uint32_t kLevelOfSharedCommits = 8;
 // The log level in which objects have tags and inherit their owner, and open uploads count against quotas.
 inline constexpr std::uint32_t kLevelOfTags = 8;
+// A truncation that extends an appended file sets Inode::unpadded.
+inline constexpr std::uint32_t kLevelOfPadding = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -311,5 +311,30 @@ TEST_F(LostChunks, HolesGapsAndUnsyncedTailsSurviveAPowerCut) {
   EXPECT_EQ(listed(Risk::unreadable), Names());
 }
 
+TEST_F(LostChunks, APowerCutWhileALogIsExtendedLeavesAHole) {
+  start(1);
+  append_records(1);
+  // The last two cuts come after the truncation has returned.
+  int completed = 0;
+  for (Duration delay = 100us; completed < 2; delay += delay / 4) {
+    const std::uint64_t size = must(filesystem->stat("/f")).size + 1000;
+    {
+      TaskGroup client;
+      client.spawn(filesystem->truncate("/f", size), [&](const Result<bus::FileInfo>&) { ++completed; });
+      world.run_for(delay);
+    }
+    cluster->power_cut_chunkserver(0);
+    cluster->kill_master();
+    cluster->start_master();
+    cluster->start_chunkserver(0);
+    world.run_for(20s);
+    const Result<std::string> before = get("/f");
+    ASSERT_TRUE(before) << before.error().text();
+    const auto log = must(filesystem->open_appender("/f"));
+    EXPECT_EQ(must(log->append(Bytes::of("x"))).offset, before->size());
+    must(log->close());
+  }
+}
+
 }  // namespace
 }  // namespace gfs::sim

@@ -121,6 +121,8 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
   update.names.retention().cut(op.inode, inode->chunks);
   const std::uint64_t before = inode->size;
+  if (inode->appends && length > before && !is_repeated && update.tables.level >= kLevelOfPadding)
+    inode->unpadded = true;
   update.names.resize(op.inode, length);
   if (length != before)
     update.note_content(op.inode, length < before ? StateUpdate::Content::rewritten : StateUpdate::Content::grown);
@@ -143,6 +145,10 @@ void report(EventBuilder& events, const TruncateOp& op, const Decision& decision
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
+  if (op.first == 0 && update.names.inode(op.inode)->unpadded) {
+    update.names.inodes().change(op.inode)->unpadded = false;  // users see no change, so the ctime stays
+    return {};
+  }
   update.names.change(op.inode)->appends = true;
   update.drop_description(op.inode);
   const bool empty = update.chunks.end(op.inode) == 0 &&
