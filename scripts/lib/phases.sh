@@ -34,3 +34,13 @@ phase() {
 background_phase() { TERM=dumb phase "$@" & }
 
 has_passed() { grep -q "^$1"$'\t0\t' "$report/phases"; }
+
+# Gives the descendants of a process this script's priority, if that is permitted.
+restore_priority() {
+  local child children=()
+  read -r -a children 2>/dev/null <"/proc/$1/task/$1/children" || true
+  for child in "${children[@]}"; do
+    as_root renice --priority "$(nice)" --pid "$child" &>/dev/null || true
+    restore_priority "$child"
+  done
+}

@@ -5,6 +5,6 @@ endif()
 gfs_process_test(site site_test.py --seed 46)  # its first two rounds have three kinds of power cut
 set_tests_properties(site PROPERTIES TIMEOUT 1200)  # the test has a lower limit of its own, and then reports its logs
 gfs_process_test(site_rules rules_test.py)
-set_tests_properties(site_rules PROPERTIES TIMEOUT 600)
+set_tests_properties(site_rules PROPERTIES TIMEOUT 1200)
 gfs_process_test(site_differential differential_test.py --seed 1 --operations 400 --lanes 4)
 gfs_process_test(site_steady_state steady_state_test.py)

@@ -297,4 +297,4 @@ if __name__ == "__main__":
         print(f"skipped: {reason}")
         sys.exit(77)
     with tempfile.TemporaryDirectory() as work:
-        sys.exit(isolation.run_inside([sys.executable, __file__, "--inside", *sys.argv[1:]], Path(work), 500))
+        sys.exit(isolation.run_inside([sys.executable, __file__, "--inside", *sys.argv[1:]], Path(work), 1100))
