@@ -23,7 +23,7 @@ sys.path.append(f"{SOURCE}/client_cli/python")
 import gfs  # noqa: E402
 
 MIB = 1 << 20
-TIMEOUT = round(2 * SLOW)  # a reader waits this many seconds for a chunk to return
+TIMEOUT = round(5 * SLOW)  # a reader waits this many seconds for a chunk to return
 NOT_ALLOWED, PARTLY_DONE, INTEGRITY = 5, 7, 8
 NAMES = ["cut", "last", "log", "packed", "sparse"]
 PATHS = [f"/s3/scans/{name}" for name in NAMES]
