@@ -567,7 +567,7 @@ Task<bool> ChunkReader::wait_for_more(ChunkAt at, std::uint64_t known, Duration 
   const bus::ChunkLayout layout = co_await locate(at, deadline);
   if (layout.handle.value == 0 || layout.sealed) co_return true;
   if (layout.packed) {
-    // Nobody can tell but the master: a file that is written to gets another chunk, or another part of this one.
+    // Polls the master, because a write moves a packed file to another chunk, or to another part of its pack.
     const Instant end = context_.executor.now() + wait;
     while (context_.executor.now() < end) {
       co_await context_.executor.sleep(kLookAgain);
