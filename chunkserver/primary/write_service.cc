@@ -306,18 +306,27 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
   co_return bus::Done{};
 }
 
-// A write of one zero byte at the new end fills the gap before it with zeros.
+// The master counts the new length as synced, even if another request has written those bytes.
 Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller caller) {
   if (ask.length == 0 || ask.length > order_.settings().chunk_size)
     co_await fail(Code::invalid_argument, "chunk {}: extension to {} bytes", ask.handle, ask.length);
-  PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  const PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  if (chunk->sealed || (MUTANT("extension_not_synced") && ask.length <= chunk->end)) co_return bus::Done{};
+  co_await pad(chunk, ask);
+  const bus::SyncChunk all{ask.handle, chunk->version};
+  (void)co_await sync(all, std::move(caller));
+  co_return bus::Done{};
+}
+
+// A write of one zero byte at the new end fills the gap before it with zeros.
+Task<> WriteService::pad(PrimaryOrder::Chunk chunk, bus::ExtendChunk ask) {
   const auto needless = [&] { return ask.length <= chunk->end || chunk->sealed || ask.number < chunk->last_cut; };
-  if (needless()) co_return bus::Done{};
+  if (needless()) co_return;
   co_await order_.readable_around(chunk, ask.length - 1, 1);
   co_await order_.check_current(chunk);
   co_await order_.retry_refused(chunk);
   chunk = co_await order_.primary_of(ask.handle, ask.version);
-  if (needless()) co_return bus::Done{};
+  if (needless()) co_return;
   if (chunk->closed > 0 || chunk->sealing)
     co_await fail(Code::overloaded, "chunk {}: it is being sealed or truncated", ask.handle);
   co_await order_.room(*chunk);
@@ -330,10 +339,6 @@ Task<bus::Done> WriteService::extend(bus::ExtendChunk ask, bus::Caller caller) {
   const std::shared_ptr<OrderedWrite> write =
       co_await order_.order(chunk, std::move(mutation), std::move(wire), Delivery::attached);
   co_await order_.done(chunk, write);
-  // The master counts the padding as synced.
-  const bus::SyncChunk all{ask.handle, chunk->version};
-  (void)co_await sync(all, std::move(caller));
-  co_return bus::Done{};
 }
 
 Task<bus::Done> WriteService::release(bus::ReleaseChunk ask, bus::Caller) {

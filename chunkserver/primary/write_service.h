@@ -40,6 +40,7 @@ class WriteService {
   Task<bus::WriteChunk::Reply> write_once(bus::WriteChunk ask, bus::Caller caller);
   Task<StagedBytes> bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until);
   Task<> gather(PrimaryOrder::Chunk chunk, bool more);
+  Task<> pad(PrimaryOrder::Chunk chunk, bus::ExtendChunk ask);
   Task<> sync_there(bus::Member member, bus::SyncReplica ask, Duration timeout);
 
   bus::Endpoint& endpoint_;

@@ -62,6 +62,13 @@ struct LostChunks : ClusterTest {
     }
     world.run_for(20s);
   }
+  void cut_power() {
+    cluster->power_cut_chunkserver(0);
+    cluster->kill_master();
+    cluster->start_master();
+    cluster->start_chunkserver(0);
+    world.run_for(20s);
+  }
   void delete_files(ChunkHandle chunk, std::string_view suffix = "") {
     const std::string name = fmt::format("{:016x}{}", chunk.value, suffix);
     restart_with([&](int, SimPlatter::Image& disk) {
@@ -323,16 +330,43 @@ TEST_F(LostChunks, APowerCutWhileALogIsExtendedLeavesAHole) {
       client.spawn(filesystem->truncate("/f", size), [&](const Result<bus::FileInfo>&) { ++completed; });
       world.run_for(delay);
     }
-    cluster->power_cut_chunkserver(0);
-    cluster->kill_master();
-    cluster->start_master();
-    cluster->start_chunkserver(0);
-    world.run_for(20s);
+    cut_power();
     const Result<std::string> before = get("/f");
     ASSERT_TRUE(before) << before.error().text();
     const auto log = must(filesystem->open_appender("/f"));
     EXPECT_EQ(must(log->append(Bytes::of("x"))).offset, before->size());
     must(log->close());
+  }
+}
+
+TEST_F(LostChunks, ExtendingALogOverUnsyncedRecordsSyncsThem) {
+  start(1);
+  for (int round = 0; round < 8; ++round) {  // a power cut may spare unsynced bytes
+    auto log = must(filesystem->open_appender("/f"));
+    const std::uint64_t end = must(log->append(Bytes::of(std::string(9000, 'r')))).offset + 9000;
+    must(filesystem->truncate("/f", end));
+    log.reset();
+    cut_power();
+    ASSERT_TRUE(get("/f") == std::string(end, 'r')) << "round " << round;
+  }
+}
+
+TEST_F(LostChunks, ShorteningALogCanBeRepeatedAfterAPowerCut) {
+  start(1);
+  int completed = 0;
+  for (Duration delay = 100us; completed < 2; delay += delay / 4) {
+    append_records(1);
+    const std::string kept = get("/f").value().substr(0, 1000);
+    {
+      TaskGroup client;
+      client.spawn(filesystem->truncate("/f", kept.size()), [&](const Result<bus::FileInfo>&) { ++completed; });
+      world.run_for(delay);
+    }
+    cut_power();
+    const Result<std::string> left = get("/f");
+    EXPECT_TRUE(left ? left->starts_with(kept) : left.error().text().contains("lacks byte 1000"));
+    must(filesystem->truncate("/f", kept.size()));
+    ASSERT_TRUE(get("/f") == kept);
   }
 }
 

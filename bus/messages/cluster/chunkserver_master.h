@@ -233,8 +233,8 @@ struct TruncateChunk {
   GFS_FIELDS(handle, version, length, number, ctime_ns);
 };
 
-// Pads a chunk with zeros to `length` bytes, so that appends continue after a truncation that extended the file. It has no
-// effect on a chunk that is longer, that is sealed, or that was truncated by a request with a higher `number`.
+// Pads a chunk with zeros to `length` bytes, so that appends continue after a truncation that extended the file, and syncs
+// it. It adds nothing to a chunk that is longer, that is sealed, or that was truncated by a request with a higher `number`.
 struct ExtendChunk {
   static constexpr std::string_view kind = "server.extend_chunk";
   static constexpr Roles senders = kMaster;
