@@ -140,7 +140,9 @@ class FetchBack {
 
   // The operator may have removed it in order to fetch it.
   void warn_of_revival(const Entry& copy) {
+    constexpr std::size_t kRevivedMax = 10'000;
     if (!order_.is_behind() || main_file_of(copy.name) || is_below_any(copy.name, revived_)) return;
+    if (revived_.size() >= kRevivedMax) revived_.clear();  // that only causes more warnings
     if (copy.is_directory()) revived_.insert(copy.name);
     options_.warn(fmt::format("bringing back {}, which was moved or removed after this mirror had copied it",
                               source_.path(copy.name)));
