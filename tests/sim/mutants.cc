@@ -552,6 +552,15 @@ const std::vector<Mutant>& mutants() {
        [](Plan& plan) { on_site(plan, "burst"); }},
       {"cursor_before_sync", kClient, "a mirror moves its cursor before the target has the data", "-", {}, with_mirror},
       {"append_without_offset", kServer, "an append ignores the offset that a mirror expects", "-", {}, with_mirror},
+      {"mirror_polls_old_chunk",
+       kClient,
+       "a mirror waits at a chunk that its log has left",
+       "-",
+       {},
+       [](Plan& plan) {
+         with_mirror(plan);
+         plan.faulty = 1200ms;
+       }},
       {"rename_unchecked", kClient, "a mirror trusts a rename without comparing the names", "-", {}, with_mirror},
       {"lapse_ignored",
        kClient,

@@ -62,7 +62,7 @@ void EventReader::note(const bus::Event& event, bus::EventPosition since) {
   if (!name && !new_name) return;
   work.name = name ? *name : *new_name;
   work.expired = event.reason == bus::kExpiredReason || event.reason == bus::kProcessedReason;
-  const bool followed = transfers_.wake(work.name);
+  const bool followed = transfers_.wake(work.name, kind.starts_with("chunk."));
   // A new version of a chunk is not a change, but its log may be about to grow.
   if (kind == "chunk.version" || (kind == "chunk.created" && followed)) return;
   context_.backlog.add(followed && kind == "file.grown" ? Lane::log : Lane::compare, std::move(work));

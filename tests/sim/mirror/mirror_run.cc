@@ -300,10 +300,16 @@ Task<> MirrorScenario::check_latency() {
   co_await users_.append(source_.top + "/latency");
   co_await converge("");
   co_await world_.sleep(random_.jitter(4s));
-  const std::uint64_t end = co_await users_.append(source_.top + "/latency");
-  co_await world_.sleep(kRecordLatency);
+  if (random_.chance(0.5)) {  // the log continues in a copy of its chunk
+    (void)co_await source_.admin().create_snapshot(source_.top + "/latency", "latency");
+    co_await world_.sleep(random_.jitter(2s));
+  }
   const auto tree = target_.target(world_, target_.disk.empty() ? &target_.admin() : nullptr);
-  if ((co_await tree->open("latency", false))->size() != end) checker_.found("a record took more than 2 s to arrive");
+  for (int record = 0; record < 2; ++record) {  // an event may announce the first one
+    const std::uint64_t end = co_await users_.append(source_.top + "/latency");
+    co_await world_.sleep(kRecordLatency);
+    if ((co_await tree->open("latency", false))->size() != end) checker_.found("a record took more than 2 s to arrive");
+  }
 }
 
 Task<> MirrorScenario::set_quota(std::int64_t files) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/io/chunk_reader.h"
@@ -130,7 +131,11 @@ Task<> LogShipper::follow() {
   }
 }
 
-void LogShipper::wake() {
+void LogShipper::wake(bool chunk_changed) {
+  if (chunk_changed && !MUTANT("mirror_polls_old_chunk")) {
+    polling_.cancel();
+    polled_at_.reset();
+  }
   has_news_ = true;
   woken_.tell();
 }

@@ -25,8 +25,8 @@ class LogShipper {
   Task<Copied> copy(Doubt doubt, bool is_damaged = false);
   // After copy(): ships new records, and does the work of Lane::log for this name. Ends when copy() is needed again.
   Task<> follow();
-  // An event of this log has arrived.
-  void wake();
+  // An event of this log has arrived. After one of a chunk, the log may continue in another chunk or on other servers.
+  void wake(bool chunk_changed = false);
   WallMs last_active() const { return last_active_; }
 
  private:

@@ -93,10 +93,10 @@ void Transfers::recall(const std::string& name) {
   context_.backlog.recall(name);
 }
 
-bool Transfers::wake(const std::string& name) {
+bool Transfers::wake(const std::string& name, bool chunk_changed) {
   const auto found = active_.find(name);
   if (found == active_.end() || found->second.followed == nullptr) return false;
-  found->second.followed->wake();
+  found->second.followed->wake(chunk_changed);
   return true;
 }
 

@@ -21,7 +21,7 @@ class Transfers {
   // Stops all copies at and below a name that is about to change in the target. They are compared again later.
   void recall(const std::string& name);
   // Wakes the shipper of a followed log. Returns false if the name is not followed.
-  bool wake(const std::string& name);
+  bool wake(const std::string& name, bool chunk_changed = false);
 
  private:
   struct Active {
