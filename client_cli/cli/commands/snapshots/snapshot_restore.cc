@@ -39,7 +39,7 @@ Result<int> restore_in_place(Session& session, const Arguments& arguments, std::
 Result<std::string> rollback_target(Session& session, const std::string& name, const std::string& inside,
                                     const std::string& target) {
   const Result<Snapshot> snapshot = find_snapshot(session, name);
-  if (!snapshot && client::is_temporary(snapshot.error().code)) return fail(snapshot.error());
+  if (!snapshot && snapshot.error().code != Code::not_found) return fail(snapshot.error());
   if (!snapshot || snapshot->source.empty()) return target;
   const std::string origin = session.path(snapshot->source + inside).value_or(target);
   if (origin == target) return target;

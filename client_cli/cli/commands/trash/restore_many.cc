@@ -41,9 +41,15 @@ Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path,
   if (done) co_return;
   bool is_back = true;  // no journal returns without its database
   for (const auto& [one, current] : displaced) {
-    is_back = is_back && co_await filesystem.restore_trash(current, one, false, true).outcome();
-    if (!is_back)
-      done.error().message += fmt::format("; the previous {} is now in the trash as {}", one, item_text(current));
+    bool is_certain = true;
+    if (is_back) {
+      const Result<FileInfo> back = co_await filesystem.restore_trash(current, one, false, true).outcome();
+      is_back = back.has_value();
+      is_certain = is_back || back.error().outcome() == Outcome::did_not_happen;
+    }
+    if (is_back) continue;
+    done.error().message += fmt::format("; the previous {} {} in the trash as {}", one,
+                                        is_certain ? "is now" : "may be", item_text(current));
   }
   co_await std::move(done);
 }
