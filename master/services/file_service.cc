@@ -129,6 +129,7 @@ Task<bus::Exists::Reply> FileService::exists(bus::Exists ask, bus::Caller) { co_
 Task<bus::List::Reply> FileService::list(bus::List ask, bus::Caller) { co_return answer(state_, std::move(ask)); }
 
 Task<bus::FileInfo> FileService::rename(bus::Rename ask, bus::Caller caller) {
+  co_await state_.check_epoch(ask.epoch);
   if (const Result<InodeId> source = state_.names().find(ask.source)) {
     co_await check_path_lengths(state_.names(), *source, ask.source, ask.target);
   }

@@ -85,6 +85,29 @@ TEST_F(SiteTest, AMirrorSyncsTheBytesOfAnInterruptedCopyToo) {
   EXPECT_TRUE(get("/part") == text + "end");
 }
 
+TEST_F(SiteTest, AMirrorDoesNotPublishACopyThatARestoreHasShortened) {
+  start(3);
+  const std::unique_ptr<transfer::Target> target = transfer::cluster_target(*filesystem, "/");
+  ASSERT_TRUE(world.run(target->identify(), 60s));
+  const auto part = world.run(target->open("part", true), 60s).value();
+  cluster->kill_master();
+  const auto backup = cluster->copy_master();
+  cluster->start_master();
+  ASSERT_TRUE(world.run(part->write(0, Bytes::of(std::string("text"))), 60s));
+  ASSERT_TRUE(world.run(part->sync(), 60s));
+  cluster->kill_master();
+  ASSERT_TRUE(world.run(cluster->put_back_master(backup), 60s));
+  cluster->adopt_epoch = 0;
+  cluster->start_master();
+  world.run_for(20s);
+
+  EXPECT_FALSE(world.run(target->complete("part"), 60s));
+  EXPECT_FALSE(world.run(target->replace("part", "file", {}), 60s));
+  EXPECT_FALSE(world.run(target->rename("part", "file"), 60s));
+  ASSERT_TRUE(world.run(target->identify(), 60s));
+  EXPECT_TRUE(world.run(target->rename("part", "file"), 60s));
+}
+
 TEST_F(SiteTest, I35_ClockThatIsSetRightLeavesTheTrash) {
   plan.trash = 72h;
   start(3);

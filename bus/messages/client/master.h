@@ -172,7 +172,9 @@ struct Rename {
   bool replace = false;
   // The file is an intermediate version. It stays incomplete, and an incomplete file that it replaces skips the trash.
   bool incomplete = false;
-  GFS_FIELDS(source, target, replace, incomplete);
+  std::uint64_t epoch = 0;  // of the log in which the source was written; stale_version if that is over. 0: any
+  std::size_t unused_fields() const { return epoch == 0 ? 1 : 0; }
+  GFS_FIELDS(source, target, replace, incomplete, epoch);
 };
 
 // Removes a file or directory. It goes to the trash, from where it can be restored for some time, unless the policy of

@@ -49,6 +49,7 @@ class FetchBack {
                     "the update of a database was interrupted; first move the files in {} to their places", kNextName);
     }
     co_await into_->prepare();
+    (void)co_await into_->identify();
     co_await into_->make_directory({kPartsName});
     co_await order_.begin(from_);
     if (order_.is_ahead()) co_await name_moved_files();

@@ -69,6 +69,7 @@ class ClusterTarget final : public Target {
 
   Task<Identity> identify() override {
     const bus::EventPosition position = co_await tree_.position();
+    epoch_ = position.epoch;
     co_return Identity{filesystem_.cluster(), tree_.path(""), position.epoch, filesystem_.chunk_size()};
   }
   // make_directory() would follow a link that find() and list() do not follow.
@@ -127,18 +128,15 @@ class ClusterTarget final : public Target {
   }
   Task<> complete(std::string name) override {
     const bus::FileInfo file = co_await filesystem_.stat_at_master(tree_.path(name));
-    const bus::SetSize ask{file.inode, file.size, true, bus::SetSize::kNowhere, true};
+    const bus::SetSize ask{file.inode, file.size, true, bus::SetSize::kNowhere, true, epoch_};
     (void)co_await context().master.change_aside(ask, "close " + file.path, context().deadline());
   }
 
   Task<> rename(std::string from, std::string to) override {
-    return without_reply(filesystem_.rename(tree_.path(from), tree_.path(to)));
+    return send({tree_.path(from), tree_.path(to), false, false, epoch_});
   }
   Task<> replace(std::string from, std::string to, Replacement how) override {
-    const bus::Rename ask{tree_.path(from), tree_.path(to), true, true};
-    if (!how.incomplete) return without_reply(filesystem_.rename(ask.source, ask.target, true));
-    return without_reply(
-        context().master.change(ask, "rename " + ask.source + " to " + ask.target, context().deadline()));
+    return send({tree_.path(from), tree_.path(to), true, how.incomplete, epoch_});
   }
   Task<> retire(std::string name, Replacement how) override {
     const std::optional<Entry> old = co_await find(name);
@@ -160,9 +158,17 @@ class ClusterTarget final : public Target {
 
  private:
   client::Context& context() const { return filesystem_.parts().context; }
+  // Only a plain rename follows links in its paths.
+  Task<> send(const bus::Rename& ask) {
+    if (!ask.incomplete && ask.epoch == 0)
+      return without_reply(filesystem_.rename(ask.source, ask.target, ask.replace));
+    return without_reply(
+        context().master.change(ask, "rename " + ask.source + " to " + ask.target, context().deadline()));
+  }
 
   Filesystem& filesystem_;
   ClusterTree tree_;
+  std::uint64_t epoch_ = 0;  // as of identify()
 };
 
 }  // namespace
