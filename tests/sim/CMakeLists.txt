@@ -32,8 +32,9 @@ add_test(NAME sim_P07_no_live_server_is_lost COMMAND gfs-sim --liveness --server
 set_tests_properties(sim_P07_no_live_server_is_lost PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_mirror COMMAND gfs-sim --mirror --seed 1 --seeds 8 --minutes 1)
+add_test(NAME sim_mirror_starts_during_restore COMMAND gfs-sim --mirror --seed 500725 --minutes 1)
 add_test(NAME sim_deletion COMMAND gfs-sim --mirror --deletion --seed 1 --seeds 3)
-set_tests_properties(sim_mirror sim_deletion PROPERTIES TIMEOUT 600)
+set_tests_properties(sim_mirror sim_mirror_starts_during_restore sim_deletion PROPERTIES TIMEOUT 600)
 
 add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
 set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)

@@ -36,6 +36,14 @@ std::string json_line(const ordered_json& object) {
 Task<bool> MarkerFile::load() {
   seen_ = co_await target_.find(kMarkerName);
   if (!seen_) co_return false;
+  Result<> done = co_await read().outcome();
+  if (!done && done.error().code == Code::not_found)
+    co_await fail(Code::conflict, "{} in the target has changed", kMarkerName);
+  co_await std::move(done);
+  co_return true;
+}
+
+Task<> MarkerFile::read() {
   Bytes text;
   if (seen_->type == FileType::file) {
     const std::unique_ptr<Content> file = co_await target_.open(kMarkerName, false);
@@ -70,7 +78,6 @@ Task<bool> MarkerFile::load() {
   const std::size_t space = positions.find(' ');
   marker.done = bus::parse_event_position(positions.substr(0, space)).value_or(bus::EventPosition());
   marker.read = bus::parse_event_position(positions.substr(space + 1)).value_or(bus::EventPosition());
-  co_return true;
 }
 
 Task<> MarkerFile::save() {

@@ -42,7 +42,7 @@ class MarkerFile {
  public:
   explicit MarkerFile(Target& target) : target_(target) {}
 
-  // Returns false if the target has no marker. refused: it cannot be parsed.
+  // Returns false if the target has no marker. refused: it cannot be parsed. conflict: it vanished meanwhile.
   Task<bool> load();
   Task<> save();
   // A target without extended attributes stores nothing.
@@ -53,6 +53,8 @@ class MarkerFile {
   Marker marker;
 
  private:
+  Task<> read();
+
   Target& target_;
   std::optional<Entry> seen_;
   Semaphore turn_{1};
