@@ -37,8 +37,6 @@ from timeline import note, require_none  # noqa: E402
 # Each returns the violations of a site whose writers have stopped.
 CHECKS = [stored_data.check, job_results.check, file_results.check, mirror_copies.check]
 SECONDS_PER_ROUND = 90  # a machine that is slower than this runs overtime, instead of testing less
-# These contain every kind of fault. Overtime ends there, because the writers would eventually fill the disks.
-ENOUGH_ROUNDS = max(len(faults.POWER_CUTS), len(faults.OTHERS))
 SHORT_RUN = 100  # seconds; only longer runs have time for slow disks and bursts
 
 
@@ -85,7 +83,7 @@ def run_site(options):
         note(f"round {number} has passed")
         power_cuts += sum(fault in faults.POWER_CUTS for fault in round_faults)
         kills += faults.FILE_WORKER_KILLS * round_faults.count(faults.file_workers_are_killed)
-        if time.monotonic() >= end and number >= min(options.seconds / SECONDS_PER_ROUND, ENOUGH_ROUNDS):
+        if time.monotonic() >= end and number * SECONDS_PER_ROUND >= options.seconds:
             break
     for name, ledger in site.ledgers.items():
         print(f"{name}: {len(ledger.durable)} of {ledger.begun} items were durable; {ledger.failures} calls failed")
