@@ -782,6 +782,7 @@ void each_example_message(Visit&& visit) {
   visit("chunk.reserve.reply", ReservePush::Reply{true});
   visit("master.commit_file.tags",
         CommitFile{.top = "/a", .key = "b", .content = CommitFile::Content::tags, .tags = "t"});
+  visit("master.rename.epoch", Rename{"/a/b", "/a/c", true, false, 2});
 }
 
 }  // namespace gfs::bus
