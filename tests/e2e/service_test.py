@@ -14,15 +14,15 @@ class Services(ClusterTest):
         super().setUp()
         self.cluster.cli("mkdir", "/in")
 
-    def daemon(self, name, *words, key=None):
-        daemon = Daemon(name, ["setsid", program("gfs-cli"), "--timeout", "3s", "--key", key or self.cluster.key,
+    def daemon(self, name, *words, key=None, timeout="3s"):
+        daemon = Daemon(name, ["setsid", program("gfs-cli"), "--timeout", timeout, "--key", key or self.cluster.key,
                                *words], self.work)
         Path(daemon.log_path).touch()
         self.addCleanup(daemon.kill)
         return daemon
 
-    def service(self, name, *words, key=None):
-        daemon = self.daemon(name, *words, key=key)
+    def service(self, name, *words, **options):
+        daemon = self.daemon(name, *words, **options)
         manager = Manager(daemon)
         self.addCleanup(manager.socket.close)
         return daemon, manager
@@ -64,6 +64,25 @@ class Services(ClusterTest):
             daemon.process.terminate()
             manager.expect("STOPPING=1")
             self.assertEqual(daemon.wait_exit(), 130)
+
+    def test_no_request_holds_up_the_boot(self):
+        self.cluster.master.kill()
+        mirror, _ = self.service("mirror", "mirror", "/in", "/copy", "--to", "/none.key", timeout="10min")
+        _, manager = self.service("worker", "consume", "/in", "--exec", "true", "--dead", "/dead", timeout="10min")
+        manager.expect("READY=1")
+        self.assertEqual(mirror.wait_exit(), 3)
+
+    def test_a_worker_checks_its_dead_letter_file_once_the_cluster_is_back(self):
+        links = Path(self.work, "links")
+        links.mkdir()
+        (links / "in").symlink_to("../in")
+        self.cluster.cli("put", "-r", str(links), "/links")
+        self.cluster.master.kill()
+        worker = self.daemon("worker", "consume", "/in", "--exec", "true", "--settle", "1s", "--dead", "/links/in/dead")
+        worker.start().wait_logged("the master does not answer")
+        self.cluster.master.start().wait_ready()
+        self.assertEqual(worker.wait_exit(), 2)
+        self.assertIn("could become a job", worker.log())
 
     def test_a_hangup_ends_a_worker_that_is_no_service(self):
         self.cluster.cli("put", "-", "/in/file")

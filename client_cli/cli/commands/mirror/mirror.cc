@@ -31,6 +31,7 @@ constexpr std::size_t kMirrorNameMax = 200;
 constexpr std::uint64_t kMirrorRateMin = 1024;
 constexpr std::uint64_t kMirrorWindow = 2 << 20;  // of each log; an outage repeats this much
 constexpr Duration kMirrorDue = 15min;
+constexpr Duration kFailedStartWait = 10s;   // the boot waits meanwhile
 constexpr std::size_t kMirrorQueued = 4096;  // operations that wait for the disk
 
 struct MirrorJob {
@@ -194,7 +195,9 @@ Result<int> start_mirror(Session& session, const Arguments& arguments) {
     // Outside a service, this is more likely a mistyped name.
     if (is_supervised()) {
       (void)session.run<void>([&job](Filesystem& filesystem) {
-        return mirror::report_failed_start(job.options, filesystem, job.unusable_key->message, false);
+        Executor& executor = filesystem.executor();
+        return with_deadline(executor, executor.now() + kFailedStartWait, "",
+                             mirror::report_failed_start(job.options, filesystem, job.unusable_key->message, false));
       });
     }
     return fail(*job.unusable_key);

@@ -5,7 +5,6 @@
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/cli/session/real_path.h"
 #include "client_cli/cli/session/service.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/group_consumer.h"
@@ -144,10 +143,6 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   if (!path) return fail(std::move(path));
   Result<JobOptions> jobs = job_options(session, arguments);
   if (!jobs) return fail(std::move(jobs));
-  // A service may start before its cluster. The paths are then compared as they were given.
-  const std::string dead = real_path(session, jobs->retries.dead_letter).value_or(jobs->retries.dead_letter),
-                    queue = dead.empty() ? *path : real_path(session, *path).value_or(*path);
-  if (dead == queue) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
   Consuming consuming{session, *path, {}, {}};
   consuming.settings.group = arguments.value("group", "default");
   consuming.settings.on_unframed = warning_of_unframed(session, *path);
@@ -160,7 +155,7 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> valid = read_directory_options(arguments, consuming.settings); !valid) return fail(std::move(valid));
-  if (Result<> valid = client::check_dead_letter(queue, consuming.settings, dead); !valid)
+  if (Result<> valid = check_dead_option(*path, consuming.settings, jobs->retries.dead_letter); !valid)
     return fail(std::move(valid));
   consuming.settings.warn = [&session](const std::string& text) { session.warn(text); };
   Service service(session);

@@ -44,6 +44,11 @@ bool awaits_master(const Error& error) {
   return error.code != Code::cancelled && client::master_may_recover(error.code);
 }
 
+Result<> check_dead_option(const std::string& queue, const client::GroupSettings& group, const std::string& dead) {
+  if (dead == queue) return fail(Code::invalid_argument, "--dead: {} is the queue itself", queue);
+  return client::check_dead_letter(queue, group, dead);
+}
+
 void JobWorkers::on_client(std::function<void()> call) {
   (void)session_.run_to_end<void>([call = std::move(call)](Filesystem&) -> Task<> {
     call();
@@ -71,7 +76,7 @@ Result<> JobWorkers::run() {
     co_return;
   };
   (void)session_.run_to_end<void>(open);
-  if (Result<> opened = wait_for_master<void>([this](Filesystem&) { return open_queue(); })) {
+  if (Result<> opened = wait_for_master<void>([this](Filesystem& filesystem) { return open_queue(filesystem); })) {
     run_workers();
   } else {
     stop(std::move(opened).error());
@@ -82,7 +87,13 @@ Result<> JobWorkers::run() {
   return {};
 }
 
-Task<> JobWorkers::open_queue() {
+Task<> JobWorkers::open_queue(Filesystem& filesystem) {
+  if (!options_.retries.dead_letter.empty()) {
+    const std::string queue = co_await filesystem.real_path(options_.path, true);
+    const Result<std::string> dead = co_await filesystem.real_path(options_.retries.dead_letter, true).outcome();
+    if (!dead && awaits_master(dead.error())) co_await fail(Error(dead.error()));
+    co_await check_dead_option(queue, options_.group, dead.value_or(options_.retries.dead_letter));
+  }
   co_await feed_->begin();
   service_.ready();
 }

@@ -34,6 +34,8 @@ struct JobOptions {
 
 // Whether a worker waits after this error, instead of exiting.
 bool awaits_master(const Error& error);
+// Fails if dead letters would become jobs. It only compares the paths, so JobWorkers repeats it without their links.
+Result<> check_dead_option(const std::string& queue, const client::GroupSettings& group, const std::string& dead);
 
 class JobWorkers {
  public:
@@ -45,7 +47,7 @@ class JobWorkers {
   Result<> run();
 
  private:
-  Task<> open_queue();
+  Task<> open_queue(Filesystem& filesystem);
   void run_workers();
   void work();
   // Repeats the call for as long as the master is unavailable.
