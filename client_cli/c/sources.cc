@@ -128,10 +128,10 @@ class QueueSource final : public Source {
             bus::FileType::directory)
       co_await fail(Code::not_a_directory, "{} is not a directory, so its jobs have no files", request_.path);
     if (request_.retries.max_tries == UINT32_MAX) co_return;
-    co_await client::check_dead_letter(request_.path, request_.group, request_.retries.dead_letter);
     const std::string dead = co_await filesystem_.real_path(request_.retries.dead_letter, true);
-    if (dead == co_await filesystem_.real_path(request_.path, true))
-      co_await fail(Code::invalid_argument, "the dead-letter file {} is the queue itself", dead);
+    const std::string queue = co_await filesystem_.real_path(request_.path, true);
+    if (dead == queue) co_await fail(Code::invalid_argument, "the dead-letter file {} is the queue itself", dead);
+    co_await client::check_dead_letter(queue, request_.group, dead);
   }
   bool ahead() const override { return false; }
   Task<Message> next() override {

@@ -556,6 +556,11 @@ class Calls(unittest.TestCase):
         with client.consume(self.path, "workers") as queue:
             self.assertIsNone(queue.next(0.5))
 
+    def test_a_link_does_not_hide_that_dead_letters_would_become_jobs(self):
+        client.symlink(self.folder, link := self.folder + "-link")
+        with self.assertRaisesRegex(gfs.Error, "could become a job"):
+            client.consume(self.folder, "workers", settle=1, dead_letter=link + "/dead", max_tries=2)
+
     def test_dead_letters(self):
         dead = self.folder + "/dead"
         with client.consume(self.path, "workers", dead_letter=dead, max_tries=2, delay=0.01,
