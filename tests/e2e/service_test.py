@@ -73,16 +73,19 @@ class Services(ClusterTest):
         self.assertEqual(mirror.wait_exit(), 3)
 
     def test_a_worker_checks_its_dead_letter_file_once_the_cluster_is_back(self):
-        links = Path(self.work, "links")
-        links.mkdir()
-        (links / "in").symlink_to("../in")
-        self.cluster.cli("put", "-r", str(links), "/links")
+        self.cluster.cli("ln", "-s", "in", "/inward")
+        self.cluster.cli("ln", "-s", "..", "/in/outward")
         self.cluster.master.kill()
-        worker = self.daemon("worker", "consume", "/in", "--exec", "true", "--settle", "1s", "--dead", "/links/in/dead")
-        worker.start().wait_logged("the master does not answer")
+        inside, outside = (
+            self.daemon(name, "consume", "/in", "--exec", "true", "--settle", "1s", "--dead", dead).start()
+            for name, dead in (("inside", "/inward/dead"), ("outside", "/in/outward/missing/dead")))
+        for worker in inside, outside:
+            worker.wait_logged("the master does not answer")
         self.cluster.master.start().wait_ready()
-        self.assertEqual(worker.wait_exit(), 2)
-        self.assertIn("could become a job", worker.log())
+        self.assertEqual(inside.wait_exit(), 2)
+        self.assertIn("could become a job", inside.log())
+        outside.wait_logged("--dead cannot be written")
+        outside.wait_logged("the master answers again")
 
     def test_a_hangup_ends_a_worker_that_is_no_service(self):
         self.cluster.cli("put", "-", "/in/file")

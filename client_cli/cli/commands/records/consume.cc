@@ -6,9 +6,7 @@
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/service.h"
-#include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/group_consumer.h"
-#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -121,28 +119,12 @@ Result<bool> takes_files(Session& session, const std::string& path, const client
   return info->type == bus::FileType::directory;
 }
 
-Task<> probe_dead_letter(Filesystem& filesystem, std::string path) {
-  Result<FileInfo> found = co_await find_queue(filesystem, path).outcome();
-  if (found && found->type == FileType::directory) co_await fail(Code::is_a_directory, "{} is a directory", path);
-  if (!found && found.error().code == Code::not_found)
-    found = co_await find_queue(filesystem, transfer::parent_of(path)).outcome();
-  if (!found && !client::is_temporary(found.error().code)) co_await fail(std::move(found));
-}
-
-// Its directory may be created later, so this is no error.
-void warn_of_dead_letter(Session& session, const std::string& path) {
-  if (path.empty()) return;
-  const Result<> usable =
-      session.run<void>([&path](Filesystem& filesystem) { return probe_dead_letter(filesystem, path); });
-  if (!usable && usable.error().code != Code::cancelled)
-    session.warn("--dead cannot be written: " + usable.error().message);
-}
-
 Result<int> run_consume(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
   Result<JobOptions> jobs = job_options(session, arguments);
   if (!jobs) return fail(std::move(jobs));
+  if (jobs->retries.dead_letter == *path) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
   Consuming consuming{session, *path, {}, {}};
   consuming.settings.group = arguments.value("group", "default");
   consuming.settings.on_unframed = warning_of_unframed(session, *path);
@@ -155,18 +137,16 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> valid = read_directory_options(arguments, consuming.settings); !valid) return fail(std::move(valid));
-  if (Result<> valid = check_dead_option(*path, consuming.settings, jobs->retries.dead_letter); !valid)
-    return fail(std::move(valid));
   consuming.settings.warn = [&session](const std::string& text) { session.warn(text); };
   Service service(session);
   Result<bool> by_jobs = arguments.has("exec") && !jobs->with_content ? Result<bool>(true)
                                                                       : takes_files(session, *path, consuming.settings);
+  if (!by_jobs && by_jobs.error().code == Code::cancelled) return kInterrupted;
   if (!by_jobs) return fail(std::move(by_jobs));
   if (jobs->with_content && !*by_jobs) return fail(Code::not_a_directory, "--stdin: {} is not a directory", *path);
   const TerminationCaught caught;
   Result<> done;
   if (*by_jobs) {
-    warn_of_dead_letter(session, jobs->retries.dead_letter);
     jobs->path = *path;
     jobs->group = consuming.settings;
     jobs->count = *count;

@@ -15,6 +15,7 @@
 #include "client_cli/cli/commands/records/shell_job.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -27,6 +28,14 @@ constexpr int kTimedOut = 124;  // the exit status that timeout(1) uses
 
 std::string name_of_job(const Job& job) {
   return job.path.empty() ? fmt::format("the record at {}", job.offset) : fmt::format("the job for {:?}", job.path);
+}
+
+Task<> probe_dead_letter(Filesystem& filesystem, std::string path) {
+  Result<FileInfo> found = co_await filesystem.stat_at_master(co_await filesystem.real_path(path, true)).outcome();
+  if (found && found->type == FileType::directory) co_await fail(Code::is_a_directory, "{} is a directory", path);
+  if (!found && found.error().code == Code::not_found)
+    found = co_await filesystem.stat_at_master(transfer::parent_of(path)).outcome();
+  if (!found) co_await fail(std::move(found));
 }
 
 Task<Job> next_of(client::JobFeed& feed) { co_return co_await feed.next(); }
@@ -42,11 +51,6 @@ Task<> leave(std::unique_ptr<client::JobFeed>& feed, Executor& executor) {
 
 bool awaits_master(const Error& error) {
   return error.code != Code::cancelled && client::master_may_recover(error.code);
-}
-
-Result<> check_dead_option(const std::string& queue, const client::GroupSettings& group, const std::string& dead) {
-  if (dead == queue) return fail(Code::invalid_argument, "--dead: {} is the queue itself", queue);
-  return client::check_dead_letter(queue, group, dead);
 }
 
 void JobWorkers::on_client(std::function<void()> call) {
@@ -88,14 +92,23 @@ Result<> JobWorkers::run() {
 }
 
 Task<> JobWorkers::open_queue(Filesystem& filesystem) {
-  if (!options_.retries.dead_letter.empty()) {
-    const std::string queue = co_await filesystem.real_path(options_.path, true);
-    const Result<std::string> dead = co_await filesystem.real_path(options_.retries.dead_letter, true).outcome();
-    if (!dead && awaits_master(dead.error())) co_await fail(Error(dead.error()));
-    co_await check_dead_option(queue, options_.group, dead.value_or(options_.retries.dead_letter));
-  }
+  if (!options_.retries.dead_letter.empty()) co_await check_dead_letter(filesystem);
   co_await feed_->begin();
   service_.ready();
+}
+
+Task<> JobWorkers::check_dead_letter(Filesystem& filesystem) {
+  const std::string queue = co_await filesystem.real_path(options_.path, true);
+  const Result<std::string> real = co_await filesystem.real_path(options_.retries.dead_letter, true).outcome();
+  if (!real && awaits_master(real.error())) co_await fail(Error(real.error()));
+  const std::string dead = real.value_or(options_.retries.dead_letter);
+  if (dead == queue) co_await fail(Code::invalid_argument, "--dead: {} is the queue itself", queue);
+  co_await client::check_dead_letter(queue, options_.group, dead);
+
+  // Its directory may be created later, so this is only a warning.
+  const Result<> usable = co_await probe_dead_letter(filesystem, dead).outcome();
+  if (!usable && awaits_master(usable.error())) co_await fail(Error(usable.error()));
+  if (!usable) session_.warn("--dead cannot be written: " + usable.error().message);
 }
 
 void JobWorkers::run_workers() {

@@ -34,8 +34,6 @@ struct JobOptions {
 
 // Whether a worker waits after this error, instead of exiting.
 bool awaits_master(const Error& error);
-// Fails if dead letters would become jobs. It only compares the paths, so JobWorkers repeats it without their links.
-Result<> check_dead_option(const std::string& queue, const client::GroupSettings& group, const std::string& dead);
 
 class JobWorkers {
  public:
@@ -48,6 +46,7 @@ class JobWorkers {
 
  private:
   Task<> open_queue(Filesystem& filesystem);
+  Task<> check_dead_letter(Filesystem& filesystem);
   void run_workers();
   void work();
   // Repeats the call for as long as the master is unavailable.
