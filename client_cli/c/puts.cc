@@ -9,6 +9,7 @@
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/special_files.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/restore_check.h"
 #include "client_cli/client/transfer/small_files.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/transfer.h"
@@ -116,7 +117,9 @@ class ManyPuts {
     drop_repeated_paths();
     const std::vector<Group> all = groups();
     const auto store_one = [&](std::size_t i) { return store_group(filesystem, all[i]); };
+    if (all.size() > 1 && !co_await passes_restore_check(filesystem)) co_return;
     co_await transfer::for_each(all.size(), kGroupsAtOnce, store_one);
+    if (all.size() > 1) (void)co_await passes_restore_check(filesystem);
   }
 
  private:
@@ -128,6 +131,19 @@ class ManyPuts {
 
   static void fail_all(const Group& group, const Error& error) {
     for (Item* item : group) item->result = fail(Error(error));
+  }
+
+  // If it fails, so do all items. An outage that has already ended the call is not awaited again.
+  Task<bool> passes_restore_check(Filesystem& filesystem) {
+    Executor& executor = filesystem.executor();
+    Task<> check = unavailable_ ? with_deadline(executor, executor.now() + 5s, "", restore_check_.run(filesystem))
+                                : restore_check_.run(filesystem);
+    const Result<> intact = co_await std::move(check).outcome();
+    if (intact || (unavailable_ && intact.error().code != Code::io_error)) co_return true;
+    for (Item& item : items_) {
+      if (!item.result || *item.result) item.result = intact;
+    }
+    co_return false;
   }
 
   Task<> place_group(Filesystem& filesystem, std::string directory, Group group) {
@@ -263,6 +279,7 @@ class ManyPuts {
   const int flags_;
   Group unknown_;  // items that need their own lookup
   std::optional<Error> unavailable_;
+  transfer::RestoreCheck restore_check_;
   transfer::ProgressSink progress_;
 };
 

@@ -88,7 +88,7 @@ TEST_F(SiteTest, AMirrorSyncsTheBytesOfAnInterruptedCopyToo) {
 TEST_F(SiteTest, AMirrorDoesNotPublishACopyThatARestoreHasShortened) {
   start(3);
   const std::unique_ptr<transfer::Target> target = transfer::cluster_target(*filesystem, "/");
-  ASSERT_TRUE(world.run(target->identify(), 60s));
+  target->require_epoch(world.run(target->identify(), 60s).value().epoch);
   const auto part = world.run(target->open("part", true), 60s).value();
   cluster->kill_master();
   const auto backup = cluster->copy_master();
@@ -101,10 +101,11 @@ TEST_F(SiteTest, AMirrorDoesNotPublishACopyThatARestoreHasShortened) {
   cluster->start_master();
   world.run_for(20s);
 
+  const std::uint64_t epoch = world.run(target->identify(), 60s).value().epoch;
   EXPECT_FALSE(world.run(target->complete("part"), 60s));
   EXPECT_FALSE(world.run(target->replace("part", "file", {}), 60s));
   EXPECT_FALSE(world.run(target->rename("part", "file"), 60s));
-  ASSERT_TRUE(world.run(target->identify(), 60s));
+  target->require_epoch(epoch);
   EXPECT_TRUE(world.run(target->rename("part", "file"), 60s));
 }
 

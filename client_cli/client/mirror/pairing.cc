@@ -185,6 +185,7 @@ Task<> Pairing::check_sides() {
   if (!top->is_directory()) co_await fail(Code::not_a_directory, "{} is not a directory", options_.source);
   inode_ = top->inode;
   identity_ = co_await target_.identify();
+  target_.require_epoch(identity_.epoch);
   if (identity_.lacks_modes)
     options_.warn("the target keeps no modes or owners, because it began on a file system without them");
   const Filesystem& filesystem = source_.filesystem();

@@ -12,6 +12,7 @@
 #include "client_cli/client/transfer/file_policy.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/transfer/restore_check.h"
 #include "client_cli/client/transfer/size_limits.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/target/descriptions.h"
@@ -255,7 +256,11 @@ class TreeRollback {
 
 Task<Rollback::Totals> roll_back(Filesystem& filesystem, Rollback rollback) {
   TreeRollback work(filesystem, std::move(rollback));
-  co_return co_await work.run();
+  RestoreCheck restore_check;
+  co_await restore_check.run(filesystem);
+  const Rollback::Totals totals = co_await work.run();
+  co_await restore_check.run(filesystem);
+  co_return totals;
 }
 
 }  // namespace gfs::transfer

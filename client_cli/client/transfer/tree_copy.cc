@@ -38,6 +38,10 @@ TreeCopy::TreeCopy(Host& host, Route::Settings route, CopyOptions options)
 void TreeCopy::add(TreeCursor& source, TreeCursor& target, std::function<void()> created) {
   if (stop_) return;
   const bool directory = source.current()->is_directory();
+  if ((directory || !source_.empty()) && !restore_check_ && !route_.to_disk() && !options_.choice.dry_run) {
+    restore_check_.emplace();
+    if (!check_for_restore()) return;
+  }
   source_ = source.top();
   created_ = std::move(created);
   const Result<> planned = planner_.add(source, target);
@@ -119,7 +123,17 @@ Result<> TreeCopy::run(const std::vector<Step>& batch) {
   }
   Result<> ran = runner_.run(batch, std::exchange(created_, {}));
   if (!ran) stop_ = ran.error();
-  return ran;
+  return ran ? check_for_restore() : ran;
+}
+
+Result<> TreeCopy::check_for_restore() {
+  if (!restore_check_) return {};
+  Result<> intact = host_.run<void>(std::bind_front(&RestoreCheck::run, &*restore_check_));
+  if (!intact) {
+    refuse(intact.error());
+    stop_ = intact.error();
+  }
+  return intact;
 }
 
 void TreeCopy::run_spooled(const StepSpool& spool) {

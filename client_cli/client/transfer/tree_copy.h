@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client_cli/client/transfer/restore_check.h"
 #include "client_cli/client/transfer/step_runner.h"
 #include "client_cli/client/transfer/step_spool.h"
 
@@ -51,6 +52,7 @@ class TreeCopy {
   Result<> take(Step step);
   Result<> flush();
   Result<> run(const std::vector<Step>& batch);
+  Result<> check_for_restore();
   void run_spooled(const StepSpool& spool);
   bool may_delete() const;
   bool may_change_types() const;
@@ -62,6 +64,7 @@ class TreeCopy {
   const CopyOptions options_;
   TreePlanner planner_;
   StepRunner runner_;
+  std::optional<RestoreCheck> restore_check_;  // a single file needs none
   std::vector<Step> batch_;
   std::size_t batch_bytes_ = 0;
   std::function<void()> created_;

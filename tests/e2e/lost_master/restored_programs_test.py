@@ -3,6 +3,7 @@
 import contextlib
 import os
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
@@ -69,6 +70,52 @@ class RestoredPrograms(RestoreTest):
         with self.connect() as client:
             self.assertEqual(client.get_policy("/d/users").effective.keep, 365 * 86400)
             self.assertEqual(client.stat("/d/users").replicas, 3)
+
+    def restore_during(self, commands, other_error):
+        """Pauses each command once it has created a numbered entry in its directory, and expects it to fail.
+        `other_error` is for a request that was in progress."""
+        copies = []
+        with self.connect() as client:
+            for target, command in commands.items():
+                copy = self.enterContext(
+                    subprocess.Popen(command, cwd=f"{SOURCE}/client_cli/python", stderr=subprocess.PIPE))
+                self.addCleanup(copy.kill)
+                copies.append(copy)
+                while copy.poll() is None and not any(name.isdigit() for name in client.listdir(target)):
+                    copy.send_signal(signal.SIGCONT)
+                    time.sleep(0.005)
+                    copy.send_signal(signal.SIGSTOP)
+        self.restore()
+        for copy in copies:
+            copy.send_signal(signal.SIGCONT)
+        for copy in copies:
+            errors = copy.communicate(timeout=240)[1].decode()
+            self.assertNotEqual(copy.returncode, 0, copy.args)
+            self.assertRegex(errors, f"restored during the copy|{other_error}")
+
+    def test_a_restore_fails_the_copies_of_trees_that_span_it(self):
+        """Each link is complete at once, so only the copy as a whole can notice the loss."""
+        cli, links = self.cluster.cli, f"{self.work}/links"
+        mirror = "mirror", "/fetch", links, "--to", "local"
+        commands = {"/fetch": (*mirror, "--fetch"), "/put": ("put", "-r", f"{links}/.", "/put"),
+                    "/cp": ("cp", "-r", "/links/.", "/cp"), "/back": ("snapshot", "restore", "-f", "links", "/back")}
+        cli("mkdir", *commands)
+        cli(*mirror, "--once")
+        for number in range(5000):
+            Path(links, str(number)).symlink_to("anywhere")
+        cli("put", "-r", links, "/links")
+        cli("snapshot", "create", "/links", "links")
+        self.back_up()
+        self.restore_during({target: self.cluster.command("--timeout", "2min", *words)
+                             for target, words in commands.items()}, "may have happened|does not exist")
+
+    def test_a_restore_fails_a_batch_of_puts_that_spans_it(self):
+        """The error is that of the first failed item. Even the very first item is lost."""
+        self.cluster.cli("mkdir", "/d")
+        self.back_up()
+        code = ("import gfs, sys; gfs.Client(sys.argv[1], key=sys.argv[2], timeout=120)"
+                ".put_many({f'/d/{number}': b'' for number in range(20_000)})")
+        self.restore_during({"/d": [sys.executable, "-c", code, self.cluster.address, self.cluster.key]}, r"/d/0\b")
 
     def test_an_older_mirror_does_not_undo_a_fetch_of_contents_and_owners(self):
         cli = self.cluster.cli

@@ -13,6 +13,7 @@
 #include "client_cli/client/operations/files_at_risk.h"
 #include "client_cli/client/transfer/file_policy.h"
 #include "client_cli/client/transfer/jobs.h"
+#include "client_cli/client/transfer/restore_check.h"
 #include "client_cli/client/transfer/size_limits.h"
 #include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/target/descriptions.h"
@@ -48,8 +49,9 @@ class FetchBack {
       co_await fail(Code::refused,
                     "the update of a database was interrupted; first move the files in {} to their places", kNextName);
     }
+    co_await restore_check_.run(source_.filesystem());
+    into_->require_epoch(restore_check_.epoch());
     co_await into_->prepare();
-    (void)co_await into_->identify();
     co_await into_->make_directory({kPartsName});
     co_await order_.begin(from_);
     if (order_.is_ahead()) co_await name_moved_files();
@@ -61,6 +63,7 @@ class FetchBack {
       co_await fetch_page(std::move(entries), false);
       if (!pages.more() || waiting_ >= kSortedMax) co_await fetch_limited();
     }
+    co_await restore_check_.run(source_.filesystem());
     co_await order_.end();
     co_await into_->discard(kPartsName);
     co_await name_unreadable_files();
@@ -207,6 +210,10 @@ class FetchBack {
       if (done) last_progress_ = executor.now();
       if (done) co_return;
       if (client::is_temporary(done.error().code) && !co_await source_.find("").outcome()) outage = done.error();
+      if (!outage) {
+        const Result<> intact = co_await restore_check_.run(source_.filesystem()).outcome();
+        if (!intact) outage = intact.error();
+      }
       options_.warn(fmt::format("cannot fetch {}: {}", source_.path(entries[number].name), done.error().message));
       ++totals_.failed;
     };
@@ -405,6 +412,7 @@ class FetchBack {
   const std::unique_ptr<Target> into_;
   Target& from_;
   Totals& totals_;
+  transfer::RestoreCheck restore_check_;
   bus::Attributes of_mirror_;  // of its marker
   FetchOrder order_{source_, *into_};
   LatestVersions versions_{from_};

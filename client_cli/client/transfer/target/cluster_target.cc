@@ -69,9 +69,9 @@ class ClusterTarget final : public Target {
 
   Task<Identity> identify() override {
     const bus::EventPosition position = co_await tree_.position();
-    epoch_ = position.epoch;
     co_return Identity{filesystem_.cluster(), tree_.path(""), position.epoch, filesystem_.chunk_size()};
   }
+  void require_epoch(std::uint64_t epoch) override { epoch_ = epoch; }
   // make_directory() would follow a link that find() and list() do not follow.
   Task<> prepare() override {
     ClusterTree cluster(filesystem_, "");
@@ -168,7 +168,7 @@ class ClusterTarget final : public Target {
 
   Filesystem& filesystem_;
   ClusterTree tree_;
-  std::uint64_t epoch_ = 0;  // as of identify()
+  std::uint64_t epoch_ = 0;  // 0: any
 };
 
 }  // namespace

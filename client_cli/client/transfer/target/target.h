@@ -127,8 +127,9 @@ class Target {
     bool lacks_modes = false;   // the disk, or the one that it was copied from, has no modes and owners
   };
   // A disk that has a top refuses all calls once another directory has the top's path, until this is called again.
-  // A cluster likewise refuses to rename or complete files after a restore, which may have lost a part of them.
   virtual Task<Identity> identify() = 0;
+  // In any other epoch a cluster refuses to rename or complete files, because a restore may have lost a part of them.
+  virtual void require_epoch(std::uint64_t) {}
   // Creates the top if it is missing.
   virtual Task<> prepare() = 0;
   // Whether files consist of chunks, which can end in gaps and which clones share.
