@@ -22,8 +22,10 @@ from timeline import TIMEOUT
 
 DAY = 48  # seconds
 SETTINGS = {
-    # repair_after has its default, which the harness would shorten.
-    "master_settings": f'repair_after = "30s"\ntrash = "{3 * DAY}s"\norphans_kept = "{30 * DAY}s"\n',
+    # repair_after has its default, which the harness would shorten. With the default of collect_after, no leader would
+    # last long enough to collect garbage.
+    "master_settings":
+        f'repair_after = "30s"\ncollect_after = "10s"\ntrash = "{3 * DAY}s"\norphans_kept = "{30 * DAY}s"\n',
     "chunkserver_settings":
         f'quarantine_time = "{3 * DAY}s"\ncollect_window = "{DAY // 24}s"\nscrub_pass = "{14 * DAY}s"\n',
 }

@@ -24,7 +24,7 @@ FILL = 0.8
 GROWTH_MAX = 0.2  # of the level, if the slope of the second half lasted for a whole run
 # Sizes and rates that follow from the small disks and the short day.
 SETTINGS = {
-    "master_settings": deployment.SETTINGS["master_settings"] + 'collect_after = "10s"\nlog_segment = "1MiB"\n'
+    "master_settings": deployment.SETTINGS["master_settings"] + 'log_segment = "1MiB"\n'
     'checkpoint_after = "2MiB"\nevents_kept = "1MiB"\nevents_kept_for_cursors = "4MiB"\nrepair_rate_server = 0\n',
     "chunkserver_settings": deployment.SETTINGS["chunkserver_settings"] + 'journal_segment = "4MiB"\nyield_rate = 0\n',
 }
