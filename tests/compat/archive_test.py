@@ -54,6 +54,7 @@ class Archives(unittest.TestCase):
         cluster.run("trash", "restore", removed)
         in_snapshot = f"/.snapshots/monday{removed.removeprefix('/tree')}"
         self.assertEqual(cluster.run("cat", removed), cluster.run("cat", in_snapshot))
+        cluster.stop(9)  # it would slow down the next archive
 
     def test_each_disk_format_is_in_an_archive(self):
         """A new number needs a new archive: README.md."""
