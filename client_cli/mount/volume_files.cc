@@ -238,6 +238,7 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  if (!mode.appends) open->shared->file.wal_index().note_write(offset, bytes);  // even if the write fails
   co_await open->check();
   parts_->connection.counters.bytes_written += bytes.size();
   OpenFiles::Shared& shared = *open->shared;

@@ -66,7 +66,7 @@ Task<Bytes> File::read(std::uint64_t offset, std::uint64_t size, client::RangeRe
   Bytes bytes = co_await read_with_unsent(offset, size, reader);
   // A slow read may have seen the writes of the lock's next holder.
   if (!MUTANT("mount_read_outlasts_lease")) co_await wait_for_lease();
-  co_return bytes;
+  co_return wal_index_.apply_to(std::move(bytes), {offset, size});
 }
 
 // The unsent bytes are collected first: they may arrive, and be forgotten here, while the cluster is being read.
@@ -132,7 +132,10 @@ void File::change(const StatusChange& change) {
   flush_within(kFlushTime);
 }
 
-Task<> File::resize(std::uint64_t size) { return in_turn(truncate(size)); }
+Task<> File::resize(std::uint64_t size) {
+  wal_index_.note_resize(size);
+  return in_turn(truncate(size));
+}
 
 Task<> File::extend(std::uint64_t size) { return in_turn(grow(size)); }
 

@@ -19,6 +19,7 @@
 #include "client_cli/mount/files/append_stream.h"
 #include "client_cli/mount/files/chunk_writes.h"
 #include "client_cli/mount/files/packed_writes.h"
+#include "client_cli/mount/files/wal_index.h"
 #include "client_cli/mount/status.h"
 
 namespace gfs::mount {
@@ -29,6 +30,7 @@ class File {
 
   FileView& view() { return view_; }
   client::WriteClaim& claim() { return claim_; }
+  WalIndex& wal_index() { return wal_index_; }
   std::uint64_t size() const;
   // Adds the changes that the master does not have yet.
   void show_in(InodeRecord& record) const;
@@ -116,6 +118,7 @@ class File {
   // State.
   FileView view_;
   DirtyRanges dirty_;
+  WalIndex wal_index_;
   std::optional<ChunkWrites::Synced> unreported_;  // synced, but the master does not know
   AttributeChange pending_;
   bool changed_by_user_ = false;  // pending_ has more than the mtime of a write

@@ -106,6 +106,8 @@ Task<> FileLocks::commit_writes() {
 
 Task<> FileLocks::adopt(LockTable next) {
   held_ = std::move(next);
+  file_.wal_index().set_attached(
+      std::ranges::any_of(held_.locks(), std::bind_front(&FileLocks::attaches_to_wal, this)));
   if (!exclusive_from_ && is_exclusive(held_)) exclusive_from_ = services_.writes;
   released_.tell();
   if (token_ || is_local() || for_master(held_) == published_) co_return;

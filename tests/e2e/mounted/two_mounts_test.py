@@ -7,7 +7,7 @@ import sqlite3
 import subprocess
 import sys
 import time
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from random import Random
 
@@ -56,6 +56,21 @@ class TwoMounts(ClusterTest):
         self.assertRaisesRegex(sqlite3.OperationalError, "lock", second.execute, "insert into t values(4)")
         first.close()
         self.assertEqual(second.execute("select sum(n) from t").fetchall(), [(3,)])
+
+    def test_a_wal_database_keeps_its_commits_if_a_write_to_its_index_fails(self):
+        self.cluster.cli("mkdir", "/d")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        with closing(sqlite3.connect(f"{self.tops[0]}/d/db", isolation_level=None)) as database:
+            database.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")
+            index = os.open(f"{self.tops[0]}/d/db-shm", os.O_RDWR)
+            os.fsync(index)
+            database.execute("insert into t values(2)")
+            self.assertRaises(OSError, os.pwrite, index, b"x", 100 << 20)
+            time.sleep(0.5)  # the kernel drops its pages
+        with suppress(OSError):
+            os.close(index)  # this would have released SQLite's locks
+        with closing(sqlite3.connect(f"{self.tops[1]}/d/db")) as database:
+            self.assertEqual(database.execute("select sum(n) from t").fetchall(), [(3,)])
 
     def test_mapped_pages_are_not_copied_as_holes(self):
         file, _ = self.open_on_both("sparse")
