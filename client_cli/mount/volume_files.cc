@@ -218,6 +218,7 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
   Node& read_node = open->shared->node;
   for (int attempts = 1;;) {
     Bytes bytes = co_await file.read(offset, size, open->reader);
+    co_await open->shared->check_mappings();
     if (bytes.size() == size) co_return bytes;
     if (kernel.is_settling(read_node.id)) {
       co_await kernel.settled(read_node.id);
@@ -238,6 +239,7 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  if (mode.mapped) open->note_mapped();
   if (!mode.appends) open->shared->file.wal_index().note_write(offset, bytes);  // even if the write fails
   co_await open->check();
   parts_->connection.counters.bytes_written += bytes.size();

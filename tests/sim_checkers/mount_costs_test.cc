@@ -3,40 +3,16 @@
 
 #include <cmath>
 
-#include "base/log.h"
 #include "bus/messages/client/group.h"
-#include "tests/sim/mount/mount_process.h"
-#include "tests/sim/scenarios/liveness.h"
+#include "tests/sim_checkers/mount_fixture.h"
 
 namespace gfs::sim::mounts {
 namespace {
 
-struct MountCosts : testing::Test {
+struct MountCosts : MountFixture {
   static constexpr Duration kUnit = 4ms;
   static constexpr int kRepeats = 8;
   using Operation = std::function<Task<>(int round)>;
-
-  static Plan site_plan() {
-    log::set_level(log::Level::off);
-    Plan plan = plan_liveness(7, 5);
-    plan.masters = plan.chunkservers = 3;
-    plan.keys = true;
-    plan.chunk_size = 64 << 20;
-    return plan;
-  }
-  void SetUp() override {
-    ASSERT_TRUE(world.run(scene.start(), 120s));
-    process.emplace(scene, 0, 1);
-    scene.stopping = true;  // the kernel keeps its caches
-    world.run_for(15s);
-  }
-  void TearDown() override { ASSERT_TRUE(world.run(unmount(), 120s)); }
-  Task<> unmount() {
-    file.reset();
-    co_await process->unmount();
-    process.reset();
-  }
-  SystemCalls& calls() { return process->calls; }
 
   Task<> store(std::string path, std::size_t size, bool syncs = false) {
     const OpenFile made = co_await calls().open(std::move(path), Access::create_new);
@@ -82,10 +58,6 @@ struct MountCosts : testing::Test {
     return fmt::format("syncs {}, round trips {}", syncs, units_of(operation, {}, kUnit));
   }
 
-  SimExecutor world;
-  Scene scene{world, site_plan()};
-  std::optional<MountProcess> process;
-  OpenFile file;
   int rounds = 0;
 };
 

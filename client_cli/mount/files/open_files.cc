@@ -37,6 +37,11 @@ OpenFiles::Shared::~Shared() {
   nodes.forget(node.id, 1);
 }
 
+Result<> OpenFiles::Shared::check_mappings() {
+  if (mappings.empty() || file.wal_index().is_attached() || file.check_failures(*mappings.begin())) return {};
+  return fail(Code::io_error, "a write to this mapped file has failed; unmap and close the file first");
+}
+
 OpenFiles::Handle& OpenFiles::open(HandleId id, Node& node, bool writes) {
   std::shared_ptr<Shared>& shared = files_[node.record.inode];
   if (!shared) shared = std::make_shared<Shared>(services_, node);
@@ -56,6 +61,7 @@ bool OpenFiles::release(HandleId id) {
   const std::shared_ptr<Shared> shared = found->second->shared;
   --shared->handles;
   if (found->second->writes) --shared->writers;
+  if (found->second->is_mapped) shared->mappings.erase(shared->mappings.find(found->second->failures));
   const bool was_author = found->second->is_author;
   if (was_author) --shared->authors;
   if (was_author && !found->second->check()) shared->file.abandon_completion();

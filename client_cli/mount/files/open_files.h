@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "client_cli/mount/files/file_locks.h"
@@ -23,6 +24,9 @@ class OpenFiles {
     ~Shared();
     // Whether the size must be asked of the chunkservers. A mount that writes to the file has no use for that.
     bool needs_measuring() { return writers == 0 && handles > 0 && file.view().may_grow_unseen(); }
+    // Fails while a handle is open whose mapping may have lost a write. All handles share the kernel's pages, so a read
+    // by any of them would put the older bytes into that mapping.
+    Result<> check_mappings();
 
     NodeTable& nodes;
     Node& node;
@@ -32,6 +36,8 @@ class OpenFiles {
     std::size_t authors = 0;         // the handles that have written, other than by appending
     std::size_t unseen_changes = 0;  // by other clients, after which KernelSizes has yet to look
     std::uint64_t last_write = 0;    // a value of Services::writes
+    // Handle::failures of each handle that has written mapped pages.
+    std::multiset<std::uint64_t> mappings;
     bool changed_elsewhere = false;
     bool has_appended = false;
     bool keeping = false;
@@ -43,7 +49,10 @@ class OpenFiles {
     bool writes = false;
     std::uint64_t failures = 0;  // of the file, before it was opened
     client::RangeReader reader;
-    bool is_author = false;
+    bool is_author = false, is_mapped = false;
+    void note_mapped() {
+      if (!std::exchange(is_mapped, true)) shared->mappings.insert(failures);
+    }
     void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
     Result<> check() const { return shared->file.check_failures(failures); }
   };

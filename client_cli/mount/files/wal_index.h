@@ -14,6 +14,7 @@ namespace gfs::mount {
 
 class WalIndex {
  public:
+  bool is_attached() const { return attached_; }
   void set_attached(bool attached) {
     attached_ = attached;
     if (!attached) written_.clear();

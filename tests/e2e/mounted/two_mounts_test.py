@@ -3,6 +3,7 @@
 import fcntl
 import mmap
 import os
+import signal
 import sqlite3
 import subprocess
 import sys
@@ -14,6 +15,20 @@ from random import Random
 sys.path.append(str(Path(__file__).parents[1]))
 import mounts  # noqa: E402
 from harness import ClusterTest, main, wait_for  # noqa: E402
+
+FAIL_MAPPED_WRITE = """
+import contextlib, mmap, os, resource, sys, time
+resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+file = os.open(sys.argv[1], os.O_RDWR)
+pages = mmap.mmap(file, 0)
+pages[:] = b"new"
+with contextlib.suppress(OSError):
+    os.pwrite(file, b"x", 100 << 20)
+while pages[:] == b"new":  # until the kernel has dropped the page
+    time.sleep(0.1)
+    with contextlib.suppress(OSError), open(sys.argv[1]) as other:
+        other.read()
+"""
 
 
 @contextmanager
@@ -71,6 +86,15 @@ class TwoMounts(ClusterTest):
             os.close(index)  # this would have released SQLite's locks
         with closing(sqlite3.connect(f"{self.tops[1]}/d/db")) as database:
             self.assertEqual(database.execute("select sum(n) from t").fetchall(), [(3,)])
+
+    def test_a_mapping_does_not_go_back_to_older_bytes_after_a_failed_write(self):
+        self.cluster.cli("mkdir", "/d")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        path = Path(self.tops[0], "d/file")
+        path.write_bytes(b"old")
+        program = subprocess.run([sys.executable, "-c", FAIL_MAPPED_WRITE, path], timeout=60)
+        self.assertEqual(program.returncode, -signal.SIGBUS)
+        self.assertEqual(path.read_bytes(), b"old")
 
     def test_mapped_pages_are_not_copied_as_holes(self):
         file, _ = self.open_on_both("sparse")
