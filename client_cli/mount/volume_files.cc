@@ -207,6 +207,7 @@ Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t si
   Task<Bytes> reading =
       direct ? open->shared->file.read(offset, size, open->reader) : parts_->read_pages(open, offset, size, thread);
   Bytes bytes = co_await std::move(reading);
+  co_await open->shared->check_indexed_writes();
   parts_->connection.counters.bytes_read += bytes.size();
   open->shared->has_pages = true;
   co_return bytes;
@@ -239,6 +240,7 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  open->shared->indexed_writes.note_call(handle);
   if (mode.mapped) open->note_mapped();
   if (!mode.appends) open->shared->file.wal_index().note_write(offset, bytes);  // even if the write fails
   co_await open->check();
@@ -266,6 +268,7 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   if (syncs || (file.may_lack_room() && !mode.split_by))
     co_await file.commit(mode.syncs_all ? File::Commit::all : File::Commit::data);
   co_await open->check();
+  shared.indexed_writes.note_written(handle, file.failures());
 }
 
 void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {
@@ -309,8 +312,10 @@ Task<> Volume::sync(HandleId handle, bool data_only) {
   }
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   open->shared->file.end_write();
+  open->shared->indexed_writes.note_call(handle);
   co_await open->shared->file.commit(data_only ? File::Commit::data : File::Commit::all);
   co_await open->check();
+  open->shared->indexed_writes.note_synced(handle);
 }
 
 Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
@@ -337,6 +342,7 @@ void Volume::release(HandleId handle) {
 
 Task<> Volume::lock(HandleId handle, LockRequest request) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  parts_->files.note_lock_request(*open->shared, request);
   co_await open->shared->locks.set(handle, request);
 }
 

@@ -28,7 +28,9 @@ File::File(Services& services, Node& node)
       appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }),
       claim_(services.connection.executor(), std::bind_front(&File::send_claim, this)) {}
 
-std::uint64_t File::size() const { return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end()}); }
+std::uint64_t File::size() const {
+  return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end(), wal_index_.size()});
+}
 
 void File::show_in(InodeRecord& record) const {
   record.size = size();

@@ -10,7 +10,6 @@ namespace {
 constexpr Duration kAwaitTime = 4s;
 constexpr Duration kAfterLostRace = 5ms;
 constexpr int kRacesWithoutPause = 2;
-constexpr std::uint64_t kWalUserByte = 128;  // each connection of SQLite has a shared lock on this byte of NAME-shm
 
 bool is_exclusive(const LockTable& table) { return std::ranges::any_of(table.locks(), &bus::FileLock::exclusive); }
 
@@ -81,7 +80,8 @@ Task<FileLocks::Attempt> FileLocks::attempt(HandleId handle, LockRequest request
 }
 
 bool FileLocks::attaches_to_wal(const bus::FileLock& lock) const {
-  return !lock.flock && !lock.exclusive && lock.end == kWalUserByte + 1 && file_.view().info().path.ends_with("-shm");
+  return !lock.flock && !lock.exclusive && lock.end == WalIndex::kUserByte + 1 &&
+         file_.view().info().path.ends_with(WalIndex::kSuffix);
 }
 
 // Two kernels do not share their mapped pages, so connections on two mounts would overwrite each other's commits.

@@ -42,6 +42,16 @@ Result<> OpenFiles::Shared::check_mappings() {
   return fail(Code::io_error, "a write to this mapped file has failed; unmap and close the file first");
 }
 
+Result<> OpenFiles::Shared::check_indexed_writes() const {
+  if (!indexed_writes.may_be_lost(file.failures())) return {};
+  return fail(Code::io_error, "a write to this SQLite database has failed; close all connections to it first");
+}
+
+Result<> OpenFiles::Handle::check() const {
+  const Result<> own = shared->file.check_failures(failures);
+  return own ? shared->check_indexed_writes() : own;
+}
+
 OpenFiles::Handle& OpenFiles::open(HandleId id, Node& node, bool writes) {
   std::shared_ptr<Shared>& shared = files_[node.record.inode];
   if (!shared) shared = std::make_shared<Shared>(services_, node);
@@ -67,7 +77,10 @@ bool OpenFiles::release(HandleId id) {
   if (was_author && !found->second->check()) shared->file.abandon_completion();
   if (found->second->writes && shared->writers == 0) shared->file.note_closed();
   handles_.erase(found);
-  if (shared->handles == 0) fenced_.erase(shared.get());
+  if (shared->handles == 0) {
+    fenced_.erase(shared.get());
+    shared->indexed_writes = {};
+  }
   File& file = shared->file;
   const bool locked = shared->locks.granted() || shared->locks.busy() || !shared->locks.held().empty();
   if (!file.abandoned() && (locked || (is_finished(*shared, was_author) &&
@@ -168,6 +181,23 @@ Task<> OpenFiles::give_back_token(InodeId inode) {
   step.kind = MountStep::Kind::lock;
   step.inode = inode;
   (void)co_await services_.session.submit(std::move(step));
+}
+
+void OpenFiles::note_lock_request(Shared& index, const LockRequest& request) {
+  const std::uint64_t byte = request.lock.begin;
+  if (request.unlock && (byte == WalIndex::kWriterByte || byte == WalIndex::kCheckpointByte)) {
+    if (const std::shared_ptr<Shared> written = find(byte == WalIndex::kWriterByte ? index.wal : index.database))
+      written->indexed_writes.note_indexed();
+  }
+  if (byte != WalIndex::kUserByte) return;
+  // SQLite has just looked up all three names. Later, the mount may have forgotten them.
+  for (DirectoryEntry entry : NodeTable::names_of(index.node)) {
+    if (!entry.name.ends_with(WalIndex::kSuffix)) continue;
+    entry.name.resize(entry.name.size() - WalIndex::kSuffix.size());
+    if (const Node* database = services_.nodes.find(entry)) index.database = database->record.inode;
+    entry.name += "-wal";
+    if (const Node* wal = services_.nodes.find(entry)) index.wal = wal->record.inode;
+  }
 }
 
 // Nothing is lost with a token that protects no lock and no unsent data.

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "client_cli/mount/files/file_locks.h"
+#include "client_cli/mount/files/indexed_writes.h"
 
 namespace gfs::mount {
 
@@ -27,11 +28,15 @@ class OpenFiles {
     // Fails while a handle is open whose mapping may have lost a write. All handles share the kernel's pages, so a read
     // by any of them would put the older bytes into that mapping.
     Result<> check_mappings();
+    // Once it has failed, it fails until the last handle is released.
+    Result<> check_indexed_writes() const;
 
     NodeTable& nodes;
     Node& node;
     File file;
     FileLocks locks;
+    IndexedWrites indexed_writes;
+    InodeId database, wal;  // if this file is their WAL index
     std::size_t handles = 0, writers = 0;
     std::size_t authors = 0;         // the handles that have written, other than by appending
     std::size_t unseen_changes = 0;  // by other clients, after which KernelSizes has yet to look
@@ -54,7 +59,7 @@ class OpenFiles {
       if (!std::exchange(is_mapped, true)) shared->mappings.insert(failures);
     }
     void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
-    Result<> check() const { return shared->file.check_failures(failures); }
+    Result<> check() const;
   };
 
   explicit OpenFiles(Services& services) : services_(services) {}
@@ -75,6 +80,8 @@ class OpenFiles {
   // The file may have lost its last name. If so, it is kept for as long as it is in use.
   void keep_if_removed(Shared& shared);
   Task<> give_back_token(InodeId inode);
+  // Follows SQLite's transactions and checkpoints, if the file is a WAL index.
+  void note_lock_request(Shared& index, const LockRequest& request);
   void note_locks_lost();
   // Fails for a companion of a file whose handles have lost their locks: a name in the same directory that begins with
   // that file's name, such as a database's journal. The lock is assumed to have protected it, too.

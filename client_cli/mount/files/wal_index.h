@@ -7,6 +7,7 @@
 #pragma once
 
 #include <algorithm>
+#include <string_view>
 
 #include "client_cli/mount/files/dirty_ranges.h"
 
@@ -14,7 +15,13 @@ namespace gfs::mount {
 
 class WalIndex {
  public:
+  static constexpr std::string_view kSuffix = "-shm";
+  // The bytes that SQLite locks: during a write transaction, during a checkpoint, and while a connection is attached.
+  static constexpr std::uint64_t kWriterByte = 120, kCheckpointByte = 121, kUserByte = 128;
+
   bool is_attached() const { return attached_; }
+  // The file must not appear shorter than this, or the kernel would discard its dirty mapped pages.
+  std::uint64_t size() const { return written_.end(); }
   void set_attached(bool attached) {
     attached_ = attached;
     if (!attached) written_.clear();

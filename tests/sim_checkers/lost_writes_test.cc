@@ -1,0 +1,112 @@
+// A mount loses writes on which a program relies without a sync: mapped pages, and those that SQLite's WAL index lists.
+#include "client_cli/mount/files/wal_index.h"
+#include "tests/sim_checkers/mount_fixture.h"
+
+namespace gfs::sim::mounts {
+namespace {
+
+using mount::WalIndex;
+
+struct LostWrites : MountFixture {
+  static constexpr std::uint64_t kSize = 4 << 20, kStep = 128 << 10;
+
+  // The file is a hole, because chunkservers sync an overwrite of synced data at once.
+  Task<> create(std::string name) {
+    file = co_await calls().open(std::move(name), Access::create_new);
+    co_await file->allocate(kSize);
+  }
+  // Unsynced bytes sometimes survive, so this may take several power cuts.
+  void lose_write(bool mapped, const std::function<void()>& before_cut = [] {}) {
+    for (; offset < kSize; offset += kStep) {
+      for (const std::uint64_t at : {offset - kStep / 2, offset}) {  // the first write after a sync is durable
+        ASSERT_TRUE(world.run(process->volume.write(file->handle(), at, page, {.mapped = mapped}), 60s));
+        world.run_for(1100ms);
+      }
+      before_cut();
+      for (int i = 0; i < 3; ++i) scene.cluster.power_cut_chunkserver(i);
+      for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
+      world.run_for(20s);
+      if (!world.run(file->sync(), 120s)) return;
+    }
+    FAIL() << "no write was lost";
+  }
+  OpenFile open(std::string name) { return world.run(calls().open(std::move(name), Access::create), 60s).value(); }
+  void lock(Descriptor& index, std::uint64_t byte, bool unlock = false) {
+    ASSERT_TRUE(world.run(index.lock({.lock = {.begin = byte, .end = byte + 1}, .unlock = unlock}), 60s));
+  }
+  OpenFile attach() {
+    OpenFile index = open("db-shm");
+    lock(*index, WalIndex::kUserByte);
+    return index;
+  }
+  void expect_errors_until_all_have_closed(const std::string& name, std::uint64_t lock_byte) {
+    ASSERT_TRUE(world.run(create(name), 60s));
+    const OpenFile index = attach();
+    lose_write(false, [&] { lock(*index, lock_byte, true); });
+    const OpenFile later = open(name);
+    EXPECT_FALSE(world.run(file->close(), 60s));
+    EXPECT_FALSE(world.run(later->read(offset, kPageSize), 60s));
+    EXPECT_FALSE(world.run(later->sync(), 60s));
+    EXPECT_FALSE(world.run(later->close(), 60s));
+    EXPECT_TRUE(world.run(calls().read_file(name), 60s));
+  }
+  Result<Bytes> read_page() { return world.run(process->volume.read(file->handle(), offset, kPageSize), 60s); }
+
+  const std::string page = std::string(kPageSize, 'x');
+  std::uint64_t offset = kStep;  // of the lost write
+};
+
+TEST_F(LostWrites, AMappedFileCannotBeReadUntilItsWriterHasClosedIt) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  lose_write(true);
+  EXPECT_FALSE(read_page());
+  EXPECT_FALSE(world.run(calls().read_file("file"), 60s));
+  EXPECT_FALSE(world.run(file->close(), 60s));
+  EXPECT_TRUE(world.run(calls().read_file("file"), 60s));
+}
+
+TEST_F(LostWrites, OtherFilesShowTheStoredBytes) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  lose_write(false);
+  EXPECT_TRUE(read_page().value().view() != page);
+}
+
+TEST_F(LostWrites, TheWalIndexKeepsItsLatestBytes) {
+  ASSERT_TRUE(world.run(create("db-shm"), 60s));
+  lock(*file, WalIndex::kUserByte);
+  lose_write(true);
+  EXPECT_TRUE(read_page().value().view() == page);
+}
+
+TEST_F(LostWrites, TheWalIndexKeepsItsSize) {
+  file = attach();
+  ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
+  (void)world.run(file->write(offset, page), 60s);
+  EXPECT_FALSE(world.run(file->sync(), 60s));
+  EXPECT_EQ(world.run(file->status(), 60s).value().size, offset + kPageSize);
+  EXPECT_TRUE(read_page().value().view() == page);
+}
+
+TEST_F(LostWrites, AnUnsyncedCommitFailsLaterConnections) {
+  expect_errors_until_all_have_closed("db-wal", WalIndex::kWriterByte);
+}
+
+TEST_F(LostWrites, APartialCheckpointFailsLaterConnections) {
+  expect_errors_until_all_have_closed("db", WalIndex::kCheckpointByte);
+}
+
+TEST_F(LostWrites, ACommitWhoseSyncFailsLeavesTheWalUsable) {
+  ASSERT_TRUE(world.run(create("db-wal"), 60s));
+  const OpenFile index = attach();
+  ASSERT_TRUE(world.run(file->write(0, page), 60s));
+  lock(*index, WalIndex::kWriterByte, true);
+  ASSERT_TRUE(world.run(file->sync(), 60s));
+  lose_write(false);
+  lock(*index, WalIndex::kWriterByte, true);
+  EXPECT_TRUE(read_page());
+  const OpenFile later = open("db-wal");
+  EXPECT_TRUE(world.run(later->sync(), 60s));
+}
+
+}  // namespace
+}  // namespace gfs::sim::mounts
