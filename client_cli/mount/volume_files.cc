@@ -207,7 +207,7 @@ Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t si
   Task<Bytes> reading =
       direct ? open->shared->file.read(offset, size, open->reader) : parts_->read_pages(open, offset, size, thread);
   Bytes bytes = co_await std::move(reading);
-  co_await open->shared->check_indexed_writes();
+  if (direct) co_await open->shared->check_indexed_writes();
   parts_->connection.counters.bytes_read += bytes.size();
   open->shared->has_pages = true;
   co_return bytes;
@@ -220,6 +220,7 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
   for (int attempts = 1;;) {
     Bytes bytes = co_await file.read(offset, size, open->reader);
     co_await open->shared->check_mappings();
+    co_await open->shared->check_indexed_writes();
     if (bytes.size() == size) co_return bytes;
     if (kernel.is_settling(read_node.id)) {
       co_await kernel.settled(read_node.id);
@@ -240,8 +241,8 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
-  open->shared->indexed_writes.note_call(handle);
-  if (mode.mapped) open->note_mapped();
+  open->shared->file.indexed_writes().note_call(handle);
+  if (mode.mapped) open->shared->mapped_writes.note_write(open->failures);
   if (!mode.appends) open->shared->file.wal_index().note_write(offset, bytes);  // even if the write fails
   co_await open->check();
   parts_->connection.counters.bytes_written += bytes.size();
@@ -257,6 +258,8 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   if (!mode.direct) shared.has_pages = true;
   Task<> accepted = mode.appends ? file.append(std::move(bytes), mode.split_by) : file.write(offset, std::move(bytes));
   co_await std::move(accepted);
+  ++shared.accepted_writes;
+  if (mode.mapped) shared.mapped_writes.note_write(open->failures);  // a sync may have overtaken this write
   parts_->kernel.note_written(shared.node, kernel_end);
   // The kernel's pages lack these bytes. The last one is padded with zeros, which a reader would see once the size grows.
   if (mode.direct && shared.handles > 1 && (!mode.appends || std::exchange(shared.has_pages, false))) {
@@ -268,7 +271,7 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   if (syncs || (file.may_lack_room() && !mode.split_by))
     co_await file.commit(mode.syncs_all ? File::Commit::all : File::Commit::data);
   co_await open->check();
-  shared.indexed_writes.note_written(handle, file.failures());
+  file.indexed_writes().note_written(handle, file.failures(), file.size());
 }
 
 void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {
@@ -311,11 +314,15 @@ Task<> Volume::sync(HandleId handle, bool data_only) {
     co_return co_await parts_->session.barrier();
   }
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
-  open->shared->file.end_write();
-  open->shared->indexed_writes.note_call(handle);
-  co_await open->shared->file.commit(data_only ? File::Commit::data : File::Commit::all);
+  OpenFiles::Shared& shared = *open->shared;
+  const std::uint64_t covered = shared.accepted_writes;
+  shared.file.end_write();
+  shared.file.indexed_writes().note_call(handle);
+  co_await shared.file.commit(data_only ? File::Commit::data : File::Commit::all);
   co_await open->check();
-  open->shared->indexed_writes.note_synced(handle);
+  if (covered != shared.accepted_writes) co_return;
+  shared.file.indexed_writes().clear();
+  shared.mapped_writes.note_synced(shared.file.failures());
 }
 
 Task<> Volume::flush(HandleId handle, std::uint64_t owner) {

@@ -56,17 +56,21 @@ struct LostWrites : MountFixture {
   std::uint64_t offset = kStep;  // of the lost write
 };
 
-TEST_F(LostWrites, AMappedFileCannotBeReadUntilItsWriterHasClosedIt) {
+TEST_F(LostWrites, AMappedFileCannotBeReadUntilItsWritersHaveClosedIt) {
   ASSERT_TRUE(world.run(create("file"), 60s));
+  const OpenFile other = open("file");
   lose_write(true);
   EXPECT_FALSE(read_page());
-  EXPECT_FALSE(world.run(calls().read_file("file"), 60s));
   EXPECT_FALSE(world.run(file->close(), 60s));
+  EXPECT_FALSE(world.run(calls().read_file("file"), 60s));
+  EXPECT_FALSE(world.run(other->close(), 60s));
   EXPECT_TRUE(world.run(calls().read_file("file"), 60s));
 }
 
-TEST_F(LostWrites, OtherFilesShowTheStoredBytes) {
+TEST_F(LostWrites, AFileWithASyncedMappingShowsTheStoredBytes) {
   ASSERT_TRUE(world.run(create("file"), 60s));
+  ASSERT_TRUE(world.run(process->volume.write(file->handle(), 0, page, {.mapped = true}), 60s));
+  ASSERT_TRUE(world.run(file->sync(), 60s));
   lose_write(false);
   EXPECT_TRUE(read_page().value().view() != page);
 }
@@ -95,12 +99,24 @@ TEST_F(LostWrites, APartialCheckpointFailsLaterConnections) {
   expect_errors_until_all_have_closed("db", WalIndex::kCheckpointByte);
 }
 
+TEST_F(LostWrites, ALostCheckpointDoesNotReadAsTheEndOfTheDatabase) {
+  file = open("db");
+  const OpenFile index = attach();
+  ASSERT_TRUE(world.run(file->write(offset, page), 60s));
+  lock(*index, WalIndex::kCheckpointByte, true);
+  ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
+  world.run_for(5s);
+  EXPECT_EQ(world.run(file->status(), 60s).value().size, offset + kPageSize);
+  EXPECT_FALSE(world.run(file->read(offset, kPageSize), 60s));
+}
+
 TEST_F(LostWrites, ACommitWhoseSyncFailsLeavesTheWalUsable) {
   ASSERT_TRUE(world.run(create("db-wal"), 60s));
   const OpenFile index = attach();
   ASSERT_TRUE(world.run(file->write(0, page), 60s));
   lock(*index, WalIndex::kWriterByte, true);
-  ASSERT_TRUE(world.run(file->sync(), 60s));
+  const OpenFile checkpointer = open("db-wal");
+  ASSERT_TRUE(world.run(checkpointer->sync(), 60s));
   lose_write(false);
   lock(*index, WalIndex::kWriterByte, true);
   EXPECT_TRUE(read_page());

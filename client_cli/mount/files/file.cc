@@ -29,7 +29,8 @@ File::File(Services& services, Node& node)
       claim_(services.connection.executor(), std::bind_front(&File::send_claim, this)) {}
 
 std::uint64_t File::size() const {
-  return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end(), wal_index_.size()});
+  return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end(), wal_index_.size(),
+                   indexed_writes_.size_min(failures_)});
 }
 
 void File::show_in(InodeRecord& record) const {

@@ -18,6 +18,7 @@
 #include "client_cli/client/io/write_claim.h"
 #include "client_cli/mount/files/append_stream.h"
 #include "client_cli/mount/files/chunk_writes.h"
+#include "client_cli/mount/files/indexed_writes.h"
 #include "client_cli/mount/files/packed_writes.h"
 #include "client_cli/mount/files/wal_index.h"
 #include "client_cli/mount/status.h"
@@ -31,6 +32,7 @@ class File {
   FileView& view() { return view_; }
   client::WriteClaim& claim() { return claim_; }
   WalIndex& wal_index() { return wal_index_; }
+  IndexedWrites& indexed_writes() { return indexed_writes_; }
   std::uint64_t size() const;
   // Adds the changes that the master does not have yet.
   void show_in(InodeRecord& record) const;
@@ -119,6 +121,7 @@ class File {
   FileView view_;
   DirtyRanges dirty_;
   WalIndex wal_index_;
+  IndexedWrites indexed_writes_;
   std::optional<ChunkWrites::Synced> unreported_;  // synced, but the master does not know
   AttributeChange pending_;
   bool changed_by_user_ = false;  // pending_ has more than the mtime of a write

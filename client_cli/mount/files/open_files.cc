@@ -38,13 +38,13 @@ OpenFiles::Shared::~Shared() {
 }
 
 Result<> OpenFiles::Shared::check_mappings() {
-  if (mappings.empty() || file.wal_index().is_attached() || file.check_failures(*mappings.begin())) return {};
+  if (!mapped_writes.may_be_lost(file.failures()) || file.wal_index().is_attached()) return {};
   return fail(Code::io_error, "a write to this mapped file has failed; unmap and close the file first");
 }
 
-Result<> OpenFiles::Shared::check_indexed_writes() const {
-  if (!indexed_writes.may_be_lost(file.failures())) return {};
-  return fail(Code::io_error, "a write to this SQLite database has failed; close all connections to it first");
+Result<> OpenFiles::Shared::check_indexed_writes() {
+  if (!file.indexed_writes().may_be_lost(file.failures())) return {};
+  return fail(Code::io_error, "a write to this SQLite database has failed; close its files in all programs first");
 }
 
 Result<> OpenFiles::Handle::check() const {
@@ -58,6 +58,7 @@ OpenFiles::Handle& OpenFiles::open(HandleId id, Node& node, bool writes) {
   ++shared->handles;
   if (writes) ++shared->writers;
   File& file = shared->file;
+  if (writes) shared->mapped_writes.note_opened(file.failures());
   const auto read = [&file](std::uint64_t offset, std::uint64_t size) { return file.view().read(offset, size); };
   std::unique_ptr<Handle> handle(
       new Handle{shared, writes, file.failures(),
@@ -71,7 +72,7 @@ bool OpenFiles::release(HandleId id) {
   const std::shared_ptr<Shared> shared = found->second->shared;
   --shared->handles;
   if (found->second->writes) --shared->writers;
-  if (found->second->is_mapped) shared->mappings.erase(shared->mappings.find(found->second->failures));
+  if (found->second->writes) shared->mapped_writes.note_released(found->second->failures);
   const bool was_author = found->second->is_author;
   if (was_author) --shared->authors;
   if (was_author && !found->second->check()) shared->file.abandon_completion();
@@ -79,7 +80,7 @@ bool OpenFiles::release(HandleId id) {
   handles_.erase(found);
   if (shared->handles == 0) {
     fenced_.erase(shared.get());
-    shared->indexed_writes = {};
+    shared->file.indexed_writes().clear();
   }
   File& file = shared->file;
   const bool locked = shared->locks.granted() || shared->locks.busy() || !shared->locks.held().empty();
@@ -187,7 +188,7 @@ void OpenFiles::note_lock_request(Shared& index, const LockRequest& request) {
   const std::uint64_t byte = request.lock.begin;
   if (request.unlock && (byte == WalIndex::kWriterByte || byte == WalIndex::kCheckpointByte)) {
     if (const std::shared_ptr<Shared> written = find(byte == WalIndex::kWriterByte ? index.wal : index.database))
-      written->indexed_writes.note_indexed();
+      written->file.indexed_writes().note_indexed();
   }
   if (byte != WalIndex::kUserByte) return;
   // SQLite has just looked up all three names. Later, the mount may have forgotten them.

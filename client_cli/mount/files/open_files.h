@@ -8,11 +8,10 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "client_cli/mount/files/file_locks.h"
-#include "client_cli/mount/files/indexed_writes.h"
+#include "client_cli/mount/files/mapped_writes.h"
 
 namespace gfs::mount {
 
@@ -29,20 +28,19 @@ class OpenFiles {
     // by any of them would put the older bytes into that mapping.
     Result<> check_mappings();
     // Once it has failed, it fails until the last handle is released.
-    Result<> check_indexed_writes() const;
+    Result<> check_indexed_writes();
 
     NodeTable& nodes;
     Node& node;
     File file;
     FileLocks locks;
-    IndexedWrites indexed_writes;
+    MappedWrites mapped_writes;
     InodeId database, wal;  // if this file is their WAL index
     std::size_t handles = 0, writers = 0;
     std::size_t authors = 0;         // the handles that have written, other than by appending
     std::size_t unseen_changes = 0;  // by other clients, after which KernelSizes has yet to look
     std::uint64_t last_write = 0;    // a value of Services::writes
-    // Handle::failures of each handle that has written mapped pages.
-    std::multiset<std::uint64_t> mappings;
+    std::uint64_t accepted_writes = 0;
     bool changed_elsewhere = false;
     bool has_appended = false;
     bool keeping = false;
@@ -54,10 +52,7 @@ class OpenFiles {
     bool writes = false;
     std::uint64_t failures = 0;  // of the file, before it was opened
     client::RangeReader reader;
-    bool is_author = false, is_mapped = false;
-    void note_mapped() {
-      if (!std::exchange(is_mapped, true)) shared->mappings.insert(failures);
-    }
+    bool is_author = false;
     void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
     Result<> check() const;
   };
