@@ -241,17 +241,25 @@ Task<Bytes> Volume::Parts::read_pages(OpenFiles::Handle* open, std::uint64_t off
 
 Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, WriteMode mode) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
-  open->shared->file.indexed_writes().note_call(handle);
+  File& file = open->shared->file;
+  file.indexed_writes().note_call(handle);
   if (mode.mapped) open->shared->mapped_writes.note_write(open->failures);
-  if (!mode.appends) open->shared->file.wal_index().note_write(offset, bytes);  // even if the write fails
+  if (!mode.appends) file.wal_index().note_write(offset, bytes);  // even if the write fails
+  Result<> written = co_await parts_->write(open, offset, std::move(bytes), mode).outcome();
+  if (!written && mode.mapped) open->note_refused_pages(written);
+  co_await std::move(written);
+  file.indexed_writes().note_written(handle, file.failures(), file.size());
+}
+
+Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::string bytes, WriteMode mode) {
   co_await open->check();
-  parts_->connection.counters.bytes_written += bytes.size();
+  connection.counters.bytes_written += bytes.size();
   OpenFiles::Shared& shared = *open->shared;
   File& file = shared.file;
-  if (mode.direct && mode.drops_privileges) parts_->drop_privileges(shared);
-  shared.last_write = ++parts_->services.writes;
+  if (mode.direct && mode.drops_privileges) drop_privileges(shared);
+  shared.last_write = ++services.writes;
   shared.has_appended = shared.has_appended || mode.appends;
-  co_await parts_->kernel.prepare_change(shared.node.id);
+  co_await kernel.prepare_change(shared.node.id);
   const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
   if (mode.appends) offset = file.size();
   if (!mode.appends) open->note_write();
@@ -260,18 +268,17 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   co_await std::move(accepted);
   ++shared.accepted_writes;
   if (mode.mapped) shared.mapped_writes.note_write(open->failures);  // a sync may have overtaken this write
-  parts_->kernel.note_written(shared.node, kernel_end);
+  kernel.note_written(shared.node, kernel_end);
   // The kernel's pages lack these bytes. The last one is padded with zeros, which a reader would see once the size grows.
   if (mode.direct && shared.handles > 1 && (!mode.appends || std::exchange(shared.has_pages, false))) {
-    parts_->kernel.invalidate_pages(shared.node.id, offset);
-    co_await parts_->kernel.pages_drained();
+    kernel.invalidate_pages(shared.node.id, offset);
+    co_await kernel.pages_drained();
   }
   // Shells ignore errors of close(), so a write that may not fit waits for the cluster's verdict.
   const bool syncs = mode.direct && mode.syncs_data && !MUTANT("direct_write_ignores_sync");
   if (syncs || (file.may_lack_room() && !mode.split_by))
     co_await file.commit(mode.syncs_all ? File::Commit::all : File::Commit::data);
   co_await open->check();
-  file.indexed_writes().note_written(handle, file.failures(), file.size());
 }
 
 void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {

@@ -30,6 +30,7 @@ struct Volume::Parts final : Session::Observer {
   Status show(Node& node, ThreadId thread = 0);
   // Reads into the kernel's pages.
   Task<Bytes> read_pages(OpenFiles::Handle* open, std::uint64_t offset, std::uint64_t size, ThreadId thread);
+  Task<> write(OpenFiles::Handle* open, std::uint64_t offset, std::string bytes, WriteMode mode);
   Result<> check_writable() const;
   void drop_privileges(OpenFiles::Shared& shared);
   // Applies a step that gives a name, and counts a lookup.

@@ -1,4 +1,5 @@
 // A mount loses writes on which a program relies without a sync: mapped pages, and those that SQLite's WAL index lists.
+#include "client_cli/mount/errors.h"
 #include "client_cli/mount/files/wal_index.h"
 #include "tests/sim_checkers/mount_fixture.h"
 
@@ -75,6 +76,13 @@ TEST_F(LostWrites, AFileWithASyncedMappingShowsTheStoredBytes) {
   EXPECT_TRUE(read_page().value().view() != page);
 }
 
+TEST_F(LostWrites, ARefusedMappedPageCountsAsLost) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  EXPECT_FALSE(world.run(process->volume.write(file->handle(), INT64_MAX - kPageSize, page, {.mapped = true}), 60s));
+  EXPECT_FALSE(read_page());
+  EXPECT_FALSE(world.run(file->sync(), 60s));
+}
+
 TEST_F(LostWrites, TheWalIndexKeepsItsLatestBytes) {
   ASSERT_TRUE(world.run(create("db-shm"), 60s));
   lock(*file, WalIndex::kUserByte);
@@ -107,7 +115,9 @@ TEST_F(LostWrites, ALostCheckpointDoesNotReadAsTheEndOfTheDatabase) {
   ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
   world.run_for(5s);
   EXPECT_EQ(world.run(file->status(), 60s).value().size, offset + kPageSize);
-  EXPECT_FALSE(world.run(file->read(offset, kPageSize), 60s));
+  const Result<std::string> read = world.run(file->read(offset, kPageSize), 60s);
+  ASSERT_FALSE(read);
+  EXPECT_EQ(mount::errno_of(read.error(), mount::Call::data), ESTALE);  // SQLite takes EIO for corruption
 }
 
 TEST_F(LostWrites, ACommitWhoseSyncFailsLeavesTheWalUsable) {

@@ -394,9 +394,14 @@ void File::note_result(const Result<>& result) {
     changed_by_user_ = incomplete_ = only_created_ = false;
     node_.expires = {};
     view_.forget_layouts();
-    services_.kernel.invalidate_pages(node_.id, 0);
+    drop_kernel_pages();
   }
   account();
+}
+
+void File::drop_kernel_pages() {
+  node_.pages.reset();
+  services_.kernel.invalidate_pages(node_.id, 0);
 }
 
 void File::abandon() {

@@ -78,6 +78,9 @@ class File {
   // The latest failure, if there has been one since failures() had this value.
   std::uint64_t failures() const { return failures_; }
   Result<> check_failures(std::uint64_t since) const;
+  // An error counts as a failure, and drops everything that is unsent.
+  void note_result(const Result<>& result);
+  void drop_kernel_pages();
 
  private:
   // Waits until the file may be read or written: while the mount has locks, that needs the lease. A lock may
@@ -110,7 +113,6 @@ class File {
   // The master has applied a step that was made when `pending_` had this time.
   void note_reported(std::int64_t time_ns, bool closing);
   void note_written();
-  void note_result(const Result<>& result);
   void account();
 
   // Set once.

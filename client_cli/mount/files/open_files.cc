@@ -44,7 +44,18 @@ Result<> OpenFiles::Shared::check_mappings() {
 
 Result<> OpenFiles::Shared::check_indexed_writes() {
   if (!file.indexed_writes().may_be_lost(file.failures())) return {};
-  return fail(Code::io_error, "a write to this SQLite database has failed; close its files in all programs first");
+  // SQLite would report EIO as a corrupt database, which an application might then delete.
+  return fail(Code::stale_version, "a write to this SQLite database has failed; close its files in all programs first");
+}
+
+void OpenFiles::Handle::note_refused_pages(const Result<>& refusal) const {
+  shared->mapped_writes.note_write(failures);
+  // An earlier failure is not counted again, because that would also fail the handles that were opened after it.
+  if (shared->file.check_failures(failures)) {
+    shared->file.note_result(refusal);
+  } else {
+    shared->file.drop_kernel_pages();
+  }
 }
 
 Result<> OpenFiles::Handle::check() const {

@@ -54,6 +54,8 @@ class OpenFiles {
     client::RangeReader reader;
     bool is_author = false;
     void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
+    // The kernel keeps mapped pages whose write has failed, and takes them for clean.
+    void note_refused_pages(const Result<>& refusal) const;
     Result<> check() const;
   };
 

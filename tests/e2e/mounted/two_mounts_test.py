@@ -96,6 +96,21 @@ class TwoMounts(ClusterTest):
         self.assertEqual(program.returncode, -signal.SIGBUS)
         self.assertEqual(path.read_bytes(), b"old")
 
+    def test_refused_mapped_pages_do_not_stay_in_the_cache(self):
+        self.cluster.cli("mkdir", "/d")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        path = Path(self.tops[0], "d/file")
+        path.write_bytes(b"old")
+        file = os.open(path, os.O_RDWR)
+        with mmap.mmap(file, 0) as pages:
+            self.assertRaises(OSError, os.pwrite, file, b"x", 100 << 20)
+            time.sleep(0.5)  # the kernel drops its pages
+            self.assertEqual(path.read_bytes(), b"old")
+            pages[:] = b"new"
+            self.assertRaises(OSError, pages.flush)
+        self.assertRaises(OSError, os.close, file)
+        self.assertEqual(path.read_bytes(), b"old")
+
     def test_mapped_pages_are_not_copied_as_holes(self):
         file, _ = self.open_on_both("sparse")
         os.ftruncate(file, 4 << 20)
