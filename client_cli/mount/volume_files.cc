@@ -1,5 +1,6 @@
 #include <sys/stat.h>
 
+#include <optional>
 #include <utility>
 
 #include "base/mutant.h"
@@ -28,6 +29,26 @@ class TemporaryHandle {
   OpenFiles& files_;
   const HandleId id_;
   const OpenFiles::Handle& handle_;
+};
+
+// Reports a write of mapped pages as refused unless it succeeds. The mount's timeout cancels a call without a result.
+class MappedWriteGuard {
+ public:
+  MappedWriteGuard(const OpenFiles& files, const OpenFiles::Handle& handle) : files_(files), handle_(handle) {}
+  MappedWriteGuard(const MappedWriteGuard&) = delete;
+  MappedWriteGuard& operator=(const MappedWriteGuard&) = delete;
+  ~MappedWriteGuard() {
+    if (!ended_) end(fail(Code::io_error, "a write of mapped pages was cancelled while it waited for the cluster"));
+  }
+  void end(const Result<>& result) {
+    ended_ = true;
+    if (!result) files_.note_refused_pages(handle_, result);
+  }
+
+ private:
+  const OpenFiles& files_;
+  const OpenFiles::Handle& handle_;
+  bool ended_ = false;
 };
 
 bool has_writer(const std::shared_ptr<OpenFiles::Shared>& file) { return file && file->writers > 0; }
@@ -245,8 +266,10 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   file.indexed_writes().note_call(handle);
   if (mode.mapped) open->shared->mapped_writes.note_write(open->failures);
   if (!mode.appends) file.wal_index().note_write(offset, bytes);  // even if the write fails
+  std::optional<MappedWriteGuard> guard;
+  if (mode.mapped) guard.emplace(parts_->files, *open);
   Result<> written = co_await parts_->write(open, offset, std::move(bytes), mode).outcome();
-  if (!written && mode.mapped) open->note_refused_pages(written);
+  if (guard) guard->end(written);
   co_await std::move(written);
   file.indexed_writes().note_written(handle, file.failures(), file.size());
 }

@@ -51,6 +51,16 @@ struct LostWrites : MountFixture {
     EXPECT_FALSE(world.run(later->close(), 60s));
     EXPECT_TRUE(world.run(calls().read_file(name), 60s));
   }
+  // The kernel writes the pages of all mappings through one handle.
+  void expect_later_writer_to_lose_pages() {
+    const OpenFile later = open("file");
+    EXPECT_TRUE(world.run(later->sync(), 60s));
+    EXPECT_FALSE(world.run(process->volume.write(file->handle(), offset, page, {.mapped = true}), 60s));
+    EXPECT_FALSE(world.run(file->close(), 60s));
+    EXPECT_FALSE(world.run(process->volume.read(later->handle(), offset, kPageSize), 60s));
+    EXPECT_FALSE(world.run(later->close(), 60s));
+    EXPECT_TRUE(world.run(calls().read_file("file"), 60s));
+  }
   Result<Bytes> read_page() { return world.run(process->volume.read(file->handle(), offset, kPageSize), 60s); }
 
   const std::string page = std::string(kPageSize, 'x');
@@ -81,6 +91,44 @@ TEST_F(LostWrites, ARefusedMappedPageCountsAsLost) {
   EXPECT_FALSE(world.run(process->volume.write(file->handle(), INT64_MAX - kPageSize, page, {.mapped = true}), 60s));
   EXPECT_FALSE(read_page());
   EXPECT_FALSE(world.run(file->sync(), 60s));
+}
+
+TEST_F(LostWrites, AMappedWriteThatTimesOutCountsAsLost) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  for (int i = 0; i < 3; ++i) scene.cluster.kill_chunkserver(i);
+  const std::string pages(1 << 20, 'x');
+  const auto write_at = [&](std::uint64_t at) {
+    return with_deadline(world, world.now() + 3s, "write",
+                         process->volume.write(file->handle(), at, pages, {.mapped = true}));
+  };
+  std::uint64_t at = 0;
+  while (at < (64 << 20) && world.run(write_at(at), 60s)) at += pages.size();  // until the mount has no room
+  for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
+  EXPECT_FALSE(world.run(file->sync(), 300s));
+  EXPECT_FALSE(read_page());
+  EXPECT_FALSE(world.run(file->close(), 60s));
+  EXPECT_TRUE(world.run(open("file")->read(offset, kPageSize), 60s));
+}
+
+TEST_F(LostWrites, PagesThatAFailedHandleRefusesAreLostForLaterWriters) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  lose_write(false);
+  expect_later_writer_to_lose_pages();
+}
+
+TEST_F(LostWrites, PagesThatAFencedHandleRefusesAreLostForLaterWriters) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  lock(*file, 0);
+  MountProcess other(scene, 1, 2);
+  world.run_for(15s);
+  OpenFile taken = world.run(other.calls.open("file", Access::create), 60s).value();
+  process->pause();
+  EXPECT_TRUE(world.run(taken->lock({.lock = {.exclusive = true}, .blocking = true}), 120s));
+  taken.reset();
+  EXPECT_TRUE(world.run(other.unmount(), 120s));
+  process->resume(false);
+  world.run_for(15s);
+  expect_later_writer_to_lose_pages();
 }
 
 TEST_F(LostWrites, TheWalIndexKeepsItsLatestBytes) {

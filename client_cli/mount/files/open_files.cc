@@ -48,16 +48,6 @@ Result<> OpenFiles::Shared::check_indexed_writes() {
   return fail(Code::stale_version, "a write to this SQLite database has failed; close its files in all programs first");
 }
 
-void OpenFiles::Handle::note_refused_pages(const Result<>& refusal) const {
-  shared->mapped_writes.note_write(failures);
-  // An earlier failure is not counted again, because that would also fail the handles that were opened after it.
-  if (shared->file.check_failures(failures)) {
-    shared->file.note_result(refusal);
-  } else {
-    shared->file.drop_kernel_pages();
-  }
-}
-
 Result<> OpenFiles::Handle::check() const {
   const Result<> own = shared->file.check_failures(failures);
   return own ? shared->check_indexed_writes() : own;
@@ -159,6 +149,17 @@ Result<OpenFiles::Handle*> OpenFiles::handle(HandleId id) {
 std::shared_ptr<OpenFiles::Shared> OpenFiles::find(InodeId inode) const {
   const auto found = files_.find(inode);
   return found == files_.end() ? nullptr : found->second;
+}
+
+// The pages may belong to the mapping of any writer, even one that opened the file after `handle` had failed or been fenced.
+void OpenFiles::note_refused_pages(const Handle& handle, const Result<>& refusal) const {
+  File& file = handle.shared->file;
+  file.drop_kernel_pages();
+  const std::shared_ptr<Shared> current = find(file.view().inode());
+  if (!current || current->writers == 0) return;
+  if (current == handle.shared && file.wal_index().is_attached()) return;  // its copy has the pages
+  current->mapped_writes.note_write(current->file.failures());
+  current->file.note_result(refusal);
 }
 
 void OpenFiles::keep_if_removed(Shared& shared) {

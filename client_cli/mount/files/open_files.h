@@ -54,8 +54,6 @@ class OpenFiles {
     client::RangeReader reader;
     bool is_author = false;
     void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
-    // The kernel keeps mapped pages whose write has failed, and takes them for clean.
-    void note_refused_pages(const Result<>& refusal) const;
     Result<> check() const;
   };
 
@@ -74,6 +72,8 @@ class OpenFiles {
     for (const auto& [inode, shared] : files_) visit(*shared);
   }
 
+  // The kernel keeps mapped pages whose write has failed, and takes them for clean.
+  void note_refused_pages(const Handle& handle, const Result<>& refusal) const;
   // The file may have lost its last name. If so, it is kept for as long as it is in use.
   void keep_if_removed(Shared& shared);
   Task<> give_back_token(InodeId inode);
