@@ -177,6 +177,8 @@ std::string Volume::trouble() const { return parts_->connection.trouble(); }
 
 bool Volume::is_cut_off() const { return !trouble().empty() || parts_->connection.context.master.silent(); }
 
+void Volume::note_stopping() { parts_->files.note_stopping(); }
+
 Task<> Volume::close() {
   const Result<> committed = co_await parts_->files.commit_all().outcome();
   co_await parts_->session.close();

@@ -45,6 +45,8 @@ class Volume {
   std::string trouble() const;
   // Whether calls are waiting for the cluster to come back, instead of making progress.
   bool is_cut_off() const;
+  // The caller announces with this that it is about to cancel all calls, and will then call close().
+  void note_stopping();
   // Sends everything that is still unsent, and ends the session. No call may follow.
   Task<> close();
   // The caller counts `requests` and `errors`.

@@ -61,6 +61,17 @@ struct LostWrites : MountFixture {
     EXPECT_FALSE(world.run(later->close(), 60s));
     EXPECT_TRUE(world.run(calls().read_file("file"), 60s));
   }
+  // Without chunkservers, the mount runs out of room. Returns how many bytes it has accepted.
+  std::uint64_t write_pages_until_cancelled() {
+    const std::string pages(1 << 20, 'x');
+    const auto write_at = [&](std::uint64_t at) {
+      return with_deadline(world, world.now() + 3s, "write",
+                           process->volume.write(file->handle(), at, pages, {.mapped = true}));
+    };
+    std::uint64_t at = 0;
+    while (at < (64 << 20) && world.run(write_at(at), 60s)) at += pages.size();
+    return at;
+  }
   Result<Bytes> read_page() { return world.run(process->volume.read(file->handle(), offset, kPageSize), 60s); }
 
   const std::string page = std::string(kPageSize, 'x');
@@ -96,18 +107,24 @@ TEST_F(LostWrites, ARefusedMappedPageCountsAsLost) {
 TEST_F(LostWrites, AMappedWriteThatTimesOutCountsAsLost) {
   ASSERT_TRUE(world.run(create("file"), 60s));
   for (int i = 0; i < 3; ++i) scene.cluster.kill_chunkserver(i);
-  const std::string pages(1 << 20, 'x');
-  const auto write_at = [&](std::uint64_t at) {
-    return with_deadline(world, world.now() + 3s, "write",
-                         process->volume.write(file->handle(), at, pages, {.mapped = true}));
-  };
-  std::uint64_t at = 0;
-  while (at < (64 << 20) && world.run(write_at(at), 60s)) at += pages.size();  // until the mount has no room
+  write_pages_until_cancelled();
   for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
   EXPECT_FALSE(world.run(file->sync(), 300s));
   EXPECT_FALSE(read_page());
   EXPECT_FALSE(world.run(file->close(), 60s));
   EXPECT_TRUE(world.run(open("file")->read(offset, kPageSize), 60s));
+}
+
+TEST_F(LostWrites, AMappedWriteThatShutdownCancelsLosesNoOtherWrite) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  for (int i = 0; i < 3; ++i) scene.cluster.kill_chunkserver(i);
+  process->volume.note_stopping();
+  const std::uint64_t accepted = write_pages_until_cancelled();
+  for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
+  ASSERT_TRUE(world.run(unmount(), 300s));
+  process.emplace(scene, 0, 2);
+  const std::string stored = world.run(calls().read_file("file"), 60s).value();
+  EXPECT_GE(static_cast<std::uint64_t>(std::ranges::count(stored, 'x')), accepted);
 }
 
 TEST_F(LostWrites, PagesThatAFailedHandleRefusesAreLostForLaterWriters) {

@@ -155,6 +155,7 @@ std::shared_ptr<OpenFiles::Shared> OpenFiles::find(InodeId inode) const {
 void OpenFiles::note_refused_pages(const Handle& handle, const Result<>& refusal) const {
   File& file = handle.shared->file;
   file.drop_kernel_pages();
+  if (stopping_) return;  // every later call fails anyway, and a failure would discard the file's unsent data
   const std::shared_ptr<Shared> current = find(file.view().inode());
   if (!current || current->writers == 0) return;
   if (current == handle.shared && file.wal_index().is_attached()) return;  // its copy has the pages

@@ -74,6 +74,7 @@ class OpenFiles {
 
   // The kernel keeps mapped pages whose write has failed, and takes them for clean.
   void note_refused_pages(const Handle& handle, const Result<>& refusal) const;
+  void note_stopping() { stopping_ = true; }
   // The file may have lost its last name. If so, it is kept for as long as it is in use.
   void keep_if_removed(Shared& shared);
   Task<> give_back_token(InodeId inode);
@@ -104,6 +105,7 @@ class OpenFiles {
   std::map<InodeId, std::shared_ptr<Shared>> files_;
   std::map<HandleId, std::unique_ptr<Handle>> handles_;
   std::multimap<const Shared*, DirectoryEntry> fenced_;  // while they have handles; the order has no effect
+  bool stopping_ = false;
   TaskGroup finishing_;
 };
 

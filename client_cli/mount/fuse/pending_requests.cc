@@ -28,6 +28,7 @@ void PendingRequests::run(const KernelRequest& request, Task<> task) {
 
 void PendingRequests::refuse_all() {
   refusing_ = true;
+  volume_.note_stopping();
   while (!waiting_.empty()) cancel(waiting_.begin()->first, ENOTCONN);
 }
 

@@ -29,6 +29,14 @@ while pages[:] == b"new":  # until the kernel has dropped the page
     with contextlib.suppress(OSError), open(sys.argv[1]) as other:
         other.read()
 """
+SYNC_MAPPED_PAGES = """
+import mmap, os, sys
+pages = mmap.mmap(os.open(sys.argv[1], os.O_RDWR), 8 << 20, offset=32 << 20)
+pages[:] = b"m" * len(pages)
+print(flush=True)
+input()
+pages.flush()
+"""
 
 
 @contextmanager
@@ -110,6 +118,27 @@ class TwoMounts(ClusterTest):
             self.assertRaises(OSError, pages.flush)
         self.assertRaises(OSError, os.close, file)
         self.assertEqual(path.read_bytes(), b"old")
+
+    def test_sigterm_during_a_mapped_write_keeps_accepted_writes(self):
+        mount, data = self.enterContext(mounts.Mount(self.cluster)), b"w" * (30 << 20)
+        file = os.open(f"{mount.path}/file", os.O_RDWR | os.O_CREAT)
+        os.ftruncate(file, 40 << 20)
+        mapper = subprocess.Popen([sys.executable, "-c", SYNC_MAPPED_PAGES, f"{mount.path}/file"],
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.addCleanup(mapper.kill)
+        mapper.stdout.readline()
+        for server in self.cluster.chunkservers:
+            server.process.send_signal(signal.SIGSTOP)
+            self.addCleanup(server.process.send_signal, signal.SIGCONT)
+        os.write(file, data)
+        self.assertRaises(subprocess.TimeoutExpired, mapper.communicate, b"\n", timeout=1)  # the mount has no room
+        mount.process.terminate()
+        self.assertIn(b"Error", mapper.communicate()[1])
+        for server in self.cluster.chunkservers:
+            server.process.send_signal(signal.SIGCONT)
+        self.assertEqual(mount.reap(), 0)
+        self.assertRaises(OSError, os.close, file)
+        self.assertEqual(Path(self.tops[0], "file").read_bytes().count(b"w"), len(data))
 
     def test_mapped_pages_are_not_copied_as_holes(self):
         file, _ = self.open_on_both("sparse")
