@@ -449,6 +449,7 @@ Task<> Leadership::tick() {
     servers_.note_tick(executor_.now());
     journal_.tick();
     layout_.tick();
+    layout_.truncation.conclude_interrupted();
   }
 }
 

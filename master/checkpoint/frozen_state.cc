@@ -44,7 +44,8 @@ FrozenState::FrozenState(const MasterState& state)
       schedule_locks_(state.schedules().freeze_locks()),
       restored_(state.restored().freeze()),
       claims_(state.claims().freeze()),
-      undeletes_(frozen_if_used(state.undeletes())) {
+      undeletes_(frozen_if_used(state.undeletes())),
+      cuts_(state.cuts().freeze()) {
   if (state.tables_.order_lead > 0) put(order_lead_, static_cast<std::uint64_t>(state.tables_.order_lead));
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
@@ -199,6 +200,9 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
       return !piece.empty();
     case PieceKind::undeletes:
       return undeletes_.next(piece);
+    case PieceKind::cuts:
+      piece = std::exchange(cuts_, {});
+      return !piece.empty();
     case PieceKind::claims:
       if (claims_.empty()) return false;
       piece = std::move(claims_.back());
@@ -320,6 +324,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return add_order_lead(piece);
     case PieceKind::undeletes:
       return state_.tables_.undeletes.load(piece);
+    case PieceKind::cuts:
+      return state_.tables_.cuts.load(piece);
     case PieceKind::claims:
       return state_.tables_.claims.load(piece);
     case PieceKind::restored:

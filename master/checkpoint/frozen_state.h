@@ -60,9 +60,10 @@ enum class PieceKind : std::uint8_t {
   schedule_locks = 40,
   restored = 41,
   claims = 42,
-  undeletes = 43
+  undeletes = 43,
+  cuts = 44
 };
-inline constexpr PieceKind kLastPiece = PieceKind::undeletes;
+inline constexpr PieceKind kLastPiece = PieceKind::cuts;
 
 class FrozenState {
  public:
@@ -103,6 +104,7 @@ class FrozenState {
   std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_, restored_;
   std::vector<std::string> claims_;
   EntryMap::Frozen undeletes_;
+  std::string cuts_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

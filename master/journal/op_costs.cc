@@ -34,7 +34,7 @@ bool frees_space(const OpBody& body) {
   if (const auto* holds = std::get_if<HoldPacksOp>(&body)) return !holds->backup;
   return is_one_of<RemoveOp, ExpireOp, PurgeOp, TruncateOp, CloseClientOp, RemoveSnapshotOp, TrimHeadOp, CloseMountOp,
                    SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp,
-                   RemoveProcessedOp, KeepReadFilesOp, LapseClaimsOp>(body);
+                   RemoveProcessedOp, KeepReadFilesOp, LapseClaimsOp, NoteCutOp>(body);
 }
 
 std::uint64_t memory_growth(const MasterState& state, const OpBody& body) {

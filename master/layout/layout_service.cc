@@ -24,6 +24,13 @@ constexpr int kRoundsMax = 4, kEndRoundsMax = 8;
 constexpr Duration kSealTime = 10s;
 constexpr Duration kPadAgain = 100ms;
 
+// Until the new size is logged, a reader would take such a chunk for a damaged one (min_length.cc).
+bool is_cutting_sealed_chunk(const MasterState& state, InodeId file) {
+  const UnfinishedCuts::Cut* cut = state.cuts().find(file);
+  const std::optional<Chunk> chunk = cut != nullptr ? state.chunks().find(cut->chunk) : std::nullopt;
+  return chunk && chunk->sealed;
+}
+
 }  // namespace
 
 void LayoutService::serve() {
@@ -46,6 +53,7 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
     co_return bus::LocateForRead::Reply{};
   // An older client would read from the beginning of the pack.
   if (!ask.packs && state_.chunks().part(ask.inode)) (void)co_await layout_.copies.own_chunk(ask.inode, 0);
+  if (is_cutting_sealed_chunk(state_, ask.inode)) (void)co_await layout_.truncation.conclude(ask.inode).outcome();
   co_await layout_.copies.wait_until_readable(ask.inode, ask.first, count);
   const Inode* inode = co_await state_.names().file(ask.inode);
   if (ask.count < kPageMax) co_await state_.check_kept(ask.inode, ask.first);
@@ -101,6 +109,7 @@ Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked as
 Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, bus::Caller caller) {
   if (ask.index >= kChunksMax)
     co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", ask.index, kChunksMax);
+  co_await layout_.truncation.conclude(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.check_kept(ask.inode, ask.index);
   co_await state_.mounts().check_holder(ask.holder);
@@ -134,6 +143,7 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
 }
 
 Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateForAppend ask, bus::Caller caller) {
+  co_await layout_.truncation.conclude(ask.inode);
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.mounts().check_holder(ask.holder);

@@ -1,6 +1,7 @@
 #include "master/layout/truncation.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/after_effects.h"
 #include "base/mutant.h"
@@ -14,29 +15,15 @@ namespace {
 
 constexpr int kRoundsMax = 8;
 constexpr std::size_t kReleasesAtOnce = 64;
-constexpr Duration kAgain = 100ms, kLook = 10ms;
+constexpr Duration kLook = 10ms, kTurnTime = 5s;
 
 }  // namespace
 
-// Marks the file that a request cuts; the path may lead to another file in the next round.
-class Truncation::Cutting {
- public:
-  explicit Cutting(std::multiset<InodeId>& files) : files_(files) {}
-  ~Cutting() {
-    if (at_) files_.erase(*at_);
-  }
-  Cutting(const Cutting&) = delete;
-  Cutting& operator=(const Cutting&) = delete;
-  bool marks(InodeId file) const { return at_ && **at_ == file; }
-  void mark(InodeId file) {
-    if (at_) files_.erase(*at_);
-    at_ = files_.insert(file);
-  }
-
- private:
-  std::multiset<InodeId>& files_;
-  std::optional<std::multiset<InodeId>::iterator> at_;
-};
+Truncation::Cutting::Cutting(Truncation& owner, InodeId file) : owner_(owner), file_(file) {
+  CHECK(!owner.cutting_.contains(file), "a file has one truncation at a time");
+  owner.cutting_.insert(file);
+  owner.stamps_[file.value % owner.stamps_.size()] = owner.state_.index() + ++owner.begun_;
+}
 
 Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, Target target) {
   const InodeId inode = target.inode;
@@ -51,7 +38,7 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   Version failed;
   bool begun = false;  // bytes may be gone already
   std::string why = "other clients keep changing it";
-  Cutting cutting(cutting_);
+  std::optional<Cutting> cutting;  // the path may lead to another file in the next round
   for (int round = 0; round < kRoundsMax; ++round) {
     TruncateOp op = asked;
     const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
@@ -60,20 +47,33 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       ask.path = state_.names().path_of(inode);
       if (!target.nameless) op.path = ask.path;
       const bool reachable = target.nameless ? !state_.names().nameless_path(inode) : !op.path.empty();
-      if (!reachable && !repeat) co_await fail(Code::not_found, "the file (inode {}) was removed", inode);
+      if (!reachable && !repeat) {
+        Error removed{Code::not_found, fmt::format("the file (inode {}) was removed", inode), {}};
+        co_await fail(begun ? after_effects(std::move(removed), "bytes may have been truncated") : std::move(removed));
+      }
     }
     const Result<InodeId> file = target.nameless ? inode : state_.names().find(ask.path);
     const std::uint64_t begin = file ? state_.names().retention().begin(*file) : 0;
     const bool kept = ask.size == 0 || ask.size >= begin;
     // The op itself refuses what is impossible, so that the log remembers the answer.
     if (!repeat && file && kept && state_.names().file(*file) && state_.names().check_changeable(*file)) {
-      if (!cutting.marks(*file)) {
-        co_await freezer_.wait_until_writable(*file);
+      if (!cutting || cutting->file() != *file) {
+        cutting.reset();
+        co_await wait_for_turn(*file);
         if (state_.names().inode(*file) == nullptr) continue;
         // From here on, a fence waits for this truncation.
         co_await state_.mounts().check_holder(target.holder);
-        cutting.mark(*file);
-        stamps_[file->value % stamps_.size()] = state_.index() + ++begun_;
+        cutting.emplace(*this, *file);
+        if (state_.repeated({caller.request, digest, 0})) continue;
+      }
+      if (const UnfinishedCuts::Cut* earlier = state_.cuts().find(*file)) {
+        // The earlier one's chunk may be lost, which must not keep the file from being emptied.
+        const bool replaces = ask.size == earlier->size || (ask.size < earlier->size && rest == 0);
+        begun = begun || ask.size == earlier->size;
+        if (!replaces) {
+          co_await conclude_marked(*file);
+          continue;
+        }
       }
       op.inode = *file;
       if (rest != 0) {
@@ -110,13 +110,16 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
       if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) continue;
       op.version = chunk->configuration.version;
-      begun = true;
-      bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round)};
-      const Inode* known = state_.names().inode(op.inode);
-      if (known != nullptr && state_.level() >= kLevelOfOrigins && !MUTANT("truncation_not_recorded"))
-        cut.ctime_ns = std::max<std::int64_t>(known->ctime_ns, 1);
       bus::Peer peer = bus::Peer::on(primary->route);
-      Result<bus::Done> done = co_await endpoint_.call(std::move(peer), std::move(cut)).outcome();
+      if (Result<> noted = co_await note_cut({op.inode, ask.size, op.cut, caller.request, digest}).outcome(); !noted) {
+        begun = begun || noted.error().outcome() == Outcome::may_have_happened;
+        why = noted.error().text();
+        co_await endpoint_.executor().sleep(kAgain);
+        continue;
+      }
+      begun = true;
+      const bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round), ctime_of_cut(op.inode)};
+      Result<bus::Done> done = co_await endpoint_.call(std::move(peer), cut).outcome();
       if (!done) {
         PROBE("a chunk could not be cut at the first try");
         failed = op.version;
@@ -143,6 +146,30 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   co_return bus::FileInfo{};
 }
 
+Task<> Truncation::wait_for_turn(InodeId file) {
+  for (const Instant until = now() + kTurnTime;;) {
+    co_await freezer_.wait_until_writable(file);
+    if (!cutting_.contains(file)) co_return;
+    if (now() >= until) co_await fail(Code::unavailable, "file {} is still being truncated", file);
+    co_await endpoint_.executor().sleep(kLook);
+  }
+}
+
+// A cut beyond the logged size removes only unsynced bytes, which a crash may remove as well.
+Task<> Truncation::note_cut(NoteCutOp op) {
+  const Inode* file = state_.names().inode(op.inode);
+  const UnfinishedCuts::Cut* noted = state_.cuts().find(op.inode);
+  if (file == nullptr || op.size >= file->size || (noted != nullptr && noted->chunk == op.chunk)) co_return;
+  if (state_.level() >= kLevelOfNotedCuts && !MUTANT("cut_not_noted")) (void)co_await journal_.commit(op);
+}
+
+std::int64_t Truncation::ctime_of_cut(InodeId file) const {
+  const Inode* inode = state_.names().inode(file);
+  if (inode == nullptr || state_.level() < kLevelOfOrigins || MUTANT("truncation_not_recorded")) return 0;
+  const UnfinishedCuts::Cut* noted = state_.cuts().find(file);
+  return std::max<std::int64_t>(inode->ctime_ns, noted != nullptr ? noted->ctime_ns : 1);
+}
+
 std::uint64_t Truncation::next_number(int round) {
   last_cut_ =
       std::max(last_cut_ + 1, cuts_of(settings_.epoch) + (state_.index() << 8) + static_cast<std::uint64_t>(round));
@@ -150,15 +177,17 @@ std::uint64_t Truncation::next_number(int round) {
 }
 
 Task<> Truncation::wait_for_cuts(std::vector<InodeId> files, Instant until) {
-  auto cut = [&] { return std::ranges::any_of(files, [this](InodeId file) { return cutting_.contains(file); }); };
-  while (!cutting_.empty() && cut()) {
+  auto cut = [&] { return std::ranges::any_of(files, [this](InodeId file) { return cuts(file); }); };
+  while ((!cutting_.empty() || !state_.cuts().all().empty()) && cut()) {
     if (now() >= until) co_await fail(Code::unavailable, "files in it keep being truncated");
     co_await endpoint_.executor().sleep(kLook);
   }
 }
 
 bool Truncation::cuts_within(InodeId head) const {
-  return std::ranges::any_of(cutting_, [&](InodeId file) { return state_.names().is_within(file, head); });
+  const auto is_within = [&](InodeId file) { return state_.names().is_within(file, head); };
+  return std::ranges::any_of(cutting_, is_within) ||
+         std::ranges::any_of(std::views::keys(state_.cuts().all()), is_within);
 }
 
 std::vector<ChunkHandle> Truncation::lost_chunks(InodeId file, std::uint64_t size) const {

@@ -2,10 +2,11 @@
 //
 //   end   the chunks that go away take no more writes: a write that their primaries still acknowledged would be lost.
 //         Where there are very many chunks, the log drops the last ones in steps
+//   note  the log says that a chunk is about to be cut, so that an interrupted truncation can be concluded
 //   cut   the primary of the last chunk that stays cuts it
 //   log   the new size, and the chunks that the file loses
 //
-// A file that is being cut is in between two states: no snapshot is made of it meanwhile.
+// A file that is being cut is in between two states: no snapshot is made of it meanwhile, and other truncations wait.
 //
 // Owned by Layout; lives on its loop.
 #pragma once
@@ -13,6 +14,7 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -52,9 +54,14 @@ class Truncation {
     bus::LockHolder holder;
   };
   Task<bus::FileInfo> truncate(bus::Truncate ask, bus::Caller caller, Target target);
+  // Until the file has no unfinished cut. An interrupted truncation is completed if it has cut its chunk, and given up
+  // otherwise. Writers call this first, because a completion drops the later chunks.
+  Task<> conclude(InodeId file);
+  // Starts that for all interrupted truncations.
+  void conclude_interrupted();
   // Until none of the files is being cut. unavailable: not before `until`.
   Task<> wait_for_cuts(std::vector<InodeId> files, Instant until);
-  bool cuts(InodeId file) const { return cutting_.contains(file); }
+  bool cuts(InodeId file) const { return cutting_.contains(file) || state_.cuts().find(file) != nullptr; }
   // bus::LocateForRead::Reply::truncation. It also changes with the truncations of a few other files.
   std::uint64_t stamp(InodeId file) const {
     return cuts(file) ? bus::LocateForRead::Reply::kTruncating : stamps_[file.value % stamps_.size()];
@@ -72,9 +79,32 @@ class Truncation {
   }
 
  private:
-  class Cutting;
+  static constexpr Duration kAgain = 100ms;
+
+  // Marks a file as being cut while it lives.
+  class Cutting {
+   public:
+    Cutting(Truncation& owner, InodeId file);
+    ~Cutting() { owner_.cutting_.erase(file_); }
+    Cutting(const Cutting&) = delete;
+    Cutting& operator=(const Cutting&) = delete;
+    InodeId file() const { return file_; }
+
+   private:
+    Truncation& owner_;
+    const InodeId file_;
+  };
 
   Instant now() const { return endpoint_.executor().now(); }
+  // Until the file can be marked. unavailable: other truncations have kept it for too long.
+  Task<> wait_for_turn(InodeId file);
+  // These need a marked file.
+  Task<> note_cut(NoteCutOp op);
+  std::int64_t ctime_of_cut(InodeId file) const;  // bus::TruncateChunk::ctime_ns
+  Task<> conclude_marked(InodeId file);
+  Task<> try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Version* failed);
+  // Returns the length of the chunk, or nothing if it has not been cut and never will be.
+  Task<std::optional<std::uint64_t>> length_after(UnfinishedCuts::Cut cut, bus::Peer primary, Version version);
   // The chunks that the file loses with a cut to `size`.
   std::vector<ChunkHandle> lost_chunks(InodeId file, std::uint64_t size) const;
   // Ends them all; the log drops the last ones already where there are more than `cut_max`. unavailable: a primary
@@ -98,9 +128,10 @@ class Truncation {
   // State.
   std::uint64_t last_cut_ = 0;            // number of an order to cut: (index of the log << 8) + how often it was tried
   std::map<ChunkHandle, Version> ended_;  // released by their primaries, at that version
-  std::multiset<InodeId> cutting_;        // files
+  std::set<InodeId> cutting_;             // files
   std::uint64_t begun_ = 0;
   std::array<std::uint64_t, 1021> stamps_{};
+  TaskGroup group_;
 };
 
 }  // namespace gfs::master

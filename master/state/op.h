@@ -56,7 +56,7 @@ using OpBody =
                  OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp,
                  TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp,
                  RemoveFileOp, LockSnapshotsOp, SettleRestoreOp, AdvanceAppendsOp, ClaimFileOp, LapseClaimsOp,
-                 KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp, SetSharedGoalsOp, DoubtFileOp>;
+                 KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp, SetSharedGoalsOp, DoubtFileOp, NoteCutOp>;
 
 struct Op {
   OpHeader header;

@@ -58,6 +58,8 @@ inline constexpr std::uint32_t kLevelOfSharedCommits = 8;
 inline constexpr std::uint32_t kLevelOfTags = 8;
 // A truncation that extends an appended file sets Inode::unpadded.
 inline constexpr std::uint32_t kLevelOfPadding = 8;
+// A truncation is logged before it cuts a chunk.
+inline constexpr std::uint32_t kLevelOfNotedCuts = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -74,6 +74,7 @@ class MasterState {
   const RestorePoint& restored() const { return tables_.restored; }
   const WriteClaims& claims() const { return tables_.claims; }
   const Undeletes& undeletes() const { return tables_.undeletes; }
+  const UnfinishedCuts& cuts() const { return tables_.cuts; }
   // The order of a file that is written at this time of the master.
   WallMs order_at(WallMs time) const { return time + tables_.order_lead; }
   // Positions of event consumers.

@@ -26,6 +26,7 @@
 #include "master/state/loss_table.h"
 #include "master/state/ops/server_ops.h"
 #include "master/state/snapshot_schedules.h"
+#include "master/state/unfinished_cuts.h"
 #include "master/versions/state/write_claims.h"
 
 namespace gfs::master {
@@ -63,6 +64,7 @@ struct StateTables {
   RestorePoint restored;
   WriteClaims claims;
   Undeletes undeletes;
+  UnfinishedCuts cuts;
   WallMs order_lead = 0;              // of the order clock over the master's time (write_order.h)
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };

@@ -177,6 +177,10 @@ class RandomOps {
   }
 
   OpBody expiring(const MasterState& state) {
+    if (state.level() >= kLevelOfNotedCuts && random_.chance(0.05)) {
+      const InodeId file{random_.below(40)};
+      return NoteCutOp{file, random_.below(1000), ChunkHandle{random_.below(3)}, request(), 7};
+    }
     if (state.level() >= kLevelOfRestorePoints && random_.chance(0.1)) {
       if (random_.chance(0.3)) return DoubtFileOp{InodeId{random_.below(40)}, random_.chance(0.5)};
       if (random_.chance(0.5)) return SettleRestoreOp{state.epoch()};

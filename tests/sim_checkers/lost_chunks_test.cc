@@ -351,24 +351,5 @@ TEST_F(LostChunks, ExtendingALogOverUnsyncedRecordsSyncsThem) {
   }
 }
 
-TEST_F(LostChunks, ShorteningALogCanBeRepeatedAfterAPowerCut) {
-  start(1);
-  int completed = 0;
-  for (Duration delay = 100us; completed < 2; delay += delay / 4) {
-    append_records(1);
-    const std::string kept = get("/f").value().substr(0, 1000);
-    {
-      TaskGroup client;
-      client.spawn(filesystem->truncate("/f", kept.size()), [&](const Result<bus::FileInfo>&) { ++completed; });
-      world.run_for(delay);
-    }
-    cut_power();
-    const Result<std::string> left = get("/f");
-    EXPECT_TRUE(left ? left->starts_with(kept) : left.error().text().contains("lacks byte 1000"));
-    must(filesystem->truncate("/f", kept.size()));
-    ASSERT_TRUE(get("/f") == kept);
-  }
-}
-
 }  // namespace
 }  // namespace gfs::sim

@@ -57,6 +57,8 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   // Their batch numbers and locks are out of date.
   update.tables.mounts = {};
   update.tables.losses = {};
+  // The chunks may have changed further. ReplicaSearch repeats the truncations that they record.
+  update.tables.cuts = {};
   return {};
 }
 

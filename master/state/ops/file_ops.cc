@@ -35,6 +35,14 @@ void note_lost_overwrite(StateUpdate& update, InodeId file, WallMs order_before)
     inode->mtime = std::min<WallMs>(inode->mtime + bus::kLostOverwriteMs, MasterState::kShownMax);
 }
 
+// A restored master repeats a truncation unless the file's ctime is above the one that the chunk has recorded.
+void finish_cut(StateUpdate& update, InodeId file) {
+  const UnfinishedCuts::Cut* cut = update.tables.cuts.find(file);
+  if (cut == nullptr) return;
+  if (update.names.inode(file)->ctime_ns <= cut->ctime_ns) (void)update.names.change(file);
+  update.tables.cuts.remove(file);
+}
+
 }  // namespace
 
 Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
@@ -130,6 +138,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   // An emptied file is no job. It is incomplete only if it was emptied through an open file, which will be closed.
   if (op.size == 0 && !inode->appends) update.arrivals().note_incomplete(op.inode);
   if (op.size == 0 && !inode->appends && op.by_inode()) update.begin_writing(op.inode);
+  if (!op.partly) finish_cut(update, op.inode);
   Decision decision;
   decision.info = update.state.info(op.inode, {});
   return decision;
@@ -140,6 +149,19 @@ void report(EventBuilder& events, const TruncateOp& op, const Decision& decision
   event.path = op.by_inode() ? events.state().names().path_of(op.inode) : op.path;
   event.inode = op.inode;
   event.size = decision.info.size;
+}
+
+Decision apply_op(StateUpdate& update, const NoteCutOp& op) {
+  if (op.chunk.value == 0) {
+    update.tables.cuts.remove(op.inode);
+    return {};
+  }
+  Result<> there = update.state.check_changeable_file(op.inode);
+  if (!there) return refusal(std::move(there).error());
+  // The chunk may already record the present ctime (layout/change_stamp.h).
+  const std::int64_t ctime_ns = update.names.inode(op.inode)->ctime_ns + 1;
+  Result<> added = update.tables.cuts.add(op.inode, {op.size, op.chunk, ctime_ns, op.request, op.digest});
+  return added ? Decision{} : refusal(std::move(added).error());
 }
 
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {

@@ -81,6 +81,19 @@ Result<> precheck(const MasterState& state, const TruncateOp& op);
 Decision apply_op(StateUpdate& update, const TruncateOp& op);
 void report(EventBuilder& events, const TruncateOp& op, const Decision& decision);
 
+// A truncation is about to cut `chunk` (unfinished_cuts.h). The file's next complete TruncateOp removes this note, and so
+// does this op without a chunk.
+struct NoteCutOp {
+  static constexpr OpTraits traits{"note_cut", kLevelOfNotedCuts};
+  InodeId inode;
+  std::uint64_t size = 0;
+  ChunkHandle chunk = {};
+  RequestId request = {};
+  std::uint32_t digest = 0;
+  GFS_FIELDS(inode, size, chunk, request, digest);
+};
+Decision apply_op(StateUpdate& update, const NoteCutOp& op);
+
 // The file accepts record appends from now on. Each of its chunks is sealed before it gets a successor.
 struct MarkAppendOp {
   static constexpr OpTraits traits{"mark_append", 1};
