@@ -108,6 +108,24 @@ TEST_F(InterruptedTruncation, OfASealedChunk) {
   sweep_power_cuts([this] { append_records(8); });
 }
 
+TEST_F(InterruptedTruncation, IsConcludedBeforeTheMissingBytesAreRead) {
+  const auto read_at_once = [this] {
+    restart_master();
+    expect_all_or_nothing(path);
+  };
+  sweep([this] { write_two_chunks(); }, read_at_once);
+  sweep([this] { append_records(8); }, read_at_once);
+}
+
+TEST_F(InterruptedTruncation, AnOpenFileDoesNotTakeACutForAGap) {
+  path = "/f";
+  append_records(8);
+  const auto file = must(filesystem->open(path, client::Filesystem::Open::read));
+  must(filesystem->truncate(path, kKept));
+  EXPECT_EQ(must(file->read(0, 2 * kKept)).size(), kKept);
+  EXPECT_FALSE(world.run(file->read_gapless(0, 2 * kKept), 60s));
+}
+
 TEST_F(InterruptedTruncation, IsConcludedBeforeASnapshot) {
   sweep([this] { write_two_chunks(); },
         [this] {

@@ -1,4 +1,4 @@
-// ChunkReader: tells holes from bytes that a file no longer has.
+// ChunkReader: tells holes and gaps from bytes that a file no longer has.
 #include "base/encoding/crc32c.h"
 #include "base/mutant.h"
 #include "client_cli/client/cluster/fragments.h"
@@ -12,6 +12,7 @@ constexpr std::uint32_t kHolePage = 16;  // layouts
 }  // namespace
 
 // Missing bytes are a hole if the file covered them before they were read, and has lost nothing until afterwards.
+// A truncation also shortens a sealed chunk, so its end is certainly a gap only if another chunk still follows.
 Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
   const std::uint64_t begin = at.index * context_.master.chunk_size() + offset;
   std::optional<Now> before;
@@ -25,13 +26,17 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
     };
     if (got.kind == ReadResult::Kind::hole || (!got.sealed && MUTANT("missing_bytes_are_zeros"))) fill(size);
     got.loss_stamp = end.loss_stamp;
-    if (got.bytes.size() >= covered || got.kind == ReadResult::Kind::gap) co_return got;
+    if (got.kind == ReadResult::Kind::gap && covered < size) got.kind = ReadResult::Kind::data;
+    if (got.bytes.size() >= covered) co_return got;
     if (!before) deadline = context_.after_progress(deadline);
     context_.layouts.drop(at.inode, at.index, {got.handle, got.version});
     const Now now = co_await look_again(at, deadline);
     const bool truncating = now.truncation == bus::LocateForRead::Reply::kTruncating;
+    const bool is_gap = got.kind == ReadResult::Kind::gap;
+    if (is_gap && !truncating && now.handle == got.handle && now.chunk_behind) co_return got;
     if (before && !truncating && !got.in_doubt && now.handle == got.handle && now.truncation == before->truncation &&
         now.loss_stamp == before->loss_stamp) {
+      if (is_gap) co_return got;
       fill(covered);
       got.kind = ReadResult::Kind::hole;
       co_return got;
