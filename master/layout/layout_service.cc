@@ -9,6 +9,7 @@
 #include "bus/messages/client/object.h"
 #include "master/keys/path_limit.h"
 #include "master/layout/change_stamp.h"
+#include "master/layout/lost_uploads.h"
 #include "master/layout/min_length.h"
 #include "master/monitoring/counters.h"
 #include "master/namespace/rules.h"
@@ -56,6 +57,7 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
   if (is_cutting_sealed_chunk(state_, ask.inode)) (void)co_await layout_.truncation.conclude(ask.inode).outcome();
   co_await layout_.copies.wait_until_readable(ask.inode, ask.first, count);
   const Inode* inode = co_await state_.names().file(ask.inode);
+  co_await check_not_lost_upload(state_, ask.inode);
   if (ask.count < kPageMax) co_await state_.check_kept(ask.inode, ask.first);
   bus::LocateForRead::Reply reply;
   reply.begin = state_.names().retention().begin(ask.inode);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "master/keys/path_limit.h"
+#include "master/layout/lost_uploads.h"
 #include "master/layout/min_length.h"
 #include "master/namespace/removal.h"
 #include "master/services/answers/name_answers.h"
@@ -116,6 +117,7 @@ Task<bus::LocateForRead::Reply> StaleReads::locate_for_read(bus::LocateForRead a
   if (const Inode* found = there->names().inode(ask.inode); found != nullptr && found->special != Special::none)
     co_return bus::LocateForRead::Reply{};
   const Inode* inode = co_await there->names().file(ask.inode);
+  co_await check_not_lost_upload(*there, ask.inode);
   const std::optional<ChunkPart> part = there->chunks().part(ask.inode);
   if (part && !ask.packs) co_await fail(Code::unavailable, "file {} is in a pack: ask the master", ask.inode);
   if (ask.count < kPageMax) co_await there->check_kept(ask.inode, ask.first);

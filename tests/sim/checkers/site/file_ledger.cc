@@ -17,6 +17,17 @@ Bytes file_content(std::uint64_t number) {
   return Bytes::of(std::move(content));
 }
 
+namespace {
+
+std::string describe_wrong_content(std::uint64_t number, std::string_view read) {
+  const Bytes written = file_content(number);
+  const auto equal = static_cast<std::size_t>(std::ranges::mismatch(read, written.view()).in1 - read.begin());
+  return fmt::format("has the wrong content ({} bytes of {}, with {:?} at byte {})", read.size(), written.size(),
+                     read.substr(equal, 24), equal);
+}
+
+}  // namespace
+
 bool FileLedger::must_exist(const Entry& entry) const {
   return std::ranges::none_of(lossy_, [&entry](const auto& period) {
     return period.first <= entry.acknowledged && entry.acknowledged <= period.second;
@@ -25,8 +36,9 @@ bool FileLedger::must_exist(const Entry& entry) const {
 
 std::string FileLedger::check(const Entry& entry, const Result<Bytes>& read) const {
   if (read ? read->view() == file_content(entry.number).view() : !must_exist(entry)) return {};
-  return fmt::format("{}, acknowledged at {:.1f} s, {}", entry.path, to_seconds(entry.acknowledged.time_since_epoch()),
-                     read ? "has the wrong content" : "cannot be read: " + read.error().text());
+  return fmt::format(
+      "{}, acknowledged at {:.1f} s, {}", entry.path, to_seconds(entry.acknowledged.time_since_epoch()),
+      read ? describe_wrong_content(entry.number, read->view()) : "cannot be read: " + read.error().text());
 }
 
 }  // namespace gfs::sim
