@@ -30,6 +30,7 @@ void FakeServer::live() {
   endpoint_->serve<&FakeServer::copy>(*this);
   endpoint_->serve<&FakeServer::seal>(*this);
   endpoint_->serve<&FakeServer::truncate>(*this);
+  endpoint_->serve<&FakeServer::read_origins>(*this);
   endpoint_->serve<&FakeServer::release>(*this);
   endpoint_->serve<&FakeServer::log_seen>(*this);
   endpoint_->serve<&FakeServer::length>(*this);
@@ -176,6 +177,10 @@ Task<bus::Done> FakeServer::truncate(bus::TruncateChunk ask, bus::Caller) {
   co_await next_answer(truncate_answers);
   lengths_[ask.handle] = ask.length;
   co_return bus::Done{};
+}
+
+Task<bus::ReadOrigins::Reply> FakeServer::read_origins(bus::ReadOrigins, bus::Caller) {
+  co_return bus::ReadOrigins::Reply{};
 }
 
 Task<bus::ChunkLength::Reply> FakeServer::length(bus::ChunkLength ask, bus::Caller) {

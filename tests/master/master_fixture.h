@@ -58,6 +58,7 @@ class FakeServer {
   Task<bus::CopyChunk::Reply> copy(bus::CopyChunk ask, bus::Caller caller);
   Task<bus::SealChunk::Reply> seal(bus::SealChunk ask, bus::Caller caller);
   Task<bus::Done> truncate(bus::TruncateChunk ask, bus::Caller caller);
+  Task<bus::ReadOrigins::Reply> read_origins(bus::ReadOrigins ask, bus::Caller caller);
   Task<bus::Done> release(bus::ReleaseChunk ask, bus::Caller caller);
   Task<bus::ChunkLength::Reply> length(bus::ChunkLength ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);

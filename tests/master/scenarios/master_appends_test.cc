@@ -223,7 +223,7 @@ TEST_F(AppendsTest, ThePrimaryCutsBeforeTheLogDoes) {
   EXPECT_EQ(call(bus::FindChunk{second.handle}).error().code, Code::not_found);
   ASSERT_TRUE(wait([&] { return !servers[0]->released.empty(); }));
   EXPECT_EQ(servers[0]->released[0].handle, second.handle);
-  // Two cuts run at once, and one is never logged.
+  // Two cuts are requested at once, and one is never logged.
   TaskGroup group;
   for (std::uint64_t size : {90, 80}) {
     bus::Truncate ask{"/f", size};
