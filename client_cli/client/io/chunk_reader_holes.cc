@@ -29,10 +29,10 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
     if (got.kind == ReadResult::Kind::gap && covered < size) got.kind = ReadResult::Kind::data;
     if (got.bytes.size() >= covered) co_return got;
     if (!before) deadline = context_.after_progress(deadline);
-    context_.layouts.drop(at.inode, at.index, {got.handle, got.version});
+    const bool is_gap = got.kind == ReadResult::Kind::gap;
+    if (before || !is_gap) context_.layouts.drop(at.inode, at.index, {got.handle, got.version});
     const Now now = co_await look_again(at, deadline);
     const bool truncating = now.truncation == bus::LocateForRead::Reply::kTruncating;
-    const bool is_gap = got.kind == ReadResult::Kind::gap;
     if (is_gap && !truncating && now.handle == got.handle && now.chunk_behind) co_return got;
     if (before && !truncating && !got.in_doubt && now.handle == got.handle && now.truncation == before->truncation &&
         now.loss_stamp == before->loss_stamp) {
