@@ -17,6 +17,14 @@ constexpr int kRoundsMax = 8;
 constexpr std::size_t kReleasesAtOnce = 64;
 constexpr Duration kLook = 10ms, kTurnTime = 5s;
 
+// Returns the file that an earlier attempt of this request has left unfinished, or 0.
+InodeId file_cut_by(const MasterState& state, RequestId request) {
+  for (const auto& [file, cut] : state.cuts().all()) {
+    if (!request.client.nil() && cut.request == request) return file;
+  }
+  return {};
+}
+
 }  // namespace
 
 Truncation::Cutting::Cutting(Truncation& owner, InodeId file) : owner_(owner), file_(file) {
@@ -38,7 +46,12 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   Version failed;
   bool begun = false;  // bytes may be gone already
   std::string why = "other clients keep changing it";
-  std::optional<Cutting> cutting;  // the path may lead to another file in the next round
+  std::unique_ptr<Cutting> cutting;                      // the path may lead to another file in the next round
+  InodeId chosen = file_cut_by(state_, caller.request);  // unless this one may have lost bytes already
+  const auto has_left_path = [&] {
+    if (begun && cutting) chosen = cutting->file();
+    return inode.value == 0 && chosen.value != 0 && state_.names().find(ask.path).value_or(InodeId{}) != chosen;
+  };
   for (int round = 0; round < kRoundsMax; ++round) {
     TruncateOp op = asked;
     const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
@@ -52,19 +65,21 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
         co_await fail(begun ? after_effects(std::move(removed), "bytes may have been truncated") : std::move(removed));
       }
     }
-    const Result<InodeId> file = target.nameless ? inode : state_.names().find(ask.path);
+    const bool has_moved = has_left_path();
+    if (has_moved && !repeat && (ask.size == 0 || state_.level() < kLevelOfMounts))
+      co_await fail(Code::replica_failed, "{} was renamed or replaced while it was being truncated", ask.path);
+    if (has_moved) op.path.clear();
+    const Result<InodeId> file = target.nameless ? inode : has_moved ? chosen : state_.names().find(ask.path);
     const std::uint64_t begin = file ? state_.names().retention().begin(*file) : 0;
     const bool kept = ask.size == 0 || ask.size >= begin;
     // The op itself refuses what is impossible, so that the log remembers the answer.
     if (!repeat && file && kept && state_.names().file(*file) && state_.names().check_changeable(*file)) {
       if (!cutting || cutting->file() != *file) {
         cutting.reset();
-        co_await wait_for_turn(*file);
-        if (state_.names().inode(*file) == nullptr) continue;
+        cutting = co_await take_turn(*file);
+        if (state_.names().inode(*file) == nullptr || state_.repeated({caller.request, digest, 0})) continue;
         // From here on, a fence waits for this truncation.
         co_await state_.mounts().check_holder(target.holder);
-        cutting.emplace(*this, *file);
-        if (state_.repeated({caller.request, digest, 0})) continue;
       }
       if (const UnfinishedCuts::Cut* earlier = state_.cuts().find(*file)) {
         // The earlier one's chunk may be lost, which must not keep the file from being emptied.
@@ -128,9 +143,9 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
         continue;
       }
     }
-    if (target.nameless) {
-      op.inode = inode;
-    } else if (inode.value != 0 && state_.names().path_of(inode) != op.path) {
+    if (target.nameless || has_moved) {
+      op.inode = *file;
+    } else if (has_left_path() || (inode.value != 0 && state_.names().path_of(inode) != op.path)) {
       continue;  // it was renamed meanwhile
     }
     Result<Decision> decided = co_await journal_.commit(std::move(op), caller.request, digest, caller.index).outcome();
@@ -146,10 +161,10 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   co_return bus::FileInfo{};
 }
 
-Task<> Truncation::wait_for_turn(InodeId file) {
+Task<std::unique_ptr<Truncation::Cutting>> Truncation::take_turn(InodeId file) {
   for (const Instant until = now() + kTurnTime;;) {
     co_await freezer_.wait_until_writable(file);
-    if (!cutting_.contains(file)) co_return;
+    if (!cutting_.contains(file)) co_return std::make_unique<Cutting>(*this, file);
     if (now() >= until) co_await fail(Code::unavailable, "file {} is still being truncated", file);
     co_await endpoint_.executor().sleep(kLook);
   }

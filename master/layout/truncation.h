@@ -14,6 +14,7 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -96,8 +97,8 @@ class Truncation {
   };
 
   Instant now() const { return endpoint_.executor().now(); }
-  // Until the file can be marked. unavailable: other truncations have kept it for too long.
-  Task<> wait_for_turn(InodeId file);
+  // Waits until no other truncation has the file, and marks it. unavailable: that took too long.
+  Task<std::unique_ptr<Cutting>> take_turn(InodeId file);
   // These need a marked file.
   Task<> note_cut(NoteCutOp op);
   std::int64_t ctime_of_cut(InodeId file) const;  // bus::TruncateChunk::ctime_ns

@@ -12,9 +12,7 @@ namespace gfs::master {
 
 Task<> Truncation::conclude(InodeId file) {
   if (state_.cuts().find(file) == nullptr) co_return;
-  co_await wait_for_turn(file);
-  if (state_.cuts().find(file) == nullptr) co_return;
-  const Cutting cutting(*this, file);
+  const std::unique_ptr<Cutting> cutting = co_await take_turn(file);
   co_await conclude_marked(file);
 }
 

@@ -195,6 +195,45 @@ TEST_F(InterruptedTruncation, ByARename) {
         1);
 }
 
+TEST_F(InterruptedTruncation, ByARotationCutsOnlyOneFile) {
+  for (const bool fails_over : {false, true}) {
+    for (Duration delay = 100us; delay < 20ms; delay += delay / 5) {
+      SCOPED_TRACE(fmt::format("after {} us, {} a failover", to_us(delay), fails_over ? "with" : "without"));
+      path = fmt::format("/f{}", ++files);
+      write_two_chunks();
+      ASSERT_TRUE(put(path + ".new", std::string(2 * kKept, 'n')));
+      TaskGroup client;
+      client.spawn(filesystem->truncate(path, kKept));
+      world.run_for(delay);
+      if (fails_over) restart_master();
+      client.spawn(filesystem->rename(path, path + ".old"));
+      client.spawn(filesystem->rename(path + ".new", path));
+      ASSERT_TRUE(world.run_until([&] { return client.empty(); }, 60s));
+      world.run_for(5s);
+      const std::vector<client::FileInfo> all = must(filesystem->list("/"));
+      const auto is_cut = [&](const auto& file) { return file.size == kKept; };
+      ASSERT_LE(std::ranges::count_if(all, is_cut), 1);
+      for (const client::FileInfo& file : all) must(filesystem->remove_now(file.path));
+    }
+  }
+}
+
+TEST_F(InterruptedTruncation, SeveralWaitForOneSnapshot) {
+  for (Duration delay = 100us; delay < 20ms; delay += delay / 5) {
+    path = fmt::format("/f{}", ++files);
+    write_two_chunks();
+    int succeeded = 0;
+    const auto count = [&](const auto& result) { succeeded += result ? 1 : 0; };
+    TaskGroup clients;
+    clients.spawn(filesystem->create_snapshot(path, path + ".copy"), count);
+    world.run_for(delay);
+    for (int i = 0; i < 3; ++i) clients.spawn(filesystem->truncate(path, kKept), count);
+    ASSERT_TRUE(world.run_until([&] { return clients.empty(); }, 60s));
+    EXPECT_EQ(succeeded, 4);
+    EXPECT_EQ(get(path), std::string(kKept, 'w'));
+  }
+}
+
 TEST_F(InterruptedTruncation, LeavesNothingOfARemovedFile) {
   sweep([this] { write_two_chunks(); },
         [this] {
