@@ -2,6 +2,7 @@
 #include "base/mutant.h"
 #include "bus/codec/codec.h"
 #include "bus/messages/client/group.h"
+#include "bus/messages/client/inode.h"
 #include "bus/messages/client/policy.h"
 #include "bus/messages/cluster/written_chunks.h"
 #include "bus/messages/events.h"
@@ -160,20 +161,30 @@ TEST_F(MasterWrittenTest, ChunkThatMayBeLongerIsMadeActiveAfterARestart) {
   EXPECT_LE(orders(), before + 2) << "once is enough, whatever its primary reports";
 }
 
-// The file is moved to the trash while it is being truncated.
-TEST_F(MasterWrittenTest, TruncationThatCutBytesIsNeverDenied) {
-  ASSERT_TRUE(call(bus::SetSize{file, 100}));
-  server(layout.primary).truncate_takes = 500ms;
-  std::optional<Result<bus::FileInfo>> cut;
-  TaskGroup group;
-  bus::Truncate ask{"/a/f", 10};
-  group.spawn(client->call(bus::Peer::at(kMasterAddress), std::move(ask)),
-              [&](Result<bus::FileInfo> reply) { cut = std::move(reply); });
-  world.clock.run_for(100ms);
-  ASSERT_TRUE(call(bus::Remove{"/a/f"}));
-  ASSERT_TRUE(wait([&] { return cut.has_value(); }));
-  ASSERT_FALSE(*cut);
-  EXPECT_EQ(cut->error().outcome(), Outcome::may_have_happened) << cut->error().text();
+struct RemovalDuringTruncation : MasterWrittenTest {
+  Result<bus::FileInfo> truncate_beside(bus::Remove removal) {
+    EXPECT_TRUE(call(bus::SetSize{file, 100}));
+    server(layout.primary).truncate_takes = 500ms;
+    std::optional<Result<bus::FileInfo>> cut;
+    TaskGroup group;
+    group.spawn(client->call(bus::Peer::at(kMasterAddress), bus::Truncate{"/a/f", 10}),
+                [&](Result<bus::FileInfo> reply) { cut = std::move(reply); });
+    world.clock.run_for(100ms);
+    EXPECT_TRUE(call(std::move(removal)));
+    EXPECT_TRUE(wait([&] { return cut.has_value(); }));
+    return cut.value();
+  }
+};
+
+TEST_F(RemovalDuringTruncation, TheFileIsTruncatedInTheTrash) {
+  ASSERT_TRUE(truncate_beside({.path = "/a/f"}));
+  EXPECT_EQ(call(bus::StatInode{file}).value().size, 10U);
+}
+
+TEST_F(RemovalDuringTruncation, TruncationThatCutBytesIsNeverDenied) {
+  const Result<bus::FileInfo> cut = truncate_beside({.path = "/a/f", .now = true});
+  ASSERT_FALSE(cut);
+  EXPECT_EQ(cut.error().outcome(), Outcome::may_have_happened) << cut.error().text();
   EXPECT_EQ(call(bus::Truncate{"/a/f", 10}).error().outcome(), Outcome::did_not_happen);
 }
 
