@@ -280,13 +280,18 @@ class SeveralClients(MountTest):
         wait_for("a short read", lambda: read_unless_stale(held, 9000, 0) == b"x" * 5000)
 
     def test_reads_that_race_with_truncations_return_no_padding(self):
+        saw_data = threading.Event()
+
         def rotate():
             with open(self.a / "f", "ab", buffering=0) as file:
-                for _ in range(int(os.environ.get("GFS_E2E_TRUNCATIONS", 30))):
+                for turn in range(int(os.environ.get("GFS_E2E_TRUNCATIONS", 30))):
                     file.truncate(0)
                     for _ in range(2):
                         file.write(b"x" * random.randrange(1, 20_000))
                         os.fsync(file.fileno())
+                    if turn % 10 == 0:  # the readers' mount may keep the size 0 for 2 s, and then no read would race
+                        saw_data.clear()
+                        self.assertTrue(saw_data.wait(10 * SLOW), "the readers see no data")
 
         def read():
             results = collections.Counter()
@@ -294,6 +299,8 @@ class SeveralClients(MountTest):
             while not rotation.done():
                 data = read_unless_stale(held, random.randrange(1, 20_000), random.randrange(10_000))
                 results["stale" if data is None else "zeros" if 0 in data else "data" if data else "empty"] += 1
+                if data:
+                    saw_data.set()
                 concurrent.futures.wait([rotation], 0.001)
             return results
 
