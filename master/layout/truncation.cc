@@ -6,6 +6,7 @@
 #include "base/after_effects.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/namespace/rules.h"
 #include "master/state/epoch.h"
 #include "master/state/stepwise_copy.h"
 
@@ -90,6 +91,8 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
           continue;
         }
       }
+      // The op would refuse this only after the chunk has lost the bytes beyond the logged size.
+      if (!begun) co_await check_growth(state_.names(), *file, state_.names().inode(*file)->size, ask.size);
       op.inode = *file;
       if (rest != 0) {
         const auto index = static_cast<std::uint32_t>(ask.size / state_.chunk_size());
@@ -126,7 +129,8 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) continue;
       op.version = chunk->configuration.version;
       bus::Peer peer = bus::Peer::on(primary->route);
-      if (Result<> noted = co_await note_cut({op.inode, ask.size, op.cut, caller.request, digest}).outcome(); !noted) {
+      const NoteCutOp note{op.inode, ask.size, op.cut, caller.request, digest};
+      if (Result<> noted = co_await note_cut(note, inode.value == 0).outcome(); !noted) {
         begun = begun || noted.error().outcome() == Outcome::may_have_happened;
         why = noted.error().text();
         co_await endpoint_.executor().sleep(kAgain);
@@ -170,11 +174,13 @@ Task<std::unique_ptr<Truncation::Cutting>> Truncation::take_turn(InodeId file) {
   }
 }
 
-// A cut beyond the logged size removes only unsynced bytes, which a crash may remove as well.
-Task<> Truncation::note_cut(NoteCutOp op) {
+// A cut beyond the logged size removes only unsynced bytes, which a crash may remove as well. It needs a note only to
+// keep the retry of a request by path from cutting a second file.
+Task<> Truncation::note_cut(NoteCutOp op, bool by_path) {
   const Inode* file = state_.names().inode(op.inode);
   const UnfinishedCuts::Cut* noted = state_.cuts().find(op.inode);
-  if (file == nullptr || op.size >= file->size || (noted != nullptr && noted->chunk == op.chunk)) co_return;
+  if (file == nullptr || (op.size >= file->size && !by_path) || (noted != nullptr && noted->chunk == op.chunk))
+    co_return;
   if (state_.level() >= kLevelOfNotedCuts && !MUTANT("cut_not_noted")) (void)co_await journal_.commit(op);
 }
 

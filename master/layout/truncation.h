@@ -100,12 +100,13 @@ class Truncation {
   // Waits until no other truncation has the file, and marks it. unavailable: that took too long.
   Task<std::unique_ptr<Cutting>> take_turn(InodeId file);
   // These need a marked file.
-  Task<> note_cut(NoteCutOp op);
+  Task<> note_cut(NoteCutOp op, bool by_path);
   std::int64_t ctime_of_cut(InodeId file) const;  // bus::TruncateChunk::ctime_ns
   Task<> conclude_marked(InodeId file);
   Task<> try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Version* failed);
   // Returns the length of the chunk, or nothing if it has not been cut and never will be.
-  Task<std::optional<std::uint64_t>> length_after(UnfinishedCuts::Cut cut, bus::Peer primary, Version version);
+  Task<std::optional<std::uint64_t>> length_after(InodeId file, UnfinishedCuts::Cut cut, bus::Peer primary,
+                                                  Version version);
   // The chunks that the file loses with a cut to `size`.
   std::vector<ChunkHandle> lost_chunks(InodeId file, std::uint64_t size) const;
   // Ends them all; the log drops the last ones already where there are more than `cut_max`. unavailable: a primary

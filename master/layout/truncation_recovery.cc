@@ -53,7 +53,7 @@ Task<> Truncation::try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Versio
   if (primary == nullptr) co_return co_await fail(Code::unavailable, "chunk {} has no primary", cut.chunk);
   const Version version = chunk->configuration.version;
   *failed = version;
-  const std::optional<std::uint64_t> length = co_await length_after(cut, bus::Peer::on(primary->route), version);
+  const std::optional<std::uint64_t> length = co_await length_after(file, cut, bus::Peer::on(primary->route), version);
   *failed = {};
   if (!length) {
     PROBE("an interrupted truncation was given up");
@@ -61,6 +61,8 @@ Task<> Truncation::try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Versio
     co_return;
   }
 
+  // The file did have these bytes, so a quota must not refuse the truncation as an extension.
+  if (cut.size > (co_await state_.names().file(file))->size) (void)co_await journal_.commit(SetSizeOp{file, cut.size});
   TruncateOp op;
   op.inode = file;
   op.ended = co_await end_lost_chunks({}, file, cut.size);
@@ -77,12 +79,13 @@ Task<> Truncation::try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Versio
   if (begin + *length > cut.size) (void)co_await journal_.commit(SetSizeOp{file, begin + *length});
 }
 
-Task<std::optional<std::uint64_t>> Truncation::length_after(UnfinishedCuts::Cut cut, bus::Peer primary,
+Task<std::optional<std::uint64_t>> Truncation::length_after(InodeId file, UnfinishedCuts::Cut cut, bus::Peer primary,
                                                             Version version) {
   // This removes nothing, but its number makes the primary refuse a cut that is still on its way.
   (void)co_await endpoint_.call(primary, bus::TruncateChunk{cut.chunk, version, state_.chunk_size(), next_number(0)});
   const std::uint64_t length = (co_await endpoint_.call(primary, bus::SyncChunk{cut.chunk, version})).length;
-  if (length <= cut.size % state_.chunk_size()) co_return length;
+  const bool shrinks = cut.size < (co_await state_.names().file(file))->size;
+  if (shrinks && length <= cut.size % state_.chunk_size()) co_return length;
   const bus::ReadOrigins::Reply recorded = co_await endpoint_.call(primary, bus::ReadOrigins{{cut.chunk}});
   if (recorded.truncated.empty() || recorded.truncated.front().ctime_ns < cut.ctime_ns) co_return std::nullopt;
   co_return length;

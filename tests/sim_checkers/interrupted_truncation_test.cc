@@ -28,6 +28,7 @@ struct InterruptedTruncation : ClusterTest {
     for (int i = 0; i < count; ++i) must(log->append(Bytes::of(std::string(40'000, 'r'))));
     must(log->close());
   }
+  void append_without_sync() { must(must(filesystem->open_appender(path))->append(Bytes::of(std::string(9000, 'r')))); }
   void write_two_chunks() { ASSERT_TRUE(put(path, std::string(kChunk + 5000, 'w'))); }
   void cut_power() {
     cluster->power_cut_master();
@@ -73,6 +74,26 @@ struct InterruptedTruncation : ClusterTest {
       world.run_for(20s);
       expect_all_or_nothing(path);
     });
+  }
+  void sweep_rotations(const std::function<void()>& fill, bool fails_over) {
+    for (Duration delay = 100us; delay < 20ms; delay += delay / 5) {
+      SCOPED_TRACE(fmt::format("after {} us, {} a failover", to_us(delay), fails_over ? "with" : "without"));
+      path = fmt::format("/f{}", ++files);
+      fill();
+      ASSERT_TRUE(put(path + ".new", std::string(2 * kKept, 'n')));
+      TaskGroup client;
+      client.spawn(filesystem->truncate(path, kKept));
+      world.run_for(delay);
+      if (fails_over) restart_master();
+      client.spawn(filesystem->rename(path, path + ".old"));
+      client.spawn(filesystem->rename(path + ".new", path));
+      ASSERT_TRUE(world.run_until([&] { return client.empty(); }, 60s));
+      world.run_for(5s);
+      const std::vector<client::FileInfo> all = must(filesystem->list("/"));
+      const auto is_cut = [&](const auto& file) { return get(file.path).value().size() == kKept; };
+      ASSERT_LE(std::ranges::count_if(all, is_cut), 1);
+      for (const client::FileInfo& file : all) must(filesystem->remove_now(file.path));
+    }
   }
   std::uint32_t truncation_events() {
     bus::ReadEvents ask;
@@ -196,26 +217,42 @@ TEST_F(InterruptedTruncation, ByARename) {
 }
 
 TEST_F(InterruptedTruncation, ByARotationCutsOnlyOneFile) {
-  for (const bool fails_over : {false, true}) {
-    for (Duration delay = 100us; delay < 20ms; delay += delay / 5) {
-      SCOPED_TRACE(fmt::format("after {} us, {} a failover", to_us(delay), fails_over ? "with" : "without"));
-      path = fmt::format("/f{}", ++files);
-      write_two_chunks();
-      ASSERT_TRUE(put(path + ".new", std::string(2 * kKept, 'n')));
-      TaskGroup client;
-      client.spawn(filesystem->truncate(path, kKept));
-      world.run_for(delay);
-      if (fails_over) restart_master();
-      client.spawn(filesystem->rename(path, path + ".old"));
-      client.spawn(filesystem->rename(path + ".new", path));
-      ASSERT_TRUE(world.run_until([&] { return client.empty(); }, 60s));
-      world.run_for(5s);
-      const std::vector<client::FileInfo> all = must(filesystem->list("/"));
-      const auto is_cut = [&](const auto& file) { return file.size == kKept; };
-      ASSERT_LE(std::ranges::count_if(all, is_cut), 1);
-      for (const client::FileInfo& file : all) must(filesystem->remove_now(file.path));
-    }
-  }
+  for (const bool fails_over : {false, true}) sweep_rotations([this] { write_two_chunks(); }, fails_over);
+}
+
+TEST_F(InterruptedTruncation, ByARotationCutsOnlyOneFileIfItsSizeIsNotLogged) {
+  sweep_rotations([this] { append_without_sync(); }, true);
+}
+
+TEST_F(InterruptedTruncation, OfBytesBeyondTheLoggedSize) {
+  sweep([this] { append_without_sync(); },
+        [this] {
+          restart_master();
+          world.run_for(20s);
+          expect_all_or_nothing(path);
+          EXPECT_EQ(truncation_events(), get(path) == before ? 0U : 1U);
+        });
+}
+
+TEST_F(InterruptedTruncation, ThatExtendsAFileLeavesNoNote) {
+  sweep([this] { ASSERT_TRUE(put(path, std::string(kKept / 2, 'w'))); },
+        [this] {
+          restart_master();
+          world.run_for(20s);
+          const std::string left = get(path).value();
+          EXPECT_TRUE(left == before || left == before + std::string(kKept / 2, '\0')) << left.size() << " bytes";
+          EXPECT_EQ(unfinished_cuts(), 0U);
+          sizes.insert(left.size());
+        });
+}
+
+TEST_F(InterruptedTruncation, ByAQuotaCutsNothing) {
+  path = "/d/f";
+  must(filesystem->make_directory("/d"));
+  must(filesystem->set_directory_policy("/d", {.quota_bytes = kKept / 2}));
+  append_without_sync();
+  EXPECT_EQ(world.run(filesystem->truncate(path, kKept), 60s).error().code, Code::quota_exceeded);
+  EXPECT_EQ(get(path).value().size(), 9000U);
 }
 
 TEST_F(InterruptedTruncation, SeveralWaitForOneSnapshot) {
