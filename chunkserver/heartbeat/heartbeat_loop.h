@@ -59,8 +59,7 @@ class HeartbeatLoop final : public MasterLink {
   void report_again() { changed_ = true; }
 
   std::int64_t master_now() const override;
-  // The same by the latest answer alone: after a restart of the master it may be earlier.
-  std::int64_t master_says() const;
+  std::int64_t master_says() const override;
   std::int64_t append_now() const override { return master_says() + append_lead_ms_; }
   void report_future_appends(std::int64_t time_ms) override { appended_ms_ = std::max(appended_ms_, time_ms); }
   std::int64_t epoch_since() const override { return memory_.epoch_since_ms(); }

@@ -22,6 +22,8 @@ class MasterLink {
 
   // The master's time in ms: that of its last answer, plus the time since then. Never goes back; 0: not known yet.
   virtual std::int64_t master_now() const = 0;
+  // The same by the latest answer alone. It can go back, but does not stay ahead of the master's time.
+  virtual std::int64_t master_says() const = 0;
   // The time by which the master lets clients date their appends.
   virtual std::int64_t append_now() const = 0;
   // A chunk remembers appends up to this time, which append_now() has not reached. The next heartbeats report it.

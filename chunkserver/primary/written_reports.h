@@ -25,7 +25,7 @@ class WrittenReports {
 
   // The callbacks for PrimaryOrder::on_written and on_synced.
   void note(ChunkHandle handle, bool over) {
-    chunks_.note(handle, executor_.now(), over ? std::max<std::int64_t>(master_.master_now(), 1) : 0);
+    chunks_.note(handle, executor_.now(), over ? std::max<std::int64_t>(master_.master_says(), 1) : 0);
   }
   void note_synced(ChunkHandle handle) { chunks_.note_synced(handle); }
   // The callback for ForkService::on_forked.

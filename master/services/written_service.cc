@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "bus/messages/client/chunkserver.h"
 #include "master/backup/restored_overwrites.h"
@@ -13,6 +14,13 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kReportMax = 1024;
+
+// A writer reports right after a sync, so the report is missing if the last logged write precedes the overwrite. The
+// mtime shows that write unless a mount or a user has set it.
+bool is_reported(const MasterState& state, const Inode& file, WallMs overwritten, WallMs wall_lead) {
+  if (!file.timed) return overwritten + wall_lead <= file.mtime;
+  return state.level() < kLevelOfCheckedReports || overwritten <= file.written || MUTANT("mount_report_assumed");
+}
 
 }  // namespace
 
@@ -48,14 +56,13 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId
   const std::uint64_t end = chunk->index * state_.chunk_size() + std::min(written.length, state_.chunk_size());
   // A snapshot records the size of a chunk that it shares, but not that bytes were overwritten before.
   const bool longer = leads && !chunk->shared() && written.length > 0 && end > file->size;
-  // A writer reports right after a sync, so an mtime before the overwrite means that its report is missing. An mtime
-  // that a user has set is newer than the last report, and is kept.
-  const bool reported = written.synced && (file->timed || written.overwritten_ms + journal_.ahead() <= file->mtime);
+  const bool reported = written.synced && is_reported(state_, *file, written.overwritten_ms, journal_.ahead());
   const bool changed = written.overwritten_ms != 0 && !reported;
   if (!longer && !changed) return;
   FileChange& change = files[chunk->inode];
   change.chunks.push_back(written.handle);
   if (changed) change.changed_ms = std::max(change.changed_ms, written.overwritten_ms + journal_.ahead());
+  if (changed && !(written.synced && file->timed)) change.keeps_mtime = false;
   if (longer && (change.last.value == 0 || chunk->index > change.index)) {
     change.last = written.handle;
     change.index = chunk->index;
@@ -69,6 +76,8 @@ Task<> WrittenService::record(InodeId file, FileChange change) {
   if (op.changed && op.overtaken_at_ns != 0)
     op.overtaken_at_ns =
         std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(change.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
+  if (const Inode* known = state_.names().inode(file); known != nullptr && op.changed && change.keeps_mtime)
+    op.overtaken_at_ns = known->ctime_ns;
   const bool predates_restore = std::ranges::all_of(change.chunks, [this](ChunkHandle handle) {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     return chunk && !is_of_epoch(state_.epoch(), handle, chunk->configuration.version);

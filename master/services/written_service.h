@@ -32,6 +32,8 @@ class WrittenService {
     std::int64_t changed_ms = 0;  // the wall time of the last overwrite that no writer has reported; 0: there is none
     ChunkHandle last;             // the last chunk beyond the known size; {0}: the file is not longer
     std::uint32_t index = 0;
+    // A new leader's clock can make a synced overwrite seem unreported, which must not replace an mtime that was set.
+    bool keeps_mtime = true;
   };
 
   void gather(const bus::ReportWritten::Written& written, ServerId from, std::map<InodeId, FileChange>& files) const;

@@ -105,6 +105,15 @@ TEST_F(WrittenScenario, MasterHearsOfChunksThatWereWrittenTo) {
   EXPECT_EQ(master.written.size(), 3u) << "one report for each pause";
 }
 
+TEST_F(WrittenScenario, AnOverwriteIsNotDatedAheadOfTheMaster) {
+  start(1);
+  ASSERT_TRUE(configure(1, {0}, true));
+  world.run_for(1min);  // the master's clock stands still
+  ASSERT_TRUE(write({0}, 1, 0, "hello"));
+  ASSERT_TRUE(write({0}, 1, 0, "H"));
+  EXPECT_NEAR(reported().value_or(bus::ReportWritten::Written{}).overwritten_ms, master.now_ms, 10'000);
+}
+
 TEST_F(WrittenScenario, ReportIsRepeatedUntilTheMasterHasIt) {
   start(1);
   ASSERT_TRUE(configure(1, {0}, true));

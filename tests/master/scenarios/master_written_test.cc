@@ -118,6 +118,22 @@ TEST_F(MasterWrittenTest, OverwrittenBytesAreOneEventForTheFile) {
   EXPECT_THAT(events(), IsEmpty());
 }
 
+// A mount sets the mtime of every file that it writes.
+TEST_F(MasterWrittenTest, ASyncedOverwriteIsNoticedAlthoughTheMtimeWasSet) {
+  ASSERT_TRUE(call(bus::SetSize{file, 100, true, bus::SetSize::kNowhere, true}));
+  ASSERT_TRUE(call(bus::SetAttributes{"/a/f", {.mtime_ms = 5000}}));
+  events();
+  const std::int64_t then = server(layout.primary).master_ms;
+  world.clock.run_for(10s);
+  report({{layout.handle, 0, then - 5, true}});
+  EXPECT_THAT(events(), IsEmpty()) << "its writer reported the file afterwards";
+  report({{layout.handle, 0, then + 5000, true}});
+  EXPECT_THAT(events(), ElementsAre("file.changed"));
+  EXPECT_EQ(call(bus::Stat{"/a/f"})->mtime_ms, 5000);
+  report({{layout.handle, 0, then + 5000, true}});
+  EXPECT_THAT(events(), IsEmpty());
+}
+
 TEST_F(MasterWrittenTest, OldReportMakesNoTruncatedFileLonger) {
   ASSERT_TRUE(call(bus::SetSize{file, 100}));
   ASSERT_TRUE(call(bus::Truncate{"/a/f", 10}));
