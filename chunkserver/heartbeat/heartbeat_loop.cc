@@ -429,7 +429,7 @@ Task<> HeartbeatLoop::report_sealed(ChunkHandle handle, Version version, std::ui
 
 Task<bus::ReportWritten::Reply> HeartbeatLoop::report_written(std::vector<bus::ReportWritten::Written> chunks) {
   if (!registered_) co_await fail(Code::unavailable, "no master has registered this server");
-  bus::ReportWritten report{identity_.server, session_.id(), std::move(chunks)};
+  bus::ReportWritten report{identity_.server, session_.id(), std::move(chunks), master_says()};
   co_return co_await call(std::move(report));
 }
 

@@ -27,6 +27,12 @@ class WrittenChunks {
     Instant first{}, last{};
     std::int64_t overwritten_ms = 0;  // the time of the last overwrite, on the master's clock; 0: none
     bool synced = false;              // a writer has synced since then
+    Instant overwritten_at{};
+
+    // The time of the last overwrite, if the master's clock now shows `master_ms`. An election sets that clock back.
+    std::int64_t date(Instant now, std::int64_t master_ms) const {
+      return std::min(overwritten_ms, std::max<std::int64_t>(master_ms - to_ms(now - overwritten_at), 1));
+    }
   };
 
   // `overwritten_ms`: 0 if only new bytes were written.
@@ -35,7 +41,9 @@ class WrittenChunks {
     Written& written = at->second.written;
     if (first) due_.emplace(at->second.due, handle);
     written.last = now;
-    if (overwritten_ms != 0) written.synced = false;
+    if (overwritten_ms == 0) return;
+    written.synced = false;
+    written.overwritten_at = now;
     written.overwritten_ms = std::max(written.overwritten_ms, overwritten_ms);
   }
   void note_synced(ChunkHandle handle) {
@@ -69,10 +77,11 @@ class WrittenChunks {
   }
   // Requeues a chunk whose report failed. It is due again after kQuiet.
   void put_back(ChunkHandle handle, const Written& written, Instant now) {
-    const auto later = chunks_.find(handle);
-    const bool synced = written.synced && (later == chunks_.end() || later->second.written.overwritten_ms == 0);
-    note(handle, now, written.overwritten_ms);
-    chunks_.at(handle).written.synced = synced;
+    note(handle, now, 0);
+    Written& queued = chunks_.at(handle).written;
+    queued.synced = written.synced && queued.overwritten_ms == 0;
+    queued.overwritten_ms = std::max(queued.overwritten_ms, written.overwritten_ms);
+    queued.overwritten_at = std::max(queued.overwritten_at, written.overwritten_at);
   }
 
  private:

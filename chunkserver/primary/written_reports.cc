@@ -20,7 +20,8 @@ Task<> WrittenReports::run() {
     std::vector<bus::ReportWritten::Written> report;
     for (const auto& [handle, written] : taken) {
       const std::optional<CommittedTo> to = order_.committed(handle, order_.leads(handle));
-      report.push_back({handle, to ? to->length : 0, written.overwritten_ms, written.synced});
+      const std::int64_t overwritten_ms = written.date(executor_.now(), master_.master_says());
+      report.push_back({handle, to ? to->length : 0, overwritten_ms, written.synced});
     }
     const Result<bus::ReportWritten::Reply> reply = co_await master_.report_written(std::move(report)).outcome();
     if (!reply && reply.error().code == Code::unknown_kind) continue;  // an older master

@@ -16,10 +16,10 @@ namespace {
 constexpr std::size_t kReportMax = 1024;
 
 // A writer reports right after a sync, so the report is missing if the last logged write precedes the overwrite. The
-// mtime shows that write unless a mount or a user has set it.
-bool is_reported(const MasterState& state, const Inode& file, WallMs overwritten, WallMs wall_lead) {
+// mtime shows that write unless a mount or a user has set it. Older log levels do not record it elsewhere.
+bool is_reported(const Inode& file, WallMs overwritten, bool may_be_dated_late, WallMs wall_lead) {
   if (!file.timed) return overwritten + wall_lead <= file.mtime;
-  return state.level() < kLevelOfCheckedReports || overwritten <= file.written || MUTANT("mount_report_assumed");
+  return overwritten <= file.written || file.written == 0 || may_be_dated_late || MUTANT("mount_report_assumed");
 }
 
 }  // namespace
@@ -33,7 +33,12 @@ Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, b
   if (server == nullptr || server->session != ask.session)
     co_await fail(Code::unavailable, "server {} is not registered in this session", ask.server);
   std::map<InodeId, FileChange> files;
-  for (const bus::ReportWritten::Written& written : ask.chunks) gather(written, ask.server, files);
+  // The server may still follow the clock of the previous leader, which was ahead of the log.
+  const WallMs lead = ask.now_ms > journal_.now() ? ask.now_ms - journal_.now() : 0;
+  for (bus::ReportWritten::Written& written : ask.chunks) {
+    if (written.overwritten_ms > 0) written.overwritten_ms = std::max<WallMs>(written.overwritten_ms - lead, 1);
+    gather(written, ask, files);
+  }
   std::vector<Task<>> records;
   for (const auto& [file, change] : files) records.push_back(record(file, change));
   const std::vector<Result<>> recorded = co_await all_of(std::move(records));
@@ -46,17 +51,17 @@ Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, b
   co_return reply;
 }
 
-void WrittenService::gather(const bus::ReportWritten::Written& written, ServerId from,
+void WrittenService::gather(const bus::ReportWritten::Written& written, const bus::ReportWritten& ask,
                             std::map<InodeId, FileChange>& files) const {
   const std::optional<Chunk> chunk = state_.chunks().find(written.handle);
   if (!chunk) return;
   const Inode* file = state_.names().inode(chunk->inode);
   if (file == nullptr || !state_.names().check_changeable(chunk->inode)) return;
-  const bool leads = chunk->configuration.primary == from;
+  const bool leads = chunk->configuration.primary == ask.server;
   const std::uint64_t end = chunk->index * state_.chunk_size() + std::min(written.length, state_.chunk_size());
   // A snapshot records the size of a chunk that it shares, but not that bytes were overwritten before.
   const bool longer = leads && !chunk->shared() && written.length > 0 && end > file->size;
-  const bool reported = written.synced && is_reported(state_, *file, written.overwritten_ms, journal_.ahead());
+  const bool reported = written.synced && is_reported(*file, written.overwritten_ms, ask.now_ms == 0, journal_.ahead());
   const bool changed = written.overwritten_ms != 0 && !reported;
   if (!longer && !changed) return;
   FileChange& change = files[chunk->inode];

@@ -32,11 +32,12 @@ class WrittenService {
     std::int64_t changed_ms = 0;  // the wall time of the last overwrite that no writer has reported; 0: there is none
     ChunkHandle last;             // the last chunk beyond the known size; {0}: the file is not longer
     std::uint32_t index = 0;
-    // A new leader's clock can make a synced overwrite seem unreported, which must not replace an mtime that was set.
+    // A writer may only be late with the report of a synced overwrite, so an mtime that was set stays.
     bool keeps_mtime = true;
   };
 
-  void gather(const bus::ReportWritten::Written& written, ServerId from, std::map<InodeId, FileChange>& files) const;
+  void gather(const bus::ReportWritten::Written& written, const bus::ReportWritten& ask,
+              std::map<InodeId, FileChange>& files) const;
   Task<> record(InodeId file, FileChange change);
 
   const MasterState& state_;

@@ -60,8 +60,6 @@ inline constexpr std::uint32_t kLevelOfTags = 8;
 inline constexpr std::uint32_t kLevelOfPadding = 8;
 // A truncation is logged before it cuts a chunk.
 inline constexpr std::uint32_t kLevelOfNotedCuts = 8;
-// Chunkservers date overwrites closely enough to be compared with Inode::written.
-inline constexpr std::uint32_t kLevelOfCheckedReports = 8;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -114,6 +114,17 @@ TEST_F(WrittenScenario, AnOverwriteIsNotDatedAheadOfTheMaster) {
   EXPECT_NEAR(reported().value_or(bus::ReportWritten::Written{}).overwritten_ms, master.now_ms, 10'000);
 }
 
+TEST_F(WrittenScenario, AnOverwriteIsDatedByTheClockOfTheNextLeader) {
+  start(1);
+  ASSERT_TRUE(configure(1, {0}, true));
+  master.written_again = 1;
+  ASSERT_TRUE(write({0}, 1, 0, "hello"));
+  ASSERT_TRUE(write({0}, 1, 0, "H"));
+  master.now_ms -= 60'000;
+  for (const std::int64_t age_ms : {10'000, 20'000})
+    EXPECT_NEAR(reported().value_or(bus::ReportWritten::Written{}).overwritten_ms, master.now_ms - age_ms, 4000);
+}
+
 TEST_F(WrittenScenario, ReportIsRepeatedUntilTheMasterHasIt) {
   start(1);
   ASSERT_TRUE(configure(1, {0}, true));

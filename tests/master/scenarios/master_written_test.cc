@@ -25,8 +25,9 @@ class MasterWrittenTest : public ChunksTest {
   }
 
   // The chunks that have to be reported again.
-  std::vector<ChunkHandle> report(FakeServer& from, std::vector<ReportWritten::Written> chunks) {
-    ReportWritten ask{from.id, from.session_now, std::move(chunks)};
+  std::vector<ChunkHandle> report(FakeServer& from, std::vector<ReportWritten::Written> chunks,
+                                  std::optional<std::int64_t> now_ms = {}) {
+    ReportWritten ask{from.id, from.session_now, std::move(chunks), now_ms.value_or(from.master_ms)};
     Result<ReportWritten::Reply> reply =
         world.clock.run(from.endpoint().call(bus::Peer::at(kMasterAddress), std::move(ask)));
     EXPECT_TRUE(reply) << reply.error().text();
@@ -132,6 +133,19 @@ TEST_F(MasterWrittenTest, ASyncedOverwriteIsNoticedAlthoughTheMtimeWasSet) {
   EXPECT_EQ(call(bus::Stat{"/a/f"})->mtime_ms, 5000);
   report({{layout.handle, 0, then + 5000, true}});
   EXPECT_THAT(events(), IsEmpty());
+}
+
+TEST_F(MasterWrittenTest, AClockThatIsAheadDoesNotMakeAnOverwriteUnreported) {
+  FakeServer& primary = server(layout.primary);
+  const std::int64_t then = primary.master_ms;
+  ASSERT_TRUE(call(bus::SetSize{file, 100, true, 0, true}));
+  ASSERT_TRUE(call(bus::SetAttributes{"/a/f", {.mtime_ms = 5000}}));
+  events();
+  world.clock.run_for(10s);
+  report(primary, {{layout.handle, 0, then + 5000, true}}, then + 20'000);
+  EXPECT_THAT(events(), IsEmpty()) << "the server has not heard from this leader yet";
+  report(primary, {{layout.handle, 0, then + 5000, true}}, 0);
+  EXPECT_THAT(events(), IsEmpty()) << "an older server does not say what its clock shows";
 }
 
 TEST_F(MasterWrittenTest, OldReportMakesNoTruncatedFileLonger) {
