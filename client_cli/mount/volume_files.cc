@@ -229,6 +229,7 @@ Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t si
       direct ? open->shared->file.read(offset, size, open->reader) : parts_->read_pages(open, offset, size, thread);
   Bytes bytes = co_await std::move(reading);
   if (direct) co_await open->shared->check_indexed_writes();
+  if (open->writes) co_await open->shared->file.check_refusals(open->failures);
   parts_->connection.counters.bytes_read += bytes.size();
   open->shared->has_pages = true;
   co_return bytes;

@@ -1,4 +1,6 @@
 // A mount loses writes on which a program relies without a sync: mapped pages, and those that SQLite's WAL index lists.
+#include <sys/stat.h>
+
 #include "client_cli/mount/errors.h"
 #include "client_cli/mount/files/wal_index.h"
 #include "tests/sim_checkers/mount_fixture.h"
@@ -34,6 +36,18 @@ struct LostWrites : MountFixture {
   OpenFile open(std::string name) { return world.run(calls().open(std::move(name), Access::create), 60s).value(); }
   void lock(Descriptor& index, std::uint64_t byte, bool unlock = false) {
     ASSERT_TRUE(world.run(index.lock({.lock = {.begin = byte, .end = byte + 1}, .unlock = unlock}), 60s));
+  }
+  // Another mount takes the lock on this file while this mount is paused.
+  void fence(const std::string& name) {
+    process->pause();
+    MountProcess other(scene, 1, ++lives);
+    world.run_for(15s);
+    OpenFile taken = world.run(other.calls.open(name, Access::create), 60s).value();
+    EXPECT_TRUE(world.run(taken->lock({.lock = {.exclusive = true}, .blocking = true}), 120s));
+    taken.reset();
+    EXPECT_TRUE(world.run(other.unmount(), 120s));
+    process->resume(false);
+    world.run_for(15s);
   }
   OpenFile attach() {
     OpenFile index = open("db-shm");
@@ -76,6 +90,7 @@ struct LostWrites : MountFixture {
 
   const std::string page = std::string(kPageSize, 'x');
   std::uint64_t offset = kStep;  // of the lost write
+  std::uint64_t lives = 1;
 };
 
 TEST_F(LostWrites, AMappedFileCannotBeReadUntilItsWritersHaveClosedIt) {
@@ -133,18 +148,32 @@ TEST_F(LostWrites, PagesThatAFailedHandleRefusesAreLostForLaterWriters) {
   expect_later_writer_to_lose_pages();
 }
 
+// The report of the log's size must be waiting behind another step when the mount is fenced.
+TEST_F(LostWrites, AWriterOfAnUnlockedFileCannotReadPastAFence) {
+  const OpenFile log = open("log");
+  TaskGroup calling;
+  bool failed = false;
+  for (int round = 0; !failed; ++round) {
+    ASSERT_LT(round, 12) << "no sync has failed";
+    const std::string name = fmt::format("locked{}", round);
+    const OpenFile locked = open(name);
+    lock(*locked, 0);
+    ASSERT_TRUE(world.run(log->append("record"), 60s));
+    world.run_for(500ms);
+    calling.spawn(calls().make(name + ".d", {.mode = S_IFDIR | 0755}), [](const Result<>&) {});
+    calling.spawn(log->sync(), [&failed](const Result<>& synced) { failed = !synced; });
+    world.run_for(20us * (1 << round));
+    fence(name);
+  }
+  EXPECT_FALSE(world.run(process->volume.read(log->handle(), 0, kPageSize), 60s));
+  EXPECT_FALSE(world.run(log->close(), 60s));
+  EXPECT_TRUE(world.run(calls().read_file("log"), 60s));
+}
+
 TEST_F(LostWrites, PagesThatAFencedHandleRefusesAreLostForLaterWriters) {
   ASSERT_TRUE(world.run(create("file"), 60s));
   lock(*file, 0);
-  MountProcess other(scene, 1, 2);
-  world.run_for(15s);
-  OpenFile taken = world.run(other.calls.open("file", Access::create), 60s).value();
-  process->pause();
-  EXPECT_TRUE(world.run(taken->lock({.lock = {.exclusive = true}, .blocking = true}), 120s));
-  taken.reset();
-  EXPECT_TRUE(world.run(other.unmount(), 120s));
-  process->resume(false);
-  world.run_for(15s);
+  fence("file");
   expect_later_writer_to_lose_pages();
 }
 

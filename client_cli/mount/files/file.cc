@@ -383,6 +383,7 @@ Task<> File::grow(std::uint64_t size) {
 void File::note_result(const Result<>& result) {
   if (!result && !abandoned_) {
     ++failures_;
+    if (result.error().code == Code::refused) last_refusal_ = failures_;
     failure_ = as_stale(result.error());
     ++services_.connection.counters.errors;
     log::write_limited(log::Level::error, "write_failed", {{"path", view_.info().path}, {"why", failure_.text()}});

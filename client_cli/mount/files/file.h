@@ -78,6 +78,8 @@ class File {
   // The latest failure, if there has been one since failures() had this value.
   std::uint64_t failures() const { return failures_; }
   Result<> check_failures(std::uint64_t since) const;
+  // The same, but only for a write that was refused, as all waiting steps are when the mount is fenced.
+  Result<> check_refusals(std::uint64_t since) const { return last_refusal_ > since ? fail(failure_) : Result<>(); }
   // An error counts as a failure, and drops everything that is unsent.
   void note_result(const Result<>& result);
   void drop_kernel_pages();
@@ -130,6 +132,7 @@ class File {
   bool incomplete_ = false, only_created_ = false;
   bool abandoned_ = false;
   std::uint64_t failures_ = 0;
+  std::uint64_t last_refusal_ = 0;  // a value of failures_
   Error failure_;
   WriteBudget::Share share_;
   PackedWrites packed_{services_, node_, view_, dirty_, pending_};
