@@ -347,6 +347,7 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(groups_.remover().run());
   group_.spawn(versions_.run());
   group_.spawn(replica_search_.run());
+  group_.spawn(overwrite_stamper_.take_over(replica_.events));
   group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_,
                              RestoredSizes(state_, journal_, servers_, syncer_, executor_)));
   group_.spawn(snapshots_.run());

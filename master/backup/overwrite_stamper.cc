@@ -1,7 +1,10 @@
 #include "master/backup/overwrite_stamper.h"
 
+#include <algorithm>
+
 #include "base/log.h"
 #include "base/mutant.h"
+#include "bus/codec/codec.h"
 #include "master/backup/state/lost_writes.h"
 #include "master/layout/change_stamp.h"
 
@@ -11,6 +14,11 @@ namespace {
 
 constexpr std::size_t kStampedFilesMax = 1 << 16, kConcurrentStamps = 16;
 constexpr Duration kAfterFailedStamp = 2s;
+constexpr std::string_view kOverwriteEvent = "file.changed";
+// How far a new leader looks back.
+constexpr WallMs kRecentMs = 300'000;
+constexpr std::uint64_t kRecentEntries = 10'000;
+constexpr int kFailedReadsMax = 8;
 
 void warn_of_missing_stamp(InodeId file, const std::string& why) {
   log::write_limited(log::Level::warn, "overwrite_not_stamped", {{"file", file}, {"why", why}});
@@ -23,7 +31,7 @@ void OverwriteStamper::note(const std::vector<bus::Event>& events) {
   const PackHolds& holds = state_.pack_holds();
   if (std::exchange(backup_, holds.last_backup()) != backup_ || noted_.size() >= kStampedFilesMax) noted_.clear();
   for (const bus::Event& event : events) {
-    if (event.kind != "file.changed" || !holds.backup_has(event.inode) || noted_.contains(event.inode) ||
+    if (event.kind != kOverwriteEvent || !holds.backup_has(event.inode) || noted_.contains(event.inode) ||
         !is_overwritten_in_place(state_, event.inode))
       continue;
     if (was_written_in_lost_log(state_, event.inode)) continue;  // the restored master has only logged that
@@ -33,6 +41,37 @@ void OverwriteStamper::note(const std::vector<bus::Event>& events) {
     due_[event.inode] = state_.names().inode(event.inode)->ctime_ns - 1;
     if (tasks_.empty()) tasks_.spawn(stamp_due());
   }
+}
+
+Task<> OverwriteStamper::take_over(EventLog& log) {
+  if (state_.pack_holds().last_backup() == 0 || MUTANT("election_drops_stamps")) co_return;
+  const WallMs since = std::max(state_.pack_holds().last_backup(), state_.last_time() - kRecentMs);
+  const bus::EventPosition end = log.last();
+  bus::EventPosition at{end.epoch, end.index - std::min(end.index, kRecentEntries), bus::EventPosition::kWhole};
+  for (int failures = 0; failures < kFailedReadsMax;) {
+    at = std::max(at, log.oldest());
+    if (at >= std::min(end, log.last())) co_return;
+    const Result<std::shared_ptr<const EventBlock>> read = co_await log.block_after(at).outcome();
+    if (read) {
+      note(overwrites_in(**read, at, since));
+      at = (*read)->through;
+    } else {
+      ++failures;
+    }
+    co_await endpoint_.executor().sleep(read ? 1ms : kAfterFailedStamp);
+  }
+}
+
+std::vector<bus::Event> OverwriteStamper::overwrites_in(const EventBlock& block, bus::EventPosition after,
+                                                        WallMs since) const {
+  std::vector<bus::Event> found;
+  for (std::size_t number = block.first_after(after); number < block.places.size(); ++number) {
+    if (!block.event(number).contains(kOverwriteEvent)) continue;
+    Result<bus::Event> event = bus::decode<bus::Event>(Bytes::of(std::string(block.event(number))));
+    const Inode* file = event ? state_.names().inode(event->inode) : nullptr;
+    if (file != nullptr && file->written >= since) found.push_back(*std::move(event));
+  }
+  return found;
 }
 
 Task<> OverwriteStamper::stamp_due() {

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "master/backup/backup_service.h"
+#include "master/events/event_log.h"
 #include "master/layout/layout.h"
 
 namespace gfs::master {
@@ -21,8 +22,12 @@ class OverwriteStamper {
       : state_(state), servers_(servers), layout_(layout), backups_(backups), endpoint_(endpoint) {}
 
   void note(const std::vector<bus::Event>& events);
+  // Notes the overwrites of the last minutes, which the previous leader may not have stamped. `log` outlives the task.
+  Task<> take_over(EventLog& log);
 
  private:
+  // The overwrites of files that have been written since that time.
+  std::vector<bus::Event> overwrites_in(const EventBlock& block, bus::EventPosition after, WallMs since) const;
   Task<> stamp_due();
   Task<> stamp(InodeId file, std::int64_t ctime_ns);
 

@@ -34,7 +34,8 @@ Task<bus::ServerInfo> find_server(Filesystem& filesystem, std::string name) {
   co_return *found;
 }
 
-// `replaces_older`: the master may then free what only older backups need.
+}  // namespace
+
 Task<master::Backup> fetch_backup(Filesystem& filesystem, bool replaces_older) {
   client::Context& context = filesystem.parts().context;
   const auto ask = [&context](auto request) {
@@ -54,8 +55,6 @@ Task<master::Backup> fetch_backup(Filesystem& filesystem, bool replaces_older) {
   };
   co_return backup;
 }
-
-}  // namespace
 
 Operator::Operator(Site& site_of, Users& users_of)
     : site(site_of), users(users_of), random(site_of.plan().seed + 0x09e7a703) {}

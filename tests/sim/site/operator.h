@@ -73,4 +73,7 @@ class Operator {
   int accounts_ = 0;
 };
 
+// `replaces_older`: the master may then free what only older backups need.
+Task<master::Backup> fetch_backup(client::Filesystem& filesystem, bool replaces_older);
+
 }  // namespace gfs::sim
