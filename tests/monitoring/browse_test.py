@@ -70,6 +70,7 @@ class Browse(unittest.TestCase):
         cluster.cli(stdin="".join(f"cursor set reader-{number:02} now\n" for number in range(55)).encode())
         reader, metrics, server = (cluster.invite(role, role) for role in ("reader", "metrics", "chunkserver"))
         limited = cluster.invite("client", "limited", "--path", "/yard")
+        harness.wait_for("a snapshot", lambda: self.read(cluster.master, "/browse", reader)["has_snapshots"])
         for master in cluster.masters:
             for token, url, status in (
                     ("", "/browse", 401), ("", "/activity", 401), (reader[:-9], "/browse", 403),
