@@ -91,8 +91,6 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
           continue;
         }
       }
-      // The op would refuse this only after the chunk has lost the bytes beyond the logged size.
-      if (!begun) co_await check_growth(state_.names(), *file, state_.names().inode(*file)->size, ask.size);
       op.inode = *file;
       if (rest != 0) {
         const auto index = static_cast<std::uint32_t>(ask.size / state_.chunk_size());
@@ -128,6 +126,10 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
       const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
       if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) continue;
       op.version = chunk->configuration.version;
+      if (!begun && exceeds_quota(op.inode, op.size)) {
+        co_await log_refusal(std::move(op), caller.request, digest);
+        continue;
+      }
       bus::Peer peer = bus::Peer::on(primary->route);
       const NoteCutOp note{op.inode, ask.size, op.cut, caller.request, digest};
       if (Result<> noted = co_await note_cut(note, inode.value == 0).outcome(); !noted) {
@@ -163,6 +165,20 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   }
   co_await fail(begun ? Code::replica_failed : Code::unavailable, "{} cannot be truncated: {}", ask.path, why);
   co_return bus::FileInfo{};
+}
+
+bool Truncation::exceeds_quota(InodeId file, std::uint64_t size) const {
+  const Inode* inode = state_.names().inode(file);
+  return inode != nullptr && !check_growth(state_.names(), file, inode->size, size);
+}
+
+// The chunk must not lose its bytes beyond the logged size first. The refusal is logged because it causes an event.
+Task<> Truncation::log_refusal(TruncateOp op, RequestId request, std::uint32_t digest) {
+  const auto still_exceeds = [this, file = op.inode, size = op.size]() -> Result<> {
+    return exceeds_quota(file, size) ? Result<>() : fail(Code::conflict, "there is room now");
+  };
+  Result<Decision> refused = co_await journal_.commit_if(still_exceeds, std::move(op), request, digest).outcome();
+  if (!refused && refused.error().code != Code::conflict) co_await fail(std::move(refused));
 }
 
 Task<std::unique_ptr<Truncation::Cutting>> Truncation::take_turn(InodeId file) {
