@@ -93,7 +93,7 @@ TEST_F(WrittenScenario, MasterHearsOfChunksThatWereWrittenTo) {
   report = reported();
   ASSERT_TRUE(report);
   EXPECT_EQ(report->length, 5u);
-  EXPECT_GE(report->overwritten_ms, 1'000'000'000);
+  EXPECT_NEAR(report->overwritten_ms, master.now_ms - 10'000, 4000);
   EXPECT_FALSE(report->synced);
 
   ASSERT_TRUE(write({0, 1}, 1, 0, "H"));
@@ -111,7 +111,7 @@ TEST_F(WrittenScenario, AnOverwriteIsNotDatedAheadOfTheMaster) {
   world.run_for(1min);  // the master's clock stands still
   ASSERT_TRUE(write({0}, 1, 0, "hello"));
   ASSERT_TRUE(write({0}, 1, 0, "H"));
-  EXPECT_NEAR(reported().value_or(bus::ReportWritten::Written{}).overwritten_ms, master.now_ms, 10'000);
+  EXPECT_NEAR(reported().value_or(bus::ReportWritten::Written{}).overwritten_ms, master.now_ms - 10'000, 4000);
 }
 
 TEST_F(WrittenScenario, AnOverwriteIsDatedByTheClockOfTheNextLeader) {

@@ -121,6 +121,7 @@ TEST_F(MasterWrittenTest, OverwrittenBytesAreOneEventForTheFile) {
 
 // A mount sets the mtime of every file that it writes.
 TEST_F(MasterWrittenTest, ASyncedOverwriteIsNoticedAlthoughTheMtimeWasSet) {
+  world.clock.run_for(5s);  // the servers learn the master's time
   ASSERT_TRUE(call(bus::SetSize{file, 100, true, bus::SetSize::kNowhere, true}));
   ASSERT_TRUE(call(bus::SetAttributes{"/a/f", {.mtime_ms = 5000}}));
   events();
@@ -136,6 +137,7 @@ TEST_F(MasterWrittenTest, ASyncedOverwriteIsNoticedAlthoughTheMtimeWasSet) {
 }
 
 TEST_F(MasterWrittenTest, AClockThatIsAheadDoesNotMakeAnOverwriteUnreported) {
+  world.clock.run_for(5s);
   FakeServer& primary = server(layout.primary);
   const std::int64_t then = primary.master_ms;
   ASSERT_TRUE(call(bus::SetSize{file, 100, true, 0, true}));
