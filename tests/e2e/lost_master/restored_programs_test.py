@@ -134,6 +134,44 @@ class RestoredPrograms(RestoreTest):
         self.assertEqual(cli("cat", "/d/users").stdout, b"alice")
         self.assertEqual(self.cluster.json("stat", "/d/home")[0]["uid"], 1234)
 
+    def fetch_newer_then_older(self, versions, name, has_read_all):
+        """The mirror with the last version has recorded less progress than the one with the version before."""
+        def mirror(disk, option):
+            self.cluster.cli("mirror", "/d", f"{self.work}/{disk}", "--to", "local", "--name", disk, option)
+
+        def positions(disk):
+            marker = f"{self.work}/{disk}/.gfs-mirror"
+            key, = (one for one in os.listxattr(marker) if one.endswith("gfs.position"))
+            return marker, key, os.getxattr(marker, key).split()
+
+        self.cluster.cli("mkdir", "/d")
+        self.back_up()
+        for number, (content, disk) in enumerate(zip(versions, ("new", "old", "new"))):
+            local = Path(self.work, "local")
+            local.write_bytes(content)
+            os.utime(local, (1000 * (number + 1),) * 2)
+            self.cluster.cli("put", "-f", str(local), name)
+            mirror(disk, "--once")
+            if number == 0:
+                early = positions("new")[2][0]
+        marker, key, (_, read) = positions("new")
+        os.setxattr(marker, key, early + b" " + (read if has_read_all else early))
+        self.restore()
+        mirror("new", "--fetch")
+        mirror("old", "--fetch")
+        self.assertEqual(self.cluster.cli("cat", name).stdout, versions[-1])
+
+    def test_a_mirror_with_a_backlog_can_have_the_newest_file(self):
+        self.fetch_newer_then_older([b"one", b"two", b"six"], "/d/file", has_read_all=True)
+
+    def test_a_database_can_be_newer_than_the_position_of_its_mirror(self):
+        versions, path = [], Path(self.work, "database")
+        with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as database:
+            for number in range(3):
+                database.execute(f"CREATE TABLE t{number} (x)")
+                versions.append(path.read_bytes())
+        self.fetch_newer_then_older(versions, "/d/database", has_read_all=False)
+
     def test_a_damaged_copy_does_not_displace_an_intact_file(self):
         mirror = "mirror", "/d", f"{self.work}/usb", "--to", "local"
         self.cluster.cli("mkdir", "/d")

@@ -94,10 +94,14 @@ Task<bool> CopyComparison::is_newer_database(const std::vector<Entry>& copies, W
   const bool differs = copied != newest ||
                        (present && present->packed && later == Later::copy && !co_await compared(is_contained(main)));
   const auto by_order = [&] { return differs && decide(main.name, later, copied > newest); };
-  if (later == Later::after_restore || !has_similar_time(main, present)) co_return by_order();
+  // A mirror's copy of a busy database can be newer than any position that the mirror has recorded.
+  const bool is_later_copy = present && order_.was_fetched(*present) && newest > copied;
+  if (later == Later::after_restore || !(is_later_copy || has_similar_time(main, present))) co_return by_order();
   const auto ours = co_await compared(progress_in_source(main.name));
   const std::optional<DatabaseProgress> theirs = co_await progress_in_target(copies);
   if (!ours || !theirs) co_return by_order();
+  if (is_later_copy && ours->is_ahead_of(*theirs)) co_return decide(main.name, Later::source, false);
+  if (!has_similar_time(main, present)) co_return by_order();
   if (theirs->is_ahead_of(*ours)) {
     if (co_await was_written_after(main.name, copied) || co_await was_written_after(main.name + "-wal", copied))
       co_return false;

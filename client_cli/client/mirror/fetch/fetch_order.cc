@@ -30,15 +30,19 @@ Task<> FetchOrder::begin(Target& mirror) {
   std::istringstream in((co_await source_.xattrs(""))[kFetchesKey]);
   WallMs of_restore = 0;
   in >> of_restore;
-  for (Fetch one; of_restore == restored_ms_ &&
-                  in >> one.first >> one.end >> one.done.epoch >> one.done.index >> one.began_ms >> one.ended_ms;)
+  for (Fetch one; of_restore == restored_ms_ && in >> one.first >> one.end >> one.done.epoch >> one.done.index >>
+                                                    one.began_ms >> one.ended_ms >> one.read_index;)
     fetches_.push_back({one.first,
                         std::min(one.end, now.inode.value),
                         {one.done.epoch, one.done.index, bus::EventPosition::kWhole},
                         one.began_ms,
-                        one.ended_ms});
+                        one.ended_ms,
+                        one.read_index});
   if (fetches_.size() >= kFetchesMax) fetches_.erase(fetches_.begin());
-  fetches_.push_back({.first = now.inode.value, .done = marker_.done, .began_ms = now.attributes.mtime_ms});
+  fetches_.push_back({.first = now.inode.value,
+                      .done = marker_.done,
+                      .began_ms = now.attributes.mtime_ms,
+                      .read_index = marker_.read.index});
   co_await save();
 }
 
@@ -56,8 +60,9 @@ Task<FetchOrder::Later> FetchOrder::compare(Entry present) {
   for (std::string name = present.name; !name.empty(); name = parent_name(name)) {
     if (moved_.contains(source_.path(name))) co_return Later::after_restore;
   }
-  for (const Fetch& fetch : fetches_) {
-    if (present.inode.value > fetch.first && present.inode.value < fetch.end) co_return compare_with(fetch.done);
+  if (const Fetch* fetch = fetch_of(present)) {
+    const Later later = compare_with(fetch->done);
+    co_return later == Later::copy&& marker_.done.index < fetch->read_index ? Later::unknown : later;
   }
   // Each epoch has its own inode numbers, so this also covers earlier restores.
   if (has_earlier_restore() && present.inode.value >> 32 >= marker_.read.epoch) co_return Later::after_restore;
@@ -79,6 +84,12 @@ bool FetchOrder::is_behind() const {
     return one.ended_ms != 0 && one.done.index > marker_.done.index && compare_with(one.done) == Later::source;
   };
   return compare_with(restored_to_) == Later::source || std::ranges::any_of(fetches_, is_later);
+}
+
+const FetchOrder::Fetch* FetchOrder::fetch_of(const Entry& present) const {
+  const auto found = std::ranges::find_if(
+      fetches_, [inode = present.inode.value](const Fetch& one) { return inode > one.first && inode < one.end; });
+  return found == fetches_.end() ? nullptr : &*found;
 }
 
 FetchOrder::Later FetchOrder::compare_with(bus::EventPosition source) const {
@@ -116,8 +127,8 @@ Task<Entry> FetchOrder::moment() {
 Task<> FetchOrder::save() {
   std::string text = std::to_string(restored_ms_);
   for (const Fetch& one : fetches_)
-    text += fmt::format(" {} {} {} {} {} {}", one.first, one.end, one.done.epoch, one.done.index, one.began_ms,
-                        one.ended_ms);
+    text += fmt::format(" {} {} {} {} {} {} {}", one.first, one.end, one.done.epoch, one.done.index, one.began_ms,
+                        one.ended_ms, one.read_index);
   return into_.set_xattr("", kFetchesKey, std::move(text));
 }
 

@@ -28,6 +28,8 @@ class FetchOrder {
   Task<> end();
 
   Task<Later> compare(Entry present);
+  // Whether a fetch since the restore has created it.
+  bool was_fetched(const Entry& present) const { return fetch_of(present) != nullptr; }
   bool has_restore() const { return restored_ms_ != 0; }
   WallMs restored_ms() const { return restored_ms_; }
   // Whether the source was restored more than once since the mirror followed it.
@@ -44,8 +46,10 @@ class FetchOrder {
     std::uint64_t first = 0, end = UINT64_MAX;  // inodes
     bus::EventPosition done = {};
     WallMs began_ms = 0, ended_ms = 0;
+    std::uint64_t read_index = 0;  // that mirror may have had any change up to here
   };
 
+  const Fetch* fetch_of(const Entry& present) const;
   Later compare_with(bus::EventPosition source) const;
   Task<> find_moves(bus::EventPosition end);
   Task<Entry> moment();
