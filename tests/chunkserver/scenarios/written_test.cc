@@ -108,7 +108,7 @@ TEST_F(WrittenScenario, MasterHearsOfChunksThatWereWrittenTo) {
 TEST_F(WrittenScenario, AnOverwriteIsNotDatedAheadOfTheMaster) {
   start(1);
   ASSERT_TRUE(configure(1, {0}, true));
-  world.run_for(1min);  // the master's clock stands still
+  world.run_for(1min);  // the master's clock does not advance
   ASSERT_TRUE(write({0}, 1, 0, "hello"));
   ASSERT_TRUE(write({0}, 1, 0, "H"));
   EXPECT_NEAR(reported().value_or(bus::ReportWritten::Written{}).overwritten_ms, master.now_ms - 10'000, 4000);
