@@ -6,6 +6,7 @@
 //   gfs-sim --mirror [--deletion] --seed N --minutes M [--seeds K] [--jobs J] [--keys on|off] [--probes] [--verbose]
 //   gfs-sim --mount --seed N --minutes M [the same options as the first form, except --masters]
 //   gfs-sim --guarantees --seed N --minutes M [the same options as the first form, except --faults and --masters]
+//   gfs-sim --full-disks [--incidents LIST] --seed N --minutes M [the same options as --guarantees]
 //   gfs-sim --load [--traits LIST] --seed N [--seeds K] [--jobs J] [--keys on|off] [--mutant NAME] [--verbose]
 //   gfs-sim --matrix [--cells PATTERN] [--sample N] [--seed N] [--jobs J] [--mutant NAME] [--verbose]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
@@ -28,6 +29,8 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "tests/sim/deletion/deletion_run.h"
+#include "tests/sim/full_disks/full_disks_run.h"
+#include "tests/sim/full_disks/incidents.h"
 #include "tests/sim/guarantees/guarantees_run.h"
 #include "tests/sim/load/load_plan.h"
 #include "tests/sim/load/load_run.h"
@@ -60,6 +63,8 @@ struct Options {
   bool mount = false;
   bool guarantees = false;
   bool load = false;
+  bool full_disks = false;
+  std::vector<std::string> incidents;
   bool matrix = false;
   std::string cells = "*";
   std::size_t sample = 0;
@@ -91,6 +96,8 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : options.mount ? " --mount" : "";
   if (options.guarantees) deployment = " --guarantees";
   if (options.load) deployment = " --load";
+  if (options.full_disks) deployment = " --full-disks";
+  if (!options.incidents.empty()) deployment += fmt::format(" --incidents {}", fmt::join(options.incidents, ","));
   if (!options.traits.empty()) deployment += fmt::format(" --traits {}", fmt::join(options.traits, ","));
   if (options.aging) deployment += " --aging";
   if (options.objects) deployment += " --objects";
@@ -128,6 +135,7 @@ gfs::sim::Deployment deployment_of(const Options& options) {
   if (options.guarantees) fixed.site = true;
   if (options.load) fixed.keys = true;
   fixed.finite = options.mutant.empty() && !options.mirror && !options.mount && !options.guarantees;
+  if (options.full_disks) fixed = {.site = true, .keys = fixed.keys, .slow = false};
   if (!options.keys.empty()) fixed.keys = options.keys == "on";
   if (!options.hardware.empty()) fixed.slow = options.hardware == "slow";
   return fixed;
@@ -145,6 +153,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   plan.mount = options.mount;
   plan.guarantees = options.guarantees;
   plan.load = options.load;
+  plan.full_disks = options.full_disks;
   if (options.deletion) plan.procedures = {"deletion"};
   if (options.aging) plan.procedures = {"aging"};
   if (options.objects) plan.procedures = {"objects"};
@@ -153,9 +162,11 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   if (mutant != nullptr && mutant->tune != nullptr) mutant->tune(plan);
   if (!options.procedures.empty()) plan.procedures = {options.procedures.begin(), options.procedures.end()};
   if (!options.traits.empty()) plan.procedures = {options.traits.begin(), options.traits.end()};
+  if (!options.incidents.empty()) plan.procedures = {options.incidents.begin(), options.incidents.end()};
   if (options.control) plan.mutant.clear();
   if (options.verbose && !plan.mirror && !plan.mount && !plan.load) fmt::print(stderr, "{}\n", plan.text());
   gfs::sim::RunResult run = plan.load                              ? gfs::sim::run_load(plan)
+                            : plan.full_disks                      ? gfs::sim::full_disks::run(plan)
                             : plan.matrix                          ? gfs::sim::matrix::run_directed(plan)
                             : plan.procedures.contains("deletion") ? gfs::sim::run_deletion(plan)
                             : plan.mirror                          ? gfs::sim::run_mirror(plan)
@@ -273,6 +284,13 @@ int main(int argc, char** argv) {
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::load_traits()))
       ->needs("--load");
+  app.add_flag("--full-disks", options.full_disks,
+               "Run only the simulation of full disks: writers keep a steady turnover while machines come and go")
+      ->excludes("--site", "--mirror", "--mount", "--guarantees", "--load", "--faults", "--masters", "--hardware");
+  app.add_option("--incidents", options.incidents, "With --full-disks: the incidents that the seed chooses from")
+      ->delimiter(',')
+      ->check(CLI::IsMember(gfs::sim::full_disks::incident_names()))
+      ->needs("--full-disks");
   app.add_flag("--keep-going", options.keep_going, "Continue after a seed that fails a checker");
   app.add_option("--mutant", options.mutant, "A deliberate bug to switch on")->check([](const std::string& name) {
     return gfs::sim::find_mutant(name) != nullptr ? "" : name + " is not one of --list-mutants";
@@ -292,7 +310,7 @@ int main(int argc, char** argv) {
   app.add_flag("--verbose", options.verbose, "Print each seed's plan and the nodes' logs");
   app.add_flag("--matrix", options.matrix, "Run the fault matrix: each fault of each file on one of three machines")
       ->excludes("--site", "--mirror", "--mount", "--guarantees", "--load", "--liveness", "--scenario", "--faults",
-                 "--masters", "--hardware", "--keys", "--seeds", "--control");
+                 "--full-disks", "--masters", "--hardware", "--keys", "--seeds", "--control");
   app.add_option("--cells", options.cells,
                  "With --matrix: a pattern for FILE:FAULT:ROLE:MOMENT, such as 'master/vote:*'")
       ->needs("--matrix");

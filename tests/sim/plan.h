@@ -51,6 +51,8 @@ struct Plan {
   bool guarantees = false;  // the guarantees simulation runs (guarantees/guarantees_run.h)
   bool load = false;        // the load simulation runs (load/load_run.h), and takes `procedures` as its traits
   bool matrix = false;      // the site is that of the fault matrix, and `procedures` may name one of matrix/directed.h
+  bool full_disks =
+      false;  // the simulation of full disks runs (full_disks/full_disks_run.h); `procedures` are incidents
   std::set<std::string> procedures;  // that the operator of the site chooses from; empty: all
   bool keys = false;
   bool limited_client = false;    // the key of the last client is restricted to the directory of the data files

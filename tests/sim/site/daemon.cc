@@ -22,6 +22,8 @@ namespace {
 
 constexpr Duration kRestartAfter = 3s, kStopTimeout = 30s;
 
+std::uint64_t chunk_size_of(const Plan& plan) { return plan.full_disks ? kFullDisksChunkSize : kSiteChunkSize; }
+
 }  // namespace
 
 // Members are destroyed from the last to the first.
@@ -43,6 +45,7 @@ struct Daemon::Process {
   Random random;
   std::optional<NodeKeys> keys;
   std::unique_ptr<Disk> disk, backup_disk;
+  std::vector<std::unique_ptr<Disk>> added_disks;
   bus::SimBus bus;
   bus::SimBus gossip;
   Promise<Error> died;
@@ -62,6 +65,11 @@ Daemon::Daemon(Site& site, Machine& machine, bus::Role role, std::string name)
   disk_.set_faults(healthy_disk(site.plan()));
   if (Daemon* neighbour = is_master() ? machine.server : machine.master) disk_.share_device(neighbour->disk_);
   disk_.device().set_speed(site.plan().capacity.disk);
+  if (!is_master() && site.choose_disks) {
+    const std::vector<std::uint64_t> sizes = site.choose_disks();
+    disk_.set_capacity(disk_sizes_.emplace_back(sizes.front()));
+    for (std::size_t i = 1; i < sizes.size(); ++i) add_disk(sizes[i]);
+  }
   if (!is_master() || !site.plan().guarantees) return;
   backup_disk_ = machine.master != nullptr ? machine.master->backup_disk_
                                            : std::make_shared<SimDisk>(site.world(), random_.next());
@@ -120,9 +128,21 @@ void Daemon::lose_power() {
 
 void Daemon::regain_power() {
   end_process();
-  disk_.power_cut();
+  for (SimDisk* disk : disks()) disk->power_cut();
   if (backup_disk_) backup_disk_->power_cut();
   if (enabled_) restart_after(random_.jitter(1s));
+}
+
+void Daemon::add_disk(std::uint64_t size) {
+  SimDisk& disk = added_disks_.emplace_back(site_.world(), random_.next());
+  disk.set_faults(healthy_disk(site_.plan()));
+  disk.set_capacity(disk_sizes_.emplace_back(size));
+}
+
+std::vector<SimDisk*> Daemon::disks() {
+  std::vector<SimDisk*> all{&disk_};
+  for (SimDisk& disk : added_disks_) all.push_back(&disk);
+  return all;
 }
 
 Task<std::shared_ptr<const master::Backup>> Daemon::continuous_backup() {
@@ -174,7 +194,7 @@ Task<> Daemon::run_master(StartFlags flags) {
   settings.new_admin = flags.new_admin;
   if (!masters.empty()) settings.join = masters.front();
   if (token) settings.join = keys.own->masters.front().address;
-  settings.chunk_size = kSiteChunkSize;
+  settings.chunk_size = chunk_size_of(site_.plan());
   settings.log_segment = std::min<std::uint64_t>(site_.plan().log_segment, 64 << 10);
   settings.log_reserve = site_.plan().log_reserve;
   settings.checkpoint_after = std::max<std::uint64_t>(site_.plan().checkpoint_after, 32 << 10);
@@ -192,6 +212,10 @@ Task<> Daemon::run_master(StartFlags flags) {
     settings.collect_after = site_.plan().collect_after;
     settings.checkpoint_after = site_.plan().checkpoint_after;
     settings.events_kept = settings.events_kept_for_cursors = site_.plan().events_kept;
+  }
+  if (site_.plan().full_disks) {
+    settings.collect_after = site_.plan().collect_after;
+    settings.checkpoint_after = master::Settings().checkpoint_after;  // a checker follows the log
   }
   settings.fatal = [&process](const Error& error) { process.died.set(error); };
   if (site_.plan().keys) {
@@ -220,8 +244,8 @@ Task<> Daemon::run_chunkserver() {
   settings.masters = masters;
   settings.name = name_;
   settings.rack = name_;
-  settings.chunk_size = kSiteChunkSize;
-  settings.journal_segment = 2 << 20;
+  settings.chunk_size = chunk_size_of(site_.plan());
+  settings.journal_segment = site_.plan().full_disks ? settings.chunk_size : 2 << 20;
   if (site_.plan().only_restores_late()) settings.quarantine_time = site_.plan().quarantine_time;
   if (site_.plan().ages()) {
     settings.quarantine_time = site_.plan().faulty;
@@ -239,8 +263,13 @@ Task<> Daemon::run_chunkserver() {
     settings.keys = &process.keys->keyring();
     settings.keep_key = process.keys->keep();
   }
-  process.server = std::make_unique<chunkserver::ChunkServer>(process.node, process.random, process.bus, *process.disk,
-                                                              std::move(settings), &process.gossip);
+  std::vector<chunkserver::DataDisk> data{{"data", process.disk.get(), {}}};
+  for (SimDisk& added : added_disks_) {
+    Disk* disk = process.added_disks.emplace_back(added.mount(process.node)).get();
+    data.push_back({fmt::format("disk{}", data.size() + 1), disk, {}});
+  }
+  process.server = std::make_unique<chunkserver::ChunkServer>(process.node, process.random, process.bus,
+                                                              std::move(data), std::move(settings), &process.gossip);
   co_await process.server->start();
   process.started = true;
   co_await fail(co_await process.server->fatal());

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,7 +24,7 @@ namespace gfs::sim {
 class Site;
 struct Machine;
 
-inline constexpr std::uint64_t kSiteChunkSize = 1 << 20;
+inline constexpr std::uint64_t kSiteChunkSize = 1 << 20, kFullDisksChunkSize = 256 << 10;
 
 // The flags of gfs-master that are given for one start only.
 struct StartFlags {
@@ -73,6 +74,11 @@ class Daemon {
   // Its name in the SimNetwork. The two daemons of a machine differ, so that a firewall can separate them.
   std::string host() const;
   SimDisk& disk() { return disk_; }
+  // Gives a chunkserver another disk, which it uses from its next start.
+  void add_disk(std::uint64_t size);
+  std::vector<SimDisk*> disks();
+  // In the order of disks(). Empty unless Site::choose_disks is set.
+  const std::vector<std::uint64_t>& disk_sizes() const { return disk_sizes_; }
   // Returns a master's continuous backup, as its disk has it now.
   Task<std::shared_ptr<const master::Backup>> continuous_backup();
 
@@ -103,6 +109,8 @@ class Daemon {
   const std::string name_;
   Random random_;
   SimDisk disk_;
+  std::deque<SimDisk> added_disks_;
+  std::vector<std::uint64_t> disk_sizes_;
   std::shared_ptr<SimDisk> backup_disk_;  // it stays in the machine when the master is replaced; may be null
   bool enabled_ = false;
   std::uint64_t changes_ = 0;  // counts starts and ends, and so invalidates timers

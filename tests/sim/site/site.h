@@ -7,6 +7,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -75,6 +76,8 @@ class Site {
   Instant now() const { return world_.now(); }
 
   std::string procedure = "setup";  // that the operator is performing
+  // Returns the disk sizes of each new chunkserver. If it is empty, a server has one disk of SimDisk's default size.
+  std::function<std::vector<std::uint64_t>()> choose_disks;
 
  private:
   void give_name(Machine& machine);
