@@ -132,6 +132,7 @@ struct ChunkServer::Parts {
   }
 
   Task<> start();
+  Duration pause_of_move(std::uint64_t bytes, Duration took) const;
   Task<> report_damage();
   Task<> stop();
   Result<> listen();
@@ -255,6 +256,7 @@ Task<> ChunkServer::Parts::start() {
   });
   tasks.spawn(services->heartbeats.attend());
   tasks.spawn(store.run());
+  tasks.spawn(store.balance([this](std::uint64_t bytes, Duration took) { return pause_of_move(bytes, took); }));
   tasks.spawn(report_damage());
   tasks.spawn(services->quarantine.run());
   tasks.spawn(services->scrubber.run());
@@ -273,6 +275,12 @@ Result<> ChunkServer::Parts::listen() {
   if (!listening) return fail(std::move(listening));
   bound = std::move(*listening);
   return {};
+}
+
+// A background move leaves the disks idle half of the time, and stays below `yield_rate` while clients are served.
+Duration ChunkServer::Parts::pause_of_move(std::uint64_t bytes, Duration took) const {
+  if (!services || settings.yield_rate == 0 || !services->pace.serves_clients(executor.now())) return took;
+  return std::max<Duration>(took, std::chrono::nanoseconds(bytes * 1'000'000'000 / settings.yield_rate));
 }
 
 Task<> ChunkServer::Parts::report_damage() {

@@ -15,9 +15,13 @@ namespace {
 constexpr Duration kInUseFor = 30s;
 constexpr Duration kStalled = 5s;  // a probe that takes longer than this makes the disk slow
 
-// Whether `one` is a newer replica of the same chunk than `other`.
+// Whether `one` is a newer replica of the same chunk than `other`. At the same position, one that is in doubt may have
+// been further ahead, so the other one must not hide that.
 bool newer(const ChunkInfo& one, const ChunkInfo& other) {
-  return std::tie(one.version, one.fence, one.serial) > std::tie(other.version, other.fence, other.serial);
+  const auto rank = [](const ChunkInfo& of) {
+    return std::tuple(!of.superseded, of.version, of.fence, of.serial, of.suspect || of.distrusted);
+  };
+  return rank(one) > rank(other);
 }
 
 }  // namespace
@@ -26,9 +30,9 @@ bool newer(const ChunkInfo& one, const ChunkInfo& other) {
 class DiskSet::Coming {
  public:
   Coming(DiskSet& set, ChunkHandle handle, Stack* stack) : set_(set), handle_(handle) {
-    Arrival& arrival = set_.coming_[handle];
-    arrival.stack = stack;
-    ++arrival.users;
+    Placement& placement = set_.coming_[handle];
+    placement.stack = stack;
+    ++placement.users;
   }
   Coming(const Coming&) = delete;
   Coming& operator=(const Coming&) = delete;
@@ -63,7 +67,9 @@ DiskSet::Stack* DiskSet::holder(ChunkHandle handle) const {
     if (!alive(slot)) continue;
     if (slots_.size() == 1) return slot.stack.get();
     std::optional<ChunkInfo> one = slot.stack->store.chunks().known(handle);
-    if (!one || (held && !newer(*one, *held))) continue;
+    if (!one || one->superseded) continue;
+    // Of two equal replicas, the one that is in use stays in use when the other disk returns.
+    if (held && !newer(*one, *held) && (newer(*held, *one) || best->opened < slot.stack->opened)) continue;
     best = slot.stack.get();
     held = one;
   }
@@ -121,7 +127,8 @@ Result<DiskSet::Stack*> DiskSet::place(ChunkHandle handle) const {
     return here.available > there.available;
   };
   for (const Slot& slot : slots_) {
-    if (takes_chunks(slot) && (best == nullptr || better(slot, *best))) best = &slot;
+    if (!takes_chunks(slot) || slot.stack->store.chunks().known(handle)) continue;  // a superseded replica
+    if (best == nullptr || better(slot, *best)) best = &slot;
   }
   if (best != nullptr) return best->stack.get();
   // No disk is good. A full one will answer no_space.
@@ -161,6 +168,10 @@ std::size_t DiskSet::count() const {
 }
 
 Task<> DiskSet::promise(ChunkHandle handle, Version version, ServerId primary) {
+  // A new version is for writing, and a primary without space would hand the chunk on before any write got here.
+  const bool is_held = find(handle).value_or(ChunkInfo()).version.value != 0;
+  if (is_held && must_wait(handle, 0)) co_await wait_for_move(handle);
+  while (held_back_.contains(handle)) co_await wait_for_move(handle);
   co_await keeps_promises(handle, version);
   Stack* stack = co_await place(handle);
   Coming coming(*this, handle, stack);
@@ -168,6 +179,7 @@ Task<> DiskSet::promise(ChunkHandle handle, Version version, ServerId primary) {
 }
 
 Task<> DiskSet::adopt(ChunkHandle handle, Version version, ServerId primary, bool create) {
+  while (held_back_.contains(handle)) co_await wait_for_move(handle);
   co_await keeps_promises(handle, version);
   Stack* stack = holder(handle);
   if (stack == nullptr) {
@@ -181,6 +193,9 @@ Task<> DiskSet::adopt(ChunkHandle handle, Version version, ServerId primary, boo
 }
 
 Task<std::uint64_t> DiskSet::write(Mutation mutation) {
+  // Nothing else is awaited before the store has the mutation, so that mutations keep their order.
+  if (must_wait(mutation.handle, mutation.bytes.size())) co_await wait_for_move(mutation.handle);
+  while (held_back_.contains(mutation.handle)) co_await wait_for_move(mutation.handle);
   co_await takes_mutations(mutation.handle);
   mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
   if (Stack* stack = holder(mutation.handle)) stack->in_use_until = executor_.now() + kInUseFor;
@@ -189,11 +204,13 @@ Task<std::uint64_t> DiskSet::write(Mutation mutation) {
 }
 
 Task<> DiskSet::repair_block(ChunkHandle handle, std::uint32_t block, Bytes bytes) {
+  while (held_back_.contains(handle)) co_await wait_for_move(handle);
   co_await takes_mutations(handle);
   co_await store_of(handle).repairs().repair_block(handle, block, std::move(bytes));
 }
 
 Task<std::vector<BlockAtHand>> DiskSet::begin_copy(ChunkHandle handle) {
+  while (held_back_.contains(handle)) co_await wait_for_move(handle);
   co_await takes_mutations(handle);
   Stack* stack = co_await place(handle);
   Coming coming(*this, handle, stack);
@@ -211,17 +228,37 @@ Task<> DiskSet::install_copy(ChunkHandle handle, Version promised, CopyTarget ta
   co_await store_of(handle).copies().install_copy(handle, promised, std::move(target));
 }
 
+// Other forks and writes may take the space that a first attempt has counted on.
 Task<bus::ReplicaState> DiskSet::fork(ForkSource source, ChunkHandle handle) {
+  Result<bus::ReplicaState> forked = co_await fork_once(source, handle).outcome();
+  if (forked || forked.error().code != Code::no_space || slots_.size() == 1) co_return std::move(forked);
+  co_return co_await fork_once(std::move(source), handle);
+}
+
+Task<bus::ReplicaState> DiskSet::fork_once(ForkSource source, ChunkHandle handle) {
+  if (!find(handle) && must_wait(source.handle, store_of(source.handle).forks().size_of_fork(source)))
+    co_await wait_for_move(source.handle);
+  while (held_back_.contains(source.handle) || held_back_.contains(handle))
+    co_await wait_for_move(held_back_.contains(handle) ? handle : source.handle);
   co_await takes_mutations(source.handle);
   Stack* from = holder(source.handle);
   Stack* there = holder(handle);
   if (from == nullptr) co_await fail(Code::not_found, "chunk {}: not held here", source.handle);
-  if (there != nullptr && there != from)
-    co_await fail(Code::conflict, "chunk {}: chunk {} is already held, on another disk", source.handle, handle);
+  if (there != nullptr && there != from) co_return co_await repeat_fork(from, source, there, handle);
   Coming coming(*this, handle, from);
   const bus::ReplicaState forked = co_await from->store.forks().fork(source, handle);
   if (there == nullptr) ++made_;
   co_return forked;
+}
+
+// The source or its fork may have moved since the first request.
+Task<bus::ReplicaState> DiskSet::repeat_fork(Stack* from, ForkSource source, Stack* there, ChunkHandle handle) {
+  const std::uint32_t expected = co_await from->store.forks().digest_of_fork(source);
+  const bus::ReplicaState state = co_await there->store.reads().state(handle);
+  if (state.version != Version{1} || state.serial.value != 0 || state.digest != expected)
+    co_await fail(Code::conflict, "chunk {}: chunk {} is already held, on another disk", source.handle, handle);
+  if (state.suspect) co_await fail(Code::suspect, "chunk {}: it may have lost bytes here", handle);
+  co_return state;
 }
 
 Task<ChunkInfo> DiskSet::restore(ChunkHandle handle, Version at_least) {
@@ -296,6 +333,10 @@ Task<> DiskSet::tidy(WallMs now) {
       for (const ChunkInfo& one : page) {
         if (slots_[i].stack.get() != stack || !alive(slots_[i])) break;
         if (holder(one.handle) == stack) continue;
+        if (held_back_.contains(one.handle)) {
+          tidy_due_ = true;
+          continue;
+        }
         PROBE("an older replica on another disk went into quarantine");
         const Result<> away =
             co_await stack->store.moves().quarantine(one.handle, one.version, one.fence, Garbage::stale, now).outcome();

@@ -5,6 +5,8 @@
 //   missing or fail: then the server does not hold the chunks on it any more, and everything else goes on.
 // * A chunk lies on one disk as a whole. A new chunk goes to the disk with the most free space that is ok; to a slow
 //   disk only if there is no other; to a read-only disk never. A fork goes to the disk of its source.
+// * A chunk moves to another disk (chunk_move.h) if its own has no room for a mutation, a fork or a copy; the operation
+//   waits for that. Idle chunks also move in the background, from full disks to empty ones (disk_balance.h).
 // * A disk that comes back may hold an old replica of a chunk that another disk holds by now. The newer one counts, and
 //   tidy() moves the older one into quarantine.
 // * Promises made on a disk that is gone are still kept, as far as they are known: no older version is promised on
@@ -32,6 +34,7 @@
 
 #include "base/runtime/single_flight.h"
 #include "bus/messages/cluster/chunkserver_master.h"
+#include "chunkserver/disks/chunk_move.h"
 #include "chunkserver/disks/data_disk.h"
 #include "chunkserver/disks/disk_generation.h"
 #include "chunkserver/disks/disk_health.h"
@@ -58,12 +61,14 @@ class DiskSet {
   ~DiskSet();
 
   // Reads the labels and opens the stores. An error of the first disk is returned, as by ChunkStore::open(); another
-  // disk with an error counts as failed. conflict, wrong_cluster: a directory belongs to another server. not_formatted:
-  // there are chunks, but no label. in_use.
+  // disk with an error counts as failed, and so does one of another owner, which is left untouched. conflict: two
+  // directories are the same disk. wrong_version, in_use.
   Task<> open(Identity identity, Random& random);
   Task<> close();
   // Probes the disks until it is cancelled.
   Task<> run();
+  // Moves chunks between the disks until it is cancelled. Returns immediately if there is only one.
+  Task<> balance(ChunkMove::Throttle throttle);
   // Writes the cluster, which is known from now on, into all labels.
   Task<> join(ClusterId cluster);
   // Moves replicas into quarantine if another disk has a newer one of the same chunk. `now`: the master's time.
@@ -116,11 +121,15 @@ class DiskSet {
   std::optional<ChunkInfo> find(ChunkHandle handle) const;
   std::vector<ChunkInfo> page(ChunkHandle after, std::size_t limit) const { return page_of(after, limit, true); }
   std::size_t count() const;
+  // no_space: the chunk's disk cannot take this many bytes, and the chunk cannot move to one that can.
+  Result<> room_for(ChunkHandle handle, std::uint64_t bytes) const;
   Task<> promise(ChunkHandle handle, Version version, ServerId primary);
   Task<> adopt(ChunkHandle handle, Version version, ServerId primary, bool create);
   Task<std::uint64_t> write(Mutation mutation);
   Task<> repair_block(ChunkHandle handle, std::uint32_t block, Bytes bytes);
   Task<std::vector<BlockAtHand>> begin_copy(ChunkHandle handle);
+  // Changes the chunk's disk if that helps a copy that needs this many bytes. True: the copy must begin again.
+  Task<bool> make_room_for_copy(ChunkHandle handle, std::uint64_t bytes);
   Task<> copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);
   Task<> install_copy(ChunkHandle handle, Version promised, CopyTarget target);
   Task<bus::ReplicaState> fork(ForkSource source, ChunkHandle handle);
@@ -159,6 +168,11 @@ class DiskSet {
     bool hung = false;  // as of update_hung()
     Instant retired_at{};
     Instant in_use_until{};  // by writers
+    std::uint64_t opened = 0;    // later disks have higher numbers
+    std::uint64_t incoming = 0;  // bytes that are promised to moves
+    Instant receives_from{};     // after a failed move
+    std::size_t moves = 0;       // from or to this disk
+    Semaphore urgent_moves{2};   // to this disk, while operations wait
   };
   struct Slot {
     DataDisk given;
@@ -172,7 +186,7 @@ class DiskSet {
     std::string unrepaired;
   };
 
-  // The disk that holds the chunk, or the only disk; null: none. The same disk as long as the chunk is held.
+  // The disk that holds the chunk, or the only disk; null: none. It changes only when the chunk moves.
   Stack* holder(ChunkHandle handle) const;
   Stack& first() const { return *slots_.front().stack; }
   bool alive(const Slot& slot) const { return slot.stack && !slot.stack->health.failed(); }
@@ -186,7 +200,45 @@ class DiskSet {
   class Coming;
   Result<Stack*> place(ChunkHandle handle) const;
 
+  Task<bus::ReplicaState> fork_once(ForkSource source, ChunkHandle handle);
+  static Task<bus::ReplicaState> repeat_fork(Stack* from, ForkSource source, Stack* there, ChunkHandle handle);
+
+  // disk_set_moves.cc
+  // While it exists, the target's space is reserved, and neither stack is destroyed.
+  struct Moving {
+    struct Ends {
+      Stack* source = nullptr;
+      Stack* target = nullptr;
+    };
+    Moving(Ends ends, std::uint64_t bytes);
+    Moving(const Moving&) = delete;
+    Moving& operator=(const Moving&) = delete;
+    ~Moving();
+    Stack* const source;
+    Stack* const target;
+    const std::uint64_t reserved;
+  };
+  bool may_give(const Stack& stack) const;
+  bool may_receive(const Slot& slot) const;
+  static std::uint64_t spare_room(const Stack& stack);
+  std::uint64_t headroom() const;
+  bool has_headroom(const Stack& stack, std::uint64_t bytes) const;
+  // The disk to which the chunk should move before it takes this many bytes; null: it stays.
+  Stack* roomier_disk(ChunkHandle handle, std::uint64_t bytes) const;
+  // Starts that move. Returns whether the chunk's changes are held back; only then may wait_for_move() be called.
+  bool must_wait(ChunkHandle handle, std::uint64_t bytes);
+  Future<void> wait_for_move(ChunkHandle handle);
+  void resume(ChunkHandle handle);
+  Task<> move_for_room(ChunkHandle handle, std::uint64_t bytes, std::unique_ptr<Moving> moving);
+  Task<> move_for_balance(ChunkHandle handle, std::unique_ptr<Moving> moving, ChunkMove::Throttle throttle);
+  Task<> while_held_back(ChunkHandle handle, ChunkMove* move, Stack* target, Task<> steps);
+  void note_failed_move(ChunkHandle handle, Stack& target, const Error& error);
+  Task<> balance_from(std::size_t number, ChunkMove::Throttle throttle);
+  Task<bool> balance_pass(const Slot* slot, ChunkHandle* at, ChunkMove::Throttle throttle);
+  Stack* balance_target(const Slot& from, std::uint64_t bytes) const;
+
   // disk_set_open.cc
+  Task<bool> prevents_start(Slot& slot, Code code);
   Task<> open_slot(std::size_t number);
   enum class Boot : std::uint8_t {
     same,
@@ -223,15 +275,18 @@ class DiskSet {
   std::vector<KnownDisk> known_;
   std::vector<Slot> slots_;  // the first disk first; slots never move
   std::vector<std::unique_ptr<Stack>> retired_;
-  struct Arrival {
+  struct Placement {
     Stack* stack = nullptr;
     int users = 0;
   };
-  std::map<ChunkHandle, Arrival> coming_;
+  std::map<ChunkHandle, Placement> coming_;
+  std::map<ChunkHandle, WaitList<>> held_back_;  // operations that wait for the move of their chunk
+  std::uint64_t opened_ = 0;
+  bool closed_ = false;
   std::uint32_t log_level_ = 0;
   std::uint64_t probes_ = 0;
   std::uint64_t made_ = 0;
-  bool tidy_due_ = false;  // a disk came back whose chunks may be on other disks by now
+  bool tidy_due_ = false;  // a chunk may be on two disks
   SingleFlight<int> measuring_;
   TaskGroup tasks_;
 };

@@ -1,21 +1,12 @@
 // DiskSet, opening: checks that each directory belongs to this server, and opens the store on it.
 #include <algorithm>
+#include <utility>
 
 #include "base/log.h"
 #include "base/probe.h"
 #include "chunkserver/disks/disk_set.h"
 
 namespace gfs::chunkserver {
-
-namespace {
-
-// The disk is fine, but the wrong directory was named, or the program is too old: this is for the operator to resolve.
-bool is_a_mistake(Code code) {
-  return code == Code::conflict || code == Code::wrong_cluster || code == Code::not_formatted || code == Code::in_use ||
-         code == Code::wrong_version;
-}
-
-}  // namespace
 
 Task<> DiskSet::open(Identity identity, Random& random) {
   identity_ = identity;
@@ -68,10 +59,18 @@ Task<> DiskSet::open_slot(std::size_t number) {
     opened = co_await open_other(slot, Boot::same).outcome();
   }
   if (opened) co_return;
-  if (is_a_mistake(opened.error().code)) co_await std::move(opened);
+  if (co_await prevents_start(slot, opened.error().code)) co_await std::move(opened);
   slot.missing = opened.error().message;
   PROBE("a chunkserver started without one of its disks");
   log::error("disk_failed", {{"directory", slot.given.name}, {"disk", slot.id}, {"reason", slot.missing}});
+}
+
+// True if the disk may be this server's own, and only the operator can tell how to use it: the program is too old,
+// another process has it, or two directories have its label.
+Task<bool> DiskSet::prevents_start(Slot& slot, Code code) {
+  if (code != Code::conflict) co_return code == Code::in_use || code == Code::wrong_version;
+  const auto label = (co_await load_disk_label(*slot.given.disk).outcome()).value_or(std::nullopt);
+  co_return label.has_value() && label->server == identity_.server;
 }
 
 Task<> DiskSet::open_other(Slot& slot, Boot boot) {
@@ -100,6 +99,7 @@ Task<std::unique_ptr<DiskSet::Stack>> DiskSet::new_stack(Slot& slot) {
   const Disk::Space space = co_await slot.given.disk->space();
   auto stack = std::make_unique<Stack>(executor_, *slot.given.disk, settings_, space.read_only);
   stack->health.note_space(space);
+  stack->opened = ++opened_;
   Stack* made = stack.get();
   Slot* of = &slot;
   stack->store.on_damage = [this, of, made](ChunkHandle handle, std::uint32_t block, const std::string& reason) {
@@ -155,8 +155,8 @@ Task<DiskLabel> DiskSet::label_of(Slot& slot) {
 
 Result<> DiskSet::check_label(const Slot& slot, const DiskLabel& label) const {
   if (!label.cluster.nil() && !identity_.cluster.nil() && label.cluster != identity_.cluster) {
-    return fail(Code::wrong_cluster, "{} belongs to cluster {}, server {} to cluster {}", slot.given.name,
-                label.cluster, identity_.server, identity_.cluster);
+    return fail(Code::wrong_cluster, "{} belongs to cluster {}, server {} to cluster {}; it is a disk of server {}",
+                slot.given.name, label.cluster, identity_.server, identity_.cluster, label.server);
   }
   if (label.server != identity_.server) {
     return fail(Code::conflict, "{} is a disk of server {}, not of server {}", slot.given.name, label.server,
@@ -198,7 +198,9 @@ Task<> DiskSet::join(ClusterId cluster) {
 }
 
 Task<> DiskSet::close() {
+  closed_ = true;
   tasks_.cancel();
+  std::exchange(held_back_, {}).clear();  // the operations that wait fail
   Result<> closed;
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     if (!alive(slots_[i])) continue;

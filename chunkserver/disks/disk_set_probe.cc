@@ -1,5 +1,6 @@
 // DiskSet, probing: checks each disk from time to time, and whether a disk that had failed is back.
 #include <algorithm>
+#include <utility>
 
 #include "base/disk/scrub_interval.h"
 #include "base/log.h"
@@ -191,14 +192,15 @@ Task<> DiskSet::take_back(Slot& slot) {
   if (executor_.now() < slot.probe_at) co_return;
   slot.probe_at = executor_.now() + settings_.probe_every;
   std::erase_if(retired_, [now = executor_.now()](const std::unique_ptr<Stack>& old) {
-    return now > old->retired_at + kRetiredFor && old->store.idle() && !old->health.strain().stalled(now);
+    return now > old->retired_at + kRetiredFor && old->store.idle() && old->moves == 0 &&
+           !old->health.strain().stalled(now);
   });
   if (slot.stack && (!slot.stack->store.idle() || retired_.size() >= kRetiredMax)) co_return;
   Result<std::optional<DiskLabel>> label = co_await load_disk_label(*slot.given.disk).outcome();
   if (!label || !*label || (!slot.id.nil() && (*label)->disk != slot.id)) co_return;
   Result<> opened = co_await open_other(slot, Boot::another).outcome();
   if (!opened) {
-    slot.missing = opened.error().message;
+    if (std::exchange(slot.missing, opened.error().message) == opened.error().message) co_return;
     log::error("disk_not_taken_back", {{"directory", slot.given.name}, {"reason", opened.error().text()}});
     co_return;
   }

@@ -83,7 +83,7 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
   if (!ahead) there.hashes.resize(there.checksums.size());
   forget_old_copies();
   Gathering gathering(*this, handle);
-  std::vector<BlockAtHand> here = co_await disks_.begin_copy(handle);
+  const std::vector<BlockAtHand> here = co_await begin_copy(handle, &there);
   std::vector<std::uint32_t> lost = Resync::lost(there, here);
   bus::MakeEqual::Reply reply;
   Fetching fetching{handle, version, source, there.length, rate, begun};
@@ -118,6 +118,16 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
             {{"chunk", handle}, {"version", version}, {"source", source.control}, {"copied", reply.copied}});
   reply.state = co_await disks_.store_of(handle).reads().state(handle);
   co_return reply;
+}
+
+// Blocks that replace only a part of a replica are stored twice until the copy has taken effect.
+Task<std::vector<BlockAtHand>> Resync::begin_copy(ChunkHandle handle, const bus::InspectChunk::Reply* source) {
+  std::vector<BlockAtHand> here = co_await disks_.begin_copy(handle);
+  std::uint64_t bytes = 0;
+  for (const Run& run : missing(*source, here, {}, kRunMax)) bytes += std::uint64_t{run.count} * kBlockSize;
+  if (bytes < source->length) bytes *= 2;
+  if (co_await disks_.make_room_for_copy(handle, bytes)) here = co_await disks_.begin_copy(handle);
+  co_return here;
 }
 
 Task<bus::InspectChunk::Reply> Resync::inspect(ChunkHandle handle, bus::Member source, bool verify) {

@@ -60,6 +60,8 @@ class Resync {
   // The bad blocks of the source that are not at hand here, either. For the others, the source's hash is replaced with
   // ours.
   static std::vector<std::uint32_t> lost(bus::InspectChunk::Reply& source, const std::vector<BlockAtHand>& here);
+  // On another disk, if the chunk's own has no room for the missing blocks.
+  Task<std::vector<BlockAtHand>> begin_copy(ChunkHandle handle, const bus::InspectChunk::Reply* source);
   Task<bus::InspectChunk::Reply> inspect(ChunkHandle handle, bus::Member source, bool verify);
   static std::vector<Run> missing(const bus::InspectChunk::Reply& source, const std::vector<BlockAtHand>& here,
                                   const std::vector<std::uint32_t>& lost, std::uint32_t at_most);

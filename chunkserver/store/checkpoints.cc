@@ -46,7 +46,7 @@ Task<> Checkpoints::write_meta(ChunkHandle handle) {
   {
     Semaphore::Held turn = co_await activity.gate.take(1);
     co_await drained(chunk);
-    if (!chunk->dirty()) co_return;
+    if (!chunk->dirty() || chunk->leaving) co_return;
     Result<> loaded = co_await chunks_.load(chunk).outcome();
     if (!loaded && loaded.error().code == Code::overloaded) co_await fail(std::move(loaded));  // try again
     if (!loaded) {

@@ -38,6 +38,11 @@ std::uint64_t size_of(std::span<const ForkSource::Part> parts) {
   return size;
 }
 
+bool is_too_large(std::span<const ForkSource::Part> parts) {
+  const auto exceeds_fragment = [](const ForkSource::Part& part) { return part.size > kFragmentMax; };
+  return std::ranges::any_of(parts, exceeds_fragment) || size_of(parts) > kChunkSize;
+}
+
 // How many of the parts the next read covers, and its range.
 std::pair<std::size_t, ForkSource::Part> next_read(std::span<const ForkSource::Part> parts) {
   ForkSource::Part range = parts.front();
@@ -57,6 +62,19 @@ Task<bus::ReplicaState> ChunkForks::fork(ForkSource source, ChunkHandle handle) 
   return detached(core_.tasks, fork_now(std::move(source), handle));
 }
 
+Task<std::uint32_t> ChunkForks::digest_of_fork(ForkSource source) {
+  co_await forkable(source.handle, source.version);
+  if (is_too_large(source.parts)) co_await fail(Code::invalid_argument, "chunk {}: a part is too large", source.handle);
+  if (source.parts.empty()) co_return (co_await reads_.state(source.handle)).digest;
+  const std::vector<std::uint32_t> checksums = co_await join_parts(source, nullptr);
+  co_return state_digest(size_of(source.parts), false, checksums, AppendRecords().digest());
+}
+
+std::uint64_t ChunkForks::size_of_fork(const ForkSource& source) const {
+  if (!source.parts.empty()) return std::min(size_of(source.parts), kChunkSize);
+  return chunks_.find(source.handle).value_or(ChunkInfo()).length;
+}
+
 Task<> ChunkForks::name_fork(ChunkHandle handle) {
   std::string path = fork_path(handle);
   std::string data = data_path(handle);
@@ -65,8 +83,7 @@ Task<> ChunkForks::name_fork(ChunkHandle handle) {
 
 Task<bus::ReplicaState> ChunkForks::fork_now(ForkSource source, ChunkHandle handle) {
   co_await core_.usable();
-  const auto is_too_large = [](const ForkSource::Part& part) { return part.size > kFragmentMax; };
-  const bool too_large = std::ranges::any_of(source.parts, is_too_large) || size_of(source.parts) > kChunkSize;
+  const bool too_large = is_too_large(source.parts);
   if (handle.value == 0 || handle == source.handle || source.version.value == 0 || too_large) {
     co_await fail(Code::invalid_argument, "chunk {} as a copy of chunk {} version {}{}", handle, source.handle,
                   source.version, too_large ? ": the part is too large" : "");
@@ -94,13 +111,7 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   co_await core_.usable();
   co_await forkable(source.handle, source.version);
   if (chunk->version == kFirst && chunk->serial.value == 0) {
-    std::uint32_t expected = 0;
-    if (!is_whole) {
-      const std::vector<std::uint32_t> checksums = co_await join_parts(source, nullptr);
-      expected = state_digest(size_of(source.parts), false, checksums, AppendRecords().digest());
-    } else {
-      expected = (co_await reads_.state(source.handle)).digest;
-    }
+    const std::uint32_t expected = co_await digest_of_fork(source);
     const bus::ReplicaState here = co_await reads_.state(handle);
     if (here.digest == expected && here.suspect) {
       co_await fail(Code::suspect, "chunk {}: it may have lost bytes here", handle);

@@ -51,6 +51,11 @@ class ChunkForks {
   // each part has at most kFragmentMax bytes.
   Task<bus::ReplicaState> fork(ForkSource source, ChunkHandle handle);
 
+  // The digest that such a fork has until it is changed.
+  Task<std::uint32_t> digest_of_fork(ForkSource source);
+  // The bytes that it has.
+  std::uint64_t size_of_fork(const ForkSource& source) const;
+
   // For Recovery.
   Task<> name_fork(ChunkHandle handle);
 

@@ -24,8 +24,8 @@ bool may_unload(const Chunk& chunk) { return chunk.loaded && !chunk.dirty() && !
 
 // A restart would give it the same state.
 bool may_cool(const Chunk& chunk) {
-  return is_at_rest(chunk) && !chunk.loaded && !chunk.activity && !chunk.copy && chunk.fence == chunk.promised &&
-         chunk.fenced_primary == chunk.promised_to &&
+  return is_at_rest(chunk) && !chunk.loaded && !chunk.activity && !chunk.copy && !chunk.superseded &&
+         chunk.fence == chunk.promised && chunk.fenced_primary == chunk.promised_to &&
          (chunk.length == 0 || (chunk.name_durable && !chunk.bulk_unsynced()));
 }
 
@@ -93,7 +93,8 @@ ChunkInfo ChunkRegistry::info_of(const Chunk& chunk) const {
           .appended = chunk.appended,
           .fence = chunk.promised,
           .fenced_primary = chunk.promised_to,
-          .returned = chunk.version.value != 0 && !chunk.current};
+          .returned = chunk.version.value != 0 && !chunk.current,
+          .superseded = chunk.superseded};
 }
 
 Result<Chunk*> ChunkRegistry::held(ChunkHandle handle) {

@@ -32,6 +32,7 @@ struct ChunkInfo {
   Version fence;            // the promised version; at least `version`
   ServerId fenced_primary;  // the primary that it was promised to
   bool returned = false;    // it may not have changed since the store was opened
+  bool superseded = false;  // by a move: the replica that counts is on another disk
 };
 
 class ChunkRegistry {

@@ -23,7 +23,9 @@ ChunkStore::ChunkStore(Executor& executor, Disk& disk, StoreSettings settings)
       copies_(core_, chunks_, syncs_, checkpoints_, reads_),
       forks_(core_, chunks_, syncs_, checkpoints_, reads_),
       repairs_(core_, chunks_, checkpoints_, reads_),
-      moves_(core_, chunks_, checkpoints_) {}
+      moves_(core_, chunks_, checkpoints_),
+      departures_(core_, chunks_, reads_, moves_),
+      arrivals_(core_, chunks_, checkpoints_, moves_) {}
 
 Task<> ChunkStore::make_folders() {
   co_await core_.disk.make_directories("chunks");

@@ -25,6 +25,7 @@
 //   a whole.
 // * A replica in quarantine (quarantine.h) no longer exists for any other operation. Its files stay as they were, and
 //   the journal's records about it are void.
+// * A replica may leave for another disk, or arrive from one (disks/chunk_move.h). Each takes effect with one rename.
 // * A start does not open the metadata files of chunks at rest: their state is in the index (chunk_index.h).
 // * A failed sync is final: on_broken is called, and every later change fails. Reads still work.
 // * Memory: 400 bytes per chunk, plus checksums and append records of the chunks in use (a few MiB), and of those that
@@ -37,7 +38,9 @@
 #include <string>
 
 #include "chunkserver/store/checkpoints.h"
+#include "chunkserver/store/chunk_arrivals.h"
 #include "chunkserver/store/chunk_copies.h"
+#include "chunkserver/store/chunk_departures.h"
 #include "chunkserver/store/chunk_forks.h"
 #include "chunkserver/store/chunk_reads.h"
 #include "chunkserver/store/chunk_registry.h"
@@ -70,6 +73,8 @@ class ChunkStore {
   ChunkForks& forks() { return forks_; }
   ChunkRepairs& repairs() { return repairs_; }
   QuarantineMoves& moves() { return moves_; }
+  ChunkDepartures& departures() { return departures_; }
+  ChunkArrivals& arrivals() { return arrivals_; }
 
   const Quarantine& quarantined() const { return core_.quarantine; }
   const MutationJournal& journal() const { return core_.journal; }
@@ -108,6 +113,8 @@ class ChunkStore {
   ChunkForks forks_;
   ChunkRepairs repairs_;
   QuarantineMoves moves_;
+  ChunkDepartures departures_;
+  ChunkArrivals arrivals_;
   TaskGroup tasks_;  // last: the operations end before the parts do
 };
 

@@ -28,6 +28,7 @@ Task<> ChunkVersions::adopt(ChunkHandle handle, Version version, ServerId primar
 // Takes effect in memory at once, so that no older mutation begins while the promise is being written.
 Result<> ChunkVersions::fence(Chunk* chunk, Version version, ServerId primary) {
   if (version.value == 0) return fail(Code::invalid_argument, "chunk {}: no version", chunk->handle);
+  if (chunk->superseded) return fail(Code::unavailable, "chunk {}: it has moved to another disk", chunk->handle);
   const bool older = version < chunk->fence || version < chunk->version;
   const bool other = version == chunk->fence && !chunk->fenced_primary.nil() && primary != chunk->fenced_primary;
   if (older || other) {

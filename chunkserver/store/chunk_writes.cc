@@ -299,7 +299,8 @@ std::shared_ptr<MutationJournal::Sequel> ChunkWrites::sequel_for(const Chunk& ch
 
 Result<> ChunkWrites::check_order(const Chunk& chunk, const Mutation& mutation) const {
   const Activity& activity = *chunk.activity;
-  if (chunk.version.value == 0) return fail(Code::not_found, "chunk {}: not held here", mutation.handle);
+  if (chunk.version.value == 0 || chunk.superseded)
+    return fail(Code::not_found, "chunk {}: not held here", mutation.handle);
   if (mutation.version != chunk.version || mutation.version < chunk.fence) {
     return fail(Code::stale_version, "chunk {} version {}: version {} is held here", mutation.handle, mutation.version,
                 std::max(chunk.version, chunk.fence));

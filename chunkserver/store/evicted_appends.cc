@@ -22,10 +22,8 @@ Result<std::optional<AppendRecord>> EvictedAppends::check(ChunkHandle chunk, con
   const auto [first, last] = entries_.equal_range(ask.id.client);
   for (auto at = first; at != last && !MUTANT("evicted_appends_forgotten"); ++at) {
     const auto& [owner, number, record] = at->second;
-    const auto ancestor = history.inherited.find(owner);
-    const bool of_chunk = owner == history.id || (ancestor != history.inherited.end() && number < ancestor->second);
     // A writer may start its sequence again after an hour.
-    if (!of_chunk || record.time_ms + AppendRecords::kKeptMs < ask.asked_ms) continue;
+    if (!history.owns(owner, number) || record.time_ms + AppendRecords::kKeptMs < ask.asked_ms) continue;
     pending_last = std::max(pending_last, record.first + record.count - 1);
     if (record.first == ask.id.sequence) return ask.answer_from(record);
   }
@@ -77,6 +75,25 @@ void EvictedAppends::note_forked(ChunkHandle source, ChunkHandle copy) {
     history.inherited.erase(ancestor);
   }
   (void)begin_history(copy, std::move(history));
+}
+
+void EvictedAppends::copy_from(const EvictedAppends& other, ChunkHandle chunk) {
+  forget(chunk);
+  const auto found = other.histories_.find(chunk);
+  if (found == other.histories_.end()) return;
+  const History& history = found->second;
+  const std::int64_t missing_ms = std::max(history.missing_ms, other.dropped_ms_);
+  begin_history(chunk, {.missing_ms = missing_ms, .used = next_number_}).sealed_digest = history.sealed_digest;
+  const AppendRecords::Evicted collect = collector(chunk, missing_ms);
+  for (const Entries::iterator& entry : other.order_) {
+    if (history.owns(entry->second.history, entry->second.number)) collect(entry->first, entry->second.record);
+  }
+  drop_old(0);  // only for the limit on entries
+}
+
+bool EvictedAppends::History::owns(std::uint64_t history, std::uint64_t number) const {
+  const auto ancestor = inherited.find(history);
+  return history == id || (ancestor != inherited.end() && number < ancestor->second);
 }
 
 AppendRecords::Evicted EvictedAppends::collector(ChunkHandle chunk, std::int64_t expired_ms) {

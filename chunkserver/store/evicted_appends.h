@@ -31,12 +31,16 @@ class EvictedAppends {
 
   void note_sealed(ChunkHandle chunk, const AppendRecords& records);
   void note_forked(ChunkHandle source, ChunkHandle copy);
+  // The chunk has moved here from the disk of `other`.
+  void copy_from(const EvictedAppends& other, ChunkHandle chunk);
   // The chunk has received its content from another server.
   void forget(ChunkHandle chunk) { histories_.erase(chunk); }
 
  private:
   // Entries are numbered in the order of their eviction.
   struct History {
+    bool owns(std::uint64_t history, std::uint64_t number) const;  // an entry, also by inheritance
+
     std::uint64_t id = 0;
     std::map<std::uint64_t, std::uint64_t> inherited;  // by the id of an ancestor: its entries below this number
     std::int64_t missing_ms = 0;                       // records up to this time may never have been entered

@@ -85,6 +85,11 @@ std::uint64_t Quarantine::count_since(WallMs from) const {
       [this](const auto& one) { return entries_.at({std::get<1>(one), std::get<2>(one)}).why != Garbage::stale; }));
 }
 
+WallMs Quarantine::oldest() const {
+  const auto first = by_age_.lower_bound({kMovedAway + 1, ChunkHandle{}, 0});
+  return first == by_age_.end() ? 0 : std::get<0>(*first);
+}
+
 Lsn Quarantine::void_through(ChunkHandle handle) const {
   const std::optional<Quarantined> last = newest(handle);
   return last ? last->lsn : 0;

@@ -28,6 +28,8 @@ namespace gfs::chunkserver {
 using bus::Garbage;
 
 inline const std::string kQuarantineFolder = "quarantine";
+// The time of the files that a move to another disk leaves behind. They have always expired, and cannot be restored.
+inline constexpr WallMs kMovedAway = 0;
 
 struct Quarantined {
   ChunkHandle handle;
@@ -61,7 +63,7 @@ class Quarantine {
 
   std::size_t size() const { return entries_.size(); }
   std::uint64_t bytes() const { return bytes_; }
-  WallMs oldest() const { return by_age_.empty() ? 0 : std::get<0>(*by_age_.begin()); }
+  WallMs oldest() const;  // 0: there is none
 
  private:
   using Key = std::pair<ChunkHandle, Lsn>;

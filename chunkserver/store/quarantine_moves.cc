@@ -92,6 +92,7 @@ Result<> QuarantineMoves::may_leave(const Chunk& chunk, Version version, Version
                 "chunk {} version {} should go into quarantine, but version {} is held here, {} promised", chunk.handle,
                 version, chunk.version, chunk.fence);
   }
+  if (chunk.leaving) return fail(Code::conflict, "chunk {}: it is leaving this disk", chunk.handle);
   if (chunk.copy) return fail(Code::conflict, "chunk {}: it is being copied here", chunk.handle);
   return {};
 }
@@ -129,7 +130,8 @@ Task<ChunkInfo> QuarantineMoves::restore_now(ChunkHandle handle, Version at_leas
   co_await core_.usable();
   Semaphore::Held turn = co_await moving_back_.take(1);
   const std::optional<Quarantined> last = core_.quarantine.newest(handle);
-  if (!last) co_await fail(Code::not_found, "chunk {}: it is not in quarantine here", handle);
+  if (!last || last->since == kMovedAway)
+    co_await fail(Code::not_found, "chunk {}: it is not in quarantine here", handle);
   if (last->version < at_least) {
     co_await fail(Code::refused, "chunk {}: version {} is in quarantine, and version {} has been acknowledged since",
                   handle, last->version, at_least);

@@ -1,5 +1,5 @@
 """Chunkservers with two data directories each. One directory is taken away and returned, while the others stay in
-use; a symbolic link among the chunks is neither followed nor removed; a directory of another server is refused.
+use; a symbolic link among the chunks is neither followed nor removed; a directory of another server is left alone.
 """
 
 import glob
@@ -116,10 +116,13 @@ class Disks(ClusterTest):
             self.assertEqual("not ours", file.read())
         victim.kill()
         self.cluster.chunkservers[1].kill()
-        arguments = [one if one != self.second(3) else self.second(2) for one in victim.arguments]
-        done = subprocess.run(arguments, capture_output=True, timeout=60, check=False)
-        self.assertNotEqual(0, done.returncode)
-        self.assertIn("is a disk of server", done.stderr.decode())
+        victim.arguments = [one if one != self.second(3) else self.second(2) for one in victim.arguments]
+        files = glob.glob(f"{self.second(2)}/**", recursive=True)
+        before = {path: os.lstat(path).st_mtime_ns for path in files}
+        victim.start().wait_ready()
+        wait_for("the disk's owner to be named",
+                 lambda: any("is a disk of server" in disk["reason"] for disk in self.disks(victim)))
+        self.assertEqual(before, {path: os.lstat(path).st_mtime_ns for path in files})
 
 
 class EmptyMountPoint(ClusterTest):

@@ -54,6 +54,11 @@ class DisksTest : public ServerTest {
     }
     return handles;
   }
+  static std::map<std::string, std::optional<std::string>> contents(const SimDisk& of) {
+    std::map<std::string, std::optional<std::string>> all;
+    for (const std::string& path : of.files()) all[path] = of.read_now(path);
+    return all;
+  }
   // As in the last heartbeat of the only server.
   bus::DiskInfo told(std::size_t number) {
     return number < master.last_beat.disks.size() ? master.last_beat.disks[number] : bus::DiskInfo{};
@@ -465,20 +470,54 @@ TEST_F(DisksTest, C14_ReturningDiskIsUsedAndNewerReplicasWin) {
   expect_equal({0, 1});
 }
 
-TEST_F(DisksTest, C15_DirectoryOfAnotherServerIsRefused) {
+TEST_F(DisksTest, C15_DiskOfAnotherServerIsNamedAndLeftAlone) {
   start_with(2, 2);
   const std::string own = id_of(0).text(), other = id_of(1).text();
   nodes[0]->kill();
   nodes[1]->kill();
   std::swap(nodes[0]->more[0], nodes[1]->more[0]);
-  Result<> started = nodes[0]->start();
-  ASSERT_FALSE(started);
-  EXPECT_EQ(started.error().code, Code::conflict);
-  EXPECT_THAT(started.error().message, HasSubstr(own));
-  EXPECT_THAT(started.error().message, HasSubstr(other));
+  const auto before = contents(disk(0, 1));
+  start_again();
+  ASSERT_TRUE(until_told(1, DiskState::failed, 5s));
+  EXPECT_THAT(told(1).reason, HasSubstr("is a disk of server " + other));
+  EXPECT_THAT(told(1).reason, HasSubstr(own));
+  make_chunks(0, 1, 2);
+  world.run_for(2min);
+  EXPECT_EQ(told(1).state, DiskState::failed);
+  EXPECT_EQ(on(0, 0, 2).size(), 2u);
+  EXPECT_TRUE(contents(disk(0, 1)) == before);
 }
 
-TEST_F(DisksTest, C15_DirectoryOfAnotherClusterIsRefusedUnchanged) {
+TEST_F(DisksTest, ACopyOfAServersOwnDiskPreventsItsStart) {
+  start_with(1, 3);
+  nodes[0]->kill();
+  disk(0, 2).restore(disk(0, 1).image());
+  Result<> started = nodes[0]->start();
+  ASSERT_FALSE(started) << "either of them may be the current one";
+  EXPECT_EQ(started.error().code, Code::conflict);
+}
+
+TEST_F(DisksTest, AResyncMovesAReplicaOffItsFullDisk) {
+  start_with(2, 2);
+  disk(0, 1).set_capacity(1ull << 41);
+  world.run_for(2s);
+  ASSERT_TRUE(configure(1, {0, 1}, true) && write({0, 1}, 1, 0, std::string(100000, 'a')));
+  ASSERT_TRUE(lies_on(chunk.value, 0, 1));
+  ASSERT_TRUE(configure(2, {1}, false));
+  for (std::uint64_t i = 0; i < 20; ++i) ASSERT_TRUE(write({1}, 2, 100000 + (i << 20), std::string(1 << 20, 'b')));
+  ASSERT_TRUE(write({1}, 2, 0, "new"));
+  disk(0, 1).set_capacity(disk(0, 1).used() + (19 << 20));
+  world.run_for(1100ms);
+  ASSERT_TRUE(lies_on(chunk.value, 0, 1));
+  bus::Configure next = configuration(3, {1, 0}, false);
+  next.joining = {id_of(0)};
+  const Result<bus::Configure::Reply> active = configure(next);
+  ASSERT_TRUE(active) << active.error().text();
+  EXPECT_TRUE(lies_on(chunk.value, 0, 0));
+  expect_equal({0, 1});
+}
+
+TEST_F(DisksTest, C15_DiskOfAnotherClusterIsNamedAndLeftAlone) {
   start_with(1, 2);
   nodes[0]->kill();
   NodeExecutor node(world);
@@ -489,11 +528,12 @@ TEST_F(DisksTest, C15_DirectoryOfAnotherClusterIsRefusedUnchanged) {
     label.cluster = ClusterId::random(random);
     ASSERT_TRUE(world.run(save_disk_label(*mounted, label)));
   }
-  const std::vector<std::string> before = disk(0, 1).files();
-  Result<> started = nodes[0]->start();
-  ASSERT_FALSE(started);
-  EXPECT_EQ(started.error().code, Code::wrong_cluster) << started.error().text();
-  EXPECT_EQ(disk(0, 1).files(), before);
+  const auto before = contents(disk(0, 1));
+  start_again();
+  ASSERT_TRUE(until_told(1, DiskState::failed, 5s));
+  EXPECT_THAT(told(1).reason, HasSubstr("belongs to cluster"));
+  world.run_for(2min);
+  EXPECT_TRUE(contents(disk(0, 1)) == before);
 }
 
 TEST_F(DisksTest, C15_FurtherDiskCannotBeTheFirstOne) {

@@ -53,6 +53,15 @@ TEST_F(EvictedAppendsTest, TheNextChunkInheritsTheEntries) {
   EXPECT_EQ(retry(2, first), "repeat");
 }
 
+TEST_F(EvictedAppendsTest, TheEntriesMoveToAnotherDiskWithTheirChunk) {
+  const AppendRecords::Ask first = run_job(1);
+  run_job(1);
+  EvictedAppends other;
+  other.copy_from(table_, {1});
+  const auto known = other.check({1}, records_[1], first, 0);
+  EXPECT_TRUE(known && known->has_value());
+}
+
 TEST_F(EvictedAppendsTest, AForkInheritsOnlyEarlierEntries) {
   const AppendRecords::Ask before = run_job(1);
   run_job(1);
