@@ -119,8 +119,10 @@ struct ChunkServer::Parts {
   }
   QuarantineService::Settings quarantine_settings() const {
     QuarantineService::Settings out;
-    out.limit = {settings.collect_limit, settings.collect_percent, settings.collect_window};
-    out.quarantine = out.limit.quarantine = settings.quarantine_time;
+    out.limit.replicas = {settings.collect_limit, settings.collect_percent, settings.collect_window,
+                          settings.quarantine_time};
+    out.limit.chunk_size = settings.chunk_size;
+    out.quarantine = settings.quarantine_time;
     out.purge_when_full = settings.purge_when_full;
     return out;
   }
@@ -338,6 +340,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   to.heartbeats.add_measurements = [&to](bus::Heartbeat& beat) {
     beat.delays = to.order.delays().take();
     beat.link_rate = to.link_tests.recent_result();
+    beat.collected_bytes = to.quarantine.collected_bytes();
   };
   // Every other wait of a handler has a timeout of its own.
   endpoint.set_progress_check(

@@ -122,8 +122,6 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       open_packs_(state_, journal_, servers_, layout_, endpoint_, settings_.keys,
                   {settings_.replicas, to_ms(settings_.trash)}),
       objects_(state_, journal_, layout_, open_packs_, executor_, {settings_.replicas, to_ms(settings_.trash)}),
-      mounts_(state_, journal_, servers_, layout_, layouts_, open_packs_, open_inodes_, versions_.holds(), executor_,
-              {settings_.replicas, to_ms(settings_.trash)}),
       compactor_(executor_, state_, journal_, servers_, layout_),
       registrar_(state_, journal_, servers_, address_probe_, replica.log,
                  {settings_.heartbeat, settings_.lease * (MUTANT("lease_times_ten") ? 10 : 1)}),
@@ -132,9 +130,13 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
               {settings_.repair_per_server, settings_.repair_per_cluster}),
       repair_(state_, servers_, layout_, copies_, decisions_, endpoint_, for_repair(settings_)),
       balance_(state_, servers_, layout_, copies_, repair_.planner(), decisions_, endpoint_, for_balance(settings_)),
-      operations_(state_, journal_, servers_, layout_.placer, repair_, balance_, decisions_, census_),
+      outlook_({state_, servers_, collector_.tally(), repair_.planner().clock(),
+                [this](ChunkHandle pack) { return compactor_.dead_bytes(pack); }, settings_.replicas}),
+      mounts_(state_, journal_, servers_, outlook_, layout_, layouts_, open_packs_, open_inodes_, versions_.holds(),
+              executor_, {settings_.replicas, to_ms(settings_.trash)}),
+      operations_(state_, journal_, servers_, layout_.placer, repair_, balance_, decisions_, census_, outlook_),
       admin_(state_, servers_, replica.log, census_, layout_.activator, replica.checkpointer, collector_,
-             replica.reserve, repair_,
+             replica.reserve, repair_, outlook_,
              {settings_.replicas, settings_.lease, settings_.trash_items, settings_.minimum_for_writing}),
       events_(state_, journal_, replica.events, {}),
       groups_(state_, journal_, syncer_, executor_,
@@ -171,7 +173,9 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   journal_.keep_in(replica.recent);
   if (settings_.keys != nullptr)
     journal_.name_clients([&replica](ClientId client) { return replica.keys.name_of(client); });
+  (void)state_.take_dropped();  // by the replayed log: long ago
   journal_.on_applied([this] {
+    note_deletions();
     const std::vector<bus::Event> events = replica_.events.follow();
     events_.note(events);
     expiry_.note(events);
@@ -187,7 +191,10 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     replica.group->note_visit(server, seen);
     return !replica.alone() && replica.group->witnesses().lacks(seen);
   });
-  registrar_.on_heartbeat([this](const bus::Heartbeat& beat) { delays_.note(beat); });
+  registrar_.on_heartbeat([this](const bus::Heartbeat& beat) {
+    delays_.note(beat);
+    collector_.tally().note_heartbeat(beat);
+  });
   endpoint_.set_progress_check([&endpoint = endpoint_](ChunkHandle) { return chunkservers_advance(endpoint); });
   registrar_.on_report([this, &replica](const bus::ReportChunks& page) {
     replica.group->note_heard(page.server);
@@ -234,7 +241,9 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   admin_.watch_directories(replica.faults);
   admin_.show_group(*replica.group);
   admin_.watch_memory(memory_);
-  admin_.watch_packs(compactor_);
+  balance_.on_moved([this](const BalancePlanner::Move& move) {
+    collector_.tally().note_moved_away(move.from, move.handle, move.length);
+  });
   trash_.give_way([this](std::uint64_t expected) { return admin_.space(expected); }, memory_);
   repair_.on_redundancy([this](ChunkHandle handle, bool whole) {
     events_.notice_of_chunk(whole ? "chunk.whole" : "chunk.under_replicated", handle);
@@ -450,6 +459,7 @@ Task<> Leadership::tick() {
     servers_.note_tick(executor_.now());
     journal_.tick();
     layout_.tick();
+    layout_.placer.note_repair_waits(outlook_.without({}, executor_.now()).missing > 0);
     layout_.truncation.conclude_interrupted();
   }
 }
@@ -468,8 +478,15 @@ Task<> Leadership::count_chunks() {
   while (true) {
     co_await sleep_for_chore(executor_, kCensusTick);
     census_.advance(executor_.now());
-    admin_.advance_space_census(executor_.now());
+    outlook_.advance(executor_.now());
   }
+}
+
+void Leadership::note_deletions() {
+  std::vector<DroppedChunk> dropped = state_.take_dropped();
+  collector_.tally().note_dropped(dropped);
+  repair_.note_dropped(std::move(dropped));
+  outlook_.note_applied();
 }
 
 Task<> Leadership::close() { co_await journal_.close(); }

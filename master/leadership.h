@@ -99,6 +99,8 @@ class Leadership {
   Task<> tick();
   Task<> advance_log_for_repairs();
   Task<> count_chunks();
+  // Passes on what the applied ops have deleted.
+  void note_deletions();
 
   Replica& replica_;
   const Settings& settings_;
@@ -136,7 +138,6 @@ class Leadership {
   OpenPacks open_packs_;
   ObjectService objects_;
   GatewayReports gateways_{executor_};
-  Mounts mounts_;
   PackCompactor compactor_;
   SharedGoals shared_goals_{executor_, state_, journal_};
   ServerService registrar_;
@@ -144,6 +145,8 @@ class Leadership {
   CopyOrders copies_;
   RepairLoop repair_;
   BalanceLoop balance_;
+  SpaceOutlook outlook_;
+  Mounts mounts_;
   OperationsService operations_;
   AdminService admin_;
   EventService events_;

@@ -91,6 +91,9 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_REPAIR_HELD_BACK",
                "many servers were lost at the same time, so re-replication waits 5 minutes, except for chunks with "
                "only one replica left"},
+    HealthCode{"GFS_REPAIR_NEEDS_SPACE",
+               "the servers have too little space for all replicas, so repair and drains stop early and new chunks may "
+               "get only two replicas; add a machine or a disk, or remove files"},
     HealthCode{"GFS_MIRROR_BEHIND",
                "a mirror has not caught up within its due time; `mirror ls` shows the reason, and `cursor rm` removes "
                "the cursor of a mirror that you no longer run"},

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/units.h"
+
 namespace gfs::bus {
 
 std::vector<std::pair<std::string, std::uint64_t>> shares_of(const ClusterStatus::Space& space) {
@@ -12,6 +14,25 @@ std::vector<std::pair<std::string, std::uint64_t>> shares_of(const ClusterStatus
 nlohmann::ordered_json json_of(const ClusterStatus::Space& space) {
   nlohmann::ordered_json json;
   for (const auto& [name, bytes] : shares_of(space)) json[name] = bytes;
+  return json;
+}
+
+std::string describe_largest_loss(const ClusterStatus::Room& room) {
+  if (room.largest.empty()) return {};
+  const std::string data = fmt::format("the {} of {}", format_size(room.largest_bytes), room.largest);
+  if (room.largest_missing > 0)
+    return fmt::format("the other machines could not take {}: they lack {}", data, format_size(room.largest_missing));
+  if (room.too_few_servers) return fmt::format("the other machines could not take {}: they are too few", data);
+  return "the other machines could take " + data;
+}
+
+nlohmann::ordered_json json_of(const ClusterStatus::Room& room) {
+  nlohmann::ordered_json json{{"free", room.free}, {"missing", room.missing}};
+  if (room.largest.empty()) return json;
+  json["largest"] = {{"name", room.largest},
+                     {"bytes", room.largest_bytes},
+                     {"missing", room.largest_missing},
+                     {"fits", room.largest_missing == 0 && !room.too_few_servers}};
   return json;
 }
 
@@ -33,6 +54,7 @@ nlohmann::ordered_json json_of(const ClusterStatus::Reply& s) {
       {"capacity", s.capacity},
       {"trash", {{"items", s.trash_items}, {"files", s.trash_files}, {"bytes", s.trash_bytes}}}};
   if (s.space != ClusterStatus::Space()) json["space"] = json_of(s.space);
+  if (s.room.known) json["room"] = json_of(s.room);
   if (s.masters > 1) json["masters"] = {{"total", s.masters}, {"spare", s.masters_spare}};
   if (s.may_go_back) json["may_go_back"] = true;
   if (s.follows.empty()) return json;

@@ -200,7 +200,11 @@ Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
   if (Stack* stack = holder(mutation.handle)) stack->in_use_until = executor_.now() + kInUseFor;
   ChunkStore& store = store_of(mutation.handle);
-  co_return co_await store.writes().write(std::move(mutation));
+  const std::uint64_t before = store.chunks().known(mutation.handle).value_or(ChunkInfo()).length;
+  const std::uint64_t size = mutation.bytes.size();
+  const std::uint64_t length = co_await store.writes().write(std::move(mutation));
+  grown_ += std::min(size, length - std::min(length, before));
+  co_return length;
 }
 
 Task<> DiskSet::repair_block(ChunkHandle handle, std::uint32_t block, Bytes bytes) {
@@ -225,7 +229,11 @@ Task<> DiskSet::copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes
 
 Task<> DiskSet::install_copy(ChunkHandle handle, Version promised, CopyTarget target) {
   co_await takes_mutations(handle);
+  const ChunkInfo before = store_of(handle).chunks().known(handle).value_or(ChunkInfo());
+  const std::uint64_t length = target.state.length;
   co_await store_of(handle).copies().install_copy(handle, promised, std::move(target));
+  if (before.version.value == 0) ++made_;
+  grown_ += length - std::min(length, before.length);
 }
 
 // Other forks and writes may take the space that a first attempt has counted on.
@@ -248,6 +256,7 @@ Task<bus::ReplicaState> DiskSet::fork_once(ForkSource source, ChunkHandle handle
   Coming coming(*this, handle, from);
   const bus::ReplicaState forked = co_await from->store.forks().fork(source, handle);
   if (there == nullptr) ++made_;
+  if (there == nullptr) grown_ += forked.length;
   co_return forked;
 }
 

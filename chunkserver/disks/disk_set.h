@@ -139,8 +139,9 @@ class DiskSet {
   // `full`: only on those that have no room for a chunk. What went there before `from` stays.
   enum class Below : std::uint8_t { low, full };
   Task<Purged> make_room(Below below, WallMs from);
-  // Chunks that began here since the process started.
+  // The replicas that began here since the process started, and the bytes by which replicas have grown.
   std::uint64_t made() const { return made_; }
+  std::uint64_t grown() const { return grown_; }
   Quarantines quarantined() const;
 
   std::function<void(ChunkHandle, std::uint32_t block, const std::string& reason)> on_damage;
@@ -285,7 +286,7 @@ class DiskSet {
   bool closed_ = false;
   std::uint32_t log_level_ = 0;
   std::uint64_t probes_ = 0;
-  std::uint64_t made_ = 0;
+  std::uint64_t made_ = 0, grown_ = 0;
   bool tidy_due_ = false;  // a chunk may be on two disks
   SingleFlight<int> measuring_;
   TaskGroup tasks_;

@@ -30,12 +30,6 @@ bool Quarantines::any_older_than(WallMs before) const {
   return std::ranges::any_of(parts_, [&](const Quarantine* part) { return !part->older_than(before, 1).empty(); });
 }
 
-std::uint64_t Quarantines::count_since(WallMs from) const {
-  std::uint64_t sum = 0;
-  for (const Quarantine* part : parts_) sum += part->count_since(from);
-  return sum;
-}
-
 std::size_t Quarantines::size() const {
   std::size_t sum = 0;
   for (const Quarantine* part : parts_) sum += part->size();

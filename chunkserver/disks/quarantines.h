@@ -14,7 +14,6 @@ class Quarantines {
   std::optional<Quarantined> newest(ChunkHandle handle) const;
   std::vector<Quarantined> page(ChunkHandle after, Lsn after_lsn, std::size_t limit) const;
   bool any_older_than(WallMs before) const;
-  std::uint64_t count_since(WallMs from) const;
   std::size_t size() const;
   std::uint64_t bytes() const;
   WallMs oldest() const;

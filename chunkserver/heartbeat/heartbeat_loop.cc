@@ -307,6 +307,7 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   ask.quarantined = disks_.quarantined().size();
   ask.quarantined_bytes = disks_.quarantined().bytes();
   ask.quarantined_since_ms = disks_.quarantined().oldest();
+  ask.collected_goal = collected_goal_;
   ask.paces = latencies_.medians(endpoint_.executor().now());
   ask.progress = disks_.progress();
   const DiskSet::Strain strain = disks_.strain();
@@ -362,6 +363,7 @@ Task<bool> HeartbeatLoop::beat() {
   call_time_.answered(endpoint_.executor().now() - sent);
   heard(reply->now_ms);
   append_lead_ms_ = reply->append_lead_ms;
+  collected_goal_ = reply->collected_goal;
   disks_.set_log_level(reply->level);
   if (!reply->compares) on_comparison({});
   master_host_ = std::move(reply->host);

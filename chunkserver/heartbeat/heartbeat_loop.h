@@ -162,8 +162,9 @@ class HeartbeatLoop final : public MasterLink {
     Instant at{};
   } said_;
   std::int64_t append_lead_ms_ = 0, appended_ms_ = 0;
-  std::int64_t master_ms_ = 0;  // the master's time at its last answer ...
-  Instant master_at_{};         // ... and our clock then
+  std::int64_t collected_goal_ = 0;  // kept for the next leader
+  std::int64_t master_ms_ = 0;       // the master's time at its last answer ...
+  Instant master_at_{};              // ... and our clock then
 };
 
 }  // namespace gfs::chunkserver

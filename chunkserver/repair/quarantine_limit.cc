@@ -1,94 +1,108 @@
 #include "chunkserver/repair/quarantine_limit.h"
 
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "bus/messages/cluster/garbage_collection.h"
+
 namespace gfs::chunkserver {
 
 namespace {
 
-constexpr std::size_t kSteps = 120;  // counts are kept for each 120th of the window
-constexpr Duration kDay = 24h;
-constexpr std::uint64_t kReplacedMost = 4;  // a quarter of all replicas
-
-std::uint64_t minus(std::uint64_t from, std::uint64_t what) { return from - std::min(from, what); }
+DeletionBudget::Settings in_bytes(const QuarantineLimit::Settings& settings) {
+  DeletionBudget::Settings bytes = settings.replicas;
+  bytes.least = std::min<std::uint64_t>(bytes.least, UINT32_MAX) * settings.chunk_size;
+  return bytes;
+}
 
 }  // namespace
 
-std::uint64_t QuarantineLimit::sum_of(const std::deque<Taken>& counts) {
-  std::uint64_t sum = 0;
-  for (const Taken& one : counts) sum += one.count;
-  return sum;
+QuarantineLimit::QuarantineLimit(Settings settings)
+    : settings_(settings), large_(settings.replicas), bytes_(in_bytes(settings)), small_(settings.replicas) {}
+
+bool QuarantineLimit::allows(std::uint64_t length, const Stock& stock, Instant now) {
+  expire(now);
+  return has_credit(length) || has_allowance(length, stock) || is_permitted(now);
 }
 
-void QuarantineLimit::count_in_window(std::deque<Taken>& counts, std::uint64_t count, Instant now) const {
-  if (count == 0) return;
-  if (counts.empty() || now - counts.back().when > settings_.window / kSteps) counts.push_back({now, 0});
-  counts.back().count += count;
+void QuarantineLimit::took(std::uint64_t length, const Stock& stock, Instant now) {
+  if (!has_credit(length) && !has_allowance(length, stock) && permitted_ > 0) --permitted_;
+  pay(length, now);
 }
 
-std::uint64_t QuarantineLimit::without_operator(std::uint64_t held) const {
-  // Relative to the replicas held when the window began.
-  const std::uint64_t taken = sum_of(taken_), share = (held + taken) * settings_.percent / 100;
-  const std::uint64_t in_window = minus(std::max(settings_.chunks, share), taken);
-  const std::uint64_t away = minus(std::max(settings_.chunks, (held + charged_) / 2), charged_);
-  return std::min(in_window, away);
+void QuarantineLimit::took_earlier(std::uint64_t length, Instant when) { pay(length, when); }
+
+void QuarantineLimit::took_stale(const Stock& stock) {
+  if (is_half_gone(stock) && permitted_ > 0) --permitted_;
 }
 
-std::uint64_t QuarantineLimit::left(std::uint64_t held, std::uint64_t quarantined, Instant now) {
-  forget(now);
-  held_ = held;
-  charged_ = std::min(charged_, quarantined);
-  return replacing_ + without_operator(held) + allowed_;
+// A new chunk's size is not known yet, so both budgets of replicas earn for it.
+void QuarantineLimit::came(Amount amount, Amount held, Instant now) {
+  expire(now);
+  small_.earn(amount.replicas, held.replicas, now);
+  large_.earn(amount.replicas, held.replicas, now);
+  bytes_.earn(amount.bytes, held.bytes, now);
 }
 
-void QuarantineLimit::came(std::uint64_t count, std::uint64_t held, Instant now) {
-  forget(now);
-  if (count == 0) return;
-  if (came_.empty() || now - came_.back().when > kDay / kSteps) came_.push_back({now, 0});
-  came_.back().count += count;
-  const std::uint64_t earned = replacing_ + withheld_ + count, turnover = sum_of(replaced_);
-  replacing_ = std::min(replacing_ + count, std::max({settings_.chunks, held / kReplacedMost, turnover}));
-  // What was withheld is granted no faster than chunks come, so that an import cannot lift the limit later either.
-  replacing_ += std::min({withheld_, count, minus(turnover, replacing_)});
-  withheld_ = earned - replacing_;
-}
-
-void QuarantineLimit::took(std::uint64_t count, Instant now) {
-  forget(now);
-  const std::uint64_t replaced = std::min(count, replacing_);
-  replacing_ -= replaced;
-  count_in_window(replaced_, replaced, now);
-  count -= replaced;
-  if (count == 0) return;
-  allowed_ -= std::min(allowed_, minus(count, without_operator(held_)));
-  count_in_window(taken_, count, now);
-  charged_ += count;
-  charged_at_ = now;
-}
-
-void QuarantineLimit::resume(Turnover earlier, Duration age, Instant now) {
-  const Instant then = now - age;
-  replacing_ = earlier.replacing;
-  came_ = {{then, earlier.replacing}};
-  replaced_ = {{then, earlier.replaced}};
-  taken_ = {{then, earlier.taken}};
-  charged_ = earlier.charged;
-  charged_at_ = then;
-  forget(now);
+void QuarantineLimit::note_deleted(std::uint64_t length, Instant now) {
+  if (MUTANT("short_lived_chunks_use_up_limit")) return;
+  expire(now);
+  if (!is_large(length)) {
+    small_.set_aside(1);
+    return;
+  }
+  large_.set_aside(1);
+  bytes_.set_aside(length);
 }
 
 void QuarantineLimit::allow(std::uint64_t up_to, Instant until) {
-  allowed_ = up_to;
-  allowed_until_ = until;
+  permitted_ = up_to;
+  permitted_until_ = until;
 }
 
-void QuarantineLimit::forget(Instant now) {
-  for (std::deque<Taken>* counts : {&taken_, &replaced_}) {
-    while (!counts->empty() && now - counts->front().when > settings_.window) counts->pop_front();
+void QuarantineLimit::resume(const Turnover& earlier, Instant then) {
+  large_.resume(earlier.large, then);
+  bytes_.resume(earlier.bytes, then);
+  small_.resume(earlier.small, then);
+}
+
+bool QuarantineLimit::is_large(std::uint64_t length) const {
+  return length >= bus::large_replica_size(settings_.chunk_size) || MUTANT("short_lived_chunks_use_up_limit");
+}
+
+bool QuarantineLimit::has_credit(std::uint64_t length) const {
+  return is_large(length) ? large_.credit() > 0 && bytes_.credit() >= length : small_.credit() > 0;
+}
+
+bool QuarantineLimit::has_allowance(std::uint64_t length, const Stock& stock) {
+  DeletionBudget& replicas = is_large(length) ? large_ : small_;
+  if (replicas.allowance(stock.held.replicas, stock.quarantined.replicas) == 0) return false;
+  return !is_large(length) || bytes_.allowance(stock.held.bytes, stock.quarantined.bytes) >= length;
+}
+
+bool QuarantineLimit::is_half_gone(const Stock& stock) const {
+  return stock.quarantined.replicas >= std::max(settings_.replicas.least, stock.held.replicas);
+}
+
+void QuarantineLimit::pay(std::uint64_t length, Instant now) {
+  const bool on_credit = has_credit(length);
+  if (on_credit && is_large(length)) {
+    large_.spend(1, now);
+    bytes_.spend(length, now);
+    small_.forfeit(1);
+  } else if (on_credit) {
+    small_.spend(1, now);
+    bytes_.forfeit(length);
+  } else if (is_large(length)) {
+    large_.take(1, now);
+    bytes_.take(length, now);
+  } else {
+    small_.take(1, now);
   }
-  if (now - charged_at_ > std::max(settings_.quarantine, settings_.window)) charged_ = 0;
-  if (now >= allowed_until_) allowed_ = 0;
-  while (!came_.empty() && now - came_.front().when > kDay) came_.pop_front();
-  replacing_ = std::min(replacing_, sum_of(came_));
-  withheld_ = std::min(withheld_, sum_of(came_) - replacing_);
+}
+
+void QuarantineLimit::expire(Instant now) {
+  for (DeletionBudget* budget : {&large_, &bytes_, &small_}) budget->expire(now);
 }
 
 }  // namespace gfs::chunkserver

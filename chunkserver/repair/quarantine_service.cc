@@ -25,6 +25,7 @@ constexpr std::uint64_t kAllowedForMax = 7ull * 24 * 3600 * 1000;
 void QuarantineService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&QuarantineService::list_held>(*this);
   endpoint.serve<&QuarantineService::collect>(*this);
+  endpoint.serve<&QuarantineService::note_dropped>(*this);
   endpoint.serve<&QuarantineService::allow>(*this);
   endpoint.serve<&QuarantineService::restore>(*this);
   endpoint.serve<&QuarantineService::purge>(*this);
@@ -46,8 +47,7 @@ Task<> QuarantineService::turn() {
   const std::int64_t now_ms = master_.master_now();
   if (now_ms == 0) co_return;
   remember_earlier_lives(now_ms);
-  const std::uint64_t made = disks_.made();
-  limit_.came(made - std::exchange(made_, made), disks_.count(), executor_.now());
+  count_arrivals();
   (void)co_await file_.save({now_ms, limit_.turnover()}).outcome();  // a full disk must still be purged
   if (jumped_ahead(now_ms)) {
     put_off_until_ = executor_.now() + settings_.quarantine;
@@ -64,6 +64,19 @@ Task<> QuarantineService::turn() {
   if (early.chunks == 0) co_return;
   PROBE("a full disk's quarantine was purged");
   log::write_limited(log::Level::info, "quarantine_gives_way", {{"chunks", early.chunks}, {"bytes", early.bytes}});
+}
+
+QuarantineLimit::Stock QuarantineService::stock() const {
+  const Quarantines quarantined = disks_.quarantined();
+  const std::uint64_t used = disks_.totals().used;
+  return {.held = {disks_.count(), used - std::min(used, quarantined.bytes())},
+          .quarantined = {quarantined.size(), quarantined.bytes()}};
+}
+
+void QuarantineService::count_arrivals() {
+  const QuarantineLimit::Amount before = std::exchange(counted_, {disks_.made(), disks_.grown()});
+  const QuarantineLimit::Amount came{counted_.replicas - before.replicas, counted_.bytes - before.bytes};
+  limit_.came(came, came.replicas + came.bytes > 0 ? stock().held : QuarantineLimit::Amount(), executor_.now());
 }
 
 bool QuarantineService::jumped_ahead(std::int64_t now_ms) {
@@ -113,19 +126,37 @@ Task<bus::CollectChunks::Reply> QuarantineService::collect_now(bus::CollectChunk
     const Done done = co_await collect_one(item, ask.index, ask.ordered);
     reply.done.push_back(done);
   }
+  reply.collected_bytes = collected_bytes_;
+  co_return reply;
+}
+
+Task<bus::NoteDropped::Reply> QuarantineService::note_dropped(bus::NoteDropped ask, bus::Caller) {
+  if (ask.chunks.size() > bus::NoteDropped::kChunksMax) {
+    co_await fail(Code::invalid_argument, "{} deleted chunks: at most {} in one request", ask.chunks.size(),
+                  bus::NoteDropped::kChunksMax);
+  }
+  remember_earlier_lives(co_await time());
+  count_arrivals();
+  bus::NoteDropped::Reply reply;
+  for (const ChunkHandle handle : ask.chunks) {
+    const std::optional<ChunkInfo> held = disks_.find(handle);
+    if (held) limit_.note_deleted(held->length, executor_.now());
+    reply.lengths.push_back(held ? held->length : 0);
+  }
   co_return reply;
 }
 
 Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks::Item item, std::uint64_t index,
                                                              bool ordered) {
   const std::int64_t now_ms = co_await time();
-  if (!disks_.find(item.handle)) co_return Done::gone;
+  const std::optional<ChunkInfo> held = disks_.find(item.handle);
+  if (!held) co_return Done::gone;
   if (restored_.contains(item.handle)) co_return Done::busy;
   remember_earlier_lives(now_ms);
   const bool is_stale = item.why == bus::Garbage::stale;
-  const std::uint64_t held = disks_.count(), quarantined = disks_.quarantined().size();
-  if (!ordered && is_stale && !limit_.takes_stale(held, quarantined, executor_.now())) co_return Done::busy;
-  if (!ordered && !is_stale && limit_.left(held, quarantined, executor_.now()) == 0) {
+  const QuarantineLimit::Stock before = stock();
+  if (!ordered && is_stale && !limit_.allows_stale(before, executor_.now())) co_return Done::busy;
+  if (!ordered && !is_stale && !limit_.allows(held->length, before, executor_.now())) {
     PROBE("a server refused to collect more");
     log::write_limited(
         log::Level::warn, "collection_refused",
@@ -138,8 +169,9 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
                       .quarantine(item.handle, item.version, item.fence, item.why, now_ms)
                       .outcome();
   if (done) {
-    if (!ordered && !is_stale) limit_.took(1, executor_.now());
-    if (!ordered && is_stale) limit_.took_stale(held, quarantined);
+    if (!ordered && !is_stale) limit_.took(held->length, before, executor_.now());
+    if (!ordered && is_stale) limit_.took_stale(before);
+    collected_bytes_ += static_cast<std::int64_t>(held->length);
     const std::optional<Quarantined> away = disks_.quarantined().newest(item.handle);
     if (on_collected && away) on_collected(item.handle, away->version, item.why, index);
     co_return Done::quarantined;
@@ -162,19 +194,19 @@ Task<QuarantineService::Done> QuarantineService::collect_one(bus::CollectChunks:
 
 void QuarantineService::remember_earlier_lives(std::int64_t now_ms) {
   if (std::exchange(remembered_, true)) return;
-  const Quarantines quarantined = disks_.quarantined();
   const Instant now = executor_.now();
-  const WallMs window_begin = now_ms - to_ms(settings_.limit.window);
-  if (!earlier_ || earlier_->time > now_ms || earlier_->time < now_ms - to_ms(settings_.quarantine)) {
-    limit_.resume({.taken = quarantined.count_since(window_begin), .charged = quarantined.count_since(0)}, {}, now);
-    return;
-  }
-  limit_.resume(earlier_->turnover, std::chrono::milliseconds(now_ms - earlier_->time), now);
-  // What went after the file was written.
-  const std::uint64_t all = quarantined.count_since(earlier_->time);
-  const std::uint64_t recent = std::min(all, quarantined.count_since(window_begin));
-  limit_.took(all - recent, now - settings_.limit.window);
-  limit_.took(recent, now);
+  const auto when = [&](WallMs time) { return now - std::chrono::milliseconds(std::max<WallMs>(now_ms - time, 0)); };
+  if (earlier_ && (earlier_->time > now_ms || earlier_->time < now_ms - to_ms(settings_.quarantine))) earlier_.reset();
+  if (earlier_) limit_.resume(earlier_->turnover, when(earlier_->time));
+  // Replicas that went after the file was written.
+  std::vector<Quarantined> later = disks_.quarantined().page({}, 0, SIZE_MAX);
+  std::erase_if(later, [this](const Quarantined& one) {
+    return one.why == Garbage::stale || (earlier_ && one.since < earlier_->time);
+  });
+  std::ranges::sort(later, {}, &Quarantined::since);
+  // Replicas that are older than the window count as charged until the quarantine has had time to empty.
+  const Instant oldest = now - 2 * settings_.limit.replicas.window;
+  for (const Quarantined& one : later) limit_.took_earlier(one.bytes, std::max(when(one.since), oldest));
 }
 
 Task<bus::AllowCollection::Reply> QuarantineService::allow(bus::AllowCollection ask, bus::Caller caller) {

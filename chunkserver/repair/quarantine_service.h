@@ -36,7 +36,7 @@ class QuarantineService {
         master_(master),
         settings_(settings),
         limit_(settings.limit),
-        file_(first_disk) {}
+        file_(first_disk, settings.limit.chunk_size) {}
 
   void serve(bus::Endpoint& endpoint);
   // Unlinks old replicas. Runs until it is cancelled.
@@ -44,10 +44,14 @@ class QuarantineService {
 
   Task<bus::ListHeld::Reply> list_held(bus::ListHeld ask, bus::Caller caller);
   Task<bus::CollectChunks::Reply> collect(bus::CollectChunks ask, bus::Caller caller);
+  Task<bus::NoteDropped::Reply> note_dropped(bus::NoteDropped ask, bus::Caller caller);
   Task<bus::AllowCollection::Reply> allow(bus::AllowCollection ask, bus::Caller caller);
   Task<bus::RestoreChunk::Reply> restore(bus::RestoreChunk ask, bus::Caller caller);
   Task<bus::PurgeQuarantine::Reply> purge(bus::PurgeQuarantine ask, bus::Caller caller);
   Task<bus::ListQuarantine::Reply> list_quarantine(bus::ListQuarantine ask, bus::Caller caller);
+
+  // The lengths of all replicas that this process has quarantined for a master.
+  std::int64_t collected_bytes() const { return collected_bytes_; }
 
   // Called for each replica that went into quarantine. `index`: the entry of the master's log that decided it.
   std::function<void(ChunkHandle, Version, Garbage, std::uint64_t index)> on_collected;
@@ -63,6 +67,9 @@ class QuarantineService {
   Result<std::int64_t> time() const;
   // Counts replicas that earlier processes moved into quarantine.
   void remember_earlier_lives(std::int64_t now_ms);
+  QuarantineLimit::Stock stock() const;
+  // Tells the limit what has been written since the last call.
+  void count_arrivals();
   bool jumped_ahead(std::int64_t now_ms);
   Task<> turn();
 
@@ -77,7 +84,8 @@ class QuarantineService {
   TurnoverFile file_;
   std::optional<TurnoverFile::Saved> earlier_;  // what the last process had counted
   bool remembered_ = false;
-  std::uint64_t made_ = 0;                   // chunks that began here, as the limit knows it
+  QuarantineLimit::Amount counted_;  // of what has come
+  std::int64_t collected_bytes_ = 0;
   std::map<ChunkHandle, Instant> restored_;  // restored by an operator: not collected again until then
   std::int64_t seen_ms_ = 0;                 // the master's time at the last look ...
   Instant seen_at_{};

@@ -20,7 +20,7 @@ class TurnoverFile {
     QuarantineLimit::Turnover turnover;
   };
 
-  explicit TurnoverFile(Disk& disk) : disk_(disk) {}
+  TurnoverFile(Disk& disk, std::uint64_t chunk_size) : disk_(disk), chunk_size_(chunk_size) {}
 
   Task<Saved> load();
   // Does nothing unless the counts have changed enough to be worth a write.
@@ -28,6 +28,7 @@ class TurnoverFile {
 
  private:
   Disk& disk_;
+  const std::uint64_t chunk_size_;
   Saved written_;
 };
 

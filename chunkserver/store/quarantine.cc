@@ -79,12 +79,6 @@ std::vector<Quarantined> Quarantine::older_than(WallMs before, std::size_t limit
   return out;
 }
 
-std::uint64_t Quarantine::count_since(WallMs from) const {
-  return static_cast<std::uint64_t>(std::count_if(
-      by_age_.lower_bound({from, ChunkHandle{}, 0}), by_age_.end(),
-      [this](const auto& one) { return entries_.at({std::get<1>(one), std::get<2>(one)}).why != Garbage::stale; }));
-}
-
 WallMs Quarantine::oldest() const {
   const auto first = by_age_.lower_bound({kMovedAway + 1, ChunkHandle{}, 0});
   return first == by_age_.end() ? 0 : std::get<0>(*first);

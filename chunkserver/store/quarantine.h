@@ -56,8 +56,6 @@ class Quarantine {
   std::vector<Quarantined> page(ChunkHandle after, Lsn after_lsn, std::size_t limit) const;
   // Those that went into quarantine before `before`, but not before `from`; the oldest first.
   std::vector<Quarantined> older_than(WallMs before, std::size_t limit, WallMs from = 0) const;
-  // Without stale replicas, which do not count against the limit on deletions.
-  std::uint64_t count_since(WallMs from) const;
   // Journal records of this chunk up to here are void; 0: none.
   Lsn void_through(ChunkHandle handle) const;
 

@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kNameMax = 255;
 constexpr Duration kTemporaryAge = 1min;  // a younger file of this mount skips the trash
 constexpr Duration kGlanceTime = 500ms;
+constexpr Duration kPartialSpaceTime = 5s, kPartialSpacePause = 100ms;
 
 MountStep step_of(MountStep::Kind kind, DirectoryEntry entry) {
   MountStep step;
@@ -239,6 +240,12 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
 
 Task<bus::MountLook::Space> Volume::space() {
   co_await parts_->glance_at_root();
+  // A recorder would take the partial figures of a new leader for a full disk, and delete files.
+  Executor& executor = parts_->connection.executor();
+  for (const Instant end = executor.now() + kPartialSpaceTime; parts_->space.partial && executor.now() < end;) {
+    co_await executor.sleep(kPartialSpacePause);
+    co_await parts_->glance_at_root();
+  }
   co_return parts_->space;
 }
 

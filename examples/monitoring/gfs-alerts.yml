@@ -169,6 +169,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Very many servers were lost together, so copies wait 5 minutes, except of chunks that are down to one replica"}
+      - alert: GfsRepairNeedsSpace
+        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_NEEDS_SPACE"}) == 1 unless on (code) gfs_health_muted == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The servers have too little space for all replicas; add a machine or a disk, or remove files"}
       - alert: GfsMirrorBehind
         expr: max by (code) (gfs_health_check{code="GFS_MIRROR_BEHIND"}) == 1 unless on (code) gfs_health_muted == 1
         for: 1m

@@ -65,6 +65,8 @@ struct DroppedChunk {
   ChunkHandle handle;
   Version version;
   std::vector<ServerId> members;
+  std::uint32_t index = 0;
+  std::uint64_t length = 0;  // 0: not known
 };
 
 }  // namespace gfs::master

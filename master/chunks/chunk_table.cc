@@ -188,7 +188,8 @@ ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::ui
     Chunk chunk = *find(handle);
     if (pin != 0 && chunk.shared() && !(place.index == 0 && part(inode))) chunk.pinned = pin;
     if (!leave(place, handle, chunk)) continue;
-    dropped.chunks.push_back({handle, chunk.configuration.version, std::move(chunk.configuration.members)});
+    dropped.chunks.push_back({handle, chunk.configuration.version, std::move(chunk.configuration.members), chunk.index,
+                              chunk.sealed ? chunk.sealed_length : 0});
   }
   return dropped;
 }

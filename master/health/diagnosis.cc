@@ -7,6 +7,7 @@
 #include <cctype>
 #include <map>
 
+#include "base/units.h"
 #include "bus/monitoring/health_codes.h"
 
 namespace gfs::master {
@@ -72,6 +73,8 @@ class HealthFindings {
     look_at_warnings(facts.warning_cursors);
     look_at(facts.groups);
     look_at(facts.deletions);
+    if (const std::string code = "GFS_REPAIR_NEEDS_SPACE"; has_code(facts, code))
+      all_.push_back({code, {}, cause_of_code(facts, code).text});
   }
 
   const std::vector<Diagnosis::Finding>& all() const { return all_; }
@@ -277,6 +280,12 @@ HealthCause cause_of_code(const HealthFacts& facts, const std::string& code) {
   }
   if (code == "GFS_MASTERS_NO_SPARE")
     return {"the group has no spare master", "Add one with `gfs-cli machine invite NAME --master`."};
+  if (code == "GFS_REPAIR_NEEDS_SPACE") {
+    return {fmt::format("{} needs {} more free space",
+                        status.drain > 0 && status.chunks_under == 0 ? "the drain" : "repair",
+                        format_size(status.room.missing)),
+            "Add a machine or a disk, or remove files. The copies then continue automatically."};
+  }
   if (code == "GFS_CHUNKS_UNDER_REPLICATED")
     return {counted_noun(status.chunks_under, "chunk lacks replicas", "chunks lack replicas"),
             "`gfs-cli repair status` shows the progress of repair."};

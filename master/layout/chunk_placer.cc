@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "master/layout/planning/placement.h"
 #include "master/namespace/rules.h"
 #include "master/state/epoch.h"
@@ -36,7 +37,7 @@ Error ChunkPlacer::no_place(std::size_t needed, std::size_t found) const {
   Error error{Code::not_enough_servers, {}, {}};
   for (const auto& [id, known] : state_.servers()) {
     const Server* server = servers_.find(id);
-    if (server == nullptr || !servers_.up(id, now()) || server->free >= settings_.room) continue;
+    if (server == nullptr || !servers_.up(id, now()) || server->account().now.free >= settings_.room) continue;
     error.why.push_back({fmt::format("server {} at {}", id, known.control), "no_space: its disks are full"});
   }
   error.message = fmt::format(
@@ -124,8 +125,8 @@ bool ChunkPlacer::is_better_learner(ServerId one, ServerId other, const Chunk& c
     });
   };
   const auto free_share = [this](ServerId id) {
-    const Server& server = *servers_.find(id);
-    return static_cast<double>(server.free) / static_cast<double>(std::max<std::uint64_t>(server.capacity, 1));
+    const FreeSpace space = servers_.find(id)->account().now;
+    return static_cast<double>(space.free) / static_cast<double>(std::max<std::uint64_t>(space.capacity, 1));
   };
   if (neighbours(one) != neighbours(other)) return neighbours(one) < neighbours(other);
   return free_share(one) > free_share(other) + kClearlyEmptier;
@@ -139,14 +140,14 @@ bool ChunkPlacer::can_rejoin(ServerId id, ChunkHandle handle, const Chunk& chunk
 bool ChunkPlacer::can_join(ServerId id, const Chunk& chunk, const std::vector<ServerId>& avoid) const {
   const Server* server = servers_.find(id);
   return server != nullptr && servers_.up(id, now()) && !chunk.configuration.has(id) &&
-         std::find(avoid.begin(), avoid.end(), id) == avoid.end() && server->free >= settings_.room &&
+         std::find(avoid.begin(), avoid.end(), id) == avoid.end() && server->account().now.free >= settings_.room &&
          server->space.takes_replicas(now()) && !state_.directives().spared(id, state_.time_at(now()));
 }
 
 std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, std::size_t copies,
                                           const std::vector<ServerId>& avoid, std::size_t needed,
                                           std::map<ServerId, std::uint32_t> streams) {
-  std::vector<Candidate> candidates, avoided, impaired, site;
+  std::vector<Candidate> candidates, avoided, in_reserve, impaired, site;
   PlacementWish wish;
   wish.room = settings_.room;
   const WallMs time = state_.time_at(now());
@@ -154,7 +155,8 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
   for (const auto& [id, server] : servers_.all()) {
     auto known = state_.servers().find(id);
     if (known == state_.servers().end()) continue;
-    Candidate candidate{id, known->second.rack, server.capacity, server.free, server.recent, streams[id]};
+    const SpaceAccount account = server.account();
+    Candidate candidate{id, known->second.rack, server.capacity, account.now.free, server.recent, streams[id]};
     if (new_chunk && !state_.directives().drains(id)) site.push_back(candidate);
     if (std::find(present.begin(), present.end(), id) != present.end()) {
       if (!state_.directives().drains(id)) wish.present.push_back(candidate);  // its rack will be free
@@ -162,7 +164,10 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
                !state_.directives().spared(id, time)) {
       const bool roomy = server.space.takes_replicas(now());
       if (!roomy && !new_chunk) continue;
-      std::vector<Candidate>& usual = !roomy || servers_.avoided(id, now()) ? avoided : candidates;
+      const bool is_short = repair_waits_ && account.spare_now() < settings_.room && !MUTANT("repair_ignores_reserve");
+      std::vector<Candidate>& usual = is_short                                ? in_reserve
+                                      : !roomy || servers_.avoided(id, now()) ? avoided
+                                                                              : candidates;
       (servers_.impaired().contains(id, now()) ? impaired : usual).push_back(std::move(candidate));
     }
   }
@@ -182,7 +187,12 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
   };
   take(candidates, copies);
   take(avoided, copies);  // a server that comes and goes, or is somewhat slow, is better than none
-  take(impaired, std::min(copies, std::max({needed, ImpairedServers::kMembersLeast, present.size()}) - present.size()));
+  const std::size_t least =
+      std::min(copies, std::max({needed, ImpairedServers::kMembersLeast, present.size()}) - present.size());
+  wish.emptiest_first = true;
+  take(in_reserve, least);
+  wish.emptiest_first = false;
+  take(impaired, least);
   return chosen;
 }
 

@@ -4,6 +4,9 @@
 // slow, or had no room lately, are taken only where others are too few; the last ones get no replicas of old chunks
 // (server_space.h). How the servers spread over racks and disks decides planning/placement.h.
 //
+// While repair waits for space, a server whose reserve is in use gets a new chunk only as one of its first two replicas,
+// or to reach the file's minimum. Otherwise a writer that replaces chunks of two replicas would use up the reserve.
+//
 // Owned by Layout; lives on its loop.
 #pragma once
 
@@ -43,6 +46,7 @@ class ChunkPlacer {
   Task<> allocate(AllocateChunkOp op);
   // The writers of this file have to wait.
   void note_busy(InodeId file) { streams_.note_busy(file, now()); }
+  void note_repair_waits(bool waits) { repair_waits_ = waits; }
   // A handle that no chunk ever had.
   ChunkHandle next_handle();
   // Whether servers may hear of a handle from next_handle() at once, because no later leader will use it.
@@ -68,7 +72,7 @@ class ChunkPlacer {
   ChunkHandle last_reserved() const {
     return {state_.last_handle().value + (state_.has_level(kLevelOfSharedCommits) ? kHandlesAhead : 0)};
   }
-  // Impaired servers are taken only until the chunk has `needed` members, or two.
+  // Impaired servers, and those whose reserve is in use, are taken only until the chunk has `needed` members, or two.
   std::vector<ServerId> choose(const std::vector<ServerId>& present, std::size_t copies,
                                const std::vector<ServerId>& avoid, std::size_t needed,
                                std::map<ServerId, std::uint32_t> streams = {});
@@ -87,6 +91,7 @@ class ChunkPlacer {
 
   // State.
   ChunkHandle last_given_;
+  bool repair_waits_ = false;  // for space
   WriteStreams streams_;
   std::map<std::size_t, Copysets> copysets_;  // by the number of replicas
 };

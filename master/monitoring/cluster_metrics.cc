@@ -42,6 +42,8 @@ void add_status(Sheet& sheet, const bus::ClusterStatus::Reply& status) {
   sheet.gauge("gfs_chunks_quarantined", "Replicas in quarantine.", status.quarantined);
   sheet.gauge("gfs_cluster_capacity_bytes", "Of the disks of servers that are up.", status.capacity);
   sheet.gauge("gfs_cluster_free_bytes", "Of that, not used.", status.capacity - std::min(status.capacity, status.used));
+  if (!status.room.known) return;
+  sheet.gauge("gfs_repair_missing_bytes", "Free space that repair and drains lack.", status.room.missing);
 }
 
 void add_repairs(Sheet& sheet, const bus::ListRepairs::Reply& repairs) {

@@ -146,7 +146,7 @@ Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t 
   }
   if ((wants & bus::MountLook::kSpace) != 0) {
     const InodeId directory = reply.record.type == FileType::directory ? id : reply.record.parent;
-    reply.space = space_for(state_, servers_, directory, replicas_, executor_.now());
+    reply.space = space_for(state_, space_, directory, replicas_, executor_.now());
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include "bus/messages/client/mount.h"
 #include "master/expiry/open_inodes.h"
 #include "master/layout/layout_service.h"
+#include "master/space/space_outlook.h"
 #include "master/versions/read_holds.h"
 
 namespace gfs::master {
@@ -14,10 +15,11 @@ namespace gfs::master {
 class LookupService {
  public:
   // `replicas`: the cluster's default.
-  LookupService(const MasterState& state, const ServerTable& servers, LayoutService& layouts, OpenInodes& open,
-                ReadHolds& reads, Executor& executor, std::uint32_t replicas)
+  LookupService(const MasterState& state, const ServerTable& servers, SpaceOutlook& space, LayoutService& layouts,
+                OpenInodes& open, ReadHolds& reads, Executor& executor, std::uint32_t replicas)
       : state_(state),
         servers_(servers),
+        space_(space),
         layouts_(layouts),
         open_(open),
         reads_(reads),
@@ -43,6 +45,7 @@ class LookupService {
 
   const MasterState& state_;
   const ServerTable& servers_;
+  SpaceOutlook& space_;
   LayoutService& layouts_;
   OpenInodes& open_;
   ReadHolds& reads_;

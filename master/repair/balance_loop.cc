@@ -47,6 +47,7 @@ void BalanceLoop::start(const std::vector<BalancePlanner::Move>& moves) {
       ++(result ? moved_ : failed_);
       if (result) {
         decisions_.note(Decided::moved, move.handle, move.to, fmt::format("from server {}: {}", move.from, move.why));
+        if (on_moved_) on_moved_(move);
         if (why_not().empty()) start(planner_.refill(now()));
         return;
       }
@@ -86,6 +87,8 @@ Task<std::uint64_t> BalanceLoop::copy(BalancePlanner::Move move) {
   while (true) {
     const std::optional<Chunk> chunk = state_.chunks().find(move.handle);
     if (!chunk || !still_wanted(move)) co_return fail(Code::overloaded, "the move was outdated before its turn");
+    if (!servers_.has_room_for(move.to, {.handle = move.handle, .bytes = move.length}, now()))
+      co_return fail(Code::overloaded, "server {} needs its remaining space for writers", move.to);
     const Result<ServerId> source = copies_.source_for(move.handle, *chunk, move.to);
     if (!source && source.error().code == Code::overloaded && copying_ > 0) {
       co_await copy_ended_.wait();

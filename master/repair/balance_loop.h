@@ -26,6 +26,7 @@ class BalanceLoop {
               BalancePlanner::Settings settings);
 
   Task<> run();
+  void on_moved(std::function<void(const BalancePlanner::Move&)> moved) { on_moved_ = std::move(moved); }
 
   // Lists at most `limit` servers.
   bus::ShowBalance::Reply status(std::size_t limit) const;
@@ -52,6 +53,7 @@ class BalanceLoop {
   DecisionLog& decisions_;
   bus::Endpoint& endpoint_;
   const BalancePlanner::Settings settings_;
+  std::function<void(const BalancePlanner::Move&)> on_moved_;
 
   // State.
   BalancePlanner planner_;

@@ -29,8 +29,9 @@ void BalancePlanner::measure(Instant now, WallMs wall) {
     Fill& fill = fills_[id];
     fill.rack = numbers.try_emplace(known->second.rack, numbers.size()).first->second;
     fill.capacity = server.capacity;
-    fill.room = server.free;
-    fill.free = std::min(server.capacity, server.free + server.quarantined_bytes);
+    const SpaceAccount account = server.account();
+    fill.room = account.spare_now();
+    fill.free = std::min(server.capacity, account.without_quarantine());
     fill.takes = !state_.directives().spared(id, wall) && !servers_.avoided(id, now);
     if (fill.takes) racks.insert(fill.rack);
   }
@@ -138,8 +139,8 @@ std::size_t BalancePlanner::racks_of(const Chunk& chunk) const {
 }
 
 bool BalancePlanner::takes(ServerId server, const Fill& fill, const Chunk& chunk, std::uint64_t length) const {
-  return fill.takes && !chunk.configuration.has(server) && fill.room >= settings_.chunk_size + length &&
-         !busy(server) && state_.servers().contains(server);
+  return fill.takes && !chunk.configuration.has(server) && fill.room >= length && !busy(server) &&
+         state_.servers().contains(server);
 }
 
 std::optional<BalancePlanner::Move> BalancePlanner::spread(ChunkHandle handle, const Chunk& chunk) const {

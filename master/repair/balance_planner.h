@@ -40,8 +40,8 @@ class BalancePlanner {
   static constexpr std::size_t kAvoidedMax = 4096;
 
   struct Settings {
-    double threshold = 0.1;                  // of a server's capacity
-    std::uint64_t chunk_size = 64ull << 20;  // a target needs room for one more chunk than it takes
+    double threshold = 0.1;  // of a server's capacity
+    std::uint64_t chunk_size = 64ull << 20;
   };
   struct Move {
     ChunkHandle handle;
@@ -53,7 +53,7 @@ class BalancePlanner {
   struct Fill {
     std::size_t rack = 0;                  // its number
     std::uint64_t capacity = 0, free = 0;  // free: when the moved chunks are unlinked
-    std::uint64_t room = 0;                // free now
+    std::uint64_t room = 0;                // above its reserve
     double share = 0;                      // of the capacity: 0 empty, 1 full
     bool takes = false;                    // may get chunks
     double expected = 0;  // the share after the running moves, and those that it may not have reported yet

@@ -30,7 +30,7 @@ class CopyOrders {
   };
 
   // `limits`: unless an operator sets others.
-  CopyOrders(const MasterState& state, const ServerTable& servers, const MemberHealth& health, DecisionLog& decisions,
+  CopyOrders(const MasterState& state, ServerTable& servers, const MemberHealth& health, DecisionLog& decisions,
              bus::Endpoint& endpoint, Limits limits)
       : state_(state),
         servers_(servers),
@@ -46,6 +46,7 @@ class CopyOrders {
   // Afterwards the target has a copy beside its chunks, a moment old. `source`: from source_for(), just now.
   Task<bus::CloneChunk::Reply> clone(ChunkHandle handle, ServerId source, ServerId target);
   // The same, and again if much was copied, so that little has changed since. Gives the copied bytes.
+  // The chunk's size is promised to the copy in the target's SpaceAccount.
   // A server sends the first piece of a copy at once, so many small copies would exceed the limit. A copy therefore
   // counts as running for as long as its bytes take at its rate.
   Task<std::uint64_t> copy(ChunkHandle handle, ServerId source, ServerId target);
@@ -70,6 +71,7 @@ class CopyOrders {
  private:
   static constexpr Duration kSourceAvoided = 60s;
   class Counted;
+  class Promised;
   using Counts = std::map<ServerId, std::size_t>;
 
   static std::size_t count(const Counts& counts, ServerId server) {
@@ -82,7 +84,7 @@ class CopyOrders {
 
   // Set once.
   const MasterState& state_;
-  const ServerTable& servers_;
+  ServerTable& servers_;
   const MemberHealth& health_;
   DecisionLog& decisions_;
   bus::Endpoint& endpoint_;

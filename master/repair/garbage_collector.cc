@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kAskTime = 5s;
 constexpr Duration kOrderTime = 30s;
 constexpr Duration kAskedAgain = 5s;  // after a server did not answer
-constexpr Duration kRefusedPause = 60s;
+constexpr Duration kRefusedPause = 60s, kRefusedPauseWhenFull = 5s;
 constexpr Duration kBetweenWalks = 150s;  // at most, and at most a quarter of `after`
 constexpr int kStepsWhenFull = 8;         // in a tick
 
@@ -62,9 +62,13 @@ Task<> GarbageCollector::step(ServerId id) {
   bus::Peer peer = bus::Peer::on(servers_.find(id)->route);
   const bus::ListHeld::Reply page = co_await endpoint_.call(std::move(peer), std::move(ask), options);
   const Instant now = endpoint_.executor().now();
-  GarbagePlanner::Found found = planner_.look(id, asked, page, now);
-  const bool all = page.chunks.empty() || found.through == page.chunks.back().handle;
   Walk& walk = walks_[id];
+  // A server whose disks fill may have credit for other replicas than those that it has refused.
+  const bool hurries = planner_.hurries(id);
+  const bool is_paused = now < walk.refused_at + (hurries ? kRefusedPauseWhenFull : kRefusedPause);
+  GarbagePlanner::Found found = planner_.look(id, asked, page, now, !(hurries && is_paused));
+  tally_.note_listed(id);
+  const bool all = page.chunks.empty() || found.through == page.chunks.back().handle;
   if ((all && page.last) || found.through == asked.after) {
     walk.at = {};
     walk.next = now + std::clamp<Duration>(after_ / 4, kTick, kBetweenWalks);
@@ -72,7 +76,7 @@ Task<> GarbageCollector::step(ServerId id) {
   } else {
     walk.at = found.through;
   }
-  if (found.due.empty() || now < walk.refused_until) co_return;
+  if (found.due.empty() || (is_paused && !hurries)) co_return;
   if (const std::string why = held_back(); !why.empty()) {
     log::write_limited(log::Level::warn, "collection_held_back", {{"why", why}});
     co_return;
@@ -100,10 +104,11 @@ Task<> GarbageCollector::order(ServerId id, std::vector<GarbagePlanner::Item> it
     const Held* held = servers_.held(id, item.handle);
     if (held != nullptr && held->version <= item.version) servers_.note_missing(id, item.handle);
   }
+  tally_.note_collected(id, reply);
   if (quarantined > 0) log::info("garbage_collected", {{"server", id}, {"chunks", quarantined}});
   if (refused == 0) co_return;
   PROBE("a server refused an order above its quarantine limit");
-  walks_[id].refused_until = endpoint_.executor().now() + kRefusedPause;
+  walks_[id].refused_at = endpoint_.executor().now();
 }
 
 GarbagePlanner::Counts GarbageCollector::counts() const {
@@ -179,7 +184,7 @@ Task<bus::AllowCollection::Reply> GarbageCollector::allow(bus::AllowCollection a
     if (!allowed) continue;
     ++reply.servers;
     Walk& walk = walks_[id];
-    walk.refused_until = {};
+    walk.refused_at = Instant::min();
     walk.at = {};
     walk.next = {};
   }

@@ -17,6 +17,7 @@
 #include "bus/endpoint.h"
 #include "master/journal/journal.h"
 #include "master/repair/garbage_planner.h"
+#include "master/repair/garbage_tally.h"
 #include "master/repair/located_chunks.h"
 
 namespace gfs::master {
@@ -54,21 +55,23 @@ class GarbageCollector {
   Task<bus::RestoreChunk::Reply> restore(bus::RestoreChunk ask, bus::Caller caller);
   Task<bus::PurgeQuarantine::Reply> purge(bus::PurgeQuarantine ask, bus::Caller caller);
 
+  GarbageTally& tally() { return tally_; }
   // Why nothing is collected now. Empty: garbage is collected.
   std::string held_back() const;
   // The sum over all servers; `refused` and `deleted` only of those that are up.
   GarbagePlanner::Counts counts() const;
-  // Servers that are up and refuse nothing: what is deleted now frees space there.
+  // Servers that are up and refuse less than a chunk's worth: what is deleted now frees space there.
   std::size_t count_willing() const;
   bool is_willing(ServerId server) const {
-    return servers_.up(server, endpoint_.executor().now()) && planner_.counts(server).refused == 0;
+    return servers_.up(server, endpoint_.executor().now()) &&
+           planner_.counts(server).refused_bytes < state_.chunk_size();
   }
 
  private:
   struct Walk {
     ChunkHandle at;  // up to here
     Instant next{}, next_if_full{};
-    Instant refused_until{};  // the server refused: no order before
+    Instant refused_at{Instant::min()};
     bool under_way = false;
   };
 
@@ -90,6 +93,7 @@ class GarbageCollector {
 
   // State.
   GarbagePlanner planner_;
+  GarbageTally tally_{servers_, planner_, endpoint_};
   LocatedChunks located_;
   std::map<ServerId, Walk> walks_;
   TaskGroup group_;

@@ -1,7 +1,8 @@
 #include "master/repair/garbage_planner.h"
 
 #include <algorithm>
-#include <iterator>
+#include <tuple>
+#include <utility>
 
 #include "base/mutant.h"
 #include "master/repair/located_chunks.h"
@@ -81,69 +82,144 @@ std::string GarbagePlanner::held_back(Instant now) const {
 }
 
 GarbagePlanner::Found GarbagePlanner::look(ServerId server, const bus::ListHeld& asked,
-                                           const bus::ListHeld::Reply& page, Instant now) {
+                                           const bus::ListHeld::Reply& page, Instant now, bool with_refused) {
   Searched& searched = searched_[server];
+  if (asked.after.value == 0) searched.left_out = 0;
   Found found;
   found.through = asked.after;
-  const bool late = page.followed_ms >= to_ms(orphans_kept_);
-  // The server no longer holds the candidates between two chunks of the page.
-  auto at = searched.candidates.upper_bound(asked.after);
-  auto unknown = searched.unknown.upper_bound(asked.after);
+  const bool late = page.followed_ms >= to_ms(orphans_kept_), is_pressed = hurries(server);
+  std::vector<Due> due;
   for (const bus::ListHeld::Held& held : page.chunks) {
     if (held.handle <= found.through) break;  // the page is inconsistent from here on
+    erase_between(searched, found.through, held.handle);
     found.through = held.handle;
-    while (at != searched.candidates.end() && at->first < held.handle) erase(searched, at++);
-    while (unknown != searched.unknown.end() && *unknown < held.handle) unknown = searched.unknown.erase(unknown);
-    const bool known_candidate = at != searched.candidates.end() && at->first == held.handle;
-    // An earlier leader may have prepared it. It becomes ordinary garbage with the next allocation.
-    const bool is_prepared = held.length == 0 && held.handle.value <= state_.last_handle().value + kHandlesAhead;
-    const bool unknown_handle = is_unknown(held.handle) && !is_prepared;
-    if (unknown != searched.unknown.end() && *unknown == held.handle) {
-      unknown = unknown_handle ? std::next(unknown) : searched.unknown.erase(unknown);
-    } else if (unknown_handle && searched.unknown.size() < kUnknownMax) {
-      searched.unknown.insert(unknown, held.handle);
-    }
-    const std::optional<Reason> reason = reason_for(server, held, late, now);
-    if (!reason) {
-      if (known_candidate) erase(searched, at++);
-      continue;
-    }
-    if (!known_candidate) {
-      if (searched.candidates.size() >= kCandidatesMax) continue;
-      at = searched.candidates.emplace_hint(at, held.handle, Candidate{});
-      at->second.since = now;
-    }
-    Candidate& candidate = at->second;
-    if (known_candidate &&
-        (candidate.reason != *reason || candidate.version != held.version || candidate.fence != held.fence)) {
-      candidate.since = now;
-    }
-    count(searched, candidate, -1);
-    candidate.reason = *reason;
-    count(searched, candidate, 1);
-    candidate.version = held.version;
-    candidate.fence = held.fence;
-    ++at;
-    if (now - candidate.since < least_age(server, held.handle)) continue;
-    found.due.push_back({held.handle, held.version, held.fence, reason->why});
+    note_if_unknown(searched, held);
+    const std::optional<Due> one = examine(server, held, late, now);
+    if (!one || (one->refused && !with_refused)) continue;
+    due.push_back(*one);
+    if (is_pressed) continue;
+    found.due.push_back(one->item);
     if (found.due.size() == kOrderMax) return found;
   }
+  if (is_pressed) found.due = largest_first(searched, std::move(due));
   if (page.last) {
-    while (at != searched.candidates.end()) erase(searched, at++);
-    searched.unknown.erase(unknown, searched.unknown.end());
+    erase_between(searched, found.through, ChunkHandle{UINT64_MAX});
+    searched.unlisted = searched.left_out;
   }
   return found;
 }
 
-void GarbagePlanner::count(Searched& searched, const Candidate& candidate, int sign) {
+void GarbagePlanner::note_if_unknown(Searched& searched, const bus::ListHeld::Held& held) const {
+  // An earlier leader may have prepared it. It becomes ordinary garbage with the next allocation.
+  const bool is_prepared = held.length == 0 && held.handle.value <= state_.last_handle().value + kHandlesAhead;
+  if (!is_unknown(held.handle) || is_prepared) {
+    searched.unknown.erase(held.handle);
+  } else if (searched.unknown.size() < kUnknownMax) {
+    searched.unknown.insert(held.handle);
+  }
+}
+
+std::optional<GarbagePlanner::Due> GarbagePlanner::examine(ServerId server, const bus::ListHeld::Held& held, bool late,
+                                                           Instant now) {
+  Searched& searched = searched_[server];
+  auto at = searched.candidates.find(held.handle);
+  const bool is_known = at != searched.candidates.end();
+  const std::optional<Reason> reason = reason_for(server, held, late || (is_known && at->second.deleted), now);
+  if (!reason) {
+    if (is_known) erase(searched, at);
+    return std::nullopt;
+  }
+  if (is_known) {
+    count(searched, at->second, -1);
+  } else if (has_place(searched, held.length, false)) {
+    at = searched.candidates.emplace(held.handle, Candidate{}).first;
+    searched.unlisted -= std::min(searched.unlisted, held.length);
+  } else {
+    searched.left_out += held.length;
+    return std::nullopt;
+  }
+  Candidate& candidate = at->second;
+  if (!candidate.listed || candidate.reason != *reason || candidate.version != held.version ||
+      candidate.fence != held.fence)
+    candidate.since = now;
+  candidate.reason = *reason;
+  candidate.version = held.version;
+  candidate.fence = held.fence;
+  candidate.length = held.length;
+  candidate.listed = true;
+  count(searched, candidate, 1);
+  const bool is_kept = reason->why == bus::Garbage::orphan && !late && is_of_earlier_epoch(state_.epoch(), held.handle);
+  if ((is_kept && !hurries(server)) || now - candidate.since < least_age(server, held.handle)) return std::nullopt;
+  return Due{{held.handle, held.version, held.fence, reason->why}, held.length, candidate.refused};
+}
+
+// Each replica costs the server several syncs, so many small ones would also delay the large ones on later pages.
+std::vector<GarbagePlanner::Item> GarbagePlanner::largest_first(const Searched& searched, std::vector<Due> due) const {
+  std::ranges::sort(due, {},
+                    [](const Due& one) { return std::tuple(one.refused, UINT64_MAX - one.length, one.item.handle); });
+  std::vector<Item> items;
+  std::size_t small_left = searched.large > 0 ? kSmallPerOrder : kOrderMax;
+  for (const Due& one : due) {
+    if (items.size() == kOrderMax) break;
+    if (!is_large(one.length) && small_left == 0) continue;
+    if (!is_large(one.length)) --small_left;
+    items.push_back(one.item);
+  }
+  return items;
+}
+
+bool GarbagePlanner::has_place(const Searched& searched, std::uint64_t length, bool is_kept) const {
+  const std::size_t all = searched.candidates.size();
+  if (is_kept) return all < kCandidatesMax / 2;
+  return all < kCandidatesMax && (is_large(length) || all - searched.large < kCandidatesMax / 2);
+}
+
+void GarbagePlanner::expect(ServerId server, ChunkHandle handle, bus::Garbage why, std::uint64_t length) {
+  Searched& searched = searched_[server];
+  if (searched.candidates.contains(handle)) return;
+  const bool is_orphan = why == bus::Garbage::orphan;
+  const bool is_kept = is_orphan && is_of_earlier_epoch(state_.epoch(), handle);
+  // Until then the restore replaces chunks by their newer copies, which is no deletion by a user.
+  if (is_kept && !state_.epoch_confirmed()) return;
+  if (!has_place(searched, length, is_kept && !hurries(server))) {
+    if (!is_kept) searched.unlisted += length;
+    return;
+  }
+  const Candidate candidate{.reason = {.why = why, .settled = {}}, .length = length, .deleted = is_orphan};
+  count(searched, candidate, 1);
+  searched.candidates.emplace(handle, candidate);
+}
+
+void GarbagePlanner::measure(ServerId server, ChunkHandle handle, std::uint64_t expected, std::uint64_t length) {
+  Searched& searched = searched_[server];
+  const auto found = searched.candidates.find(handle);
+  if (found == searched.candidates.end()) {  // it had no place
+    if (length > expected) expect(server, handle, bus::Garbage::orphan, length - expected);
+    return;
+  }
+  count(searched, found->second, -1);
+  found->second.length = length;
+  count(searched, found->second, 1);
+}
+
+void GarbagePlanner::count(Searched& searched, const Candidate& candidate, int sign) const {
+  searched.bytes += sign * candidate.length;
+  if (is_large(candidate.length)) searched.large += sign;
   if (!candidate.refused) return;
   searched.refused += sign;
+  searched.refused_bytes += sign * candidate.length;
   if (candidate.reason.why == bus::Garbage::orphan) searched.deleted += sign;
 }
 
-void GarbagePlanner::erase(Searched& searched, std::map<ChunkHandle, Candidate>::iterator at) {
+void GarbagePlanner::erase(Searched& searched, Candidates::iterator at) const {
   count(searched, at->second, -1);
   searched.candidates.erase(at);
+}
+
+void GarbagePlanner::erase_between(Searched& searched, ChunkHandle after, ChunkHandle before) const {
+  for (auto at = searched.candidates.upper_bound(after); at != searched.candidates.end() && at->first < before;)
+    erase(searched, at++);
+  searched.unknown.erase(searched.unknown.upper_bound(after), searched.unknown.lower_bound(before));
 }
 
 void GarbagePlanner::done(ServerId server, const Item& item, bus::CollectChunks::Done done, Instant now) {
@@ -168,7 +244,12 @@ GarbagePlanner::Counts GarbagePlanner::counts(ServerId server) const {
   auto found = searched_.find(server);
   if (found == searched_.end()) return {};
   const Searched& searched = found->second;
-  return {searched.candidates.size(), searched.refused, searched.deleted, searched.unknown.size()};
+  return {.garbage = searched.candidates.size(),
+          .refused = searched.refused,
+          .deleted = searched.deleted,
+          .unknown = searched.unknown.size(),
+          .bytes = searched.bytes + searched.unlisted,
+          .refused_bytes = searched.refused_bytes};
 }
 
 }  // namespace gfs::master

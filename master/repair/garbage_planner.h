@@ -7,11 +7,12 @@
 // The reason must last for `after`, with the same replica and the same version of the chunk, and be seen at the start
 // and at the end: a replica that is being made, copied or recalled is no garbage. A dropped member that may be recalled
 // holds at least the settled version, so its replica stays. A server whose disks fill waits only for readers that may
-// still know of the replica (located_chunks.h), and a few seconds for all others.
+// still know of the replica (located_chunks.h), and a few seconds for all others. Its largest replicas go first.
 //
 // Handles of an earlier log epoch may come from the part of the log that was lost: they are no garbage until the server
-// has followed the present epoch for `orphans_kept`. A handle that this log has not given out yet is unknown: the log may
-// be older than the truth. Then nothing is collected on any server until no server reports such a chunk.
+// has followed the present epoch for `orphans_kept`, or its disks fill and this leader has seen their file being deleted.
+// A handle that this log has not given out yet is unknown: the log may be out of date.
+// Then nothing is collected on any server until no server reports such a chunk.
 //
 // Soft state, bounded; the servers' answers rebuild it. Owned by GarbageCollector; pure: `now` is an argument.
 #pragma once
@@ -34,6 +35,7 @@ namespace gfs::master {
 class GarbagePlanner {
  public:
   static constexpr std::size_t kOrderMax = 64;
+  static constexpr std::size_t kSmallPerOrder = 8;      // while the disks fill and large replicas are waiting
   static constexpr std::size_t kCandidatesMax = 16384;  // of one server; more have to wait
   static constexpr Duration kYoung = 60s;
   static constexpr Duration kAfterWhenFull = 5s;
@@ -58,7 +60,15 @@ class GarbagePlanner {
     std::vector<Item> due;
     ChunkHandle through;
   };
-  Found look(ServerId server, const bus::ListHeld& asked, const bus::ListHeld::Reply& page, Instant now);
+  // `with_refused`: replicas that the server has refused are due again.
+  Found look(ServerId server, const bus::ListHeld& asked, const bus::ListHeld::Reply& page, Instant now,
+             bool with_refused = true);
+  // The replica has just become useless. Its bytes count at once, but only look() decides that it goes.
+  void expect(ServerId server, ChunkHandle handle, bus::Garbage why, std::uint64_t length);
+  // Corrects the length that expect() was given.
+  void measure(ServerId server, ChunkHandle handle, std::uint64_t expected, std::uint64_t length);
+  // An earlier leader knew of this much garbage. It counts until the server's replicas have been listed once.
+  void inherit(ServerId server, std::uint64_t bytes) { searched_[server].unlisted += bytes; }
   void done(ServerId server, const Item& item, bus::CollectChunks::Done done, Instant now);
 
   // Why nothing is collected now. Empty: garbage is collected.
@@ -69,6 +79,7 @@ class GarbagePlanner {
     std::uint64_t refused = 0;  // ... of it, above the server's limit
     std::uint64_t deleted = 0;  // ... of that, replicas of deleted chunks; the others are old ones that were replaced
     std::uint64_t unknown = 0;
+    std::uint64_t bytes = 0, refused_bytes = 0;
   };
   Counts counts(ServerId server) const;
 
@@ -82,12 +93,25 @@ class GarbagePlanner {
     Reason reason;
     Version version, fence;
     Instant since{};
+    std::uint64_t length = 0;
     bool refused = false;
+    bool listed = false;   // the server has shown it
+    bool deleted = false;  // this leader has applied the deletion of its last file
   };
   struct Searched {
     std::map<ChunkHandle, Candidate> candidates;
     std::set<ChunkHandle> unknown;
     std::size_t refused = 0, deleted = 0;  // as in Counts
+    std::uint64_t bytes = 0, refused_bytes = 0;
+    std::size_t large = 0;       // candidates
+    std::uint64_t unlisted = 0;  // bytes of garbage that is not among the candidates
+    std::uint64_t left_out = 0;  // the same, as far as the present walk has found it
+  };
+  using Candidates = std::map<ChunkHandle, Candidate>;
+  struct Due {
+    Item item;
+    std::uint64_t length = 0;
+    bool refused = false;
   };
 
   // This log has not given it out yet.
@@ -95,11 +119,20 @@ class GarbagePlanner {
   // Nothing: the replica is useful, or may be. `late`: the server has kept those of earlier epochs for long enough.
   std::optional<Reason> reason_for(ServerId server, const bus::ListHeld::Held& held, bool late, Instant now) const;
   bool is_whole(ChunkHandle handle, const Chunk& chunk, Instant now) const;
-  // Counts a candidate that was refused, or with -1 one that is no candidate any more.
-  static void count(Searched& searched, const Candidate& candidate, int sign);
+  void note_if_unknown(Searched& searched, const bus::ListHeld::Held& held) const;
+  // Updates the replica's candidate. Returns it if the replica is to be collected now.
+  std::optional<Due> examine(ServerId server, const bus::ListHeld::Held& held, bool late, Instant now);
+  std::vector<Item> largest_first(const Searched& searched, std::vector<Due> due) const;
+  bool is_large(std::uint64_t length) const { return length >= bus::large_replica_size(state_.chunk_size()); }
+  // Half of the places are kept for large replicas that can go soon.
+  bool has_place(const Searched& searched, std::uint64_t length, bool is_kept) const;
+  // Adds a candidate to the sums, or with -1 takes it out of them.
+  void count(Searched& searched, const Candidate& candidate, int sign) const;
   // How long the reason must last.
   Duration least_age(ServerId server, ChunkHandle handle) const;
-  static void erase(Searched& searched, std::map<ChunkHandle, Candidate>::iterator at);
+  void erase(Searched& searched, Candidates::iterator at) const;
+  // The server holds no replica above `after` and below `before`.
+  void erase_between(Searched& searched, ChunkHandle after, ChunkHandle before) const;
 
   // Set once.
   const MasterState& state_;

@@ -48,6 +48,7 @@ std::string LackingChunks::why(ChunkHandle handle, const Chunk& chunk, Instant n
     return servers_.replica(member, handle, false) == ServerTable::Replica::damaged;
   });
   if (damaged) return "every replica has damaged blocks, so the replicas repair each other";
+  if (!planner_.targets(handle, chunk, now).without_room.empty()) return std::string(RepairPlanner::kLacksRoom);
   std::size_t others = 0;  // that are up, and have no replica
   std::vector<ServerId> down;
   for (const auto& [id, known] : state_.servers()) {
@@ -58,8 +59,7 @@ std::string LackingChunks::why(ChunkHandle handle, const Chunk& chunk, Instant n
                               : down.size() == 1 ? fmt::format("server {}", down.front())
                                                  : fmt::format("one of the {} servers that are down", down.size());
   return fmt::format("no other server can take a replica: {}; waiting for {}",
-                     others == 0 ? "all that are up have one" : "the rest are full, draining or in maintenance",
-                     awaited);
+                     others == 0 ? "all that are up have one" : "the rest are draining or in maintenance", awaited);
 }
 
 }  // namespace gfs::master

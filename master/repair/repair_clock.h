@@ -14,6 +14,7 @@
 // Owned by RepairPlanner. look() is called once a tick, so that asking is cheap.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,6 +43,8 @@ class RepairClock {
   void look(const MasterState& state, const ServerTable& servers, Instant now, WallMs wall);
   // Whether another copy of the chunk has to wait, as of the last look().
   std::optional<Wait> wait(const ServerTable& servers, ChunkHandle handle, std::size_t heard) const;
+  // Whether copies wait for this server to return.
+  bool awaits(ServerId server) const { return std::ranges::find(awaited_, server, &Awaited::server) != awaited_.end(); }
   // Very many servers are lost.
   const std::optional<Wait>& mass() const { return mass_; }
 

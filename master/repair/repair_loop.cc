@@ -43,7 +43,6 @@ RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout,
                         may_be_longer(state, servers, layout.active, handle, chunk);
                }),
       comparison_(state, servers, layout.active, endpoint) {
-  (void)state_.take_dropped();  // by the replayed log: long ago
   planner_.on_deferred([this](ChunkHandle handle, const RepairClock::Wait& wait) {
     decisions_.note(Decided::deferred, handle, {}, wait.why);
   });
@@ -135,6 +134,11 @@ Task<> RepairLoop::copy(ChunkHandle handle, bool can_wait) {
   if (copies_.flow(handle)) co_await fail(postpone(handle, "it is being copied"));
   const std::vector<ServerId> taking = copies_.full();
   std::vector<ServerId> avoid = failed_targets(handle);
+  const RepairPlanner::Targets targets = planner_.targets(handle, *chunk, now());
+  // Other copies have taken the space since this one was planned.
+  if (targets.with_room == 0 && !targets.without_room.empty())
+    co_await fail(postpone(handle, std::string(RepairPlanner::kLacksRoom)));
+  avoid.insert(avoid.end(), targets.without_room.begin(), targets.without_room.end());
   avoid_impaired(handle, *chunk, avoid);
   const ServerId successor = layout_.placer.successor_of(*chunk, avoid);
   for (ServerId one : taking) {
@@ -265,11 +269,13 @@ std::vector<std::string> RepairLoop::describe(ChunkHandle handle) const {
   return lines;
 }
 
-void RepairLoop::release_dropped() {
-  std::vector<DroppedChunk> more = state_.take_dropped();
+void RepairLoop::note_dropped(std::vector<DroppedChunk> more) {
   dropped_.insert(dropped_.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
   // Only a hint: the garbage collector finds what is left out.
   if (dropped_.size() > MasterState::kDroppedMax) dropped_.resize(MasterState::kDroppedMax);
+}
+
+void RepairLoop::release_dropped() {
   const std::size_t count = std::min(dropped_.size(), kReleasesPerTick);
   for (std::size_t i = 0; i < count; ++i) {
     for (ServerId member : dropped_[i].members) {

@@ -31,6 +31,8 @@ class RepairLoop {
              bus::Endpoint& endpoint, RepairPlanner::Settings settings);
 
   Task<> run();
+  // These chunks have lost their last file.
+  void note_dropped(std::vector<DroppedChunk> more);
 
   // Lists at most `limit` repairs one by one. LackingChunks counts them, and adds what repair can do nothing for.
   bus::ListRepairs::Reply status(std::size_t limit) const;

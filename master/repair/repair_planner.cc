@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "master/repair/space_census.h"
+
 namespace gfs::master {
 
 namespace {
@@ -63,18 +65,46 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
   if (settle || restarted_(handle, chunk)) return need;
   need.action = Action::copy;
   if (need.staying >= chunk.goal) return std::nullopt;
-  const bool any_can_join = std::any_of(servers_.all().begin(), servers_.all().end(), [&](const auto& one) {
-    return servers_.up(one.first, now) && !configuration.has(one.first) && one.second.space.takes_replicas(now) &&
-           !state_.directives().spared(one.first, wall_);
-  });
-  if (!any_can_join && lost == 0) return std::nullopt;
-  need.awaits_member = !any_can_join;
+  const Targets possible = targets(handle, chunk, now);
+  if (possible.with_room == 0 && lost == 0) return std::nullopt;
+  need.awaits_member = possible.with_room == 0;
+  need.lacks_room = need.awaits_member && !possible.without_room.empty();
   if (lost > 0 && !wait(handle, need)) need.action = Action::settle;
   return need;
 }
 
+CopyNeed RepairPlanner::copy_need(ChunkHandle handle, const Chunk& chunk, Instant now) const {
+  std::size_t replicas = 0, staying = 0;
+  for (const ServerId member : chunk.configuration.members) {
+    const ServerTable::Replica replica = servers_.replica(member, handle, false);
+    const bool is_sound = replica == ServerTable::Replica::ok || replica == ServerTable::Replica::unknown;
+    if (!is_sound || servers_.gone(member, now)) continue;
+    ++replicas;
+    if (!state_.directives().drains(member)) ++staying;
+  }
+  // A chunk that already lacks a replica must not wait with a single one outside the draining servers.
+  const bool is_urgent = replicas <= 1 || (staying <= 1 && replicas < chunk.goal);
+  return {.handle = handle, .bytes = size_of_copy(state_, servers_, handle, chunk), .is_urgent = is_urgent};
+}
+
+RepairPlanner::Targets RepairPlanner::targets(ChunkHandle handle, const Chunk& chunk, Instant now) const {
+  Targets found;
+  std::optional<CopyNeed> need;
+  for (const auto& [id, server] : servers_.all()) {
+    if (!servers_.up(id, now) || chunk.configuration.has(id) || state_.directives().spared(id, wall_)) continue;
+    if (!need) need = copy_need(handle, chunk, now);
+    if (servers_.has_room_for(id, *need, now)) {
+      ++found.with_room;
+    } else {
+      found.without_room.push_back(id);
+    }
+  }
+  return found;
+}
+
 std::optional<RepairClock::Wait> RepairPlanner::wait(ChunkHandle handle, const Need& need) const {
   if (state_.directives().repair().paused == 1) return RepairClock::Wait{{}, "repair is paused by an operator"};
+  if (need.lacks_room) return RepairClock::Wait{{}, std::string(kLacksRoom)};
   if (need.awaits_member) return RepairClock::Wait{{}, "a member is away, and no other server can take a replica"};
   return clock_.wait(servers_, handle, need.heard);
 }

@@ -6,6 +6,8 @@
 //   copy    fewer members that count, and stay, than there could be, for `heal_after`: a server should join. This waits
 //           for servers that are away (repair_clock.h), and while an operator has paused repair
 //
+// A copy also waits while it would use a server's reserve (space_account.h), unless the chunk has a single replica.
+//
 // Until then a lost server stays a member, so its return costs nothing for the chunks that nobody has written to.
 //
 // Each tick looks at a piece of the chunk table, so that its cost does not grow with the table. After servers were lost
@@ -22,6 +24,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -36,6 +39,9 @@ class RepairPlanner {
  public:
   static constexpr std::size_t kPiece = 1000;       // chunks looked at in one tick
   static constexpr std::size_t kPendingMax = 4096;  // chunks known to need repair
+
+  static constexpr std::string_view kLacksRoom =
+      "no other server can take a replica: they are full, or need their remaining space for writers";
 
   enum class Action : std::uint8_t { settle, copy };
   struct Order {
@@ -79,9 +85,16 @@ class RepairPlanner {
     std::size_t heard = 0;       // those of them that the master hears
     bool only_drains = false;    // it has all its replicas, but one of their servers drains
     bool awaits_member = false;  // a member is lost, and no other server can take its place
+    bool lacks_room = false;     // one could, if it had more space
   };
   // What this chunk needs. Nothing: it needs no repair.
   std::optional<Need> examine(ChunkHandle handle, const Chunk& chunk, Instant now) const;
+  // The servers that could take a copy of the chunk, by whether they have the space for it.
+  struct Targets {
+    std::size_t with_room = 0;
+    std::vector<ServerId> without_room;
+  };
+  Targets targets(ChunkHandle handle, const Chunk& chunk, Instant now) const;
   // Why a copy of the chunk has to wait. Nothing: it can begin. As of the last plan().
   std::optional<RepairClock::Wait> wait(ChunkHandle handle, const Need& need) const;
 
@@ -114,6 +127,7 @@ class RepairPlanner {
   const RepairClock& clock() const { return clock_; }
 
  private:
+  CopyNeed copy_need(ChunkHandle handle, const Chunk& chunk, Instant now) const;
   void visit(ChunkHandle handle, const Chunk& chunk, Instant now);
   // Drops a chunk that nothing can be done for now, or else the one with most sound members, if it has more than
   // `sound`.

@@ -1,15 +1,18 @@
 // SpaceCensus: divides the bytes of all replicas among live files, the trash, snapshots, and the dead parts of packs.
 //
+// It also sums up the bytes on each set of servers, so that forecasts need no walk of their own.
+//
 // Bytes that several files share count once: for the first of those kinds that has them. A pass walks the places at which
 // files borrow a chunk, and then the chunks, one piece at a time. A small table is counted when asked.
 //
-// Owned by AdminService; pure: `now` is an argument.
+// Owned by SpaceOutlook; pure: `now` is an argument.
 #pragma once
 
 #include <array>
 #include <functional>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "base/sorted_map.h"
 #include "bus/messages/client/master.h"
@@ -20,6 +23,22 @@ namespace gfs::master {
 
 // Servers do not report the growth of a chunk, but its file's size shows it.
 std::uint64_t estimated_length(const MasterState& state, const Chunk& chunk, std::uint64_t reported);
+// The same with the longest replica that a member has reported. A chunk whose length is not known counts as full.
+std::uint64_t size_of_copy(const MasterState& state, const ServerTable& servers, ChunkHandle handle,
+                           const Chunk& chunk);
+
+// Written chunks that have the same holders and the same goal.
+struct ReplicaSet {
+  std::vector<ServerId> holders;  // sorted, and including servers that are down
+  std::uint32_t goal = 0;
+  auto operator<=>(const ReplicaSet&) const = default;
+};
+// The bytes of one replica of each of those chunks.
+struct SetBytes {
+  std::uint64_t kept = 0;
+  std::uint64_t removed = 0;  // as in SpaceAccount
+};
+using ReplicaSets = std::map<ReplicaSet, SetBytes>;
 
 class SpaceCensus {
  public:
@@ -30,9 +49,18 @@ class SpaceCensus {
   SpaceCensus(const MasterState& state, const ServerTable& servers, DeadBytes dead_bytes)
       : state_(state), servers_(servers), dead_bytes_(std::move(dead_bytes)) {}
 
-  // Walks one piece further, or rests between two passes.
-  void advance(Instant now);
-  const Space& space(Instant now);
+  struct Count {
+    Space space = {};
+    ReplicaSets sets = {};
+    std::int64_t mark = 0;  // the caller's, when the pass began
+  };
+
+  // A small table is counted in one step, and only by count().
+  bool is_small() const;
+  void count(Instant now, std::int64_t mark);
+  // Walks a large table one piece further, or rests between two passes. Returns whether a pass has ended.
+  bool advance(Instant now, std::int64_t mark);
+  const Count& last() const { return complete_; }
 
  private:
   enum Use : std::uint8_t { kLive, kTrash, kSnapshot };
@@ -41,28 +69,38 @@ class SpaceCensus {
     ByUse bytes{};
     std::uint64_t end = 0;
   };
+  struct Borrowers {
+    Use use = kSnapshot;  // the first of them
+    std::uint32_t in_trash = 0;
+  };
   struct Pass {
     Instant begun{};
+    std::int64_t mark = 0;
     std::uint64_t index = 0;  // of the state at that time
     InodeId next_file = {};
     bool has_walked_places = false;
     ChunkHandle last_chunk = {};
-    SortedMap<ChunkHandle, Use> borrowed = {};  // only by live or trashed files
+    SortedMap<ChunkHandle, Borrowers> borrowed = {};  // only by live or trashed files
     std::map<ChunkHandle, PackUse> packs = {};
     ByUse bytes{};
     std::uint64_t dead = 0;
+    ReplicaSets sets = {};
   };
 
-  void walk(Instant now);
+  bool walk(Instant now, std::int64_t mark);
   void walk_places(Pass& pass) const;
-  void count(Pass& pass, ChunkHandle handle, const Chunk& chunk, Instant now) const;
+  void count_chunk(Pass& pass, ChunkHandle handle, const Chunk& chunk, Instant now) const;
+  SetBytes count_file_chunk(Pass& pass, ChunkHandle handle, const Chunk& chunk, std::uint64_t length,
+                            std::uint64_t replicas) const;
+  SetBytes count_pack(Pass& pass, ChunkHandle handle, const PackUse& pack, std::uint64_t length,
+                      std::uint64_t replicas) const;
   Use use_of(InodeId file) const;
 
   const MasterState& state_;
   const ServerTable& servers_;
   const DeadBytes dead_bytes_;
   std::optional<Pass> pass_;
-  Space complete_;
+  Count complete_;
   std::uint64_t counted_index_ = 0;
   Instant rest_until_{}, outdated_at_{};
 };

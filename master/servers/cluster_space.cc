@@ -7,7 +7,7 @@
 namespace gfs::master {
 
 ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::size_t replicas, std::uint64_t deleted,
-                           Instant now, std::uint64_t expected) {
+                           Instant now, std::uint64_t expected, const std::set<ServerId>& spared) {
   ClusterSpace all;
   std::size_t fits = 0, fits_well = 0;
   std::vector<std::pair<std::uint64_t, ServerId>> due;
@@ -22,20 +22,24 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
     fits += !space.space().full();
     fits_well += !space.space().full() && !space.nearly_full();
     // The quarantine is purged before the trash.
-    const FreeSpace disk = space.space();
+    const SpaceAccount account = server.account();
+    const FreeSpace& disk = space.space();
     const std::uint64_t wanted = disk.capacity == 0 ? 0 : disk.less(disk.free).due_from_trash() + expected;
-    due.emplace_back(wanted - std::min(wanted, disk.free + server.quarantined_bytes), id);
+    due.emplace_back(wanted - std::min(wanted, account.without_quarantine()), id);
   }
   if (due.size() < needed || due.empty()) return all;  // too few servers are up, so free space would not help
   all.no_chunk_fits = fits < needed;
   all.few_fit = fits_well < needed;
+  // The space of a server that gets no chunks helps no writer and no copy.
+  const auto is_spared = [&spared](const auto& one) { return spared.contains(one.second); };
+  if (due.size() - std::ranges::count_if(due, is_spared) >= std::max<std::size_t>(needed, 1))
+    std::erase_if(due, is_spared);
   std::ranges::sort(due);
   all.due_from_trash =
       due[std::max<std::size_t>(needed, 1) - 1].first * due.size() / std::max<std::size_t>(replicas, 1);
   for (const auto& [bytes, id] : std::span(due).first(std::min(replicas, due.size()))) {
-    const Server& server = *servers.find(id);
-    const FreeSpace& space = server.space.space();
-    const bool could_take_a_chunk = space.free + server.quarantined_bytes + deleted >= space.chunk;
+    const SpaceAccount account = servers.find(id)->account();
+    const bool could_take_a_chunk = account.without_quarantine() + deleted >= account.now.chunk;
     if (bytes > 0 && could_take_a_chunk) all.due_for_replicas[id] = bytes;
   }
   return all;

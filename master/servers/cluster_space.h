@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 
 #include "master/servers/server_table.h"
 
@@ -21,8 +22,9 @@ struct ClusterSpace {
 };
 
 // `needed` is the minimum number of servers for a new chunk, and `replicas` the desired number. `deleted` is the most
-// that a server could free, and `expected` what each will have received before a purge takes effect, in bytes.
+// that a server could free, and `expected` what each will have received before a purge takes effect, in bytes. The
+// `spared` servers get no chunks.
 ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::size_t replicas, std::uint64_t deleted,
-                           Instant now, std::uint64_t expected = 0);
+                           Instant now, std::uint64_t expected, const std::set<ServerId>& spared);
 
 }  // namespace gfs::master

@@ -242,6 +242,8 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
   reply.known = servers_.heartbeat(ask, caller.peer.route, now);
   if (reply.known) ++counted.leases_extended;
   if (reply.known && beat_observer_) beat_observer_(ask);
+  if (reply.known && ask.collected_bytes >= 0)
+    reply.collected_goal = static_cast<std::int64_t>(ask.collected_bytes + servers_.find(ask.server)->garbage_bytes);
   if (ask.wall_ms > 0) servers_.note_clock(ask.server, ask.wall_ms - endpoint_->executor().wall_now());
   if (reply.known) (void)co_await disks_.note(ask.server, ask.progress, now).outcome();
   if (reply.known && state_.level() >= kLevelOfRestorePoints &&

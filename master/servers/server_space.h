@@ -27,6 +27,7 @@ class ServerSpace {
     disk_full_ = disk_full;
     space_ = space;
   }
+  void note_chunk_size(std::uint64_t bytes) { space_.chunk = bytes; }
   // Records how many bytes its replicas take. Call it after note().
   void note_used(std::uint64_t used, Instant now) {
     most_used_ = now < until_ ? std::max(most_used_, used) : used;

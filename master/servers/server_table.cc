@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
+
 namespace gfs::master {
 
 namespace {
@@ -31,6 +33,17 @@ bool is_up(const LossClocks& clocks, const Server& server, Instant now) {
 
 }  // namespace
 
+SpaceAccount Server::account() const {
+  FreeSpace writable = space.space();
+  writable.free = free;
+  if (writable.capacity == 0) writable.capacity = capacity;  // it has only registered so far
+  return {.now = writable,
+          .quarantined = quarantined_bytes,
+          .garbage = garbage_bytes,
+          .removed = removed_bytes,
+          .promised = copying_bytes + copied_bytes[0] + copied_bytes[1]};
+}
+
 void ServerTable::take_over(const std::function<bool(ServerId)>& left, Instant now) {
   ahead_.clear();  // they had seen the leader that followed this master's last term
   for (auto& [id, server] : servers_) {
@@ -38,6 +51,7 @@ void ServerTable::take_over(const std::function<bool(ServerId)>& left, Instant n
     server.reported = false;
     server.reported_to = {};
     server.awaited = Server::Awaited{{}, now};
+    server.garbage_bytes = server.removed_bytes = 0;
     server.left = left(id);
     server.spoke = now;  // perhaps to the leader before, which gave it a lease
     // Whoever has been silent towards this master gets the full time to come.
@@ -107,6 +121,7 @@ void ServerTable::open_session(const bus::RegisterServer& ask, std::string route
   server.free = ask.free;
   server.chunks = ask.chunks;
   server.recent = 0;
+  server.space.note_chunk_size(chunk_size_);
 }
 
 bool ServerTable::heartbeat(const bus::Heartbeat& beat, std::string route, Instant now) {
@@ -131,6 +146,7 @@ bool ServerTable::heartbeat(const bus::Heartbeat& beat, std::string route, Insta
     server->space.note_used(beat.used, now);
   }
   server->recent = 0;
+  server->copied_bytes = {0, server->copied_bytes[0]};  // this heartbeat may have been sent before a copy ended
   paces_.report(beat.server, beat.paces, now);
   impaired_.note_disk(beat.server, from_us(beat.disk_us), beat.disk_impaired, now);
   server->disks_stalled = beat.disks_stalled;
@@ -298,6 +314,34 @@ std::map<ServerId, std::int64_t> ServerTable::strange_clocks(Instant now) const 
 void ServerTable::placed(ServerId id) {
   auto found = servers_.find(id);
   if (found != servers_.end()) ++found->second.recent;
+}
+
+bool ServerTable::has_room_for(ServerId id, const CopyNeed& need, Instant now) const {
+  const Server* server = find(id);
+  if (server == nullptr || !server->space.takes_replicas(now)) return false;
+  if (need.is_urgent || held(id, need.handle) != nullptr || MUTANT("repair_ignores_reserve")) return true;
+  const SpaceAccount account = server->account();
+  return account.now.capacity == 0 || account.spare_now() >= need.bytes;
+}
+
+void ServerTable::note_garbage(ServerId id, std::uint64_t bytes) {
+  if (const auto found = servers_.find(id); found != servers_.end()) found->second.garbage_bytes = bytes;
+}
+
+void ServerTable::note_removed(ServerId id, std::uint64_t bytes) {
+  if (const auto found = servers_.find(id); found != servers_.end()) found->second.removed_bytes = bytes;
+}
+
+void ServerTable::begin_copy(ServerId target, std::uint64_t bytes) {
+  if (const auto found = servers_.find(target); found != servers_.end()) found->second.copying_bytes += bytes;
+}
+
+void ServerTable::end_copy(ServerId target, std::uint64_t bytes) {
+  const auto found = servers_.find(target);
+  if (found == servers_.end()) return;
+  Server& server = found->second;
+  server.copying_bytes -= std::min(server.copying_bytes, bytes);
+  server.copied_bytes[0] += bytes;
 }
 
 void ServerTable::note_no_space(ServerId id, Instant now) {

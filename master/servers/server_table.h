@@ -15,6 +15,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -34,6 +35,7 @@
 #include "master/servers/refused_servers.h"
 #include "master/servers/server_space.h"
 #include "master/servers/slow_server_tracker.h"
+#include "master/servers/space_account.h"
 
 namespace gfs::master {
 
@@ -75,6 +77,9 @@ struct Server {
   std::optional<std::int64_t> clock_ahead_ms;  // its wall clock, compared with the master's
   std::uint64_t recent = 0;                    // chunks placed there since its last heartbeat
   ServerSpace space;
+  std::uint64_t garbage_bytes = 0, removed_bytes = 0;  // as in SpaceAccount
+  std::uint64_t copying_bytes = 0;                     // of the copies to it that are running
+  std::array<std::uint64_t, 2> copied_bytes{};         // of those that ended since its last two heartbeats
 
   bool reported = false;    // all pages of this session's report are in
   ChunkHandle reported_to;  // the pages so far reach up to here
@@ -86,6 +91,7 @@ struct Server {
   std::optional<Awaited> awaited;
   SortedMap<ChunkHandle, Held> holdings;
 
+  SpaceAccount account() const;
   LossSigns signs() const { return {heard, answered, lived, believed_dead, doubted}; }
   bool registered() const { return !session.nil() && !left; }
   bool has_ended(SessionId one) const { return std::find(ended.begin(), ended.end(), one) != ended.end(); }
@@ -109,6 +115,13 @@ struct Server {
   static constexpr std::size_t kEndedMax = 32, kReturnsMax = 8;
   static constexpr Duration kReturnsCount = 1h;
   static constexpr std::ptrdiff_t kFlapsReturns = 2, kFlapsBreaks = 5;
+};
+
+// The space that another replica of a chunk needs.
+struct CopyNeed {
+  ChunkHandle handle;
+  std::uint64_t bytes = 0;
+  bool is_urgent = false;  // it may use the reserve
 };
 
 // Its connection to the master shows that it runs on another machine. Older servers do not tell.
@@ -147,6 +160,14 @@ class ServerTable {
   void note_missing(ServerId server, ChunkHandle handle);
   void note_in_doubt(ServerId server, ChunkHandle handle);
   void placed(ServerId server);
+  // Whether the server has space for a copy in the background. An old replica of the chunk there needs only a resync,
+  // which may use the reserve.
+  bool has_room_for(ServerId server, const CopyNeed& need, Instant now) const;
+  // These change the server's SpaceAccount.
+  void note_garbage(ServerId server, std::uint64_t bytes);
+  void note_removed(ServerId server, std::uint64_t bytes);
+  void begin_copy(ServerId target, std::uint64_t bytes);
+  void end_copy(ServerId target, std::uint64_t bytes);
   // It could not take bytes, for want of space.
   void note_no_space(ServerId server, Instant now);
   // No process listens at its address: overdue at once, until the master hears it again.

@@ -79,8 +79,8 @@ std::size_t AdminService::needed_for_writing() const {
 
 ClusterSpace AdminService::space(std::uint64_t expected) const {
   const std::size_t needed = needed_for_writing();
-  ClusterSpace space =
-      measure_space(servers_, needed, settings_.replicas, state_.names().trashed().bytes, now(), expected);
+  ClusterSpace space = measure_space(servers_, needed, settings_.replicas, state_.names().trashed().bytes, now(),
+                                     expected, state_.directives().draining());
   // While servers refuse to put garbage away, more of it frees nothing there. The others may be enough.
   if (collector_.count_willing() < needed) space.due_from_trash = 0;
   std::erase_if(space.due_for_replicas, [this](const auto& one) { return !collector_.is_willing(one.first); });
@@ -99,7 +99,7 @@ bus::ClusterStatus::Space AdminService::divide_space(std::uint64_t used) {
     if (state != "up" && state != "suspect") continue;
     space.quarantine += take(used, server.quarantined_bytes);
   }
-  const SpaceCensus::Space& found = space_census_.space(now());
+  const SpaceCensus::Space& found = outlook_.shares(now());
   space.files = take(used, found.files);
   space.trash = take(used, found.trash);
   space.snapshots = take(used, found.snapshots);
@@ -165,6 +165,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   reply.trash_files = trash.usage.files;
   reply.trash_bytes = trash.usage.bytes;
   reply.space = divide_space(reply.used);
+  reply.room = outlook_.room(now());
   if (group_ != nullptr && !group_->raft().alone()) {
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());
@@ -195,6 +196,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
     reply.codes.emplace_back("GFS_MASTER_DISK_NEARLY_FULL");
   const ClusterSpace space = this->space();
   if (space.no_chunk_fits) reply.codes.emplace_back("GFS_CLUSTER_FULL");
+  if (reply.room.missing > 0) reply.codes.emplace_back("GFS_REPAIR_NEEDS_SPACE");
   if (space.few_fit && !space.no_chunk_fits) reply.codes.emplace_back("GFS_CLUSTER_NEARLY_FULL");
   if (space.full > 0) reply.codes.emplace_back("GFS_SERVERS_FULL");
   if (space.nearly_full > 0) reply.codes.emplace_back("GFS_SERVERS_NEARLY_FULL");

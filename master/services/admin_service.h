@@ -15,13 +15,12 @@
 #include "master/journal/log_reserve.h"
 #include "master/journal/log_store.h"
 #include "master/layout/chunk_activator.h"
-#include "master/packs/pack_compactor.h"
 #include "master/repair/chunk_census.h"
 #include "master/repair/garbage_collector.h"
 #include "master/repair/repair_loop.h"
-#include "master/repair/space_census.h"
 #include "master/servers/cluster_space.h"
 #include "master/servers/directory_faults.h"
+#include "master/space/space_outlook.h"
 
 namespace gfs::master {
 
@@ -36,7 +35,7 @@ class AdminService {
 
   AdminService(const MasterState& state, const ServerTable& servers, const LogStore& log, ChunkCensus& census,
                const ChunkActivator& activator, Checkpointer& checkpointer, const GarbageCollector& collector,
-               const LogReserve& reserve, const RepairLoop& repair, Settings settings)
+               const LogReserve& reserve, const RepairLoop& repair, SpaceOutlook& outlook, Settings settings)
       : state_(state),
         servers_(servers),
         log_(log),
@@ -46,6 +45,7 @@ class AdminService {
         collector_(collector),
         reserve_(reserve),
         repair_(repair),
+        outlook_(outlook),
         settings_(settings) {}
 
   void serve(bus::Endpoint& endpoint);
@@ -59,8 +59,6 @@ class AdminService {
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
   void watch_directories(const DirectoryFaults& faults) { faults_ = &faults; }
   void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
-  void watch_packs(const PackCompactor& compactor) { compactor_ = &compactor; }
-  void advance_space_census(Instant now) { space_census_.advance(now); }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
   void watch_groups(std::function<bool()> stalled) { group_stalled_ = std::move(stalled); }
   void watch_deletions(std::function<std::vector<DeletionWarning>()> warnings) { deletions_ = std::move(warnings); }
@@ -97,13 +95,11 @@ class AdminService {
   const GarbageCollector& collector_;
   const LogReserve& reserve_;
   const RepairLoop& repair_;
+  SpaceOutlook& outlook_;
   const Settings settings_;
   const DirectoryFaults* faults_ = nullptr;
   const DiskWatch* disk_ = nullptr;
   const MemoryGuard* memory_ = nullptr;
-  const PackCompactor* compactor_ = nullptr;
-  SpaceCensus space_census_{
-      state_, servers_, [this](ChunkHandle pack) { return compactor_ != nullptr ? compactor_->dead_bytes(pack) : 0; }};
   const RaftDriver* group_ = nullptr;
   std::function<bool()> schedule_fails_, group_stalled_;
   std::function<std::vector<DeletionWarning>()> deletions_;

@@ -177,7 +177,11 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
     const bool touched = std::ranges::any_of(ask.servers, [&](ServerId one) { return configuration.has(one); });
     if (!touched || configuration.unwritten) return;
     ++reply.chunks;
-    if (chunk.goal > takers) ++reply.unplaceable;
+    if (chunk.goal > takers) {
+      ++reply.unplaceable;
+    } else if (drains && repair_.planner().targets(handle, chunk, now()).with_room == 0) {
+      ++reply.without_room;
+    }
     if (drains) {
       draining += std::ranges::any_of(
           ask.servers, [&](ServerId one) { return state_.directives().drains(one) && configuration.has(one); });
@@ -190,12 +194,17 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
     if ((sound == 0 || few) && reply.some.size() < kExamples) reply.some.push_back(handle);
   };
   co_await walk(look);
+  const RepairForecast forecast = outlook_.without({ask.servers.begin(), ask.servers.end()}, now());
+  reply.needed_bytes = forecast.needed;
+  reply.missing_bytes = forecast.missing;
   if (reply.unreadable > 0) {
     reply.why = fmt::format("{} chunks would be unreadable", reply.unreadable);
   } else if (reply.unwritable > 0) {
     reply.why = fmt::format("{} chunks could not be written to", reply.unwritable);
   } else if (draining > 0) {
     reply.why = fmt::format("{} chunks are still to leave the draining servers", draining);
+    if (forecast.missing > 0)
+      reply.why += fmt::format(", and the others lack {} for them", format_size(forecast.missing));
   } else if (left == 0) {
     reply.why = "no server would be left";
   } else if (check_masters_) {
@@ -252,6 +261,10 @@ void OperationsService::describe_server(ServerId id, std::vector<std::string>& l
   }
   lines.push_back(fmt::format("heard {} ms ago; {} chunks, {} bytes free", to_ms(now() - server->heard), server->chunks,
                               server->free));
+  const SpaceAccount account = server->account();
+  if (account.now.capacity > 0 && account.spare_now() < account.now.chunk)
+    lines.push_back(fmt::format("repair and rebalancing leave its last {} to writers; purging would leave {} free",
+                                format_size(account.now.reserve()), format_size(account.after_purging())));
   if (!server->reported && servers_.up(id, now())) lines.emplace_back("it has not reported all of its chunks yet");
   if (!server->unreachable.empty())
     lines.push_back("it sends heartbeats, but no other server can reach it: " + server->unreachable);

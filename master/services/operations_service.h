@@ -17,6 +17,7 @@
 #include "master/repair/balance_loop.h"
 #include "master/repair/lacking_chunks.h"
 #include "master/repair/repair_loop.h"
+#include "master/space/space_outlook.h"
 
 namespace gfs::master {
 
@@ -28,7 +29,8 @@ class OperationsService {
   static constexpr WallMs kMaintMax = 30ll * 24 * 3600 * 1000;
 
   OperationsService(const MasterState& state, Journal& journal, ServerTable& servers, const ChunkPlacer& placer,
-                    const RepairLoop& repair, const BalanceLoop& balance, DecisionLog& decisions, ChunkCensus& census)
+                    const RepairLoop& repair, const BalanceLoop& balance, DecisionLog& decisions, ChunkCensus& census,
+                    SpaceOutlook& outlook)
       : state_(state),
         journal_(journal),
         servers_(servers),
@@ -36,6 +38,7 @@ class OperationsService {
         repair_(repair),
         balance_(balance),
         decisions_(decisions),
+        outlook_(outlook),
         lacking_(state, servers, repair.planner(), census) {}
 
   void serve(bus::Endpoint& endpoint);
@@ -74,6 +77,7 @@ class OperationsService {
   const RepairLoop& repair_;
   const BalanceLoop& balance_;
   DecisionLog& decisions_;
+  SpaceOutlook& outlook_;
   LackingChunks lacking_;
   bus::Endpoint* endpoint_ = nullptr;
   std::function<std::vector<bus::Address>()> others_;

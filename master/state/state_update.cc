@@ -169,7 +169,11 @@ std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::ui
   const ChunkHandle pack = first == 0 && chunks.part(inode) ? chunks.at(inode, 0) : ChunkHandle{};
   const bool pin = tables.pack_holds.backup_has(inode) && !MUTANT("shared_chunk_not_pinned");
   ChunkTable::Dropped gone = chunks.drop(inode, first, end, pin ? std::max<WallMs>(now, 1) : 0);
+  const Inode* file = gone.chunks.empty() ? nullptr : names.inode(inode);
   for (DroppedChunk& chunk : gone.chunks) {
+    const std::uint64_t begin = chunk.index * state.chunk_size();
+    if (chunk.length == 0 && file != nullptr && file->size > begin)
+      chunk.length = std::min(file->size - begin, state.chunk_size());
     if (dropped_.size() < MasterState::kDroppedMax) dropped_.push_back(std::move(chunk));
   }
   if (pack.value != 0) release_pack(pack);

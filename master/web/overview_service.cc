@@ -89,10 +89,11 @@ PageJson space_json(const HealthService::Report& report, const Trends& trends, s
     if (one.server && (one.server->state == "up" || one.server->state == "suspect")) free.push_back(one.server->free);
   }
   replicas = std::clamp<std::size_t>(free.size(), 1, replicas);
-  const std::uint64_t room = space_for_files(free, replicas);
+  const std::uint64_t room = report.facts.status.room.free;
   const auto per_file = [replicas](double raw) { return raw / static_cast<double>(replicas); };
   return {{"free", std::accumulate(free.begin(), free.end(), std::uint64_t{0})},
           {"room", room},
+          {"largest_loss", bus::describe_largest_loss(report.facts.status.room)},
           {"stored", stored},
           {"replicas", replicas},
           {"growth_per_day", or_null(trends.growth_per_day().transform(per_file))},

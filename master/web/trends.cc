@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 
 namespace gfs::master {
 
@@ -94,19 +93,6 @@ std::optional<double> Trends::repair_seconds(std::uint64_t chunks) const {
   const Duration time = repair_noted_ - copies_.front().at;
   if (time < kPaceKnownAfter || copied < std::min(kPaceCopies, static_cast<double>(chunks))) return std::nullopt;
   return static_cast<double>(chunks) * to_seconds(time) / copied;
-}
-
-// A server holds at most one replica of each byte, so the space of a very large one is partly unusable.
-std::uint64_t space_for_files(std::vector<std::uint64_t> free, std::size_t replicas) {
-  replicas = std::min(replicas, free.size());
-  if (replicas == 0) return 0;
-  std::ranges::sort(free);
-  std::uint64_t sum = std::accumulate(free.begin(), free.end(), std::uint64_t{0});
-  for (; replicas > 1 && free.back() > sum / replicas; --replicas) {
-    sum -= free.back();
-    free.pop_back();
-  }
-  return sum / replicas;
 }
 
 }  // namespace gfs::master

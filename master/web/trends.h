@@ -72,7 +72,4 @@ class Trends {
   Instant repair_noted_{}, last_busy_{};
 };
 
-// How many bytes of files fit into this free space of servers, if each replica of a chunk needs a different server.
-std::uint64_t space_for_files(std::vector<std::uint64_t> free, std::size_t replicas);
-
 }  // namespace gfs::master

@@ -146,7 +146,10 @@ void each_example_message(Visit&& visit) {
                                                     "tcp://127.0.0.1:7510",
                                                     87,
                                                     3,
-                                                    1});
+                                                    1,
+                                                    false,
+                                                    {},
+                                                    {true, 3000, 200, "pi4", 1000, 500, true}});
   visit("master.list_chunks", ListChunks{"/a/b", 1, 2});
   visit(
       "master.list_chunks.reply",
@@ -336,7 +339,7 @@ void each_example_message(Visit&& visit) {
   visit("server.collect_chunks",
         CollectChunks{{CollectChunks::Item{handle, version, Version{4}, Garbage::stale}}, 200, true});
   visit("server.collect_chunks.reply",
-        CollectChunks::Reply{{CollectChunks::Done::quarantined, CollectChunks::Done::refused}});
+        CollectChunks::Reply{{CollectChunks::Done::quarantined, CollectChunks::Done::refused}, 4096});
   visit("collection.allow", AllowCollection{server, 1000, 60000});
   visit("collection.allow.reply", AllowCollection::Reply{3});
   visit("collection.restore", RestoreChunk{server, handle, version});
@@ -419,7 +422,7 @@ void each_example_message(Visit&& visit) {
   visit("master.mark_server", MarkServer{server, ServerMark::drain, 1800000, example_id<ServerId>(0xb0)});
   visit("master.forget_server", ForgetServer{server, true});
   visit("master.ask_stop", AskStop{{server}});
-  visit("master.ask_stop.reply", AskStop::Reply{false, "why", 5, 1, 2, 3, {handle}, 4});
+  visit("master.ask_stop.reply", AskStop::Reply{false, "why", 5, 1, 2, 3, {handle}, 4, 1, 8192, 4096});
   visit("master.set_repair", SetRepair{1, 4096, -1, 0});
   visit("master.list_repairs", ListRepairs{10});
   visit("master.list_repairs.reply",
@@ -736,7 +739,7 @@ void each_example_message(Visit&& visit) {
                                              65536,
                                              100,
                                              {layout},
-                                             {4000, 1000, 20, 80},
+                                             {4000, 1000, 20, 80, true},
                                              1767225600123,
                                              true});
   visit("mount.list", MountList{InodeId{7}, "a", 100, {named}});
@@ -783,6 +786,8 @@ void each_example_message(Visit&& visit) {
   visit("master.commit_file.tags",
         CommitFile{.top = "/a", .key = "b", .content = CommitFile::Content::tags, .tags = "t"});
   visit("master.rename.epoch", Rename{"/a/b", "/a/c", true, false, 2});
+  visit("server.note_dropped", NoteDropped{{handle}});
+  visit("server.note_dropped.reply", NoteDropped::Reply{{4096}});
 }
 
 }  // namespace gfs::bus

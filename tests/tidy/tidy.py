@@ -34,7 +34,8 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
     "|consensus/state|deletion/state|expiry/state|packs/state|objects/state|backup/state|versions/state"
-    " < journal < events servers < keys checkpoint < layout < overload versions repair recovery < backup < consensus"
+    " < journal < events servers < keys checkpoint < layout < overload versions repair recovery < backup space"
+    " < consensus"
     " < deletion < expiry packs < objects queues < services < health mounts < alerts shadow < web"
     " < .|backup/continuous",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",

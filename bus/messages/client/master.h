@@ -401,6 +401,18 @@ struct ClusterStatus {
     GFS_FIELDS(files, snapshots, trash, quarantine, dead, other);
     bool operator==(const Space&) const = default;
   };
+  // The space that is free after purging, and what repair needs of it. Only `free` is in bytes of files; the other
+  // figures count each replica.
+  struct Room {
+    bool known = false;                 // false: a shadow or an older master has answered
+    std::uint64_t free = 0;             // for files with the default number of replicas
+    std::uint64_t missing = 0;          // for repair and drains to finish
+    std::string largest = {};           // the name of the server with the most data; empty: none has any
+    std::uint64_t largest_bytes = 0;    // that data, without the trash
+    std::uint64_t largest_missing = 0;  // `missing`, if that server were lost too
+    bool too_few_servers = false;       // without it, some chunks would have more replicas than there are servers
+    GFS_FIELDS(known, free, missing, largest, largest_bytes, largest_missing, too_few_servers);
+  };
   struct Reply {
     ClusterId cluster;
     std::string health;              // OK|WARN|ERROR
@@ -430,10 +442,11 @@ struct ClusterStatus {
     std::uint32_t masters = 1, masters_spare = 0;  // in the group; that may fail now before the cluster stops
     bool may_go_back = false;                      // to the program before the last update, until FinishUpgrade
     Space space = {};
+    Room room = {};
     GFS_FIELDS(cluster, health, codes, address, term, index, up, suspect, lost, files, directories, chunks_total,
                chunks_full, chunks_under, chunks_lost, chunks_corrupt, used, capacity, epoch, follows, behind_ms,
                trash_items, trash_files, trash_bytes, racks, maint, drain, slow, by_sound, quarantined, fullest,
-               fullest_percent, masters, masters_spare, may_go_back, space);
+               fullest_percent, masters, masters_spare, may_go_back, space, room);
   };
   bool detail = false;
   GFS_FIELDS(detail);

@@ -81,10 +81,11 @@ struct MountLook {
   static constexpr std::uint32_t kHold = 256, kReadMs = 20'000;
   static constexpr std::uint32_t kOpenToWrite = 512;  // the files in `open` have writers without a claim
   struct Space {
-    // In bytes of files, within the quotas. What the trash and the quarantine hold counts as free.
+    // In bytes of files, within the quotas. Deleted data that can be purged counts as free.
     std::uint64_t total = 0, free = 0;
     std::uint64_t files = 0, files_free = 0;
-    GFS_FIELDS(total, free, files, files_free);
+    bool partial = false;  // the leader is new, and is still waiting for the figures of some servers
+    GFS_FIELDS(total, free, files, files_free, partial);
   };
   struct Reply {
     Stamp stamp = 0;

@@ -57,15 +57,19 @@ struct AskStop {
   static constexpr std::string_view kind = "master.ask_stop";
   static constexpr Roles senders = kAnyClient;
   struct Reply {
-    bool ok = false;                // all chunks stay readable and writable, and draining servers are empty
-    std::string why;                // if not ok: the reason in words
-    std::uint64_t chunks = 0;       // with a member on these servers
-    std::uint64_t unreadable = 0;   // without any other replica
-    std::uint64_t unwritable = 0;   // with too few other replicas for writing
-    std::uint64_t fewer = 0;        // writable, but below their replication goal
-    std::vector<ChunkHandle> some;  // unreadable and unwritable ones, at most 10
-    std::uint64_t unplaceable = 0;  // of `chunks`: fewer servers than their goal would be left, so no drain moves them
-    GFS_FIELDS(ok, why, chunks, unreadable, unwritable, fewer, some, unplaceable);
+    bool ok = false;                 // all chunks stay readable and writable, and draining servers are empty
+    std::string why;                 // if not ok: the reason in words
+    std::uint64_t chunks = 0;        // with a member on these servers
+    std::uint64_t unreadable = 0;    // without any other replica
+    std::uint64_t unwritable = 0;    // with too few other replicas for writing
+    std::uint64_t fewer = 0;         // writable, but below their replication goal
+    std::vector<ChunkHandle> some;   // unreadable and unwritable ones, at most 10
+    std::uint64_t unplaceable = 0;   // of `chunks`: fewer servers than their goal would be left, so no drain moves them
+    std::uint64_t without_room = 0;  // of the other `chunks`: no server has room for a copy at present
+    std::uint64_t needed_bytes = 0;  // that other servers would have to take, including the repair that is waiting
+    std::uint64_t missing_bytes = 0;  // of those: what does not fit, even after purging
+    GFS_FIELDS(ok, why, chunks, unreadable, unwritable, fewer, some, unplaceable, without_room, needed_bytes,
+               missing_bytes);
   };
   std::vector<ServerId> servers;  // at most 256
   GFS_FIELDS(servers);

@@ -80,8 +80,10 @@ struct Heartbeat {
     std::uint32_t level = 0;                // of the log, which `upgrade finalize` raises; 0: an older master
     bool compares = false;                  // as in RegisterServer::Reply; the leader may have changed
     std::int64_t append_lead_ms = 0;        // as in RegisterServer::Reply
+    std::int64_t collected_goal = 0;        // `collected_bytes` once the server's known garbage is in quarantine
     std::size_t unused_fields() const { return append_lead_ms == 0 ? 1 : 0; }
-    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level, compares, append_lead_ms);
+    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level, compares, collected_goal,
+               append_lead_ms);
   };
   // How fast a member (or the sender itself) carries out the orders of the sender as primary: the median of the last
   // times.
@@ -118,10 +120,12 @@ struct Heartbeat {
   bool disks_stalled = false;    // none of them answers
   std::uint64_t link_rate = 0;   // the result of a recent TestLink, for the next leader; 0: none
   std::int64_t appended_ms = 0;  // a chunk refuses new writers, because it remembers appends up to this future time
+  std::int64_t collected_bytes = -1;  // all that this process has quarantined for a master; -1: an older server
+  std::int64_t collected_goal = 0;    // from the last reply, for the next leader
   std::size_t unused_fields() const { return appended_ms == 0 ? 1 : 0; }
   GFS_FIELDS(server, session, capacity, used, free, chunks, leaving, seen, quarantined, quarantined_bytes,
              quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired, disks_stalled,
-             link_rate, appended_ms);
+             link_rate, collected_bytes, collected_goal, appended_ms);
 };
 
 // Reports one page of the replicas on the server, by handle; idempotent. After the last page the master knows that

@@ -12,6 +12,9 @@ enum class Garbage : std::uint8_t {
   stale = 2,   // an old replica; the chunk has all its members on other servers
 };
 
+// Replicas below this size free little space. They are collected last, and have a limit on bulk deletion of their own.
+constexpr std::uint64_t large_replica_size(std::uint64_t chunk_size) { return chunk_size / 64; }
+
 // Asks for one page of the replicas on the server, by handle. The master uses it to find garbage.
 struct ListHeld {
   static constexpr std::string_view kind = "server.list_held";
@@ -55,13 +58,29 @@ struct CollectChunks {
     failed = 6,   // a disk error
   };
   struct Reply {
-    std::vector<Done> done;  // by item
-    GFS_FIELDS(done);
+    std::vector<Done> done;             // by item
+    std::int64_t collected_bytes = -1;  // as in Heartbeat, after this order
+    GFS_FIELDS(done, collected_bytes);
   };
   std::vector<Item> items;  // at most 64
   std::uint64_t index = 0;  // the log index at which the master decided
   bool ordered = false;     // an operator named them: the limit is not for these
   GFS_FIELDS(items, index, ordered);
+};
+
+// Announces that the last file of each of these chunks has just been deleted. The server moves nothing, but sets credit
+// aside for their collection (chunkserver/repair/quarantine_limit.h). It is sent once, and only to servers whose heartbeats
+// have `collected_bytes`.
+struct NoteDropped {
+  static constexpr std::string_view kind = "server.note_dropped";
+  static constexpr Roles senders = kMaster;
+  static constexpr std::size_t kChunksMax = 1024;
+  struct Reply {
+    std::vector<std::uint64_t> lengths;  // by chunk; 0 if the server has no replica
+    GFS_FIELDS(lengths);
+  };
+  std::vector<ChunkHandle> chunks;
+  GFS_FIELDS(chunks);
 };
 
 // Clients send the next three to the master, which passes them to the named server, or to all that are up (nil).

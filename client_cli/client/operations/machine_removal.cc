@@ -27,6 +27,19 @@ bool runs_node(const bus::Machine& machine, const std::string& node) {
          (machine.server && machine.server->server.text() == node);
 }
 
+std::string describe_shortfall(const std::string& machine, const bus::AskStop::Reply& left) {
+  return fmt::format("without {}, the other machines have to take {} of replicas, but have room for only {}", machine,
+                     format_size(left.needed_bytes),
+                     format_size(left.needed_bytes - std::min(left.needed_bytes, left.missing_bytes)));
+}
+
+Error does_not_fit(const std::string& machine, const bus::AskStop::Reply& left) {
+  return {Code::refused,
+          fmt::format("{}; add or free {} first, use `machine replace {}`, or accept fewer replicas with --force",
+                      describe_shortfall(machine, left), format_size(left.missing_bytes), machine),
+          {}};
+}
+
 // What is gone already counts as removed.
 Result<> unless_gone(Result<> done) { return !done && done.error().code == Code::not_found ? Result<>() : done; }
 
@@ -145,8 +158,13 @@ Task<> MachineRemoval::move_chunks(bool accept_fewer) {
         Code::refused,
         "without {}, {} chunks would have only one replica; start or add another machine first, or add --force",
         machine_.name, left.unplaceable);
+  if (left.missing_bytes > 0 && running && !accept_fewer) co_await fail(does_not_fit(machine_.name, left));
+  if (left.missing_bytes > 0) {
+    options_.progress(fmt::format("warning: {}, so some chunks will lack a replica until there is more space",
+                                  describe_shortfall(machine_.name, left)));
+  }
   if (running && left.chunks > left.unplaceable) {
-    co_await drain(std::move(left));
+    co_await drain(std::move(left), accept_fewer);
     left = co_await chunks_left();
   }
   if (left.unreadable > 0 && running)
@@ -182,7 +200,7 @@ Task<> MachineRemoval::wait_for_last_replicas() {
   }
 }
 
-Task<> MachineRemoval::drain(bus::AskStop::Reply left) {
+Task<> MachineRemoval::drain(bus::AskStop::Reply left, bool accept_fewer) {
   co_await mark_draining();
   std::uint64_t fewest = left.chunks;
   Instant moved = executor_.now(), report = moved;
@@ -191,7 +209,13 @@ Task<> MachineRemoval::drain(bus::AskStop::Reply left) {
     const Instant now = executor_.now();
     if (left.chunks < fewest) moved = now;
     fewest = std::min(fewest, left.chunks);
-    if (now >= moved + kStalledMax)
+    const bool is_stalled = now >= moved + kStalledMax;
+    // Purging may still make room, unless the forecast or a long wait shows that it will not.
+    if (left.chunks <= staying + left.without_room && (left.missing_bytes > 0 || is_stalled)) {
+      if (accept_fewer) co_return;
+      if (left.missing_bytes > 0) co_await fail(does_not_fit(machine_.name, left));
+    }
+    if (is_stalled)
       co_await fail(Code::unavailable, "no chunk has left {} for {}; `gfs-cli why not-replicating` shows the reason",
                     machine_.name, format_duration(kStalledMax));
     if (now >= report) {

@@ -23,7 +23,7 @@ class MachineRemoval {
  public:
   struct Options {
     std::string name;
-    bool force = false;    // even if too few servers are left for the replication goal
+    bool force = false;    // even if too few servers, or too little space, are left for the replication goal
     bool give_up = false;  // even if the machine is down and has the only replica of some chunks
     std::function<void(const std::string&)> progress = [](const std::string&) {};
   };
@@ -44,7 +44,7 @@ class MachineRemoval {
   Task<> find();
   Task<> check_quorum();
   Task<> move_chunks(bool accept_fewer);
-  Task<> drain(bus::AskStop::Reply left);
+  Task<> drain(bus::AskStop::Reply left, bool accept_fewer);
   Task<> leave();
   Task<> leave_group();
   Task<> wait_for_last_replicas();

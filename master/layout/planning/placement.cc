@@ -14,12 +14,15 @@ constexpr double kLessPerStream = 32;
 // An empty server among nearly full ones gets at most this multiple of the share that its capacity would give it.
 constexpr double kCatchUpMax = 2;
 
+std::uint64_t expected_free(const Candidate& one, std::uint64_t room) {
+  return one.free - std::min(one.free / 2, one.recent * room);
+}
+
 }  // namespace
 
 std::vector<double> placement_shares(const std::vector<Candidate>& candidates, std::uint64_t room) {
   const auto free_of = [room](const Candidate& one) {
-    return static_cast<double>(
-        std::max({one.free - std::min(one.free / 2, one.recent * room), room, std::uint64_t{1}}));
+    return static_cast<double>(std::max({expected_free(one, room), room, std::uint64_t{1}}));
   };
   const auto capacity_of = [&](const Candidate& one) {
     return std::max(static_cast<double>(one.capacity), free_of(one));
@@ -73,6 +76,11 @@ std::vector<ServerId> place(std::vector<Candidate> candidates, const PlacementWi
     auto winner = candidates.end();
     for (auto at = candidates.begin(); at != candidates.end(); ++at) {
       if (in_rack[at->rack] != least) continue;
+      if (wish.emptiest_first) {
+        if (winner == candidates.end() || expected_free(*at, wish.room) > expected_free(*winner, wish.room))
+          winner = at;
+        continue;
+      }
       winner = at;
       ticket -= weights[at->server];
       if (ticket < 0) break;

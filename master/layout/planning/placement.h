@@ -31,6 +31,7 @@ struct PlacementWish {
   std::size_t copies = 3;
   std::uint64_t room = 64ull << 20;  // what a server must have free: one chunk
   std::vector<Candidate> present;    // members that the chunk already has
+  bool emptiest_first = false;       // instead of by lot, which could fill two nearly full servers before a third
 };
 
 // Each candidate's share of the new replicas. All of them must have room.

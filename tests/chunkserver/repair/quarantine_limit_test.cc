@@ -8,21 +8,30 @@ namespace {
 
 class LimitTest : public testing::Test {
  protected:
+  static constexpr std::uint64_t kTiny = 9, kWhole = 64 << 20;
+
   // How many of `wanted` replicas go, one after another, on a server that holds them.
-  std::uint64_t take(std::uint64_t wanted) {
+  std::uint64_t take(std::uint64_t wanted, std::uint64_t length = kWhole) {
     std::uint64_t went = 0;
-    while (went < wanted && limit.left(held, quarantined, now) > 0) {
-      limit.took(1, now);
-      --held;
+    while (went < wanted && limit.allows(length, stock(), now)) {
+      limit.took(length, stock(), now);
+      --(length == kTiny ? tiny : held);
       ++quarantined;
       ++went;
     }
     return went;
   }
+  QuarantineLimit::Stock stock() const {
+    return {.held = {held + tiny, held * kWhole + tiny * kTiny}, .quarantined = {quarantined, quarantined * kWhole}};
+  }
+  void come(std::uint64_t count, std::uint64_t length = kWhole) {
+    (length == kTiny ? tiny : held) += count;
+    limit.came({count, count * length}, stock().held, now);
+  }
 
   Instant now{100s};
-  std::uint64_t held = 1000, quarantined = 0;
-  QuarantineLimit limit{{.chunks = 100, .percent = 5, .window = 1h}};
+  std::uint64_t held = 1000, tiny = 0, quarantined = 0;
+  QuarantineLimit limit{{}};
 };
 
 TEST_F(LimitTest, SmallServersAreNotLimited) {
@@ -81,7 +90,7 @@ TEST_F(LimitTest, AsManyMayGoAsCome) {
   held = 20;
   for (int i = 0; i < 10'000; ++i) {
     now += 60s;
-    limit.came(1, ++held, now);
+    come(1);
     ASSERT_EQ(take(1), 1u) << i;
   }
   EXPECT_EQ(held, 20u);
@@ -93,13 +102,13 @@ TEST_F(LimitTest, AFastStreamIsCollectedAfterItsEndAndARestart) {
   held = 0;
   for (int second = 0; second < 3 * 3600; ++second) {
     now += 1s;
-    limit.came(1, ++held, now);
+    come(1);
     if (held > 605) (void)take(held - 605);
   }
   ASSERT_EQ(held, 605U);
   const QuarantineLimit::Turnover saved = limit.turnover();
-  limit.resume({}, 0s, now);
-  limit.resume(saved, 1min, now);
+  limit.resume({}, now);
+  limit.resume(saved, now - 1min);
   EXPECT_GE(take(600), 500U);
   now += 61min;
   (void)take(held - 5);
@@ -112,8 +121,7 @@ TEST_F(LimitTest, ADaysWorthGoesAtOnce) {
   for (int day = 0; day < 5; ++day) {
     for (int hour = 0; hour < 24; ++hour) {
       now += 1h;
-      held += 10'000 / 24;
-      limit.came(10'000 / 24, held, now);
+      come(10'000 / 24);
     }
     quarantined = 0;
     EXPECT_GE(take(10'000), 9'900u) << day;
@@ -125,21 +133,54 @@ TEST_F(LimitTest, C21_AnImportDoesNotLiftTheLimit) {
   held = 0;
   for (int i = 0; i < 1000; ++i) {
     now += 1s;
-    held += 100;
-    limit.came(100, held, now);
+    come(100);
   }
   EXPECT_EQ(take(100'000), 25'000u + 3'750u) << "a quarter, and 5 % of the rest";
 }
 
 TEST_F(LimitTest, WhatCameIsForgottenAfterADay) {
-  limit.came(200, held, now);
+  come(200);
   now += 25h;
   EXPECT_EQ(take(1000), 100u);
 }
 
 TEST_F(LimitTest, ReplicasOfEarlierProcessesCount) {
-  limit.took(90, now);
+  for (int i = 0; i < 90; ++i) limit.took_earlier(kWhole, now);
   EXPECT_EQ(take(1000), 10u);
+}
+
+TEST_F(LimitTest, ChunksThatReplaceOneAnotherPayForThemselves) {
+  for (const std::uint64_t length : {kTiny, kWhole}) {
+    for (int i = 0; i < 5000; ++i) {
+      come(1, length);
+      limit.note_deleted(length, now);
+    }
+    now += 10min;
+    EXPECT_EQ(take(5000, length), 5000U);
+  }
+}
+
+TEST_F(LimitTest, DeletingAnImportEarnsNothing) {
+  held = 0;
+  come(1000);
+  for (int i = 0; i < 1000; ++i) limit.note_deleted(kWhole, now);
+  EXPECT_EQ(take(1000), 250U + 100U);
+}
+
+TEST_F(LimitTest, TinyReplicasLeaveTheLimitToLargeOnes) {
+  tiny = 1000;
+  EXPECT_EQ(take(1000, kTiny), 100U);
+  EXPECT_EQ(take(1000), 100U);
+}
+
+TEST_F(LimitTest, TinyChunksNeverPayForLargeOnes) {
+  std::uint64_t went = 0;
+  for (int i = 0; i < 100'000; ++i) {
+    come(1, kTiny);
+    if (i % 2 == 0) limit.note_deleted(kTiny, now);
+    went += take(1);
+  }
+  EXPECT_EQ(went, 100U);
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "master/mounts/mount_space.h"
 #include "master/mounts/state/inode_records.h"
 #include "master/namespace/consistency.h"
 #include "master/namespace/path.h"
@@ -457,14 +456,6 @@ TEST(MountSteps, RandomOpsLeaveNothingBehind) {
     EXPECT_TRUE(through_checkpoint(state)) << "seed " << seed;
   }
   EXPECT_GT(linked, 50u);
-}
-
-TEST(MountSpace, EachReplicaNeedsAnotherServer) {
-  EXPECT_EQ(replicated_room({10, 100, 100}, 3), 10u);
-  EXPECT_EQ(replicated_room({10, 10, 100}, 2), 20u);
-  EXPECT_EQ(replicated_room({30, 30, 30, 30}, 3), 40u);
-  EXPECT_EQ(replicated_room({10, 100}, 3), 10u) << "a machine is off";
-  EXPECT_EQ(replicated_room({}, 3), 0u);
 }
 
 }  // namespace

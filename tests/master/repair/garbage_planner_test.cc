@@ -287,6 +287,57 @@ TEST_F(GarbagePlannerTest, HandlesOfAnEarlierEpochAreNoGarbage) {
   EXPECT_EQ(planner.held_back(now), "");
 }
 
+TEST_F(GarbagePlannerTest, AFullDiskGetsRidOfWhatWasDeletedAfterARestore) {
+  const ChunkHandle deleted = orphan(), unexplained = orphan();
+  ASSERT_TRUE(state.apply({{}, BeginEpochOp{2}}).ok());
+  ASSERT_TRUE(state.apply({{}, ConfirmEpochOp{2}}).ok());
+  planner.expect(server(1), deleted, bus::Garbage::orphan, 100);
+  const std::vector<bus::ListHeld::Held> held{{deleted, {1}, {1}}, {unexplained, {1}, {1}}};
+  EXPECT_TRUE(look(1, held).empty());
+  now += 11min;
+  beat();
+  EXPECT_TRUE(look(1, held).empty()) << "there is room to keep it";
+  beat(50ull << 30);
+  EXPECT_EQ(look(1, held), std::vector{deleted});
+}
+
+TEST_F(GarbagePlannerTest, LargeGarbageGoesFirstWhenDisksFill) {
+  std::vector<bus::ListHeld::Held> held;
+  for (int i = 0; i < 200; ++i) held.push_back({orphan(), {1}, {1}, 9});
+  const ChunkHandle large = orphan();
+  held.push_back({large, {1}, {1}, kChunkSize});
+  look(1, held);
+  now += LocatedChunks::kKept;
+  beat(50ull << 30);
+  const std::vector<ChunkHandle> due = look(1, held);
+  ASSERT_EQ(due.size(), 1 + GarbagePlanner::kSmallPerOrder);
+  EXPECT_EQ(due.front(), large);
+  planner.done(server(1), found.due.front(), Done::quarantined, now);
+  held.pop_back();
+  EXPECT_EQ(look(1, held).size(), GarbagePlanner::kOrderMax);
+}
+
+TEST_F(GarbagePlannerTest, SmallGarbageLeavesPlacesForLarge) {
+  for (std::uint64_t i = 1; i <= GarbagePlanner::kCandidatesMax; ++i)
+    planner.expect(server(1), ChunkHandle{(std::uint64_t{1} << 48) + 1000 + i}, bus::Garbage::stale, 9);
+  const ChunkHandle large = orphan();
+  const std::vector<bus::ListHeld::Held> held{{large, {1}, {1}, kChunkSize}};
+  look(1, held, {}, false);
+  EXPECT_GE(planner.counts(server(1)).bytes, kChunkSize);
+  now += 10min;
+  beat();
+  EXPECT_EQ(look(1, held, {}, false), std::vector{large});
+}
+
+TEST_F(GarbagePlannerTest, ExpectedGarbageCountsAtOnceButWaitsItsTime) {
+  const ChunkHandle handle = orphan();
+  planner.expect(server(1), handle, bus::Garbage::orphan, 100);
+  EXPECT_EQ(planner.counts(server(1)).bytes, 100U);
+  now += 1h;
+  beat();
+  EXPECT_TRUE(goes(1, handle));
+}
+
 TEST_F(GarbagePlannerTest, AMasterThatJustStartedCollectsNothing) {
   GarbagePlanner young(state, servers, 10min, now);
   EXPECT_EQ(young.held_back(now), "") << "all have reported";

@@ -49,14 +49,6 @@ TEST(PageTrends, ASlowStartOfRepairIsSoonForgotten) {
   EXPECT_NEAR(trends.repair_seconds(68).value_or(0), 34, 1);
 }
 
-TEST(PageTrends, FilesNeedSpaceOnDifferentServers) {
-  EXPECT_EQ(space_for_files({72, 72, 72}, 3), 72u);
-  EXPECT_EQ(space_for_files({1000, 10, 30}, 3), 10u);
-  EXPECT_EQ(space_for_files({1000, 20, 20, 20}, 3), 30u);
-  EXPECT_EQ(space_for_files({50, 40}, 3), 40u);
-  EXPECT_EQ(space_for_files({}, 3), 0u);
-}
-
 TEST(PageTrends, AFollowerContinuesTheLeadersHistory) {
   PageHistory leader, follower;
   const MasterState state;

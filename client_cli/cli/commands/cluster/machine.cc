@@ -218,7 +218,7 @@ const Command kMachineRemove{
         "Drains the machine's chunkserver if it is up, removes its master from the group,\n"
         "revokes its keys and forgets the server. If the command is interrupted, run it\n"
         "again. It is refused if the cluster would stop, or if the other machines cannot\n"
-        "hold all replicas.\n"
+        "hold all replicas, because they are too few or have too little space.\n"
         "Example: machine remove pi4",
     .options = {{0, "force", "", "proceed even if chunks are left with fewer replicas"},
                 {0, "give-up", "", "proceed even if a dead machine has the only replica of chunks"}},

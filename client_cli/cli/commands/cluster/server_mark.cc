@@ -3,6 +3,7 @@
 
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/session/diagnosis.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/request_option.h"
 #include "client_cli/cli/session/server_choice.h"
@@ -30,6 +31,7 @@ Result<int> mark(Session& session, const Arguments& arguments, bus::MarkServer a
   if (!done) return fail(std::move(done));
   json["server"] = ask.server.text();
   print_mutation(session, arguments, std::move(json));
+  if (ask.mark == bus::ServerMark::drain) warn_of_missing_space(session);
   return kOk;
 }
 
@@ -90,6 +92,7 @@ Result<int> forget(Session& session, const Arguments& arguments) {
   Result<> done = mutate<void>(session, arguments, 1, work);
   if (!done) return fail(std::move(done));
   print_mutation(session, arguments, {{"server", server->server.text()}});
+  warn_of_missing_space(session);
   hint_at_key(session, server->server);
   return kOk;
 }

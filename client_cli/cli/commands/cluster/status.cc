@@ -69,6 +69,12 @@ Result<int> run_status(Session& session, const Arguments&) {
   if (!shares.empty())
     (out.to_terminal() ? fields : added).emplace_back("space", fmt::format("{}", fmt::join(shares, "  ")));
   if (!diagnosis.page.empty()) (out.to_terminal() ? fields : added).emplace_back("page", out.name(diagnosis.page));
+  if (s.room.known) {
+    const std::string loss = bus::describe_largest_loss(s.room);
+    const std::string room =
+        fmt::format("{} free for files{}{}", format_size(s.room.free), loss.empty() ? "" : "; ", loss);
+    (out.to_terminal() ? fields : added).emplace_back("room", out.name(room));
+  }
   print_fields(out, fields);
   if (Result<> flushed = out.flush(); !flushed) return fail(std::move(flushed));
   if (explained && !diagnosis.advice.empty()) out.note(escape_for_terminal(diagnosis.advice));

@@ -3,6 +3,7 @@
 #include "base/after_effects.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/each_path.h"
+#include "client_cli/cli/session/diagnosis.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
@@ -60,8 +61,9 @@ Result<int> run_setrep(Session& session, const Arguments& arguments) {
     print_mutation(session, arguments, file_json(*done));
     return {};
   });
-  if (all && *all == kOk) return exit;
-  return all;
+  if (!all || *all != kOk) return all;
+  warn_of_missing_space(session);
+  return exit;
 }
 
 }  // namespace

@@ -1,0 +1,133 @@
+// Four servers that are four fifths full: repair and drains leave room for writers, and the operator learns beforehand
+// whether a machine's data would fit on the others.
+#include <gmock/gmock.h>
+
+#include "client_cli/client/operations/machine_removal.h"
+#include "tests/sim_checkers/cluster_fixture.h"
+
+namespace gfs::sim {
+namespace {
+
+using testing::Contains;
+using testing::HasSubstr;
+
+struct Reserve : ClusterTest {
+  static constexpr std::uint64_t kMiB = 1 << 20, kDisk = 40 * kMiB;
+
+  Reserve() {
+    plan.chunk_size = kMiB;
+    plan.journal_segment = 64 << 10;
+    plan.fragment = plan.window = kMiB;
+    plan.disk_capacity = kDisk;
+    plan.collect_after = 10min;
+    plan.quarantine_time = plan.trash = 72h;
+    plan.collect_limit = 100;
+    plan.deadline = 30s;
+  }
+
+  static std::string clip(int number) { return "/" + std::to_string(number); }
+  void fill(int clips) {
+    start(4);
+    for (; written < clips; world.run_for(300ms)) ASSERT_TRUE(put(clip(written++), text));
+    world.run_for(2s);
+  }
+  bus::ClusterStatus::Reply status() { return world.run(filesystem->status()).value(); }
+  void expect_reserves() {
+    for (int i = 0; i < 3; ++i) EXPECT_GE(kDisk - cluster->disk(i).used(), 2 * kMiB) << host(i);
+  }
+  // Without keys, the removal waits for the operator to stop the server.
+  Result<> remove_last_machine(bool force) {
+    const std::vector<bus::Machine> all = world.run(client::list_machines(*filesystem)).value();
+    const auto last = std::ranges::find_if(
+        all, [](const bus::Machine& one) { return one.server && one.server->address.contains(host(3)); });
+    const auto progress = [this](const std::string& step) {
+      steps += step + "\n";
+      if (step.contains("waiting for you to stop")) world.after(1s, [this] { cluster->kill_chunkserver(3); });
+    };
+    client::MachineRemoval removal(*filesystem, node, {.name = last->name, .force = force, .progress = progress});
+    return world.run(removal.remove(), 5min);
+  }
+
+  std::string text = std::string(kMiB / 2, 'x'), steps;
+  int written = 0, removed = 0;
+};
+
+TEST_F(Reserve, RepairLeavesItToWritersAndContinuesWhenThereIsRoom) {
+  fill(82);
+  EXPECT_EQ(status().health, "OK");
+  EXPECT_GT(status().room.largest_missing, 0U);
+  cluster->kill_chunkserver(3);
+  world.run_for(120s);
+  expect_reserves();
+  EXPECT_THAT(status().codes, Contains("GFS_REPAIR_NEEDS_SPACE"));
+  EXPECT_THAT(world.run(filesystem->diagnose())->summary, HasSubstr("MiB more free space"));
+  EXPECT_THAT(world.run(filesystem->repairs(1))->repairs.at(0).why, HasSubstr("space for writers"));
+  for (; removed < 170; world.run_for(3s)) {
+    ASSERT_TRUE(put(clip(written++), text)) << written;
+    ASSERT_TRUE(world.run(filesystem->remove(clip(removed++))));
+    ASSERT_EQ(status().by_sound.at(1), 0U);
+  }
+  while (written - removed > 50) ASSERT_TRUE(world.run(filesystem->remove_now(clip(removed++))));
+  world.run_for(120s);
+  EXPECT_EQ(status().chunks_under, 0U);
+  EXPECT_EQ(status().room.missing, 0U);
+}
+
+TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
+  fill(82);
+  const ServerId server = world.run(filesystem->servers())->at(0).server;
+  ASSERT_TRUE(
+      world.run(filesystem->mark_server({.server = server, .mark = bus::ServerMark::maint, .for_ms = 600'000})));
+  cluster->kill_chunkserver(number_servers(world, network, plan).at(server));
+  world.run_for(60s);
+  EXPECT_EQ(status().room.missing, 0U);
+}
+
+TEST_F(Reserve, RepairCountsTheTrashAsFree) {
+  fill(82);
+  while (removed < 30) ASSERT_TRUE(world.run(filesystem->remove(clip(removed++))));
+  EXPECT_EQ(status().room.largest_missing, 0U);
+  cluster->kill_chunkserver(3);
+  world.run_for(10min);
+  EXPECT_EQ(status().chunks_under, 0U);
+  expect_reserves();
+}
+
+TEST_F(Reserve, ARemovalThatDoesNotFitNeedsForce) {
+  fill(82);
+  const Result<> refused = remove_last_machine(false);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Code::refused);
+  EXPECT_THAT(refused.error().message, HasSubstr("MiB of replicas, but have room for only"));
+  EXPECT_EQ(status().drain, 0U);
+  const Result<> forced = remove_last_machine(true);
+  ASSERT_TRUE(forced) << forced.error().text();
+  EXPECT_THAT(steps, HasSubstr("warning: without"));
+  expect_reserves();
+  EXPECT_TRUE(put("/new", text));
+}
+
+TEST_F(Reserve, ARemovalThatFitsKeepsAllReplicas) {
+  fill(60);
+  EXPECT_EQ(status().room.largest_missing, 0U);
+  EXPECT_FALSE(status().room.too_few_servers);
+  const Result<> done = remove_last_machine(false);
+  ASSERT_TRUE(done) << done.error().text();
+  EXPECT_EQ(status().chunks_under, 0U);
+  EXPECT_TRUE(status().room.too_few_servers);
+}
+
+TEST_F(Reserve, ABurstOfTinyChunksIsCollectedWithoutAnOperator) {
+  plan.collect_after = 2min;
+  fill(0);
+  for (int i = 0; i < 500; ++i) {
+    ASSERT_TRUE(put("/status", "step"));
+    ASSERT_TRUE(world.run(filesystem->truncate("/status", 0)));
+  }
+  world.run_for(5min);
+  EXPECT_EQ(status().health, "OK");
+  EXPECT_GE(status().quarantined, 3U * 499);
+}
+
+}  // namespace
+}  // namespace gfs::sim
