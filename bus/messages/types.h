@@ -198,7 +198,9 @@ struct DiskInfo {
   std::string reason;  // why it is not ok, or full
   std::uint64_t capacity = 0, used = 0, free = 0, chunks = 0;
   std::uint64_t errors = 0;  // of reads, writes and syncs, since the process started
-  GFS_FIELDS(name, disk, state, full, reason, capacity, used, free, chunks, errors);
+  ServerId owner = {};       // the other server that its label names; nil: it is this server's, or has no label
+  std::size_t unused_fields() const { return owner.nil() ? 1 : 0; }
+  GFS_FIELDS(name, disk, state, full, reason, capacity, used, free, chunks, errors, owner);
 };
 
 template <class Tag>

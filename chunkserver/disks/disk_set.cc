@@ -362,6 +362,7 @@ std::vector<bus::DiskInfo> DiskSet::disks() const {
     info.name = slot.given.name;
     info.disk = slot.id;
     info.state = state_of(slot);
+    if (!alive(slot)) info.owner = slot.owner;
     if (slot.stack) {
       info.reason = slot.stack->health.reason(executor_.now());
       info.errors = slot.stack->health.errors();

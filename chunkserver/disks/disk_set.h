@@ -168,7 +168,7 @@ class DiskSet {
     bool compared = false;
     bool hung = false;  // as of update_hung()
     Instant retired_at{};
-    Instant in_use_until{};  // by writers
+    Instant in_use_until{};      // by writers
     std::uint64_t opened = 0;    // later disks have higher numbers
     std::uint64_t incoming = 0;  // bytes that are promised to moves
     Instant receives_from{};     // after a failed move
@@ -180,6 +180,7 @@ class DiskSet {
     DiskId id;  // nil: not known
     std::unique_ptr<DiskLock> lock;
     std::unique_ptr<Stack> stack;       // null: never used by this process
+    ServerId owner;                     // nil, unless its label names another server
     std::string missing;                // why it is not used
     std::optional<Instant> busy_since;  // since when the probe has been waiting for the disk
     Instant probe_at{};

@@ -120,6 +120,7 @@ Task<DiskLabel> DiskSet::label_of(Slot& slot) {
   Disk& disk = *slot.given.disk;
   const bool first = &slot == &slots_.front();
   std::optional<DiskLabel> label = co_await load_disk_label(disk);
+  slot.owner = label && label->server != identity_.server ? label->server : ServerId();
   if (label) {
     co_await check_label(slot, *label);
     if (label->cluster.nil() && !identity_.cluster.nil()) {

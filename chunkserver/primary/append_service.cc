@@ -172,7 +172,7 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
     if (!clear) co_await fail(std::move(clear));
     if (chunk->ended || chunk->changes != changes) continue;
     co_await order_.room(*chunk);
-    Result<> fits = disks_.store_of(ask.handle).room_for(question.size);
+    Result<> fits = disks_.room_for(ask.handle, question.size);
     if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
     // The last check: nothing is awaited from here to order().
     co_await order_.primary_of(ask.handle, ask.version);

@@ -132,7 +132,7 @@ Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::
     if (before) co_return *before;
     if (!chunk->pending_ids.contains(id)) {
       co_await may_begin(ask, *chunk, id);
-      Result<> fits = disks_.store_of(ask.handle).room_for(ask.size);
+      Result<> fits = disks_.room_for(ask.handle, ask.size);
       if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
       Mutation mutation;
       mutation.id = id;
@@ -240,7 +240,7 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
   if (chunk->sealed || chunk->sealing || chunk->closed > 0 || chunk->end + size > order_.settings().chunk_size)
     co_await fail(Code::sealed, "chunk {}: {} more bytes do not fit after {}", ask.handle, size, chunk->end);
   co_await order_.room(*chunk);
-  co_await disks_.store_of(ask.handle).room_for(size);
+  co_await disks_.room_for(ask.handle, size);
   chunk->is_open_pack = true;
   const bool overlaps = MUTANT("pack_ignores_pending") && !chunk->pending.empty();
   const std::uint64_t offset = overlaps ? chunk->pending.begin()->second->before : chunk->end;

@@ -155,7 +155,9 @@ class HealthFindings {
     if (one.clock_ahead_ms) add(one, "GFS_CLOCKS_DIFFER", clock_error(*one.clock_ahead_ms), "Correct its clock.");
     const std::string info = fmt::format("`gfs-cli server info {}` shows the reason.", one.machine);
     for (const bus::DiskInfo& disk : one.disks) {
-      if (one.state != "left" && disk.state >= bus::DiskState::read_only) {
+      if (one.state != "left" && !disk.owner.nil()) {
+        look_at_foreign(one, disk);
+      } else if (one.state != "left" && disk.state >= bus::DiskState::read_only) {
         add(one, "GFS_DISKS_BAD",
             fmt::format("has a {} disk, {}", disk.state == bus::DiskState::read_only ? "read-only" : "failed",
                         disk.name),
@@ -164,6 +166,18 @@ class HealthFindings {
       if (one.state == "up" && disk.state == bus::DiskState::slow)
         add(one, "GFS_DISKS_SLOW", "has a slow disk, " + disk.name, info);
     }
+  }
+
+  void look_at_foreign(const HealthFacts::Chunkserver& one, const bus::DiskInfo& disk) {
+    const auto owner = std::ranges::find(facts_.servers, disk.owner, &HealthFacts::Chunkserver::id);
+    if (owner != facts_.servers.end()) {
+      add(one, "GFS_DISKS_BAD", fmt::format("does not use {}, which is a disk of {}", disk.name, owner->machine),
+          fmt::format("Return the disk to {}.", owner->machine));
+      return;
+    }
+    add(one, "GFS_DISKS_BAD",
+        fmt::format("does not use {}, which is a disk of server {}, unknown in this cluster", disk.name, disk.owner),
+        "Remove the disk from `data`, or empty it if its chunks are no longer needed.");
   }
 
   // Cursors belong to no machine, so they share one finding, and one alert.

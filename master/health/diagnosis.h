@@ -36,6 +36,7 @@ struct HealthFacts {
     std::optional<std::int64_t> clock_ahead_ms = {};  // only if it is far off
     std::vector<bus::DiskInfo> disks = {};
     std::string why_down = {}, damage = {};  // as it has reported itself
+    ServerId id = {};
   };
   struct Master {
     std::string machine, address;

@@ -71,7 +71,8 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
                                  .silence = {now - since_, false},
                                  .maint = mark == bus::ServerMark::maint,
                                  .drain = mark == bus::ServerMark::drain,
-                                 .disks = info.disks};
+                                 .disks = info.disks,
+                                 .id = info.server};
   const Server* server = from_.servers.find(info.server);
   if (server == nullptr) return facts;
   if (info.last_seen_ms >= 0) facts.silence = {std::chrono::milliseconds(info.last_seen_ms)};
