@@ -105,6 +105,7 @@ GarbagePlanner::Found GarbagePlanner::look(ServerId server, const bus::ListHeld&
   if (page.last) {
     erase_between(searched, found.through, ChunkHandle{UINT64_MAX});
     searched.unlisted = searched.left_out;
+    searched.is_complete = true;
   }
   return found;
 }
@@ -200,6 +201,11 @@ void GarbagePlanner::measure(ServerId server, ChunkHandle handle, std::uint64_t 
   count(searched, found->second, -1);
   found->second.length = length;
   count(searched, found->second, 1);
+}
+
+void GarbagePlanner::inherit(ServerId server, std::uint64_t bytes) {
+  Searched& searched = searched_[server];
+  if (!searched.is_complete) searched.unlisted += bytes - std::min(bytes, searched.bytes);
 }
 
 void GarbagePlanner::count(Searched& searched, const Candidate& candidate, int sign) const {

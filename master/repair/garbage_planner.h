@@ -68,7 +68,7 @@ class GarbagePlanner {
   // Corrects the length that expect() was given.
   void measure(ServerId server, ChunkHandle handle, std::uint64_t expected, std::uint64_t length);
   // An earlier leader knew of this much garbage. It counts until the server's replicas have been listed once.
-  void inherit(ServerId server, std::uint64_t bytes) { searched_[server].unlisted += bytes; }
+  void inherit(ServerId server, std::uint64_t bytes);
   void done(ServerId server, const Item& item, bus::CollectChunks::Done done, Instant now);
 
   // Why nothing is collected now. Empty: garbage is collected.
@@ -106,6 +106,7 @@ class GarbagePlanner {
     std::size_t large = 0;       // candidates
     std::uint64_t unlisted = 0;  // bytes of garbage that is not among the candidates
     std::uint64_t left_out = 0;  // the same, as far as the present walk has found it
+    bool is_complete = false;    // a walk has reached the end
   };
   using Candidates = std::map<ChunkHandle, Candidate>;
   struct Due {
