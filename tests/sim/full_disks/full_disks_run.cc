@@ -12,7 +12,7 @@ namespace gfs::sim::full_disks {
 
 namespace {
 
-constexpr Duration kPerIncident = 20s;  // of --minutes
+constexpr Duration kPerIncident = 30s;  // of --minutes
 
 class FullSite {
  public:
