@@ -35,6 +35,11 @@ void overloaded(Plan& plan, const char* bottleneck, const char* work) {
   plan.procedures = {bottleneck, work, "heavy", "many_clients", "three_servers", "small_staging"};
 }
 
+void full_disks_with(Plan& plan, const char* incident) {
+  plan.full_disks = plan.site = true;
+  plan.procedures = {incident};
+}
+
 void with_versions(Plan& plan) {
   plan.guarantees = true;
   plan.procedures = {"versions"};
@@ -939,6 +944,24 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        [](Plan& plan) { overloaded(plan, "link", "uploads"); }},
+      {"repair_ignores_reserve",
+       kMaster,
+       "repair uses the space that is reserved for writers",
+       "-",
+       {},
+       [](Plan& plan) { full_disks_with(plan, "lose_machine"); }},
+      {"short_lived_chunks_use_up_limit",
+       kServer,
+       "a burst of tiny chunks stops garbage collection",
+       "-",
+       {},
+       [](Plan& plan) { full_disks_with(plan, "burst"); }},
+      {"moved_chunk_not_synced",
+       kServer,
+       "a chunk leaves its disk before the other disk has synced it",
+       "-",
+       {},
+       [](Plan& plan) { full_disks_with(plan, "add_disk"); }},
   };
   return kMutants;
 }

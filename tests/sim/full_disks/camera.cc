@@ -27,6 +27,7 @@ Task<Duration> Camera::round() {
   bytes_ += size;
   const Step upload = [&] { return put(path, content); };
   co_await insist("put " + path, upload);
+  files_[path].is_final = true;
   if (is_filling()) co_return 200ms;
   co_return options_.turnover / static_cast<std::int64_t>(budget_) * static_cast<std::int64_t>(size);
 }

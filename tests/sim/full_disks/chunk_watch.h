@@ -27,6 +27,10 @@ class ChunkWatch {
   Task<> expect_three_replicas();
   // Returns the last time that the log showed a copy of a chunk, for repair, rebalancing or compaction.
   Instant copied_at() const { return copied_at_; }
+  // The masters' state as of about a second ago.
+  const master::MasterState& state() const { return state_; }
+  // Returns the chunks of files and snapshots, without the trash.
+  std::map<ChunkHandle, master::Chunk> live_chunks() const;
   std::string counts() const;
 
  private:
@@ -39,9 +43,7 @@ class ChunkWatch {
   void check_health(const bus::ClusterStatus::Reply& status, Instant asked);
   void find_short_chunks();
 
-  // The chunks of files and snapshots, without the trash.
-  std::map<ChunkHandle, master::Chunk> live_chunks() const;
-  // The free space of a server if everything but these chunks were purged, and the latest arrivals had not come.
+  // The free space of a server if everything but the `live` chunks were purged, and the latest arrivals had not come.
   std::uint64_t free_after_purging(Daemon& server, const std::map<ChunkHandle, master::Chunk>& live) const;
   Daemon* find_server(ServerId id) const;
   bool is_steady(ServerId id) const;

@@ -35,7 +35,7 @@ class FullSite {
       co_await watch_->expect_three_replicas();
       site_.procedure = performed_.emplace_back(draw_incident());
       site_.note("begin " + site_.procedure);
-      co_await incidents_.perform(site_.procedure, *writers_);
+      co_await incidents_.perform(site_.procedure, *writers_, *watch_);
       co_await check_recovery();
     }
     site_.procedure = "the quiet period";

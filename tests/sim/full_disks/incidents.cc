@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "client_cli/client/operations/machine_removal.h"
+#include "tests/sim/full_disks/stored_replicas.h"
 
 namespace gfs::sim::full_disks {
 
@@ -30,8 +31,9 @@ Task<> Incidents::add_machine() {
   if (remaining_disks(site_).size() < kMachinesMax) co_await op_.add_server(site_.add_machine());
 }
 
-Task<> Incidents::perform(std::string name, Writers& writers) {
-  budget_ = writers.budget();
+Task<> Incidents::perform(std::string name, Writers& writers, const ChunkWatch& watch) {
+  writers_ = &writers;
+  watch_ = &watch;
   if (name == "burst" || op_.random.chance(0.15)) writers.begin_burst();
   if (name == "burst") co_await dwell(150s);
   if (name == "lose_machine") co_await lose_machine(false);
@@ -126,8 +128,7 @@ Task<> Incidents::add_disk() {
     for (const Instant end = site_.now() + 20s; added.used() < grown && site_.now() < end;) co_await op_.pause(2ms);
     co_await op_.pause(op_.random.jitter(2ms) * op_.random.below(8));
     site_.power_off(server->machine());
-    co_await op_.pause(op_.random.jitter(4s));
-    site_.power_on(server->machine());
+    co_await boot(server->machine(), 4s);
   }
   co_await dwell(60s);
 }
@@ -136,18 +137,15 @@ Task<> Incidents::cut_power() {
   Daemon* server = dispensable_server();
   if (server == nullptr) co_return;
   site_.power_off(server->machine());
-  co_await op_.pause(draw_between(op_.random, Duration(2s), Duration(120s)));
-  site_.power_on(server->machine());
+  co_await boot(server->machine(), draw_between(op_.random, Duration(4s), Duration(120s)));
 }
 
 Task<> Incidents::cut_all_power() {
   const std::vector<Daemon*> servers = site_.members(bus::kChunkserver);
   for (const Daemon* server : servers) site_.power_off(server->machine());
-  co_await op_.pause(op_.random.jitter(10s));
-  for (const Daemon* server : servers) {
-    site_.power_on(server->machine());
-    co_await op_.pause(op_.random.jitter(1s));
-  }
+  std::vector<Task<>> boots;
+  for (const Daemon* server : servers) boots.push_back(boot(server->machine(), 10s));
+  co_await all_of(std::move(boots));
 }
 
 Task<> Incidents::change_leader() {
@@ -155,6 +153,14 @@ Task<> Incidents::change_leader() {
   if (follower.up() && op_.random.chance(0.5)) co_return co_await op_.transfer_lead(follower);
   site_.leader().crash();
   co_await op_.pause(5s);
+}
+
+Task<> Incidents::boot(Machine& machine, Duration delay) {
+  co_await op_.pause(op_.random.jitter(delay));
+  site_.power_on(machine);
+  while (!machine.server->up()) co_await op_.pause(10ms);
+  const std::string wrong = check_stored_replicas(*machine.server, *watch_, writers_->files());
+  if (!wrong.empty()) site_.found("replicas", wrong);
 }
 
 DiskSizes Incidents::draw_disks() {
@@ -184,7 +190,7 @@ Daemon* Incidents::dispensable_server() {
   std::vector<Daemon*> servers = site_.members(bus::kChunkserver);
   std::erase_if(servers, [this](const Daemon* server) {
     const std::vector<DiskSizes> others = remaining_disks(site_, server);
-    return others.size() < 3 || bytes_that_fit(others, 2) < budget_;
+    return others.size() < 3 || bytes_that_fit(others, 2) < writers_->budget();
   });
   return servers.empty() ? nullptr : op_.random.pick(servers);
 }

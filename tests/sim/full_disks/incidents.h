@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/full_disks/chunk_watch.h"
 #include "tests/sim/full_disks/writers.h"
 
 namespace gfs::sim::full_disks {
@@ -19,7 +20,7 @@ class Incidents {
   explicit Incidents(Operator& op);
 
   Task<> add_machine();
-  Task<> perform(std::string name, Writers& writers);
+  Task<> perform(std::string name, Writers& writers, const ChunkWatch& watch);
 
  private:
   Task<> lose_machine(bool is_second);
@@ -31,6 +32,8 @@ class Incidents {
   Task<> cut_all_power();
   Task<> change_leader();
 
+  // Powers the machine on after up to `delay`, and checks what its server has recovered.
+  Task<> boot(Machine& machine, Duration delay);
   DiskSizes draw_disks();
   // Adds a machine whose disks are like those of `server`.
   Task<> add_successor(const Daemon& server);
@@ -42,8 +45,9 @@ class Incidents {
 
   Operator& op_;
   Site& site_;
-  std::uint64_t budget_ = 0;  // of the writers
-  DiskSizes ordered_;         // for the next machine; empty: they are drawn
+  const Writers* writers_ = nullptr;
+  const ChunkWatch* watch_ = nullptr;
+  DiskSizes ordered_;  // for the next machine; empty: they are drawn
 };
 
 }  // namespace gfs::sim::full_disks

@@ -15,6 +15,7 @@ class LiveFiles {
   struct File {
     std::string content;
     bool may_be_longer = false;  // an append has an unknown outcome
+    bool is_final = false;       // it has chunks of its own, was synced, and never changes
   };
 
   File& operator[](const std::string& path) { return files_[path]; }

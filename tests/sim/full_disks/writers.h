@@ -26,6 +26,7 @@ class Writers {
   // `durability`: every live file has its acknowledged content. Call it in a pause.
   Task<> read_back();
 
+  const LiveFiles& files() const { return files_; }
   // Returns the most bytes that the live files can have.
   std::uint64_t budget() const;
   std::uint64_t written() const;
