@@ -140,7 +140,8 @@ class Site:
         """Waits until the site can afford to lose any machine."""
         def replicated() -> bool:
             status = self.cluster.status()
-            return status["servers"]["up"] == 3 and not (status["chunks"]["under"] or status["chunks"]["lost"])
+            return status["servers"]["up"] == len(self.machines) and not (
+                status["chunks"]["under"] or status["chunks"]["lost"])
 
         self.wait_for_voters(sum(machine.master in machine.daemons for machine in self.machines))
         self.wait_for("three replicas of each chunk", replicated, 3 * TIMEOUT)  # repair is throttled
@@ -169,14 +170,16 @@ class Site:
 
     def _create_cluster(self) -> None:
         first, *others = self.machines
-        self.cluster.master, *self.cluster.other_masters = (machine.master for machine in self.machines)
+        self.cluster.master, *self.cluster.other_masters = (machine.master for machine in self.machines
+                                                            if machine.master in machine.daemons)
         self.cluster.address = ",".join(master.address for master in self.cluster.masters)
         first.master.start(["--format", "--keys"]).wait_ready(TIMEOUT)
         self.cluster.keep_admin_key()
         first.start("--join", self.cluster.invite("chunkserver", first.name))
         for count, machine in enumerate(others, 2):
-            machine.start("--join", self.administer("machine", "invite", machine.name, "--master"))
-            self.wait_for_voters(count)
+            options = ["--master"] if machine.master in machine.daemons else []
+            machine.start("--join", self.administer("machine", "invite", machine.name, *options))
+            self.wait_for_voters(min(count, len(self.cluster.masters)))
         self.wait_for_redundancy()
 
     def add_service(self, name: str, command: list[str], key: str, restart_after: float | None = None) -> Service:

@@ -24,6 +24,8 @@ class Ledger:
         self.acknowledged: list[tuple[float, int, int]] = []  # time, number and size
         self.removing: set[int] = set()
         self.longest_wait = 0.0  # seconds between two lines
+        self._longest_item = 0.0
+        self._begun_at: datetime.datetime | None = None  # of the item in progress
         self._last_time: datetime.datetime | None = None
         self._appender = (logs / f"{name}.ledger").open("ab", buffering=0)
         self._reader = (logs / f"{name}.ledger").open("rb")
@@ -49,9 +51,10 @@ class Ledger:
             self._last_time = time
             match event:
                 case "begun":
-                    self.begun = int(number)
+                    self.begun, self._begun_at = int(number), time
                 case "durable":
                     self.durable[int(number)] = int(size)
+                    self._end_item(time)
                     now = datetime.datetime.now(datetime.UTC)
                     age = (now.replace(tzinfo=None) - time).total_seconds() % 86400
                     self.acknowledged.append((now.timestamp() - age, int(number), int(size)))
@@ -64,6 +67,16 @@ class Ledger:
                     self.removing.add(int(number))
                 case "failed":
                     self.failures += 1
+                    self._end_item(time)
+
+    def longest_item(self) -> float:
+        """Returns the most seconds that an item has taken, including the item in progress."""
+        now = datetime.datetime.now(datetime.UTC).replace(tzinfo=None)
+        return max(self._longest_item, (now - (self._begun_at or now)).total_seconds() % 86400)
+
+    def _end_item(self, time: datetime.datetime) -> None:
+        self._longest_item = max(self._longest_item, (time - (self._begun_at or time)).total_seconds() % 86400)
+        self._begun_at = None
 
     def as_of(self, time: float) -> "Ledger":
         """Returns a copy with only the acknowledgements before that time."""

@@ -1,4 +1,4 @@
-"""A machine with a master, a chunkserver, a disk and a boot id."""
+"""A machine with a chunkserver, disks, a boot id and usually a master."""
 
 import shutil
 import signal
@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 import time
 import uuid
+from collections.abc import Sequence
 from pathlib import Path
 
 from disk_image import DiskImage
@@ -18,7 +19,8 @@ WITH_BOOT_ID = ["unshare", "--mount", "--propagation", "slave", "sh", "-c",
 
 
 class Machine:
-    def __init__(self, cluster: Cluster, number: int, mebibytes: int, logs: Path) -> None:
+    def __init__(self, cluster: Cluster, number: int, mebibytes: int, logs: Path, more_disks: Sequence[int] = (),
+                 has_master: bool = True) -> None:
         self.name = f"pi{number}"
         self.address = f"10.77.0.{number}"
         self.is_on = False
@@ -26,6 +28,8 @@ class Machine:
         self.exits = 0
         self._restart_at: dict[str, float] = {}
         self.disk = DiskImage(Path(cluster.root, self.name), mebibytes)
+        self.disks = [self.disk, *(DiskImage(Path(cluster.root, self.name + letter), size)
+                                   for letter, size in zip("bcdefgh", more_disks))]
         self.sync_delay = SlowSync(tempfile.mkdtemp(dir=cluster.root))
         self.boot_id = Path(cluster.root, f"{self.name}.boot_id")
         # Daemons on loopback addresses would not be recognized as one machine.
@@ -34,9 +38,11 @@ class Machine:
         self.master = cluster.new_master(f"{self.name}/master", f"{host}:7500")
         self.chunkserver = cluster.new_chunkserver(f"{self.name}/chunkserver", f"{host}:7510", rack=self.name)
         self.chunkserver.arguments += ["--name", self.name]
+        for disk in self.disks[1:]:
+            self.chunkserver.arguments += ["--data", str(disk.path)]
         self.backup = str(self.disk.path / "backup")
         self.master.arguments += ["--backup-to", self.backup]
-        self.daemons = [self.master, self.chunkserver]
+        self.daemons = [self.master, self.chunkserver] if has_master else [self.chunkserver]
         for daemon in self.daemons:
             daemon.arguments[:0] = [*WITH_BOOT_ID, str(self.boot_id), *self.sync_delay.prefix]
             daemon.log_path = logs / f"{daemon.name.replace('/', '-')}.log"
@@ -59,7 +65,15 @@ class Machine:
     def lose_power(self) -> None:
         self.send(signal.SIGKILL)
         self._stop(signal.SIGKILL)
-        self.disk.lose_power()
+        for disk in self.disks:
+            disk.lose_power()
+
+    def destroy(self) -> None:
+        """Leaves a machine that is off, and whose disks are empty."""
+        self.send(signal.SIGKILL)
+        self._stop(signal.SIGKILL)
+        for disk in self.disks:
+            disk.replace()
 
     def lose_master(self) -> None:
         self.daemons = [self.chunkserver]

@@ -24,6 +24,7 @@ import availability  # noqa: E402
 import damaged_files  # noqa: E402
 import faults  # noqa: E402
 import file_results  # noqa: E402
+import full_disks  # noqa: E402
 import isolation  # noqa: E402
 import job_results  # noqa: E402
 import lost_masters  # noqa: E402
@@ -65,6 +66,10 @@ def stop_and_check(site):
 def run_site(options):
     end = time.monotonic() + options.seconds
     random = Random(options.seed)
+    if options.full_disks:
+        return full_disks.run(options.inside, options.seed)
+    if options.one_of_four:
+        return full_disks.lose_one_of_four(options.inside, options.turns or 2)
     if options.turns:
         return steady_state.run(Site(options.inside / "work", options.inside, steady_state.SETTINGS), options.turns,
                                 random)
@@ -111,15 +116,19 @@ def run_isolated(options):
         return 77
     logs = Path(tempfile.mkdtemp(prefix="gfs-site-"))
     (logs / "work").mkdir()
-    install_javascript(logs / "javascript")
+    if not (options.full_disks or options.one_of_four):
+        install_javascript(logs / "javascript")
     note(f"seed {options.seed}; the logs are in {logs}")
     command = [sys.argv[0], f"--seed={options.seed}", f"--seconds={options.seconds}"]
     command += [f"--fault={options.fault}"] if options.fault else []
     command += [f"--turns={options.turns}"] if options.turns else []
     command += [f"--losses={options.losses}"] if options.losses else []
     command += ["--damage"] if options.damage else []
+    command += ["--full-disks"] if options.full_disks else []
+    command += ["--one-of-four"] if options.one_of_four else []
     if isolation.run_inside([sys.executable, "-u", *command, f"--inside={logs}"], logs / "work",
-                            2 * options.seconds + 300 * (options.turns + options.losses) + 900) != 0:
+                            2 * options.seconds + 300 * (options.turns + options.losses + 3 * options.full_disks)
+                            + 900) != 0:
         print(f"FAILED. The logs and ledgers are in {logs}. To repeat the same faults:\n"
               f"  GFS_BIN={BIN} {sys.executable} {' '.join(command)}")
         return 1
@@ -135,6 +144,10 @@ def main():
     parser.add_argument("--turns", type=int, default=0, help="instead, turn full disks over this often (20 or more)")
     parser.add_argument("--losses", type=int, default=0, help="instead, lose three masters and then one this often")
     parser.add_argument("--damage", action="store_true", help="instead, damage the files of one machine")
+    parser.add_argument("--full-disks", action="store_true",
+                        help="instead, lose, remove and add machines on full disks")
+    parser.add_argument("--one-of-four", action="store_true",
+                        help="instead, lose one of four machines at 80 %%, and write their capacity --turns times (2)")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not options.inside:
