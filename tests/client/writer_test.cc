@@ -90,14 +90,19 @@ TEST_F(Writing, DefiniteErrorsAreNotRetried) {
   }
 }
 
-TEST_F(Writing, AFullDiskIsReportedAfterAskingTheMasterOnce) {
+TEST_F(Writing, AWriteToAFullDiskWaitsForSpace) {
   auto file = open();
   servers[0].faults["write"] = {{Code::no_space}, {Code::no_space}, {Code::no_space}};
+  EXPECT_TRUE(run(file->write(0, Bytes::of("hello"))));
+  EXPECT_EQ(master.calls["locate_for_write"], 4);
+}
+
+TEST_F(Writing, ADiskThatStaysFullIsReportedAtTheDeadline) {
+  auto file = open();
+  servers[0].faults["write"].assign(1000, {Code::no_space});
   Result<> written = run(file->write(0, Bytes::of("hello")));
   ASSERT_FALSE(written);
   EXPECT_EQ(written.error().code, Code::no_space);
-  EXPECT_EQ(servers[0].calls["write"], 2);
-  EXPECT_EQ(master.calls["locate_for_write"], 2);
 }
 
 TEST_F(Writing, AnEarlierUnknownTryKeepsTheOutcomeOpen) {

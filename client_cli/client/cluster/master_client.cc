@@ -47,8 +47,8 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
   }
   if (const std::optional<Error> refused = tries.key.after(from, error, masters_.all()))
     return fail(tries.attempts.give_up(*refused));
-  if (space_wait_ && space_wait_->is_over(error, endpoint_.executor().now()))
-    return fail(Error{Code::no_space, error.message, error.why});
+  const bool lacks_space = SpaceWait::names_full_servers(error);
+  if (lacks_space && !waits_for_space()) return fail(Error{Code::no_space, error.message, error.why});
   Error last = error;
   // The address of a removed master may have been given to another cluster.
   if (error.code == Code::wrong_cluster && masters_.several()) {
@@ -63,7 +63,7 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
   if (!is_away(last.code) && last.code != Code::expired)
     tries.no_quorum = error.message.contains(bus::kNoQuorum) ? std::optional(error) : std::nullopt;
   const Instant now = endpoint_.executor().now();
-  Rule rule = rule_of(Trying::master, last.code);
+  Rule rule = rule_of(Trying::master, lacks_space ? Code::not_enough_servers : last.code);
   Duration pause{};
   // A master that was alone may have joined others since.
   if (tries.left.empty() && (last.code == Code::not_leader || (masters_.several() && is_away(last.code)))) {
@@ -77,6 +77,8 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
   meter_.note_retry(Meter::Op::metadata, last.code);
   return pause;
 }
+
+bool MasterClient::waits_for_space() { return !space_wait_ || !space_wait_->is_over(endpoint_.executor().now()); }
 
 Duration MasterClient::next_master(Tries& tries, const bus::Address& from, const Error& error) {
   static constexpr bus::Retry kPauses{bus::Retry::Kind::jittered, 5ms, 40ms, 0};

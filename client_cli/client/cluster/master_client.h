@@ -61,6 +61,8 @@ class MasterClient {
   std::vector<bus::Address> addresses() const { return masters_.all(); }
   // From now on, calls fail with no_space if the cluster stays full, instead of with a temporary error.
   void limit_wait_for_space() { space_wait_.emplace(); }
+  // Notes that servers were full, and returns whether to try again. Purging often frees space within seconds.
+  bool waits_for_space();
   Meter& meter() { return meter_; }
 
   // A fresh id; all tries of one mutation use the same.

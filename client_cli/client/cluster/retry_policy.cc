@@ -16,7 +16,7 @@ constexpr Rule kLayoutNow{Change::layout, Pause::first_none, 0};
 constexpr Rule kLayout{Change::layout, Pause::growing, 0};
 constexpr Rule kLayoutTimedOut{Change::layout, Pause::growing, 5};
 constexpr Rule kPrimary{Change::primary, Pause::first_none, 4};
-constexpr Rule kSpace{Change::space, Pause::growing, 2};
+constexpr Rule kSpace{Change::space, Pause::growing, 0};  // see SpaceWait
 // A server whose disk has just failed says so until it has ended, for about a second. Then another one takes its place.
 constexpr Rule kReadOnly{Change::space, Pause::growing, 12};
 constexpr Rule kReplica{Change::replica, Pause::growing, 0};

@@ -16,10 +16,15 @@ class SpaceWait {
  public:
   static constexpr Duration kWait = 15s;
 
-  // Returns true if the error is caused by full disks, and such errors have continued for kWait.
-  bool is_over(const Error& error, Instant now) {
+  // Whether a master's error says that chunkservers are full. It has other errors for its own disk and memory.
+  static bool names_full_servers(const Error& error) {
     const auto is_full = [](const Reason& one) { return one.reason.contains("no_space: "); };
-    if (error.code != Code::not_enough_servers || std::ranges::none_of(error.why, is_full)) return false;
+    return (error.code == Code::not_enough_servers || error.code == Code::no_space) &&
+           std::ranges::any_of(error.why, is_full);
+  }
+
+  // Notes a failure for lack of space, and returns true if such failures have continued for kWait.
+  bool is_over(Instant now) {
     if (!since_ || now - last_ > kWait / 3) since_ = now;
     last_ = now;
     return now - *since_ >= kWait;

@@ -224,6 +224,7 @@ Task<bus::Member> ChunkWriter::next_primary(Operation& operation) {
 Task<> ChunkWriter::recover(Operation& operation, Error error, ServerId server) {
   Rule rule = rule_of(Trying::write, error.code);
   bool again = operation.in_a_row.again(error.code, rule, server == operation.layout.primary ? server : ServerId{});
+  if (error.code == Code::no_space && !context_.master.waits_for_space()) again = false;
   if (rule.change != Change::first_hop) operation.starved = 0;
   switch (rule.change) {
     case Change::first_hop:
