@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
@@ -17,7 +18,7 @@ constexpr std::size_t kTurnoverSize = 8 + 4 + 5 * 8 + 4;
 // Release 0.6.0 neither reads nor truncates what follows. Its checksum is combined with the first one, so it
 // does not match after that release has rewritten the beginning.
 constexpr std::size_t kExtendedSize = kTurnoverSize + 11 * 8 + 4;
-constexpr WallMs kSaveBusyEvery = 5'000, kSaveEvery = 600'000;
+constexpr WallMs kSaveBusyEvery = 1'000, kSaveEvery = 600'000;
 constexpr std::uint64_t kBusyChange = 10;  // replicas
 
 bool differs_much(std::uint64_t one, std::uint64_t other) {
@@ -82,6 +83,10 @@ Task<> TurnoverFile::save(Saved saved) {
   out.u32(checksum ^ crc32c(out.view().substr(kTurnoverSize)));
   const std::shared_ptr<File> file = co_await disk_.open(kTurnoverPath, Disk::Mode::write);
   Result<> written = co_await file->write(0, Bytes::of(out.take())).outcome();
+  // After a power cut, the garbage of a burst must still find its credit.
+  if (written && is_busy) written = co_await file->sync().outcome();
+  if (written && is_busy && !std::exchange(is_named_, true)) written = co_await disk_.sync_directory("").outcome();
+  if (!written) is_named_ = false;
   if (!written) co_await disk_.remove(kTurnoverPath);
   co_await std::move(written);
 }

@@ -1,6 +1,6 @@
 // TurnoverFile: keeps the counts of a QuarantineLimit across restarts.
 //
-// The file is overwritten in place and never synced. If it is missing or damaged, all replicas in quarantine count against
+// The file is overwritten in place, and synced only after large changes. If it is missing or damaged, all replicas in quarantine count against
 // the limit, which only delays collection.
 //
 // Owned by QuarantineService; lives on its loop.
@@ -30,6 +30,7 @@ class TurnoverFile {
   Disk& disk_;
   const std::uint64_t chunk_size_;
   Saved written_;
+  bool is_named_ = false;  // the file's directory has been synced
 };
 
 }  // namespace gfs::chunkserver

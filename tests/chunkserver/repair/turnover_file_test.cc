@@ -31,6 +31,17 @@ TEST_F(TurnoverFileTest, AllCountsAreKept) {
   EXPECT_EQ(load(), all);
 }
 
+TEST_F(TurnoverFileTest, ALargeChangeSurvivesAPowerCut) {
+  for (int round = 0; round < 10; ++round) {
+    all.small.set_aside += 300;
+    save(all);
+    disk.reset();
+    platter.power_cut();
+    disk = platter.mount(world);
+    ASSERT_EQ(load(), all);
+  }
+}
+
 TEST_F(TurnoverFileTest, CountsOfTheLastReleaseApplyToAllSizes) {
   const std::string tail = save(all).substr(kReleasedSize);
   const DeletionBudget::Saved released{.credit = 20, .spent = 30, .taken = 40, .charged = 50};
