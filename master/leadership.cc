@@ -485,8 +485,8 @@ Task<> Leadership::count_chunks() {
 void Leadership::note_deletions() {
   std::vector<DroppedChunk> dropped = state_.take_dropped();
   collector_.tally().note_dropped(dropped);
+  outlook_.note_applied(dropped);
   repair_.note_dropped(std::move(dropped));
-  outlook_.note_applied();
 }
 
 Task<> Leadership::close() { co_await journal_.close(); }

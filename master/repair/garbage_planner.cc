@@ -62,13 +62,19 @@ Duration GarbagePlanner::least_age(ServerId server, ChunkHandle handle) const {
 }
 
 std::string GarbagePlanner::held_back(Instant now) const {
-  std::size_t reported = 0;
+  std::size_t reported = 0, lost = 0;
   for (const auto& [id, known] : state_.servers()) {
     const Server* server = servers_.find(id);
-    if (server != nullptr && server->reported) ++reported;
+    if (server != nullptr && server->reported) {
+      ++reported;
+    } else if (state_.presence(id) != Presence::heard) {
+      ++lost;
+    }
   }
+  // A dead machine must not stop the purges on which writers depend, as long as most servers vouch for this log.
+  const std::size_t awaited = state_.servers().size() - (2 * reported > state_.servers().size() ? lost : 0);
   if (reported == 0 && !state_.servers().empty()) return "no server has reported since the master started";
-  if (now - started_ < kYoung && reported * 100 < state_.servers().size() * 95) {
+  if (now - started_ < kYoung && reported * 100 < awaited * 95) {
     return fmt::format("the master has just started: {} of {} servers have reported", reported,
                        state_.servers().size());
   }

@@ -27,7 +27,10 @@ std::uint64_t SpaceOutlook::live_bytes() const {
   return names.usage(Namespace::kRoot).bytes - (snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
 }
 
-void SpaceOutlook::note_applied() {
+void SpaceOutlook::note_applied(const std::vector<DroppedChunk>& dropped) {
+  // The running pass will not find these chunks in the trash, so they must not be subtracted from its result.
+  for (const DroppedChunk& chunk : dropped)
+    census_.adjust_mark(chunk.handle, -in_file_bytes(static_cast<std::int64_t>(chunk.length * chunk.members.size())));
   const std::uint64_t live = live_bytes(), trashed = from_.state.names().trashed().bytes;
   const std::uint64_t deleted = live_bytes_ - std::min(live_bytes_, live);
   deleted_bytes_ += static_cast<std::int64_t>(deleted);
@@ -36,9 +39,13 @@ void SpaceOutlook::note_applied() {
   trashed_bytes_ = trashed;
 }
 
-std::int64_t SpaceOutlook::not_garbage_yet() const {
+std::int64_t SpaceOutlook::in_file_bytes(std::int64_t replica_bytes) const {
   const std::size_t replicas = std::clamp<std::size_t>(from_.state.servers().size(), 1, std::max(from_.replicas, 1U));
-  return deleted_bytes_ - from_.garbage.dropped_bytes() / static_cast<std::int64_t>(replicas);
+  return replica_bytes / static_cast<std::int64_t>(replicas);
+}
+
+std::int64_t SpaceOutlook::not_garbage_yet() const {
+  return deleted_bytes_ - in_file_bytes(from_.garbage.dropped_bytes());
 }
 
 void SpaceOutlook::advance(Instant now) {

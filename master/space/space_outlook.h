@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <set>
+#include <vector>
 
 #include "bus/messages/client/master.h"
 #include "master/repair/garbage_tally.h"
@@ -38,7 +39,7 @@ class SpaceOutlook {
   explicit SpaceOutlook(Sources from);
 
   // Call this after ops have been applied.
-  void note_applied();
+  void note_applied(const std::vector<DroppedChunk>& dropped);
   // Continues the census of a large table.
   void advance(Instant now);
 
@@ -51,6 +52,7 @@ class SpaceOutlook {
 
  private:
   std::uint64_t live_bytes() const;
+  std::int64_t in_file_bytes(std::int64_t replica_bytes) const;
   // Bytes of files that this leader has seen being deleted, less those that have become garbage.
   std::int64_t not_garbage_yet() const;
   // Counts a small table again if its last count may be out of date.

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "client_cli/client/operations/machine_removal.h"
+#include "tests/sim/mount/scene.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -11,10 +12,14 @@ namespace {
 using testing::Contains;
 using testing::HasSubstr;
 
-struct Reserve : ClusterTest {
+struct Reserve : testing::Test {
   static constexpr std::uint64_t kMiB = 1 << 20, kDisk = 40 * kMiB;
 
   Reserve() {
+    log::set_level(log::Level::off);
+    plan.keys = true;
+    plan.masters = 3;
+    plan.racks = 4;
     plan.chunk_size = kMiB;
     plan.journal_segment = 64 << 10;
     plan.fragment = plan.window = kMiB;
@@ -26,28 +31,39 @@ struct Reserve : ClusterTest {
   }
 
   static std::string clip(int number) { return "/" + std::to_string(number); }
+  Result<> put(std::string path, std::string content) {
+    return world.run(ClusterTest::write(*filesystem, std::move(path), std::move(content)), 120s);
+  }
+  bus::Machine last_machine() {
+    const std::vector<bus::Machine> all = world.run(client::list_machines(*filesystem)).value();
+    return *std::ranges::find_if(
+        all, [](const bus::Machine& one) { return one.server && one.server->address.contains("cs3"); });
+  }
   void fill(int clips) {
-    start(4);
+    scene = std::make_unique<mounts::Scene>(world, plan);
+    ASSERT_TRUE(world.run(scene->start(), 120s));
+    filesystem = &scene->client();
+    cluster = &scene->cluster;
+    world.run_for(10s);
     for (; written < clips; world.run_for(300ms)) ASSERT_TRUE(put(clip(written++), text));
     world.run_for(2s);
   }
   bus::ClusterStatus::Reply status() { return world.run(filesystem->status()).value(); }
   void expect_reserves() {
-    for (int i = 0; i < 3; ++i) EXPECT_GE(kDisk - cluster->disk(i).used(), 2 * kMiB) << host(i);
+    for (int i = 0; i < 3; ++i) EXPECT_GE(kDisk - cluster->disk(i).used(), 2 * kMiB) << i;
   }
-  // Without keys, the removal waits for the operator to stop the server.
   Result<> remove_last_machine(bool force) {
-    const std::vector<bus::Machine> all = world.run(client::list_machines(*filesystem)).value();
-    const auto last = std::ranges::find_if(
-        all, [](const bus::Machine& one) { return one.server && one.server->address.contains(host(3)); });
-    const auto progress = [this](const std::string& step) {
-      steps += step + "\n";
-      if (step.contains("waiting for you to stop")) world.after(1s, [this] { cluster->kill_chunkserver(3); });
-    };
-    client::MachineRemoval removal(*filesystem, node, {.name = last->name, .force = force, .progress = progress});
+    const auto progress = [this](const std::string& step) { steps += step + "\n"; };
+    client::MachineRemoval removal(*filesystem, filesystem->executor(),
+                                   {.name = last_machine().name, .force = force, .progress = progress});
     return world.run(removal.remove(), 5min);
   }
 
+  SimExecutor world;
+  Plan plan = plan_liveness(7, 4);
+  std::unique_ptr<mounts::Scene> scene;
+  client::Filesystem* filesystem = nullptr;
+  Cluster* cluster = nullptr;
   std::string text = std::string(kMiB / 2, 'x'), steps;
   int written = 0, removed = 0;
 };
@@ -75,10 +91,10 @@ TEST_F(Reserve, RepairLeavesItToWritersAndContinuesWhenThereIsRoom) {
 
 TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
   fill(82);
-  const ServerId server = world.run(filesystem->servers())->at(0).server;
+  const ServerId server = last_machine().server.value_or(bus::ServerInfo()).server;
   ASSERT_TRUE(
       world.run(filesystem->mark_server({.server = server, .mark = bus::ServerMark::maint, .for_ms = 600'000})));
-  cluster->kill_chunkserver(number_servers(world, network, plan).at(server));
+  cluster->kill_chunkserver(3);
   world.run_for(60s);
   EXPECT_EQ(status().room.missing, 0U);
 }
@@ -115,6 +131,18 @@ TEST_F(Reserve, ARemovalThatFitsKeepsAllReplicas) {
   ASSERT_TRUE(done) << done.error().text();
   EXPECT_EQ(status().chunks_under, 0U);
   EXPECT_TRUE(status().room.too_few_servers);
+}
+
+TEST_F(Reserve, AWriteBehindASnapshotWaitsForSpace) {
+  fill(1);
+  ASSERT_TRUE(world.run(filesystem->create_snapshot(clip(0), "/copy")));
+  for (int i = 0; i < 4; ++i) {
+    cluster->disk(i).set_capacity(cluster->disk(i).used() + kMiB / 4);
+    world.after(8s, [this, i] { cluster->disk(i).set_capacity(kDisk); });
+  }
+  world.run_for(2s);
+  const Result<> changed = put(clip(0), "new");
+  EXPECT_TRUE(changed) << changed.error().text();
 }
 
 TEST_F(Reserve, ABurstOfTinyChunksIsCollectedWithoutAnOperator) {

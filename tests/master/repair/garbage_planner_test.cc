@@ -344,6 +344,8 @@ TEST_F(GarbagePlannerTest, AMasterThatJustStartedCollectsNothing) {
   state.apply({{}, AddServerOp{server(5), "tcp://5", "", "r"}});
   EXPECT_NE(young.held_back(now).find("4 of 5"), std::string::npos);
   EXPECT_EQ(young.held_back(now + 61s), "") << "the wait for the last server is over";
+  ASSERT_TRUE(state.apply({{}, NoteServerOp{server(5), Presence::lost}}).ok());
+  EXPECT_EQ(young.held_back(now), "") << "the last server is known to be down";
 }
 
 TEST_F(GarbagePlannerTest, APageAtATimeAndABoundedOrder) {
