@@ -16,8 +16,12 @@ from site_machine import Machine
 from timeline import note
 from turnover_writers import ARCHIVE, CAMERAS, STATUS
 
-# The harness would shorten repair_after. At the default yield_rate, a new machine would need five minutes for each GiB.
-SETTINGS = {"master_settings": 'repair_after = "30s"\n', "chunkserver_settings": "yield_rate = 0\n"}
+SETTINGS = {
+    # The harness would shorten repair_after. The default log needs a fifth of these disks, so health would rightly
+    # show GFS_MASTER_DISK_NEARLY_FULL.
+    "master_settings": 'repair_after = "30s"\nlog_segment = "4MiB"\ncheckpoint_after = "16MiB"\n',
+    "chunkserver_settings": "yield_rate = 0\n",  # by default, a new machine would need four minutes for each GiB
+}
 MASTERS = 3
 ARCHIVE_SHARE = 0.25  # of the live files
 HEALTH_INTERVAL = 3  # seconds
