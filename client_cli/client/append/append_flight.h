@@ -26,9 +26,10 @@ struct FileAppender::Flight {
   ServerId unreachable;                  // the master is asked to check this server
   std::uint64_t previous = 0;            // of the latest try
   unsigned first_hop = 0;
-  bool along = false;   // the request carries the bytes: they are few, or pushing them failed
-  ChunkVersion staged;  // its members have got the bytes, which need not be pushed again
-  Instant sent;         // when the bytes were last sent
+  std::optional<bus::Member> pushed_to;  // the first hop of the latest push
+  bool along = false;                    // the request carries the bytes: they are few, or pushing them failed
+  ChunkVersion staged;                   // its members have got the bytes, which need not be pushed again
+  Instant sent;                          // when the bytes were last sent
   std::optional<Pace::Leg> leg;
   std::optional<std::uint64_t> offset;  // in the file, of a conditional append
   WaitList<> landed;                    // the batch has an outcome

@@ -45,7 +45,8 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       continue;
     }
     if (!is_staged) flight->sent = context_.executor.now();
-    if (flight->along) {
+    if (flight->along || (batch.bytes.size() <= kFragmentMax &&
+                          context_.blocked_ports.contains_all(flight->at->layout.members, context_.executor.now()))) {
       question.crcs = batch.crcs;
       question.payload = batch.bytes;
     } else if (!is_staged && !reserved->full) {
@@ -236,7 +237,8 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
 Task<> FileAppender::push_parts(std::shared_ptr<Flight> flight) {
   const AppendBatch& batch = flight->batch;
   std::vector<bus::Member> chain = context_.replicas.order(flight->at->layout, context_.executor.now());
-  std::ranges::rotate(chain, chain.begin() + flight->first_hop % static_cast<unsigned>(chain.size()));
+  context_.blocked_ports.rotate(chain, flight->first_hop, context_.executor.now());
+  flight->pushed_to = chain.front();
   if (context_.settings.keys) context_.local_servers.note_use(chain.front());
   Backoff backoff;
   for (std::uint64_t offset = 0; offset < batch.bytes.size();) {
@@ -279,6 +281,8 @@ Task<> FileAppender::recover(std::shared_ptr<Flight> flight, Error error, Server
   flight->unreachable = {};
   switch (rule.change) {
     case Change::first_hop:
+      if (const std::optional<bus::Member> hop = std::exchange(flight->pushed_to, {}))
+        context_.blocked_ports.note_lost_push(*hop, context_.executor.now());
       if (flight->first_hop++ > 0 && flight->batch.bytes.size() <= kFragmentMax) flight->along = true;
       break;
     case Change::primary:

@@ -12,6 +12,7 @@
 #include "bus/endpoint.h"
 #include "bus/flow/push_tracker.h"
 #include "bus/security/key_watch.h"
+#include "client_cli/client/cluster/blocked_ports.h"
 #include "client_cli/client/cluster/hedge_clock.h"
 #include "client_cli/client/cluster/job_attempts.h"
 #include "client_cli/client/cluster/layout_cache.h"
@@ -102,6 +103,7 @@ struct Context {
   SharedWindows windows{.spare = 2 * settings.window};
   Instant reserves_again{};  // after a server has turned out not to know ReservePush
   bus::PushTracker pushes{executor, endpoint.bus()};
+  BlockedPorts blocked_ports{endpoint.bus()};
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.
   SingleFlight<std::tuple<InodeId, std::uint32_t, LayoutCache::Question>, bus::ChunkLayout> locating_to_read;

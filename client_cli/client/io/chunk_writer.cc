@@ -85,10 +85,11 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
   while (true) {
     bus::Member primary = co_await next_primary(operation);
     std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
-    std::ranges::rotate(chain, chain.begin() + operation.first_hop % static_cast<unsigned>(chain.size()));
+    context_.blocked_ports.rotate(chain, operation.first_hop, context_.executor.now());
     fragment.handle = operation.layout.handle;
-    const bool carries =
-        hint != SyncHint::none && hint != SyncHint::before_naming && taking_payloads_.contains(primary.server);
+    const bool precedes_sync = hint != SyncHint::none && hint != SyncHint::before_naming;
+    const bool carries = (precedes_sync && taking_payloads_.contains(primary.server)) ||
+                         context_.blocked_ports.contains_all(chain, context_.executor.now());
     const bool is_staged = std::exchange(staged, {}) == version_of(operation.layout);
     if (turn == Turn::reserved && !is_staged) {
       auto reserved =
@@ -136,6 +137,10 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
           operation.layout, *written,
           {context_.executor.now() - sent, context_.endpoint.bus().distance(primary.control), written->load});
     if (!carries && keeps_pushed_bytes(written.error().code)) staged = version_of(operation.layout);
+    if (written.error().code == Code::missing_data) {
+      if (carries) context_.blocked_ports.clear();  // an older primary takes only pushed bytes
+      if (!carries) context_.blocked_ports.note_lost_push(chain.front(), context_.executor.now());
+    }
     taking_payloads_.erase(primary.server);  // its upgrade may have been rolled back
     operation.attempts.failed_with_effect(server_text(primary), written.error());
     Error refused = std::move(written).error();
