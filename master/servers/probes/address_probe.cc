@@ -20,8 +20,12 @@ Task<> AddressProbe::may_join(Subject subject) {
 
 Task<> AddressProbe::still_there(Subject subject, Duration time) {
   const Views views = co_await probe_all(subject, time);
-  // On the master's machine an address like 127.0.0.1 works, whatever others see.
-  const bool by_master = views.by_master && (views.alone || !bus::only_local(subject.address));
+  // On the master's machine an address like 127.0.0.1 works, whatever others see, and no firewall is in the way. But a
+  // single server that cannot connect may be at fault itself.
+  const Server* server = servers_.find(subject.server);
+  const bool only_from_here =
+      bus::only_local(subject.address) || (views.denials > 1 && server != nullptr && !server->apart);
+  const bool by_master = views.by_master && (views.alone || !only_from_here);
   if (views.by_server || by_master) co_return;
   if (views.denied) co_await fail(*views.denied);
   // The master's probe alone decides only if the connection fails outright. A timeout may be a fault of one link.
@@ -49,7 +53,8 @@ Task<AddressProbe::Views> AddressProbe::probe_all(Subject subject, Duration time
   std::move(answers.begin() + 1, answers.end(), std::back_inserter(told));
   for (Result<>& one : told) {
     views.by_server = views.by_server || one.has_value();
-    if (!one && one.error().code == Code::unreachable && !views.denied) views.denied = std::move(one).error();
+    if (one || one.error().code != Code::unreachable) continue;
+    if (views.denials++ == 0) views.denied = std::move(one).error();
   }
   co_return views;
 }

@@ -35,7 +35,7 @@ class AddressProbe {
   // Checks a joining server. Another server must reach it, or the master if there is no other server.
   //   unreachable: with address and reason
   Task<> may_join(Subject subject);
-  // Checks a registered server. It is enough that another server or the master reaches it.
+  // Checks a registered server. It is enough that another server reaches it, or a master on another machine.
   //   unreachable: no node reaches it
   //   unavailable: the probes were inconclusive
   Task<> still_there(Subject subject, Duration time);
@@ -45,6 +45,7 @@ class AddressProbe {
     bool alone = false;  // there is no other server to ask
     bool by_server = false, by_master = false;
     std::optional<Error> denied;  // the answer of a server that cannot reach it
+    std::size_t denials = 0;      // the number of such servers
     Error master_error;           // the error of the master's own probe
   };
 

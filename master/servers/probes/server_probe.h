@@ -3,10 +3,14 @@
 // The master notices missing heartbeats only after three seconds; a refused connection shows at once that the process
 // is gone. Any answer, an error too, shows that it lives. Tasks that ask about the same server share one attempt.
 //
+// A firewall can refuse connections too. Once heartbeats have outlasted a refusal, further refusals prove nothing until
+// a connection succeeds again.
+//
 // Owned by Master; lives on its loop.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "base/runtime/single_flight.h"
@@ -35,10 +39,18 @@ class ServerProbe {
  private:
   Task<Answer> share(ServerId server, Duration time, bool anew);
   Task<Answer> dial(ServerId server, Duration time, bool anew);
+  // Records a refusal, and returns whether the same process has sent heartbeats well after an earlier one.
+  bool is_behind_firewall(ServerId server, const Server& known);
+
+  struct Refusal {
+    SessionId session;
+    Instant first{};
+  };
 
   const MasterState& state_;
   ServerTable& servers_;
   bus::Endpoint& endpoint_;
+  std::map<ServerId, Refusal> refusals_;
   SingleFlight<std::pair<ServerId, bool>, Answer> attempts_;  // by server, and whether the connection is new
 };
 

@@ -94,6 +94,34 @@ TEST_F(AddressesTest, AServerThatNobodyReachesIsNotUpUntilItIsReached) {
   EXPECT_THAT(codes(), Not(Contains("GFS_SERVERS_UNREACHABLE")));
 }
 
+TEST_F(AddressesTest, AMasterBehindTheSameFirewallIsNoWitness) {
+  FakeServer& local = add(1, true, {"10.0.0.1", "10.0.0.1"});
+  ASSERT_TRUE(joins(local));
+  ASSERT_TRUE(joins(add(2, true, {"10.0.0.2", "10.0.0.1"})));
+  servers[1]->unreachable.insert(local.control);
+  world.clock.run_for(60s);
+  EXPECT_EQ(state_of(local.id), "up") << "the one server that cannot connect may be at fault";
+  ASSERT_TRUE(joins(add(3, true, {"10.0.0.3", "10.0.0.1"})));
+  servers[2]->unreachable.insert(local.control);
+  EXPECT_TRUE(wait([&] { return state_of(local.id) == "suspect"; }, 25s));
+  EXPECT_THAT(codes(), Contains("GFS_SERVERS_UNREACHABLE"));
+}
+
+TEST_F(AddressesTest, RefusalsThatHeartbeatsOutlastDoNotMeanDeath) {
+  for (std::uint8_t number = 1; number <= 3; ++number) ASSERT_TRUE(joins(add(number)));
+  const InodeId first = make_file("/a"), second = make_file("/b");
+  ASSERT_TRUE(locate(first) && locate(second));
+  FakeServer& walled = *servers[2];
+  walled.advertise = walled.control;
+  walled.control = "sim://elsewhere";
+  ASSERT_TRUE(joins(walled));
+  ASSERT_TRUE(call(bus::LocateForWrite{first, 0, {}, walled.id}));
+  EXPECT_EQ(state_of(walled.id), "suspect");
+  world.clock.run_for(2500ms);
+  (void)call(bus::LocateForWrite{second, 0, {}, walled.id});
+  EXPECT_EQ(state_of(walled.id), "up");
+}
+
 TEST_F(AddressesTest, OneServerThatReachesItIsEnough) {
   for (std::uint8_t number = 1; number <= 4; ++number) ASSERT_TRUE(joins(add(number)));
   servers[0]->unreachable.insert(servers[3]->control);
