@@ -20,6 +20,7 @@
 #include "chunkserver/heartbeat/link_test_service.h"
 #include "chunkserver/heartbeat/master_memory.h"
 #include "chunkserver/heartbeat/new_server.h"
+#include "chunkserver/heartbeat/port_probe_service.h"
 #include "chunkserver/heartbeat/probe_service.h"
 #include "chunkserver/heartbeat/session.h"
 #include "chunkserver/monitoring/counters.h"
@@ -78,6 +79,7 @@ struct ChunkServer::Parts {
     JournalMarks journal_marks;
     LinkTestService link_tests;
     ProbeService probes;
+    PortProbeService port_probes;
     LocalSocketService local_sockets;
     QuarantineService quarantine;
     Scrubber scrubber;
@@ -194,6 +196,7 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       journal_marks(parts.executor, parts.disk),
       link_tests(parts.endpoint),
       probes(parts.endpoint, identity.server, parts.settings.chunk_size),
+      port_probes(parts.endpoint),
       local_sockets(parts.bus, parts.bound.control, parts.settings.advertise.control),
       quarantine(parts.executor, parts.disk, parts.store, heartbeats, parts.quarantine_settings()),
       scrubber(parts.endpoint, parts.disk, parts.store, heartbeats, pace, identity.server,
@@ -360,6 +363,7 @@ void ChunkServer::Parts::serve(ServerId self) {
   };
   to.quarantine.serve(endpoint);
   to.node.serve();
+  to.port_probes.serve();
   endpoint.serve<&JournalMarks::mark>(to.journal_marks);
   endpoint.serve<&Scrubber::status>(to.scrubber);
   endpoint.serve<&Scrubber::control>(to.scrubber);

@@ -194,7 +194,9 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   registrar_.on_heartbeat([this](const bus::Heartbeat& beat) {
     delays_.note(beat);
     collector_.tally().note_heartbeat(beat);
+    port_checks_.note_delays(beat);
   });
+  layout_.failures.on_failed_path = [this](ServerId from, ServerId to) { port_checks_.suspect({from, to}); };
   endpoint_.set_progress_check([&endpoint = endpoint_](ChunkHandle) { return chunkservers_advance(endpoint); });
   registrar_.on_report([this, &replica](const bus::ReportChunks& page) {
     replica.group->note_heard(page.server);
@@ -369,6 +371,7 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(shared_goals_.run());
   group_.spawn(mounts_.sessions.run());
   group_.spawn(address_checks_.run());
+  group_.spawn(port_checks_.run());
   group_.spawn(repair_.run());
   if (settings_.balance_threshold > 0) group_.spawn(balance_.run());
   group_.spawn(collector_.run());

@@ -41,6 +41,7 @@
 #include "master/servers/presence_loop.h"
 #include "master/servers/probes/address_loop.h"
 #include "master/servers/probes/lead_check.h"
+#include "master/servers/probes/port_loop.h"
 #include "master/servers/server_service.h"
 #include "master/services/admin_service.h"
 #include "master/services/file_service.h"
@@ -118,6 +119,7 @@ class Leadership {
   ServerProbe probe_;
   AddressProbe address_probe_;
   AddressLoop address_checks_;
+  PortLoop port_checks_{state_, servers_, endpoint_};
   LeadCheck lead_;
   FileService files_;
   TreeService trees_;

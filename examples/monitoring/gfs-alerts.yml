@@ -98,7 +98,7 @@ groups:
         expr: max by (code) (gfs_health_check{code="GFS_SERVERS_UNREACHABLE"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "Servers send heartbeats, but no other server can reach them at the address that they advertise"}
+        annotations: {summary: "Servers send heartbeats, but their address is wrong or a firewall blocks one of their ports"}
       - alert: GfsServersRefused
         expr: max by (code) (gfs_health_check{code="GFS_SERVERS_REFUSED"}) == 1 unless on (code) gfs_health_muted == 1
         for: 5m

@@ -142,6 +142,8 @@ class HealthFindings {
           {});
     look_at_directory(one);
     if (one.unreachable) add(one, "GFS_SERVERS_UNREACHABLE", "cannot be reached by the other servers", why);
+    if (!one.unreachable && !one.blocked_port.empty())
+      add(one, "GFS_SERVERS_UNREACHABLE", one.blocked_port, one.port_advice);
     if (one.maint) add(one, "GFS_SERVERS_MAINT", "is in maintenance", {});
     if (one.drain) {
       add(one, "GFS_SERVERS_DRAIN", "is draining",
@@ -252,7 +254,7 @@ std::map<std::string, MachineOutage> find_outages(const HealthFacts& facts) {
   return all;
 }
 
-HealthCause cause_of_outage(const std::string& machine, const MachineOutage& outage) {
+HealthCause cause_of_outage(const std::string& machine, const MachineOutage& outage, const std::string& leader) {
   const HealthFacts::Chunkserver* server = outage.server;
   const std::string_view daemon = server != nullptr ? "chunkserver" : "master";
   const std::string who = outage.partial || server == nullptr ? fmt::format("the {} on {}", daemon, machine) : machine;
@@ -267,17 +269,23 @@ HealthCause cause_of_outage(const std::string& machine, const MachineOutage& out
   }
   if (server != nullptr && server->state == "left")
     return {fmt::format("{} was stopped {} ago", who, spoken_time(silence)), "Start it again. " + replace};
-  return {fmt::format("{} has been unreachable for {}", who, spoken_time(silence)),
-          outage.partial ? fmt::format("The machine is running, so check `systemctl status gfs-{}` there.", daemon)
-                         : "Check its power and its network cable. " + replace};
+  const std::string text = fmt::format("{} has been unreachable for {}", who, spoken_time(silence));
+  if (server != nullptr && server->runs) {
+    return {text, fmt::format("It is running, but its heartbeats do not arrive. Check that no firewall blocks its "
+                              "connections to {}.",
+                              leader)};
+  }
+  if (!outage.partial) return {text, "Check its power and its network cable. " + replace};
+  const std::string firewall = server != nullptr ? "" : ", and that no firewall blocks " + outage.master->address;
+  return {text, fmt::format("The machine is running, so check `systemctl status gfs-{}` there{}.", daemon, firewall)};
 }
 
-HealthCause cause_of_outages(const std::map<std::string, MachineOutage>& outages) {
-  if (outages.size() == 1) return cause_of_outage(outages.begin()->first, outages.begin()->second);
+HealthCause cause_of_outages(const std::map<std::string, MachineOutage>& outages, const std::string& leader) {
+  if (outages.size() == 1) return cause_of_outage(outages.begin()->first, outages.begin()->second, leader);
   std::vector<std::string> names, texts;
   for (const auto& [machine, outage] : outages) {
     names.push_back(machine);
-    texts.push_back(cause_of_outage(machine, outage).text);
+    texts.push_back(cause_of_outage(machine, outage, leader).text);
   }
   return {outages.size() <= kNamesListed ? list_of_names(texts)
                                          : fmt::format("{} machines are down: {}", names.size(), list_of_names(names)),
@@ -329,7 +337,7 @@ std::vector<HealthCause> find_causes(const HealthFacts& facts, const HealthFindi
     return std::tuple(is_effect(code), !bus::is_critical(code), code != "GFS_DISKS_BAD", code != "GFS_FEW_SERVERS");
   });
   std::vector<HealthCause> causes;
-  if (!outages.empty()) causes.push_back(cause_of_outages(outages));
+  if (!outages.empty()) causes.push_back(cause_of_outages(outages, facts.status.address));
   if (worst == facts.status.codes.end() || (is_effect(*worst) && !causes.empty())) return causes;
   causes.insert(bus::is_critical(*worst) ? causes.begin() : causes.end(),
                 findings.cause_of(*worst).value_or(cause_of_code(facts, *worst)));

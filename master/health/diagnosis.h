@@ -32,11 +32,13 @@ struct HealthFacts {
     Silence silence = {};
     bool maint = false, drain = false, unreachable = false;
     bool full = false, nearly_full = false, slow = false, flapping = false;
+    bool runs = false;                                // its heartbeats are missing, but it answers probes or gossip
     bool stalled = false;                             // none of its disks answers
     std::optional<std::int64_t> clock_ahead_ms = {};  // only if it is far off
     std::vector<bus::DiskInfo> disks = {};
     std::string why_down = {}, damage = {};  // as it has reported itself
     ServerId id = {};
+    std::string blocked_port = {}, port_advice = {};  // as in ImpairedServers::Blockage
   };
   struct Master {
     std::string machine, address;

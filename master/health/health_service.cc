@@ -3,6 +3,8 @@
 namespace gfs::master {
 namespace {
 
+constexpr Duration kSignOfLifeValid = 30s;
+
 // A key that is limited to `directory` may list only its own cursors, and no consumer groups.
 void hide_outside(std::string_view directory, const Cursors& cursors, HealthFacts& facts) {
   const auto hidden = [&](const std::string& name) {
@@ -79,6 +81,13 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   facts.why_down = from_.faults.why_down(info.server.text(), facts.silence.time);
   facts.damage = from_.faults.damage_of(info.server.text());
   facts.unreachable = from_.servers.unreachable(info.server, now);
+  const Instant alive = std::max(server->answered, server->lived);
+  facts.runs = alive > server->heard + from_.servers.clocks().suspect_after && now < alive + kSignOfLifeValid;
+  const auto& blocked = from_.servers.impaired().blocked();
+  if (const auto found = blocked.find(info.server); found != blocked.end()) {
+    facts.blocked_port = found->second.what;
+    facts.port_advice = found->second.advice;
+  }
   facts.full = facts.state == "up" && server->space.full();
   facts.nearly_full = facts.state == "up" && !facts.full && server->space.nearly_full();
   facts.slow = from_.servers.too_slow(info.server, now);

@@ -56,10 +56,11 @@ Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
   const bool by_itself = report.confessed || report.accused == report.server;
   bool heard = !servers_.overdue(report.accused, now());
   if (heard && !by_itself) {
+    if (on_failed_path) on_failed_path(report.server, report.accused);
     ServerProbe::Answer answer = co_await probe_.look(report.accused);
     // One lost message should not cost a replica.
     if (answer == ServerProbe::Answer::silent) answer = co_await probe_.look(report.accused);
-    heard = answer == ServerProbe::Answer::alive;
+    heard = is_heard(report.accused, report.server, answer);
     if (!current()) co_return false;
   }
   const Chunk chunk = *state_.chunks().find(report.handle);
@@ -107,6 +108,13 @@ Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
   if (by_itself) health_.forget_failures(report.handle, report.accused);
   if (!changed) co_await fail(Code::unavailable, "{}", changed.error().message);
   co_return true;
+}
+
+bool MemberFailures::is_heard(ServerId member, ServerId primary, ServerProbe::Answer answer) const {
+  if (answer == ServerProbe::Answer::alive) return true;
+  const Server *reported = servers_.find(member), *reporter = servers_.find(primary);
+  return reported != nullptr && reporter != nullptr && reported->apart && !reporter->apart &&
+         !servers_.overdue(member, now());
 }
 
 bool MemberFailures::can_go_on_without(ServerId full, const Chunk& chunk, std::size_t minimum) const {
@@ -177,6 +185,7 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
           if (is_final(reason)) finals.insert(server);
           health_.note_failure(server, handle, is_final(reason) || is_one_stalled_copy(error));
           failed.push_back(server);
+          if (on_failed_path && !is_final(reason)) on_failed_path(configuration.primary, server);
         }
       }
       break;
@@ -198,7 +207,7 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
     if (!health_.keeps_failing(server, handle)) continue;
     learned = true;
     if (server == configuration.primary || finals.contains(server)) continue;
-    const bool heard = answer == ServerProbe::Answer::alive;
+    const bool heard = is_heard(server, configuration.primary, answer);
     co_await blame(server, handle, chunk, heard);
   }
   if (learned) co_return;

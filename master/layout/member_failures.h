@@ -7,6 +7,8 @@
 // Owned by Layout; lives on its loop.
 #pragma once
 
+#include <functional>
+
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "master/layout/reconfigurer.h"
 #include "master/servers/probes/server_probe.h"
@@ -35,8 +37,14 @@ class MemberFailures {
   // so that another try makes sense. conflict: the primary cannot resume the version · unavailable.
   Task<> order_failed(ChunkHandle handle, Chunk chunk, Error error);
 
+  // Called when a primary has failed to work with another member.
+  std::function<void(ServerId primary, ServerId member)> on_failed_path;
+
  private:
   Instant now() const { return executor_.now(); }
+  // Whether the master knows that the member lives. If the master shares the primary's machine, and so its firewall, an
+  // unanswered probe confirms nothing, and heartbeats decide.
+  bool is_heard(ServerId member, ServerId primary, ServerProbe::Answer answer) const;
   // Without this member, which has no room, enough others could take writes.
   bool can_go_on_without(ServerId full, const Chunk& chunk, std::size_t minimum) const;
   // The primary cannot make the version active because of this member, for some time already. This weighs as much as

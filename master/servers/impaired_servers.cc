@@ -41,6 +41,7 @@ void ImpairedServers::note_slow_link(Link link, Instant now, Duration hold) {
 
 // A link test cannot measure a link that drops large packets.
 void ImpairedServers::note_dropped(ServerId server, Instant now) {
+  if (!blocked_.empty()) return;  // a blocked port explains it, and may be that of the server that reported this one
   Instant& last = dropped_.try_emplace(server, now).first->second;
   if (now - last < kOneIncident) return;
   if (now - last < kRelapseWithin)
@@ -48,28 +49,49 @@ void ImpairedServers::note_dropped(ServerId server, Instant now) {
   last = now;
 }
 
+void ImpairedServers::set_blocked(std::map<ServerId, Blockage> blocked) {
+  for (const auto& [server, blockage] : blocked) {
+    const auto before = blocked_.find(server);
+    if (before == blocked_.end() || before->second.what != blockage.what)
+      log::warn("port_blocked", {{"server", server}, {"why", "it " + blockage.what}, {"avoided", blockage.avoided}});
+  }
+  for (const auto& [server, blockage] : blocked_) {
+    if (!blocked.contains(server)) log::info("port_block_ended", {{"server", server}});
+  }
+  blocked_ = std::move(blocked);
+}
+
 void ImpairedServers::forget(ServerId server) {
+  blocked_.erase(server);
   dropped_.erase(server);
   disks_.erase(server);
   verdicts_.erase(server);
 }
 
-bool ImpairedServers::contains(ServerId server, Instant now) const {
+bool ImpairedServers::is_slow(ServerId server, Instant now) const {
   const auto found = verdicts_.find(server);
   return found != verdicts_.end() && now < found->second.until;
 }
 
 std::string ImpairedServers::why(ServerId server, Instant now) const {
-  return contains(server, now) ? verdicts_.at(server).why : std::string();
+  if (is_slow(server, now)) return verdicts_.at(server).why;
+  return is_avoided_for_port(server) ? "a port is blocked" : "";
+}
+
+bool ImpairedServers::is_avoided_for_port(ServerId server) const {
+  const auto found = blocked_.find(server);
+  return found != blocked_.end() && found->second.avoided;
 }
 
 std::size_t ImpairedServers::count(Instant now) const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(verdicts_, [now](const auto& one) { return now < one.second.until; }));
+  const auto slow = std::ranges::count_if(verdicts_, [now](const auto& one) { return now < one.second.until; });
+  const auto only_blocked =
+      std::ranges::count_if(blocked_, [&](const auto& one) { return one.second.avoided && !is_slow(one.first, now); });
+  return static_cast<std::size_t>(slow + only_blocked);
 }
 
 void ImpairedServers::impair(ServerId server, Duration hold, std::string why, Instant now) {
-  const bool begins = !contains(server, now);
+  const bool begins = !is_slow(server, now);
   if (begins && count(now) >= std::max<std::size_t>(disks_.size() / 4, 1)) return;
   const auto [place, first] = verdicts_.try_emplace(server);
   Verdict& verdict = place->second;

@@ -1,8 +1,8 @@
-// ImpairedServers: the servers whose disk or link is so slow that writers are better off without them.
+// ImpairedServers: the servers that writers are better off without, because they are slow or have a blocked port.
 //
 // A server must be slow by itself and also much slower than the others, so equal hardware and equal load impair none. At
-// most a quarter of the servers, or one, is impaired at a time. A verdict lasts for a while after its last evidence, and
-// twice as long after each relapse.
+// most a quarter of the servers, or one, is slow at a time. A verdict lasts for a while after its last evidence, and
+// twice as long after each relapse. A blocked port counts for as long as probes find it (probes/port_loop.h).
 //
 // This is soft state. A new leader writes to all members until it has the evidence again, which costs only time.
 //
@@ -40,9 +40,18 @@ class ImpairedServers {
   void note_slow_link(Link link, Instant now, Duration hold = kLinkHold);
   // The server answers the master, but a chunk has dropped it after two of its versions could not get data to it.
   void note_dropped(ServerId server, Instant now);
+
+  struct Blockage {
+    std::string what, advice;  // for people: "cannot be reached on ...", and a sentence
+    bool avoided = false;      // false: it is only reported, because writers cannot do without the server
+  };
+  // Replaces all earlier ones.
+  void set_blocked(std::map<ServerId, Blockage> blocked);
+  const std::map<ServerId, Blockage>& blocked() const { return blocked_; }
   void forget(ServerId server);
 
-  bool contains(ServerId server, Instant now) const;
+  bool contains(ServerId server, Instant now) const { return is_slow(server, now) || is_avoided_for_port(server); }
+  bool is_slow(ServerId server, Instant now) const;
   bool any(Instant now) const { return count(now) > 0; }
   // The cause, for people; empty if the server is not impaired.
   std::string why(ServerId server, Instant now) const;
@@ -58,12 +67,14 @@ class ImpairedServers {
     std::string why;
   };
 
+  bool is_avoided_for_port(ServerId server) const;
   std::size_t count(Instant now) const;
   void impair(ServerId server, Duration hold, std::string why, Instant now);
 
   std::map<ServerId, Disk> disks_;
   std::map<ServerId, Instant> dropped_;  // the beginning of the latest incident
   std::map<ServerId, Verdict> verdicts_;
+  std::map<ServerId, Blockage> blocked_;
 };
 
 }  // namespace gfs::master

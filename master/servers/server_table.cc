@@ -376,7 +376,7 @@ bool ServerTable::avoided(ServerId id, Instant now) const {
 }
 
 bool ServerTable::too_slow(ServerId server, Instant now) const {
-  return paces_.very_slow(server, now) || (impaired_.contains(server, now) && up(server, now));
+  return paces_.very_slow(server, now) || (impaired_.is_slow(server, now) && up(server, now));
 }
 
 bool ServerTable::up(ServerId id, Instant now) const {

@@ -207,7 +207,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (chunks.suspect > 0) reply.codes.emplace_back("GFS_CHUNKS_SUSPECT");
   if (chunks.under > 0) reply.codes.emplace_back("GFS_CHUNKS_UNDER_REPLICATED");
   if (reply.lost > 0) reply.codes.emplace_back("GFS_SERVERS_LOST");
-  if (unreachable) reply.codes.emplace_back("GFS_SERVERS_UNREACHABLE");
+  if (unreachable || !servers_.impaired().blocked().empty()) reply.codes.emplace_back("GFS_SERVERS_UNREACHABLE");
   if (servers_.refused().any(now())) reply.codes.emplace_back("GFS_SERVERS_REFUSED");
   if (reply.maint > 0) reply.codes.emplace_back("GFS_SERVERS_MAINT");
   if (reply.drain > 0) reply.codes.emplace_back("GFS_SERVERS_DRAIN");

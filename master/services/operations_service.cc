@@ -268,6 +268,8 @@ void OperationsService::describe_server(ServerId id, std::vector<std::string>& l
   if (!server->reported && servers_.up(id, now())) lines.emplace_back("it has not reported all of its chunks yet");
   if (!server->unreachable.empty())
     lines.push_back("it sends heartbeats, but no other server can reach it: " + server->unreachable);
+  if (const auto blocked = servers_.impaired().blocked().find(id); blocked != servers_.impaired().blocked().end())
+    lines.push_back("it " + blocked->second.what);
   if (server->seen_dead) lines.push_back("no process listens at its address");
   if (server->believed_dead) lines.push_back("the other members consider it dead");
   if (const std::string why = servers_.impaired().why(id, now()); !why.empty())

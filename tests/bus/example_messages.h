@@ -32,6 +32,7 @@
 #include "bus/messages/cluster/log_seen.h"
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/new_server.h"
+#include "bus/messages/cluster/port_probe.h"
 #include "bus/messages/cluster/shadow_master.h"
 #include "bus/messages/cluster/web_page.h"
 #include "bus/messages/cluster/written_chunks.h"
@@ -788,6 +789,11 @@ void each_example_message(Visit&& visit) {
   visit("master.rename.epoch", Rename{"/a/b", "/a/c", true, false, 2});
   visit("server.note_dropped", NoteDropped{{handle}});
   visit("server.note_dropped.reply", NoteDropped::Reply{{4096}});
+  visit("server.probe_ports", ProbePorts{layout.members.front(), true});
+  visit("server.probe_ports.reply", ProbePorts::Reply{true, true});
+  visit("server.push_marker", PushMarker{70000, {}});
+  visit("server.await_marker", AwaitMarker{70000, 2500});
+  visit("server.await_marker.reply", AwaitMarker::Reply{true});
 }
 
 }  // namespace gfs::bus

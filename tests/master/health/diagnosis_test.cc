@@ -68,6 +68,15 @@ TEST_F(DiagnosisTest, ADaemonIsNamedIfItsMachineRuns) {
   EXPECT_TRUE(diagnose(facts).advice.contains("systemctl status gfs-chunkserver"));
 }
 
+TEST_F(DiagnosisTest, AMachineThatStillAnswersPointsToAFirewall) {
+  facts.status.address = "tcp://pi2:7500";
+  stop_master(0);
+  EXPECT_TRUE(diagnose(facts).advice.contains("no firewall blocks tcp://pi1:7500"));
+  stop_server(0);
+  facts.servers[0].runs = true;
+  EXPECT_TRUE(diagnose(facts).advice.contains("no firewall blocks its connections to tcp://pi2:7500"));
+}
+
 TEST_F(DiagnosisTest, LostDataIsNeverCalledReadable) {
   stop_server(0, "suspect");
   facts.status.suspect = 1;
