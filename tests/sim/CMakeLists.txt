@@ -43,6 +43,9 @@ add_test(NAME sim_guarantees COMMAND gfs-sim --guarantees --seed 1 --seeds 12 --
 add_test(NAME sim_versions COMMAND gfs-sim --guarantees --versions --seed 1 --seeds 6 --minutes 1)
 set_tests_properties(sim_guarantees sim_versions PROPERTIES TIMEOUT 600)
 
+add_test(NAME sim_full_disks COMMAND gfs-sim --full-disks --seed 1 --seeds 3 --minutes 1)
+set_tests_properties(sim_full_disks PROPERTIES TIMEOUT 600)
+
 add_test(NAME sim_load COMMAND gfs-sim --load --seed 1 --seeds 10)
 set_tests_properties(sim_load PROPERTIES TIMEOUT 600)
 

@@ -13,10 +13,14 @@ Task<Duration> Camera::round() {
     bus::SetExpiry ask{.path = directory_, .bytes = limit_};
     (void)co_await filesystem().set_expiry(std::move(ask));
   };
-  if (options_.expires && std::exchange(limit_, budget_) != budget_) co_await insist("set the expiry", set_limit);
+  // Once its budget is used, each clip replaces one of the same size. The camera then removes as much as it writes.
+  const bool replaces = !is_filling();
+  const std::uint64_t most = replaces ? bytes_ : budget_;
+  if (options_.expires && std::exchange(limit_, most) != most) co_await insist("set the expiry", set_limit);
 
-  const std::uint64_t size = random_.between(client::Filesystem::kSmallFile + 1, kClipMax);
-  while (bytes_ + size > budget_) {
+  const std::uint64_t size =
+      replaces ? files_[clips_.front()].content.size() : random_.between(client::Filesystem::kSmallFile + 1, kClipMax);
+  if (replaces) {
     bytes_ -= files_[clips_.front()].content.size();
     if (!options_.expires) co_await remove(clips_.front());
     files_.remove(clips_.front());

@@ -36,9 +36,12 @@ class StatusFile final : public Program {
 };
 
 // Appends synced records to a log. It begins a new file at a certain size and after an error, and removes the oldest.
+// Its logs skip the trash, because health rightly reports the purge of a first log that no new data has replaced yet.
 class Logger final : public Program {
  public:
-  using Program::Program;
+  Logger(Operator& op, LiveFiles& files, std::string name) : Program(op, files, std::move(name)) {
+    policy_.trash_ms = 0;
+  }
   Task<Duration> round() override;
   std::uint64_t budget() const override { return kFiles * kFileMax; }
 
