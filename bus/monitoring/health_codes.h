@@ -60,7 +60,7 @@ inline constexpr std::array kHealthCodes{
         "GFS_SERVERS_LOST",
         "some servers are down (see `server ls`); restart them, or run `server forget` for those that will not return"},
     HealthCode{"GFS_SERVERS_UNREACHABLE",
-               "some servers send heartbeats but are unreachable from other servers, so they get no new chunks; `why "
+               "some servers send heartbeats but cannot exchange data with other servers, so writers avoid them; `why "
                "server` shows the reason"},
     HealthCode{
         "GFS_SERVERS_REFUSED",

@@ -116,13 +116,6 @@ bool BalancePlanner::avoided(ChunkHandle handle, Instant now) const {
   return found != avoided_.end() && now < found->second + kAvoided;
 }
 
-std::uint64_t BalancePlanner::size_of(ServerId member, ChunkHandle handle, const Chunk& chunk) const {
-  const Held* held = servers_.held(member, handle);
-  const std::uint64_t reported = held == nullptr ? 0 : held->length;
-  const std::uint64_t length = std::max(reported, estimated_length(state_, chunk, reported));
-  return length == 0 ? settings_.chunk_size : length;
-}
-
 std::size_t BalancePlanner::in_rack(const Chunk& chunk, std::size_t rack) const {
   const auto in_it = [&](ServerId member) { return fills_.at(member).rack == rack; };
   return static_cast<std::size_t>(std::ranges::count_if(chunk.configuration.members, in_it));
@@ -157,7 +150,7 @@ std::optional<BalancePlanner::Move> BalancePlanner::spread(ChunkHandle handle, c
     worst = one;
     from = member;
   }
-  const std::uint64_t length = size_of(from, handle, chunk);
+  const std::uint64_t length = size_of_copy(state_, servers_, handle, chunk);
   ServerId to;
   double least = 2;
   for (const auto& [id, fill] : fills_) {
@@ -191,7 +184,7 @@ std::optional<BalancePlanner::Move> BalancePlanner::fill(ChunkHandle handle, con
 std::optional<BalancePlanner::Move> BalancePlanner::fill_from(ServerId from, ChunkHandle handle,
                                                               const Chunk& chunk) const {
   const Fill& source = fills_.at(from);
-  const std::uint64_t length = size_of(from, handle, chunk);
+  const std::uint64_t length = size_of_copy(state_, servers_, handle, chunk);
   const bool over = source.expected > mean_ + settings_.threshold / 2;
   const bool alone = in_rack(chunk, source.rack) == 1;  // then a rack that has none must take it
   ServerId to;

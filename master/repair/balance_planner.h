@@ -101,8 +101,6 @@ class BalancePlanner {
   bool avoided(ChunkHandle handle, Instant now) const;
   // The server may take this chunk now.
   bool takes(ServerId server, const Fill& fill, const Chunk& chunk, std::uint64_t length) const;
-  // At least the size of the replica, as far as known: reports may be old.
-  std::uint64_t size_of(ServerId member, ChunkHandle handle, const Chunk& chunk) const;
   std::size_t in_rack(const Chunk& chunk, std::size_t rack) const;  // members
   std::size_t racks_of(const Chunk& chunk) const;
 

@@ -60,11 +60,11 @@ class GarbageCollector {
   std::string held_back() const;
   // The sum over all servers; `refused` and `deleted` only of those that are up.
   GarbagePlanner::Counts counts() const;
-  // Servers that are up and refuse less than a chunk's worth: what is deleted now frees space there.
+  // Servers that are up and refuse nothing that takes much space: what is deleted now frees space there.
   std::size_t count_willing() const;
   bool is_willing(ServerId server) const {
     return servers_.up(server, endpoint_.executor().now()) &&
-           planner_.counts(server).refused_bytes < state_.chunk_size();
+           planner_.counts(server).refused_bytes < bus::large_replica_size(state_.chunk_size());
   }
 
  private:

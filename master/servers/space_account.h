@@ -27,10 +27,7 @@ struct SpaceAccount {
   std::uint64_t promised = 0;     // to copies that `now` may not show yet
 
   std::uint64_t without_quarantine() const { return now.free + quarantined; }
-  std::uint64_t after_purging() const {
-    const std::uint64_t sum = now.free + quarantined + garbage + removed;
-    return now.capacity == 0 ? sum : std::min(sum, std::max(now.capacity, now.free));
-  }
+  std::uint64_t after_purging() const { return now.free + quarantined + garbage + removed; }
   // The space that is left for repair, drains and rebalancing.
   std::uint64_t spare_now() const { return now.less(promised + now.reserve()).free; }
   // The same for forecasts, in which the running copies count as still to be done.

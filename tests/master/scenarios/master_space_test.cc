@@ -178,6 +178,7 @@ TEST_F(SpaceTest, TheTrashGivesWayWhileOneServerOfThreeRefusesGarbage) {
     const InodeId file = make_file(path);
     EXPECT_TRUE(locate(file));
     EXPECT_TRUE(call(bus::SetSize{file, 60 * kMiB}));
+    for (const auto& one : servers) one->held.back().length = 60 * kMiB;
   };
   const auto all_asked = [&] {
     return std::ranges::none_of(servers, [](const auto& one) { return one->collected.empty(); });
@@ -200,6 +201,22 @@ TEST_F(SpaceTest, TheTrashGivesWayWhileOneServerOfThreeRefusesGarbage) {
   ASSERT_TRUE(call(bus::Remove{"/kept"}));
   world.clock.run_for(1min);
   EXPECT_EQ(trash(), 1u) << "it would free nothing";
+}
+
+TEST_F(SpaceTest, RefusedTinyGarbageDoesNotStopThePurgeOfTheTrash) {
+  settings.collect_after = 10s;
+  restart_master();
+  start_servers(3);
+  for (const auto& one : servers) one->collect_answer = bus::CollectChunks::Done::refused;
+  ASSERT_TRUE(locate(make_file("/status")));
+  for (const auto& one : servers) one->held.back().length = 9;
+  ASSERT_TRUE(call(bus::Remove{"/status", false, true}));
+  world.clock.run_for(30s);
+  ASSERT_THAT(call(bus::ClusterStatus{}).value().codes, testing::Contains("GFS_COLLECTION_REFUSED"));
+  const InodeId clip = make_file("/clip");
+  ASSERT_TRUE(locate(clip) && call(bus::SetSize{clip, 60 * kMiB}) && call(bus::Remove{"/clip"}));
+  set_free(80 * kGiB - 100 * kMiB);
+  EXPECT_TRUE(wait([&] { return trash() == 0; }, 10s));
 }
 
 // With one full disk of three, the others continue, and the full server's membership does not flap.
