@@ -214,11 +214,7 @@ Task<Purged> QuarantineMoves::purge_now(WallMs before, std::size_t limit, std::u
   co_await std::move(written);
   Purged purged;
   for (const Quarantined& entry : due) {
-    for (const char* suffix : {".meta", ".data"}) co_await remove_if_there(core_.disk, entry.path() + suffix);
-    core_.quarantine.remove(entry);
-    // A heartbeat must find these bytes either in quarantine or free.
-    core_.space.available =
-        std::min(core_.space.available + entry.bytes, std::max(core_.space.capacity, core_.space.available));
+    co_await core_.purge(entry);
     ++purged.chunks;
     purged.bytes += entry.bytes;
     log::info("chunk_purged", {{"chunk", entry.handle}, {"version", entry.version}, {"bytes", entry.bytes}});

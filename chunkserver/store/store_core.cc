@@ -41,8 +41,22 @@ Result<> StoreCore::room_for(std::uint64_t bytes) const {
 }
 
 Task<Disk::Space> StoreCore::measure_space() {
-  space = co_await disk.space();
+  const std::uint64_t before = purged_files_;
+  Disk::Space measured = co_await disk.space();
+  if (is_purging_ || purged_files_ != before) measured.available = space.available;
+  space = measured;
   co_return space;
+}
+
+Task<> StoreCore::purge(Quarantined entry) {
+  is_purging_ = true;
+  Result<> removed = co_await remove_if_there(disk, entry.path() + ".meta").outcome();
+  if (removed) removed = co_await remove_if_there(disk, entry.path() + ".data").outcome();
+  is_purging_ = false;
+  ++purged_files_;
+  co_await std::move(removed);
+  quarantine.remove(entry);
+  space.available += std::min(entry.bytes, space.capacity - std::min(space.capacity, space.available));
 }
 
 Task<> StoreCore::put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes) {

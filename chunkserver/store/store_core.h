@@ -58,6 +58,9 @@ class StoreCore {
   // The bytes that can be written until then.
   std::uint64_t room() const { return space.available - std::min(space.available, reserve()); }
   Task<Disk::Space> measure_space();
+  // Unlinks a replica in quarantine, one at a time. Its bytes count either as quarantined or as free at every moment, so
+  // a measurement that overlaps this keeps the running estimate of the free space.
+  Task<> purge(Quarantined entry);
 
   // Writes to the chunk's data file.
   Task<> put_bytes(Chunk* chunk, std::uint64_t offset, Bytes bytes);
@@ -86,6 +89,8 @@ class StoreCore {
   std::uint64_t reserve() const { return std::min(settings.space_reserve, space.capacity / 100); }
 
   const std::function<void(const Error&)> on_broken_;
+  bool is_purging_ = false;
+  std::uint64_t purged_files_ = 0;
 };
 
 }  // namespace gfs::chunkserver

@@ -88,7 +88,10 @@ std::vector<ServerId> ChunkPlacer::learners(const Situation& situation) {
   if ((avoid.empty() && !resyncs) || kept.size() >= wanted) return {};
   if (situation.unwritten) chosen.clear();
   std::vector<ServerId> others = choose(kept, wanted - kept.size(), avoid, situation.minimum);
-  for (ServerId server : others) servers_.placed(server);
+  for (ServerId server : others) {
+    servers_.placed(server);
+    if (!situation.unwritten) servers_.end_copy(server, settings_.room);  // the activation copies the chunk at once
+  }
   chosen.insert(chosen.end(), others.begin(), others.end());
   return chosen;
 }
@@ -164,10 +167,10 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
                !state_.directives().spared(id, time)) {
       const bool roomy = server.space.takes_replicas(now());
       if (!roomy && !new_chunk) continue;
-      const bool is_short = repair_waits_ && account.spare_now() < settings_.room && !MUTANT("repair_ignores_reserve");
-      std::vector<Candidate>& usual = is_short                                ? in_reserve
-                                      : !roomy || servers_.avoided(id, now()) ? avoided
-                                                                              : candidates;
+      const bool is_short = account.spare_now() < settings_.room;
+      const bool is_sparing = is_short && repair_waits_ && !MUTANT("repair_ignores_reserve");
+      const bool is_avoided = is_short || !roomy || servers_.avoided(id, now());
+      std::vector<Candidate>& usual = is_sparing ? in_reserve : is_avoided ? avoided : candidates;
       (servers_.impaired().contains(id, now()) ? impaired : usual).push_back(std::move(candidate));
     }
   }

@@ -1,7 +1,7 @@
 // ChunkPlacer: which servers get a new chunk, and which server joins an old one.
 //
 // A server gets a chunk if the master hears it, it has room, and no operator excluded it. Servers that come and go, are
-// slow, or had no room lately, are taken only where others are too few; the last ones get no replicas of old chunks
+// slow, nearly full or had no room lately, are taken only where others are too few; the last ones get no replicas of old chunks
 // (server_space.h). How the servers spread over racks and disks decides planning/placement.h.
 //
 // While repair waits for space, a server whose reserve is in use gets a new chunk only as one of its first two replicas,

@@ -87,11 +87,23 @@ void RepairLoop::repaired(ChunkHandle handle, Result<> result) {
 
 Task<> RepairLoop::repair(RepairPlanner::Order order) {
   if (order.action == RepairPlanner::Action::settle) {
+    if (lacks_room_to_settle(order.handle))
+      co_await fail(postpone(order.handle, std::string(RepairPlanner::kLacksRoom)));
     co_await layout_.activator.settle(order.handle);
   } else {
     co_await layout_.reconfigurer.restore(order.handle);
     co_await copy(order.handle, order.only_drains);
   }
+}
+
+bool RepairLoop::lacks_room_to_settle(ChunkHandle handle) const {
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (!chunk) return false;
+  const auto present = static_cast<std::size_t>(std::ranges::count_if(
+      chunk->configuration.members, [this](ServerId member) { return !servers_.gone(member, now()); }));
+  if (present == 0 || present >= layout_.placer.minimum(chunk->inode, chunk->goal)) return false;
+  const RepairPlanner::Targets targets = planner_.targets(handle, *chunk, now());
+  return targets.with_room == 0 && !targets.without_room.empty();
 }
 
 std::vector<ServerId> RepairLoop::failed_targets(ChunkHandle handle) {

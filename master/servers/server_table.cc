@@ -319,9 +319,10 @@ void ServerTable::placed(ServerId id) {
 bool ServerTable::has_room_for(ServerId id, const CopyNeed& need, Instant now) const {
   const Server* server = find(id);
   if (server == nullptr || !server->space.takes_replicas(now)) return false;
-  if (need.is_urgent || held(id, need.handle) != nullptr || MUTANT("repair_ignores_reserve")) return true;
+  if (held(id, need.handle) != nullptr || MUTANT("repair_ignores_reserve")) return true;
   const SpaceAccount account = server->account();
-  return account.now.capacity == 0 || account.spare_now() >= need.bytes;
+  return account.now.capacity == 0 ||
+         (need.is_urgent ? account.spare_when_urgent() : account.spare_now()) >= need.bytes;
 }
 
 void ServerTable::note_garbage(ServerId id, std::uint64_t bytes) {

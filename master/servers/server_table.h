@@ -121,7 +121,7 @@ struct Server {
 struct CopyNeed {
   ChunkHandle handle;
   std::uint64_t bytes = 0;
-  bool is_urgent = false;  // it may use the reserve
+  bool is_urgent = false;  // it may use half of the reserve
 };
 
 // Its connection to the master shows that it runs on another machine. Older servers do not tell.

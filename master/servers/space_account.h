@@ -30,6 +30,8 @@ struct SpaceAccount {
   std::uint64_t after_purging() const { return now.free + quarantined + garbage + removed; }
   // The space that is left for repair, drains and rebalancing.
   std::uint64_t spare_now() const { return now.less(promised + now.reserve()).free; }
+  // The same for urgent copies. They leave half of the reserve, because a writer that is stopped deletes nothing more.
+  std::uint64_t spare_when_urgent() const { return now.less(promised + now.reserve() / 2).free; }
   // The same for forecasts, in which the running copies count as still to be done.
   std::uint64_t spare_after_purging() const { return after_purging() - std::min(after_purging(), now.reserve()); }
 };

@@ -89,6 +89,25 @@ TEST_F(Reserve, RepairLeavesItToWritersAndContinuesWhenThereIsRoom) {
   EXPECT_EQ(status().room.missing, 0U);
 }
 
+TEST_F(Reserve, SingleReplicasUseHalfOfIt) {
+  fill(0);
+  const auto store_twice = [this](std::string path) -> Task<> {
+    const std::shared_ptr<client::File> file = co_await filesystem->open(path, client::Filesystem::Open::create, 2);
+    co_await file->write(0, Bytes::of(text));
+    co_await file->close();
+  };
+  for (; written < 135; world.run_for(300ms)) ASSERT_TRUE(world.run(store_twice(clip(written++))));
+  cluster->kill_chunkserver(3);
+  world.run_for(3min);
+  EXPECT_GT(status().by_sound.at(1), 0U);
+  const std::vector<bus::ServerInfo> servers = world.run(filesystem->servers()).value();
+  for (const bus::ServerInfo& server : servers) {
+    if (server.state != "up") continue;
+    EXPECT_GE(server.free, kMiB * 9 / 10) << server.address;
+    EXPECT_LT(server.free, 2 * kMiB) << server.address;
+  }
+}
+
 TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
   fill(82);
   const ServerId server = last_machine().server.value_or(bus::ServerInfo()).server;

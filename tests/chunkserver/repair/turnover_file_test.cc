@@ -15,8 +15,7 @@ struct TurnoverFileTest : testing::Test {
 
   std::string save(const QuarantineLimit::Turnover& counts) {
     EXPECT_TRUE(world.run(TurnoverFile(*disk, kChunk).save({1'000'000, counts})));
-    const std::shared_ptr<File> file = world.run(disk->open("turnover", Disk::Mode::read)).value();
-    return std::string(world.run(file->read(0, 4096)).value().view());
+    return platter.read_now("turnover").value_or("");
   }
   QuarantineLimit::Turnover load() { return world.run(TurnoverFile(*disk, kChunk).load()).value().turnover; }
 
